@@ -496,7 +496,7 @@ impl Reader {
 
     /// Returns the next frame; `None` at the end, where the trailer is checked.
     fn frame<T: Decode<()>>(&mut self) -> io::Result<Option<T>> {
-        if self.at == self.block.len() {
+        if self.at == self.block.len() && !self.ended {
             self.next_block()?;
         }
         if self.ended {

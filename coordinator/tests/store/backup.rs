@@ -91,3 +91,24 @@ fn a_truncated_or_changed_backup_is_refused() {
         assert!(Backup::read(&file).is_err(), "byte {length} changed");
     }
 }
+
+#[tokio::test]
+async fn a_catalogue_that_is_read_in_batches_is_not_taken_for_damaged() {
+    const VIDEOS: u64 = 6000;
+    let dir = TempDir::new().expect("a folder");
+    let handle = Handle::in_memory(NodeId(1));
+    for number in 1..=VIDEOS {
+        upload(&handle, number).await;
+    }
+    let file = dir.path().join("backup");
+    let written = std::fs::File::create(&file).expect("writable");
+    Backup::of(&handle).write(&written).expect("written");
+    let size_bytes = file.metadata().expect("written").len();
+    assert!(size_bytes > 1 << 20, "{size_bytes} bytes are read at once");
+
+    let backup = Backup::read(&file).expect("whole");
+    backup.found(&options(dir.path())).expect("empty");
+    let (loaded, _service) = open(options(dir.path()), NoPeers).await.expect("opens");
+    assert_eq!(names(&loaded), names(&handle));
+    loaded.shutdown().await;
+}
