@@ -59,7 +59,8 @@ pub fn sound_so_far(generation: &Generation) -> (Vec<Unit>, u64) {
     (units, ends.last().copied().unwrap_or(silent))
 }
 
-fn is_published(generation: &Generation, unit: Unit) -> bool {
+/// Whether `unit` is in the origin.
+pub fn is_published(generation: &Generation, unit: Unit) -> bool {
     let state = generation.units.get(&unit);
     matches!(state, Some(UnitState::Published { .. }))
 }

@@ -137,13 +137,6 @@ impl Output {
 
     /// Syncs all listed files to disk, then writes the manifest.
     pub(super) fn finish(&self, manifest: &Manifest) -> Result<(), Failure> {
-        for track in &manifest.tracks {
-            // The manifest replaces it, unless somebody still listens while the file arrives.
-            let path = self.folder.join(format!("{}{SO_FAR}", track.name));
-            if !is_arriving() && path.exists() {
-                fs::remove_file(&path).map_err(|error| disk_error(&path, &error))?;
-            }
-        }
         for object in manifest.objects() {
             let path = self.folder.join(&object.name);
             sync(&path).map_err(|error| disk_error(&path, &error))?;
@@ -156,7 +149,16 @@ impl Output {
         let path = self.folder.join(Manifest::FILE_NAME);
         write_durably(&path, &text)
             .and_then(|()| sync(&self.folder))
-            .map_err(|error| disk_error(&path, &error))
+            .map_err(|error| disk_error(&path, &error))?;
+        // Only now, so that players find either the lists or the manifest.
+        for track in &manifest.tracks {
+            // While the file arrives, the lists are still read.
+            let path = self.folder.join(format!("{}{SO_FAR}", track.name));
+            if !is_arriving() && path.exists() {
+                fs::remove_file(&path).map_err(|error| disk_error(&path, &error))?;
+            }
+        }
+        Ok(())
     }
 }
 

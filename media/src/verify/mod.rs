@@ -177,11 +177,14 @@ pub fn read_manifest(folder: &Path) -> Result<Manifest, Error> {
     Ok(manifest)
 }
 
-/// Replaces the manifest by one with keyframe positions.
+/// Replaces the manifest by one with keyframe positions, in one step: playlists are made of it
+/// meanwhile.
 fn write_manifest(folder: &Path, manifest: &Manifest) -> Result<(), Error> {
     let path = folder.join(Manifest::FILE_NAME);
     let bytes = serde_json::to_vec(manifest).map_err(Error::Manifest)?;
-    fs::write(&path, bytes).map_err(|source| io_error(&path, source))
+    let temp = path.with_extension("tmp");
+    let written = fs::write(&temp, bytes).and_then(|()| fs::rename(&temp, &path));
+    written.map_err(|source| io_error(&path, source))
 }
 
 /// The listed objects by name, after checking that every name is safe to join to a folder.

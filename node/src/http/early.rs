@@ -1,20 +1,15 @@
-//! Serves what can be watched of a video before any of it is in the origin: during its upload, and while
-//! it is rendered as a whole.
+//! Serves what can be watched of a video during its upload.
 //!
 //! The files are on the node that renders them, and nowhere else.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 
-use crate::playlists::{self, Building, sound_so_far};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use catalog::Catalog;
-use catalog::generation::Generation;
 use media::hls::names::{self, Kind};
 use protocol::id::{GenerationId, VideoId};
-use protocol::job::Unit;
 
 use super::api::Api;
 use super::error::Error;
@@ -22,11 +17,10 @@ use super::hls;
 use super::immutable::{self, Meta};
 use super::view;
 use crate::jobs::early::Early;
-use crate::jobs::so_far;
 use crate::runtime::blocking;
 
 /// Players reload a growing playlist every few seconds and must not get an older one.
-const GROWING_CACHE: &str = "no-store";
+pub(super) const GROWING_CACHE: &str = "no-store";
 
 pub(super) async fn object(
     api: &Api,
@@ -55,8 +49,8 @@ pub(super) async fn object(
         ));
     }
     let (wanted, found) = (name.to_owned(), Arc::clone(&early));
-    if let Some(path) = blocking(move || found.file(&wanted)).await {
-        return file(path, name, kind, headers).await;
+    if let Some(bytes) = blocking(move || std::fs::read(found.file(&wanted)?).ok()).await {
+        return file(bytes, name, kind, headers);
     }
     // A list that was led on may be read as if it were still that of the early generation, and names
     // files that were rendered later.
@@ -66,55 +60,21 @@ pub(super) async fn object(
         .ok_or_else(Error::object_not_found)
 }
 
-/// Builds the playlist of a video of which this node renders the beginning, as far as it is written;
-/// `None` if it has no segment yet.
-pub(super) async fn so_far(
-    api: &Api,
-    generation: &Generation,
-    name: &str,
-    headers: &HeaderMap,
-) -> Result<Option<Response>, Error> {
-    let folder = api.live.so_far.table().get(&generation.id).cloned();
-    let (sound, heard) = sound_so_far(generation);
-    let Some(folder) = folder.filter(|_| heard > 0) else {
-        return Ok(None);
-    };
-    let mut manifests = hls::manifests(api, generation, &sound).await?;
-    let pictures = blocking(move || so_far::manifest(&folder, heard)).await;
-    let broken = |error: &dyn std::error::Error| Error::internal("write the playlist", &error);
-    manifests.insert(Unit::Piece(0), pictures.map_err(|error| broken(&error))?);
-    let building = api
-        .catalog
-        .read(|catalog| Building::of(catalog, generation));
-    let texts = playlists::growing(generation, &manifests, building);
-    let mut texts = texts.map_err(|error| broken(&error))?.into_iter();
-    let Some((_, text)) = texts.find(|(found, _)| found == name) else {
-        return Ok(None);
-    };
-    let kind = Kind::of(name).unwrap_or(Kind::Playlist);
-    let content_type = names::content_type(name, kind);
-    let text = Bytes::from(text);
-    let response = hls::playlist(text, content_type, GROWING_CACHE, headers);
-    Ok(Some(response))
-}
-
-/// A file on this disk whose name contains its hash.
-pub(super) async fn file(
-    path: PathBuf,
+/// A response with a file of this node, whose name contains its hash.
+pub(super) fn file(
+    bytes: Vec<u8>,
     name: &str,
     kind: Kind,
     headers: &HeaderMap,
 ) -> Result<Response, Error> {
     let hash = names::hash_in(name).ok_or_else(Error::object_not_found)?;
-    let read = blocking(move || std::fs::read(path).ok());
-    let bytes = Bytes::from(read.await.ok_or_else(Error::object_not_found)?);
     let meta = Meta {
         size_bytes: bytes.len() as u64,
         content_type: names::content_type(name, kind),
         cache_control: immutable::IMMUTABLE,
         etag: &format!("\"{hash}\""),
     };
-    Ok(immutable::of_bytes(&bytes, headers, &meta))
+    Ok(immutable::of_bytes(&Bytes::from(bytes), headers, &meta))
 }
 
 /// The generation that plays the video by now, once it is as long as what was rendered early.

@@ -25,6 +25,7 @@ use super::error::Error;
 use super::extract::text;
 use super::hls_sound;
 use super::immutable::{self, Answer, Meta};
+use super::so_far;
 use super::steering;
 use crate::edge;
 use crate::playlists::{self, Building};
@@ -165,7 +166,7 @@ async fn find(
     }
     let mut response = match (kind, names::hash_in(name)) {
         (Kind::Playlist | Kind::Index, _) if generation.stage == Stage::Building => {
-            growing(api, generation, name, headers).await?
+            growing(api, generation, name, kind, headers).await?
         }
         (Kind::Playlist | Kind::Index, _) => {
             // A retired generation is not served from the cache either: retiring is the first step
@@ -190,10 +191,9 @@ async fn find(
         }
         (_, Some(_))
             if generation.stage == Stage::Building
-                && let Some(folder) = api.live.so_far.table().get(&generation_id)
-                && folder.join(name).is_file() =>
+                && let Some(file) = so_far::file(api, &generation, name, kind, headers).await? =>
         {
-            early::file(folder.join(name), name, kind, headers).await?
+            file
         }
         (_, Some(hash)) => {
             immutable(
@@ -220,6 +220,7 @@ async fn growing(
     api: &Api,
     mut generation: Arc<Generation>,
     name: &str,
+    kind: Kind,
     headers: &HeaderMap,
 ) -> Result<Response, Error> {
     let began = Instant::now();
@@ -229,11 +230,19 @@ async fn growing(
         if !playlists::playable(&generation).is_empty() {
             return published(api, &generation, name, headers).await;
         }
-        if let Some(response) = early::so_far(api, &generation, name, headers).await? {
-            return Ok(response);
-        }
-        let has_begun = api.live.so_far.table().contains_key(&generation.id);
-        if !is_planned || !has_begun || began.elapsed() > AWAITED_FOR {
+        let is_awaited = match so_far::playlists(api, &generation).await? {
+            Some(mut texts) => match texts.remove(name) {
+                Some(text) => {
+                    let content_type = names::content_type(name, kind);
+                    let text = Bytes::from(text);
+                    return Ok(playlist(text, content_type, early::GROWING_CACHE, headers));
+                }
+                None => is_planned,
+            },
+            // The sound is missing, or the piece has reached the origin a moment ago.
+            None => api.live.so_far.table().contains_key(&generation.id),
+        };
+        if !is_awaited || began.elapsed() > AWAITED_FOR {
             return Err(Error::object_not_found());
         }
         tokio::time::sleep(AWAITED_PAUSE).await;

@@ -69,6 +69,7 @@ mod server;
 mod session;
 mod share;
 mod sign_in;
+mod so_far;
 mod socket;
 mod steering;
 mod stroke;

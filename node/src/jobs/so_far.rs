@@ -1,8 +1,8 @@
 //! What a worker has written of a track before it is done.
 
 use std::collections::BTreeMap;
-use std::fs;
-use std::io;
+use std::fs::{self, File};
+use std::io::{self, BufReader, Read as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -18,7 +18,40 @@ const LIST_MAX_BYTES: u64 = 32 << 20;
 const KNOWN_MAX: usize = 100;
 
 /// Folders with the first files of videos, by generation.
-pub type Table = Arc<BTreeMap<GenerationId, PathBuf>>;
+pub type Table = Arc<BTreeMap<GenerationId, Folders>>;
+
+/// Where the first piece of a video is before it is in the origin. Readers look in the order in which
+/// it moves, so they find it whenever that happens.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Folders {
+    pub scratch: PathBuf,
+    pub outbox: PathBuf,
+}
+
+impl Folders {
+    /// The manifest of the piece as far as it is written; `None` if it has left this node. Blocks on the
+    /// disk.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn manifest(&self) -> io::Result<Option<Manifest>> {
+        // A worker removes its lists after it has written the manifest.
+        let tracks = tracks(&self.scratch)?;
+        let mut folders = [&self.scratch, &self.outbox].into_iter();
+        let whole = folders.find_map(|folder| media::verify::read_manifest(folder).ok());
+        let listed = (!tracks.is_empty()).then(|| Manifest {
+            tracks,
+            ..Manifest::default()
+        });
+        Ok(whole.or(listed))
+    }
+
+    /// The contents of the file with the valid name `name`. Blocks on the disk.
+    pub fn read(&self, name: &str) -> Option<Vec<u8>> {
+        let mut folders = [&self.scratch, &self.outbox].into_iter();
+        folders.find_map(|folder| fs::read(folder.join(name)).ok())
+    }
+}
 
 /// Videos that play while a worker of this node renders their beginning, or all of them if they cannot
 /// be rendered in pieces. Cheap to clone.
@@ -45,11 +78,11 @@ impl Handle {
         self.folders.subscribe()
     }
 
-    /// The files of `generation` are in `folder` from now on.
-    pub(super) fn note(&self, generation: GenerationId, folder: &Path) {
+    /// `generation` can be played from `found`.
+    pub(crate) fn note(&self, generation: GenerationId, found: Folders) {
         self.folders.send_modify(|folders| {
             let folders = Arc::make_mut(folders);
-            folders.insert(generation, folder.to_owned());
+            folders.insert(generation, found);
             if folders.len() > KNOWN_MAX {
                 // Identifiers begin with their time.
                 folders.pop_first();
@@ -86,11 +119,15 @@ pub fn tracks(folder: &Path) -> io::Result<Vec<Track>> {
     };
     for file in files {
         let path = file?.path();
-        let is_list = path.to_str().is_some_and(|path| path.ends_with(SO_FAR));
-        if !is_list || path.metadata()?.len() > LIST_MAX_BYTES {
+        if !path.to_str().is_some_and(|path| path.ends_with(SO_FAR)) {
             continue;
         }
-        let track: Track = serde_json::from_slice(&fs::read(path)?)?;
+        let list = match File::open(path) {
+            // The worker has just finished.
+            Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
+            list => list?,
+        };
+        let track: Track = serde_json::from_reader(BufReader::new(list.take(LIST_MAX_BYTES)))?;
         // What a worker says is not trusted: the names go into playlists.
         let mut names = track.segments.iter().map(|segment| &segment.object.name);
         let is_valid = names::is_valid(&track.name)
@@ -105,24 +142,13 @@ pub fn tracks(folder: &Path) -> io::Result<Vec<Track>> {
     Ok(tracks)
 }
 
-/// The manifest of a video that is rendered into `folder`, or was just now, up to frame `end`, with as
-/// many segments of each rendition. Blocks on the disk.
-///
-/// # Errors
-/// The disk fails.
-pub fn manifest(folder: &Path, end: u64) -> io::Result<Manifest> {
-    let mut manifest = match media::verify::read_manifest(folder) {
-        Ok(whole) => whole,
-        Err(_) => Manifest {
-            tracks: tracks(folder)?,
-            ..Manifest::default()
-        },
-    };
+/// Shortens `manifest` to as many segments of each rendition, up to frame `end`; `None` if none is left.
+pub fn until(mut manifest: Manifest, end: u64) -> Option<Manifest> {
     let count = segments_until(&manifest.tracks, end);
     for track in &mut manifest.tracks {
         track.segments.truncate(count);
     }
-    Ok(manifest)
+    (count > 0).then_some(manifest)
 }
 
 /// Number of segments that all `tracks` have, and that end at frame `end` at the latest.
@@ -185,8 +211,14 @@ mod tests {
         list(&track("720p", &["1.m4s", "2.m4s", "3.m4s"]));
         list(&track("480p", &["1.m4s", "2.m4s"]));
         list(&track("360p", &["1.m4s", "../../2.m4s"]));
+        let folders = Folders {
+            scratch: dir.path().to_owned(),
+            outbox: dir.path().join("outbox"),
+        };
+        let listed = folders.manifest().unwrap().unwrap();
+        assert_eq!(until(listed.clone(), 3), None);
         let counts = |end| {
-            let manifest = manifest(dir.path(), end).unwrap();
+            let manifest = until(listed.clone(), end).unwrap();
             let counts = manifest.tracks.iter();
             let counts = counts.map(|track| (track.name.clone(), track.segments.len()));
             counts.collect::<Vec<_>>()

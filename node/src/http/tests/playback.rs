@@ -7,6 +7,8 @@ use protocol::job::Unit;
 
 use super::*;
 use crate::http::Pages;
+use crate::jobs::so_far;
+use crate::playlists::is_published;
 
 #[tokio::test]
 async fn a_video_plays_while_it_is_rendered() {
@@ -84,6 +86,39 @@ async fn a_video_plays_while_it_is_rendered() {
         segments(&whole).starts_with(&segments(&text)),
         "{text}{whole}"
     );
+}
+
+#[tokio::test]
+async fn the_first_piece_plays_wherever_it_is_on_its_way_to_the_origin() {
+    let node = Node::new().await;
+    let probe = fixture::long_probe();
+    let (id, generation) = fixture::probed_as(&node.catalog, 1, "long.mov", ORIGINAL, probe).await;
+    let published = |unit| move |c: &Catalog| is_published(c.generation(generation).unwrap(), unit);
+    let outbox = node.outbox();
+    fixture::render_some(&node.catalog, id, &outbox, |unit| unit == Unit::Audio(0)).await;
+    node.publish_until(published(Unit::Audio(0))).await;
+    fixture::render_some(&node.catalog, id, &outbox, |unit| unit == Unit::Piece(0)).await;
+    let folders = so_far::Folders {
+        scratch: node.data.path().join("scratch"),
+        outbox: outbox.join(generation.to_string()).join("piece-0000"),
+    };
+    std::fs::rename(&folders.outbox, &folders.scratch).unwrap();
+    node.api.live.so_far.note(generation, folders.clone());
+    let check = async |place: &str| {
+        let base = format!("/hls/{id}/{generation}");
+        let master = node.get(&format!("{base}/master.m3u8")).await;
+        assert_eq!(master.status, StatusCode::OK, "{place}");
+        let playlist = node.get(&format!("{base}/720p/media.m3u8")).await;
+        let text = String::from_utf8_lossy(&playlist.body);
+        let segment = text.lines().find(|line| !line.starts_with('#'));
+        let segment = node.get(&format!("{base}/720p/{}", segment.unwrap())).await;
+        assert_eq!(segment.status, StatusCode::OK, "{place}");
+    };
+    check("scratch").await;
+    std::fs::rename(&folders.scratch, &folders.outbox).unwrap();
+    check("outbox").await;
+    node.publish_until(published(Unit::Piece(0))).await;
+    check("origin").await;
 }
 
 #[tokio::test]

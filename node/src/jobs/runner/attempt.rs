@@ -148,13 +148,18 @@ impl AttemptContext {
         folder: &Path,
         mut on_progress: impl FnMut(Progress),
     ) -> impl FnMut(Progress) {
-        let (so_far, folder) = (self.so_far.clone(), folder.to_owned());
+        let (so_far, outbox) = (self.so_far.clone(), self.outbox.clone());
+        let folder = folder.to_owned();
         move |progress| {
-            if let Some((generation, _)) = playing
+            if let Some((generation, unit)) = playing
                 && !so_far.contains(generation)
                 && so_far::has_begun(&folder)
             {
-                so_far.note(generation, &folder);
+                let folders = so_far::Folders {
+                    scratch: folder.clone(),
+                    outbox: outbox.unit(generation, unit),
+                };
+                so_far.note(generation, folders);
             }
             on_progress(progress);
         }
@@ -337,10 +342,6 @@ impl AttemptContext {
     ) -> Result<(), Failure> {
         let (outbox, from) = (self.outbox.clone(), folder.to_owned());
         let to = blocking(move || outbox.deliver(&from, generation, unit)).await?;
-        // Its sound and posters lie elsewhere.
-        if matches!(unit, Unit::Piece(_)) && self.so_far.contains(generation) {
-            self.so_far.note(generation, &to);
-        }
         tracing::debug!(%job, folder = %to.display(), "result delivered");
         Ok(())
     }
