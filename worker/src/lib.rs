@@ -230,7 +230,9 @@ impl ProgressThrottle {
     }
 
     fn allows(&mut self, progress: Progress) -> bool {
-        let allowed = progress.done > self.done && self.sent.elapsed() >= PROGRESS_EVERY;
+        // The first progress is sent at once: it tells the node that there is something to play.
+        let is_due = self.done == 0 || self.sent.elapsed() >= PROGRESS_EVERY;
+        let allowed = progress.done > self.done && is_due;
         if allowed {
             self.done = progress.done;
             self.sent = Instant::now();
@@ -256,4 +258,16 @@ fn panic_failure(panic: &(dyn std::any::Any + Send)) -> Failure {
         .or_else(|| panic.downcast_ref::<String>().map(String::as_str))
         .unwrap_or("panic without a message");
     pipeline::internal(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_progress_is_not_held_back() {
+        let mut throttle = ProgressThrottle::new();
+        assert!(!throttle.allows(Progress { done: 0, total: 9 }));
+        assert!(throttle.allows(Progress { done: 1, total: 9 }));
+    }
 }
