@@ -1,147 +1,176 @@
-//! Pure: horizontal downscaling by a polyphase filter, for ratios with a short repeating pattern.
+//! Pure: horizontal downscaling by any ratio up to 2:1, with precomputed filter taps.
 //!
-//! From 1920 to 1280, every three input samples become two output samples; from 1280 to 640, every
-//! two become one. Samples with the same position in the pattern, the phase, are stored in one row,
-//! which turns the filter into weighted sums of whole rows.
+//! The input samples of four neighbouring output samples fit into 16 bytes, so one shuffle puts two taps
+//! of each of them side by side.
 
-use super::taps::{TAPS, taps};
-use super::weighted_sum::{BLOCK, to_fixed_point};
+use super::taps::{TAPS, WEIGHT_BITS, taps};
 
-/// Longest patterns for which sorting by phase pays.
-const INPUT_PHASES_MAX: u32 = 4;
-const OUTPUT_PHASES_MAX: u32 = 4;
-/// Number of extra patterns before and after the line, where the outermost sample is repeated.
-const PADDING: u8 = 2;
+/// Output samples whose input is loaded at once, and the bytes of that input.
+const GROUP: usize = 4;
+const WINDOW: usize = 16;
+/// Output samples of two groups, which are computed together.
+const BLOCK: usize = 2 * GROUP;
+const PAIRS: usize = TAPS / 2;
+const ROUNDING: i32 = 1 << (WEIGHT_BITS - 1);
+/// A shuffle writes zero for this index.
+const ZERO: u8 = 0x80;
 
-/// Horizontal scaler from one width to another, with precomputed filter taps.
+/// Horizontal scaler from one width to another.
 #[derive(Debug)]
 pub(super) struct HorizontalScaler {
-    /// For each output phase, its input samples and weights.
-    taps: Vec<[PhaseTap; TAPS]>,
-    /// Input samples, one row for each phase.
-    input: Vec<Vec<i16>>,
-    /// Output samples, one row for each phase.
-    output: Vec<Vec<u8>>,
+    blocks: Vec<Block>,
 }
 
-/// Filter tap that addresses an input sample by its phase.
-#[derive(Debug, Clone, Copy, Default)]
-struct PhaseTap {
-    phase: usize,
-    /// Distance in patterns from the start of the padding.
-    offset: usize,
-    weight: i16,
+/// The taps of [`BLOCK`] output samples.
+#[derive(Debug, Clone, Default)]
+struct Block {
+    /// Where the window of each group begins in the line.
+    windows: [usize; 2],
+    /// For each output sample, the indexes of its first two input samples in the window, as a shuffle to
+    /// 16 bits. The other taps follow these.
+    shuffle: [u8; 4 * BLOCK],
+    /// For each pair of taps, the two weights of each output sample.
+    weights: [[i16; 2 * BLOCK]; PAIRS],
 }
 
 impl HorizontalScaler {
-    /// `None` if there is no short pattern.
+    /// Bytes after the end of an input line that are read, and have no effect.
+    pub(super) const PADDING: usize = WINDOW;
+
+    /// `None` for upscaling, or if an output sample needs too many input samples.
     pub(super) fn new(from: u32, to: u32) -> Option<Self> {
-        let patterns = greatest_common_divisor(from, to);
-        let (old, new) = (from.checked_div(patterns)?, to.checked_div(patterns)?);
-        if old > INPUT_PHASES_MAX || new > OUTPUT_PHASES_MAX || old < new {
+        if to > from {
             return None;
         }
-        let row_len = usize::try_from(patterns).ok()?.next_multiple_of(BLOCK);
-        let input_phases = usize::try_from(old).ok()?;
-        let output_phases = usize::try_from(new).ok()?;
-        let padding = usize::from(PADDING);
-        Some(Self {
-            taps: (0..new)
-                .map(|at| phase_taps(at, old, new))
-                .collect::<Option<_>>()?,
-            input: vec![vec![0; row_len + 2 * padding]; input_phases],
-            output: vec![vec![0; row_len]; output_phases],
+        let samples = (0..to).map(|at| sample_taps(at, from, to));
+        let samples: Vec<_> = samples.collect::<Option<_>>()?;
+        let blocks = samples.chunks(BLOCK).map(Block::of);
+        let blocks = blocks.collect::<Option<_>>()?;
+        Some(Self { blocks })
+    }
+
+    /// Both lines must have the lengths given to [`Self::new`], `from` with [`Self::PADDING`].
+    pub(super) fn scale(&self, from: &[u8], to: &mut [u8]) {
+        self.scale_with(to, |block| block.samples(from));
+    }
+
+    /// The same with AVX2.
+    #[cfg(target_arch = "x86_64")]
+    #[target_feature(enable = "avx2")]
+    pub(super) fn scale_avx2(&self, from: &[u8], to: &mut [u8]) {
+        self.scale_with(to, |block| block.samples_avx2(from));
+    }
+
+    #[inline(always)]
+    fn scale_with(&self, to: &mut [u8], samples: impl Fn(&Block) -> [u8; BLOCK]) {
+        let (whole, rest) = to.as_chunks_mut::<BLOCK>();
+        for (to, block) in whole.iter_mut().zip(&self.blocks) {
+            *to = samples(block);
+        }
+        if let Some(block) = self.blocks.get(whole.len()) {
+            rest.copy_from_slice(&samples(block)[..rest.len()]);
+        }
+    }
+}
+
+impl Block {
+    /// `None` if the input of a group does not fit into a window.
+    fn of(samples: &[(usize, [i16; TAPS])]) -> Option<Self> {
+        let mut block = Self::default();
+        for (at, (first, weights)) in samples.iter().enumerate() {
+            let window = samples[at / GROUP * GROUP].0;
+            block.windows[at / GROUP] = window;
+            let index = first.checked_sub(window).filter(|at| at + TAPS <= WINDOW)?;
+            let index = u8::try_from(index).ok()?;
+            block.shuffle[4 * at..][..4].copy_from_slice(&[index, ZERO, index + 1, ZERO]);
+            for (pair, weights) in block.weights.iter_mut().zip(weights.chunks(2)) {
+                pair[2 * at..][..2].copy_from_slice(weights);
+            }
+        }
+        Some(block)
+    }
+
+    #[inline(always)]
+    #[expect(clippy::cast_sign_loss, reason = "the value was clamped to 0..=255")]
+    fn samples(&self, line: &[u8]) -> [u8; BLOCK] {
+        std::array::from_fn(|at| {
+            let first = self.windows[at / GROUP] + usize::from(self.shuffle[4 * at]);
+            let weights = self.weights.iter().flat_map(|pair| &pair[2 * at..][..2]);
+            let products = weights.zip(&line[first..][..TAPS]);
+            let products = products.map(|(weight, sample)| i32::from(*weight) * i32::from(*sample));
+            ((products.sum::<i32>() + ROUNDING) >> WEIGHT_BITS).clamp(0, 255) as u8
         })
     }
 
-    /// Both lines must have the lengths given to [`Self::new`].
-    #[inline(always)]
-    pub(super) fn scale(
-        &mut self,
-        from: &[u8],
-        to: &mut [u8],
-        weighted_sum: impl Fn(&mut [u8], [&[i16]; TAPS], [i16; TAPS]),
-    ) {
-        match self.input.len() {
-            2 => self.split_phases::<2>(from),
-            3 => self.split_phases::<3>(from),
-            4 => self.split_phases::<4>(from),
-            _ => self.split_phases::<1>(from),
-        }
-        for (taps, output) in self.taps.iter().zip(&mut self.output) {
-            let rows = taps.map(|tap| &self.input[tap.phase][tap.offset..]);
-            weighted_sum(output, rows, taps.map(|tap| tap.weight));
-        }
-        self.interleave_phases(to);
-    }
-
-    #[inline(always)]
-    fn split_phases<const PHASES: usize>(&mut self, from: &[u8]) {
-        let padding = usize::from(PADDING);
-        let (patterns, _) = from.as_chunks::<PHASES>();
-        let [first, last] =
-            [from.first(), from.last()].map(|end| end.copied().map_or(0, to_fixed_point));
-        for (phase, row) in self.input.iter_mut().enumerate().take(PHASES) {
-            let (before, rest) = row.split_at_mut(padding);
-            before.fill(first);
-            let (samples, after) = rest.split_at_mut(patterns.len());
-            for (sample, pattern) in samples.iter_mut().zip(patterns) {
-                *sample = to_fixed_point(pattern[phase]);
-            }
-            after[..padding].fill(last);
-        }
-    }
-
-    #[inline(always)]
-    fn interleave_phases(&self, to: &mut [u8]) {
-        match &self.output[..] {
-            [a] => {
-                let count = to.len();
-                to.copy_from_slice(&a[..count]);
-            }
-            [a, b] => {
-                let (patterns, _) = to.as_chunks_mut();
-                for ((pattern, a), b) in patterns.iter_mut().zip(a).zip(b) {
-                    *pattern = [*a, *b];
-                }
-            }
-            [a, b, c] => {
-                let (patterns, _) = to.as_chunks_mut();
-                for (((pattern, a), b), c) in patterns.iter_mut().zip(a).zip(b).zip(c) {
-                    *pattern = [*a, *b, *c];
-                }
-            }
-            rows => {
-                let patterns = to.chunks_exact_mut(rows.len().max(1));
-                for (index, pattern) in patterns.enumerate() {
-                    for (sample, row) in pattern.iter_mut().zip(rows) {
-                        *sample = row[index];
-                    }
-                }
-            }
-        }
-    }
-}
-
-/// The filter taps of output phase `at`.
-fn phase_taps(at: u32, old: u32, new: u32) -> Option<[PhaseTap; TAPS]> {
-    let phases = usize::try_from(old).ok()?;
-    let mut phase_taps = [PhaseTap::default(); TAPS];
-    for (phase_tap, tap) in phase_taps.iter_mut().zip(taps(at, old, new)?) {
-        let sample = usize::try_from(tap.sample + i64::from(old) * i64::from(PADDING)).ok()?;
-        *phase_tap = PhaseTap {
-            phase: sample % phases,
-            offset: sample / phases,
-            weight: tap.weight,
+    #[cfg(target_arch = "x86_64")]
+    #[target_feature(enable = "avx2")]
+    #[inline]
+    fn samples_avx2(&self, line: &[u8]) -> [u8; BLOCK] {
+        use std::arch::x86_64::{
+            _mm_cvtsi128_si64, _mm_packs_epi32, _mm_packus_epi16, _mm256_add_epi16,
+            _mm256_add_epi32, _mm256_castsi256_si128, _mm256_extracti128_si256, _mm256_madd_epi16,
+            _mm256_set_m128i, _mm256_set1_epi16, _mm256_set1_epi32, _mm256_shuffle_epi8,
+            _mm256_srai_epi32,
         };
+
+        use safe_unaligned_simd::x86_64::{_mm_loadu_si128, _mm256_loadu_si256};
+
+        let window = |group: usize| {
+            let bytes = line[self.windows[group]..].first_chunk::<WINDOW>();
+            _mm_loadu_si128(bytes.expect("the line is padded"))
+        };
+        let input = _mm256_set_m128i(window(1), window(0));
+        let mut shuffle = _mm256_loadu_si256(&self.shuffle);
+        let mut sums = _mm256_set1_epi32(ROUNDING);
+        for weights in &self.weights {
+            let pairs = _mm256_shuffle_epi8(input, shuffle);
+            sums = _mm256_add_epi32(sums, _mm256_madd_epi16(pairs, _mm256_loadu_si256(weights)));
+            shuffle = _mm256_add_epi16(shuffle, _mm256_set1_epi16(2));
+        }
+        let sums = _mm256_srai_epi32::<WEIGHT_BITS>(sums);
+        let second = _mm256_extracti128_si256::<1>(sums);
+        let words = _mm_packs_epi32(_mm256_castsi256_si128(sums), second);
+        _mm_cvtsi128_si64(_mm_packus_epi16(words, words)).to_le_bytes()
     }
-    Some(phase_taps)
 }
 
-fn greatest_common_divisor(a: u32, b: u32) -> u32 {
-    if b == 0 {
-        a
-    } else {
-        greatest_common_divisor(b, a % b)
+/// The first input sample of output sample `at`, and the weights from there on.
+fn sample_taps(at: u32, from: u32, to: u32) -> Option<(usize, [i16; TAPS])> {
+    let last = i64::from(from.checked_sub(1)?);
+    // Beyond the edges the outermost sample is repeated.
+    let taps = taps(at, from, to)?.map(|tap| (tap.sample.clamp(0, last), tap.weight));
+    let first = taps.iter().map(|(sample, _)| *sample).min()?;
+    let mut weights = [0; TAPS];
+    for (sample, weight) in taps {
+        *weights.get_mut(usize::try_from(sample - first).ok()?)? += weight;
+    }
+    Some((usize::try_from(first).ok()?, weights))
+}
+
+#[cfg(all(test, target_arch = "x86_64"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn avx2_gives_the_same_samples_at_any_width() {
+        if !std::arch::is_x86_feature_detected!("avx2") {
+            return;
+        }
+        // The sharpest possible edges, so that sums exceed the range of a byte on both sides.
+        let line: Vec<u8> = (0..100).map(|at| [255, 0][at * at / 7 % 2]).collect();
+        for (from, to) in
+            (1..80_u32).flat_map(|from| (from / 2 + 1..from).map(move |to| (from, to)))
+        {
+            let scaler = HorizontalScaler::new(from, to).expect("less than 2:1");
+            let line = &line[..from as usize + HorizontalScaler::PADDING];
+            let (mut scalar, mut avx2) = (vec![1; to as usize], vec![2; to as usize]);
+            scaler.scale(line, &mut scalar);
+            #[expect(unsafe_code, reason = "the processor has AVX2")]
+            // SAFETY: AVX2, the only feature that the function requires, was detected above.
+            unsafe {
+                scaler.scale_avx2(line, &mut avx2);
+            }
+            assert_eq!(scalar, avx2, "{from} to {to}");
+        }
     }
 }

@@ -145,6 +145,9 @@ mod tests {
             ((192, 108), (128, 72)),
             ((128, 72), (64, 36)),
             ((256, 144), (192, 108)),
+            // Without a short pattern: the chroma of 720p, 480p and 360p.
+            ((640, 36), (427, 24)),
+            ((427, 24), (320, 18)),
             // A widescreen frame, whose height is rounded to an even number.
             ((128, 534), (64, 266)),
         ] {

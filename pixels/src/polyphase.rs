@@ -15,7 +15,7 @@ pub(super) struct PolyphaseScaler {
     to: (u32, u32),
     vertical: VerticalScaler,
     horizontal: HorizontalScaler,
-    /// A line of the input width after vertical scaling.
+    /// A line of the input width after vertical scaling, with padding.
     line: Vec<u8>,
 }
 
@@ -27,7 +27,7 @@ impl PolyphaseScaler {
         Some(Self {
             from: (from.width, from.height),
             to: (to.width, to.height),
-            line: vec![0; vertical.line_len()],
+            line: vec![0; vertical.line_len() + HorizontalScaler::PADDING],
             vertical,
             horizontal,
         })
@@ -45,16 +45,24 @@ impl PolyphaseScaler {
             // SAFETY: AVX2, the only feature that the function requires, was detected above.
             return unsafe { self.scale_avx2(from, to) };
         }
-        self.scale_with(from, to, weighted_sum::weighted_sum)
+        self.scale_with(
+            from,
+            to,
+            weighted_sum::weighted_sum,
+            HorizontalScaler::scale,
+        )
     }
 
     /// The same code compiled for AVX2.
     #[cfg(target_arch = "x86_64")]
     #[target_feature(enable = "avx2")]
     fn scale_avx2(&mut self, from: (&[u8], Shape), to: (&mut [u8], Shape)) -> Option<()> {
-        self.scale_with(from, to, |to, rows, weights| {
-            weighted_sum::weighted_sum_avx2(to, rows, weights);
-        })
+        self.scale_with(
+            from,
+            to,
+            |to, rows, weights| weighted_sum::weighted_sum_avx2(to, rows, weights),
+            |scaler, from, to| scaler.scale_avx2(from, to),
+        )
     }
 
     #[inline(always)]
@@ -63,6 +71,7 @@ impl PolyphaseScaler {
         (from, from_shape): (&[u8], Shape),
         (to, to_shape): (&mut [u8], Shape),
         weighted_sum: impl Fn(&mut [u8], [&[i16]; TAPS], [i16; TAPS]),
+        scale_line: impl Fn(&HorizontalScaler, &[u8], &mut [u8]),
     ) -> Option<()> {
         let width = usize::try_from(from_shape.width).ok()?;
         let stride = usize::try_from(from_shape.stride).ok()?;
@@ -70,9 +79,9 @@ impl PolyphaseScaler {
         let new_stride = usize::try_from(to_shape.stride).ok()?;
         for at in 0..usize::try_from(to_shape.height).ok()? {
             let output = to.get_mut(at * new_stride..)?.get_mut(..new_width)?;
-            let line = &mut self.line[..];
+            let line = &mut self.line[..self.vertical.line_len()];
             (self.vertical).line(at, (from, width, stride), line, &weighted_sum)?;
-            self.horizontal.scale(&line[..width], output, &weighted_sum);
+            scale_line(&self.horizontal, &self.line, output);
         }
         Some(())
     }
