@@ -20,6 +20,7 @@
 //! bitmap headers, which is small unless names have nothing in common. Measured: 79 bytes for a
 //! name of 23 bytes. Slots leave no gaps, so no compaction is needed.
 
+mod bulk;
 mod order;
 
 use std::collections::BTreeMap;
@@ -60,65 +61,6 @@ pub(crate) struct NameIndex {
     by_facet: BTreeMap<Facet, RoaringBitmap>,
     /// Videos that have a newer version.
     replaced: RoaringBitmap,
-}
-
-/// The bytes of all names.
-struct Texts {
-    by_byte: BTreeMap<u8, RoaringBitmap>,
-    by_place: BTreeMap<u64, RoaringBitmap>,
-}
-
-impl Texts {
-    /// Sets of slots are written one after another, because to add each name to thousands of them takes
-    /// several times as long.
-    fn of(named: &[Option<Named>]) -> Self {
-        let mut by_byte = vec![RoaringBitmap::new(); 256];
-        let mut by_place = BTreeMap::<u64, RoaringBitmap>::new();
-        let mut places_and_slots = Vec::new();
-        for (part, named) in (0..).zip(named.chunks(1 << SLOT_BITS)) {
-            let slots = (0..).zip(named);
-            for (low, named) in slots.filter_map(|(low, named)| Some((low, named.as_ref()?))) {
-                let text = without_accents(&named.name);
-                for byte in text.bytes() {
-                    by_byte[usize::from(byte)].insert(part << SLOT_BITS | low);
-                }
-                let places = places(&text);
-                places_and_slots.extend(places.map(|place| place << SLOT_BITS | u64::from(low)));
-            }
-            places_and_slots.sort_unstable();
-            for same in places_and_slots.chunk_by(|a, b| a >> SLOT_BITS == b >> SLOT_BITS) {
-                let set = by_place.entry(same[0] >> SLOT_BITS).or_default();
-                let low = |both: &u64| Slot::try_from(both & ((1 << SLOT_BITS) - 1)).unwrap_or(0);
-                let slots = same.iter().map(|both| part << SLOT_BITS | low(both));
-                set.append(slots)
-                    .expect("sorted, and above those of the part before");
-            }
-            places_and_slots.clear();
-        }
-        let by_byte = (0..=u8::MAX).zip(by_byte);
-        Self {
-            by_byte: by_byte.filter(|(_, set)| !set.is_empty()).collect(),
-            by_place,
-        }
-    }
-}
-
-fn sorted(named: &[Option<Named>], sort: Sort) -> Order {
-    // Most names differ in their first letters, which are compared without a look at the name.
-    let begin = |named: &Named| match sort {
-        Sort::Name => beginning(&named.name),
-        Sort::Created | Sort::Length => 0,
-    };
-    let slots = (0..).zip(named);
-    let all = slots.filter_map(|(slot, named)| Some((slot, named.as_ref()?)));
-    let mut all: Vec<(u128, Slot, &Named)> = all
-        .map(|(slot, named)| (begin(named), slot, named))
-        .collect();
-    all.sort_unstable_by(|(first, _, one), (second, _, other)| {
-        let by_beginning = first.cmp(second);
-        by_beginning.then_with(|| one.key(sort).cmp(&other.key(sort)))
-    });
-    Order::of(all.into_iter().map(|(_, slot, _)| slot))
 }
 
 /// The indexed fields of a video.
@@ -192,9 +134,9 @@ impl NameIndex {
     pub(crate) fn sort(&mut self) {
         let orders = [Sort::Created, Sort::Name, Sort::Length];
         [self.by_created, self.by_name, self.by_length] =
-            orders.map(|sort| sorted(&self.named, sort));
-        let texts = Texts::of(&self.named);
-        (self.by_byte, self.by_place) = (texts.by_byte, texts.by_place);
+            orders.map(|sort| bulk::order(&self.named, sort));
+        self.by_byte = bulk::by_byte(&self.named);
+        self.by_place = bulk::by_place(&self.named);
     }
 
     /// Adds a video without its name.
@@ -531,8 +473,6 @@ impl Eq for NameIndex {}
 
 /// Largest offset of a pair.
 const AT_MAX: u64 = u32::MAX as u64;
-/// Low bits of a slot, which fit into a number together with a [`place`].
-const SLOT_BITS: u32 = 16;
 
 /// Encodes a pair and its offset, pair first, so that all places of a pair are adjacent.
 fn place(pair: [u8; 2], at: u64) -> u64 {
@@ -543,14 +483,6 @@ fn places(name: &str) -> impl Iterator<Item = u64> {
     (0..)
         .zip(name.as_bytes().windows(2))
         .map(|(at, pair)| place([pair[0], pair[1]], at))
-}
-
-/// The first 16 bytes as a number, which has the order of the names.
-fn beginning(name: &str) -> u128 {
-    let mut bytes = [0; 16];
-    let length = name.len().min(bytes.len());
-    bytes[..length].copy_from_slice(&name.as_bytes()[..length]);
-    u128::from_be_bytes(bytes)
 }
 
 fn is_before(named: &[Option<Named>], slot: Slot, sort: Sort, key: Key<'_>) -> bool {

@@ -315,10 +315,10 @@ fn verify(path: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Records that are handed from one thread to the other at a time.
-const BATCH_RECORDS: usize = 4096;
-/// Batches that may wait.
-const BATCHES_MAX: usize = 4;
+/// Records that are handed from one thread to the other at a time: they stay in the processor's cache.
+const BATCH_RECORDS: usize = 256;
+/// Batches that may wait, so that decoding goes on while the videos are sorted.
+const BATCHES_MAX: usize = 1024;
 /// Smaller snapshots are read before a thread has started.
 const PARALLEL_FROM_BYTES: u64 = 1 << 20;
 
@@ -484,7 +484,7 @@ impl Reader {
 
     /// The next records, at most `most`; none at the end.
     fn batch(&mut self, most: usize) -> io::Result<Vec<Record>> {
-        let mut batch = Vec::new();
+        let mut batch = Vec::with_capacity(most.min(BATCH_RECORDS));
         while batch.len() < most {
             match self.frame()? {
                 Some(record) => batch.push(record),
@@ -508,9 +508,14 @@ impl Reader {
         if length > codec::RECORD_MAX {
             return Err(damaged(format!("a record of {length} bytes")));
         }
+        self.totals.frames += 1;
+        if let Some(bytes) = self.block[self.at..].get(..length) {
+            self.at += length;
+            self.totals.bytes += length as u64;
+            return codec::decode(bytes).map(Some).map_err(damaged);
+        }
         let mut bytes = vec![0; length];
         self.fill(&mut bytes)?;
-        self.totals.frames += 1;
         codec::decode(&bytes).map(Some).map_err(damaged)
     }
 

@@ -94,7 +94,7 @@ fn a_truncated_or_changed_backup_is_refused() {
 
 #[tokio::test]
 async fn a_catalogue_that_is_read_in_batches_is_not_taken_for_damaged() {
-    const VIDEOS: u64 = 6000;
+    const VIDEOS: u64 = 7000;
     let dir = TempDir::new().expect("a folder");
     let handle = Handle::in_memory(NodeId(1));
     for number in 1..=VIDEOS {

@@ -1,0 +1,97 @@
+//! Pure: indexes all names of a loaded catalogue at once, which is several times as fast as one by one.
+
+use std::collections::BTreeMap;
+
+use protocol::name::without_accents;
+use roaring::RoaringBitmap;
+
+use super::{Named, Order, Slot, Sort, index, place};
+
+/// Names whose slots are collected before they are added to their sets.
+const PART: usize = if cfg!(test) { 7 } else { 1 << 16 };
+
+/// All slots in the order `sort`.
+pub(super) fn order(named: &[Option<Named>], sort: Sort) -> Order {
+    let mut all: Vec<_> = filled(named, 0)
+        .map(|(slot, named)| (prefix(named, sort), slot))
+        .collect();
+    let key = |slot: Slot| named[index(slot)].as_ref().map(|named| named.key(sort));
+    all.sort_unstable_by(|(first, one), (second, other)| {
+        first.cmp(second).then_with(|| key(*one).cmp(&key(*other)))
+    });
+    Order::of(all.into_iter().map(|(_, slot)| slot))
+}
+
+/// The first 24 bytes of the sort key as numbers: most comparisons then need no look at the video.
+fn prefix(named: &Named, sort: Sort) -> [u64; 3] {
+    let (high, low) = named.id.as_uuid().as_u64_pair();
+    match sort {
+        Sort::Created => {
+            let at = named.created_at.as_millis().abs_diff(i64::MIN);
+            [at, high, low]
+        }
+        Sort::Length => [named.length_ms.into(), high, low],
+        Sort::Name => {
+            let mut words = [[0; 8]; 3];
+            let bytes = words.as_flattened_mut();
+            let length = named.name.len().min(bytes.len());
+            bytes[..length].copy_from_slice(&named.name.as_bytes()[..length]);
+            words.map(u64::from_be_bytes)
+        }
+    }
+}
+
+/// The slots of the names with each byte.
+pub(super) fn by_byte(named: &[Option<Named>]) -> BTreeMap<u8, RoaringBitmap> {
+    let mut sets = vec![Vec::<u8>::new(); 256];
+    for (slot, name) in filled(named, 0) {
+        for byte in without_accents(&name.name).bytes() {
+            let bits = &mut sets[usize::from(byte)];
+            if bits.is_empty() {
+                bits.resize(named.len().div_ceil(8), 0);
+            }
+            bits[index(slot) / 8] |= 1 << (slot % 8);
+        }
+    }
+    let sets = (0..=u8::MAX).zip(sets).filter(|(_, bits)| !bits.is_empty());
+    sets.map(|(byte, bits)| (byte, RoaringBitmap::from_lsb0_bytes(0, &bits)))
+        .collect()
+}
+
+/// The slots of the names with each [`place`].
+pub(super) fn by_place(named: &[Option<Named>]) -> BTreeMap<u64, RoaringBitmap> {
+    // For each offset and first byte that occur, by the second byte: the position in `sets`, plus one.
+    let mut numbers: Vec<[Option<Box<[usize; 256]>>; 256]> = Vec::new();
+    let mut sets: Vec<(u64, Vec<Slot>, RoaringBitmap)> = Vec::new();
+    for (first, part) in (0..).step_by(PART).zip(named.chunks(PART)) {
+        for (slot, named) in filled(part, first) {
+            let text = without_accents(&named.name);
+            if numbers.len() < text.len() {
+                numbers.resize(text.len(), [const { None }; 256]);
+            }
+            for ((at, pair), numbers) in (0..).zip(text.as_bytes().windows(2)).zip(&mut numbers) {
+                let seconds = &mut numbers[usize::from(pair[0])];
+                let seconds = seconds.get_or_insert_with(|| Box::new([0; 256]));
+                let number = &mut seconds[usize::from(pair[1])];
+                if *number == 0 {
+                    let place = place([pair[0], pair[1]], at);
+                    sets.push((place, Vec::new(), RoaringBitmap::new()));
+                    *number = sets.len();
+                }
+                sets[*number - 1].1.push(slot);
+            }
+        }
+        for (_, slots, set) in &mut sets {
+            set.append(slots.drain(..))
+                .expect("sorted, and above those of the part before");
+        }
+    }
+    let sets = sets.into_iter();
+    sets.map(|(place, _, set)| (place, set)).collect()
+}
+
+/// The videos with their slots, which count from `first`.
+fn filled(named: &[Option<Named>], first: Slot) -> impl Iterator<Item = (Slot, &Named)> {
+    let slots = (first..).zip(named);
+    slots.filter_map(|(slot, named)| Some((slot, named.as_ref()?)))
+}
