@@ -18,6 +18,14 @@ impl Catalog {
         (set.into_iter().flatten()).filter_map(|id| self.generations.get(id))
     }
 
+    /// At most `most` of the generations in one stage, evenly spread. The others are not looked up.
+    pub fn sample_of(&self, stage: Stage, most: usize) -> impl Iterator<Item = &Arc<Generation>> {
+        let set = self.index.generations.by_stage.get(&stage);
+        let step = set.map_or(0, |set| set.len().div_ceil(most.max(1)));
+        let ids = set.into_iter().flatten().step_by(step.max(1));
+        ids.filter_map(|id| self.generations.get(id))
+    }
+
     /// Generations with finished units that only `node` has.
     pub fn generations_rendered_on(&self, node: NodeId) -> impl Iterator<Item = &Arc<Generation>> {
         let ids = self.index.generations.rendered_on(node);

@@ -111,9 +111,7 @@ pub(super) fn nobody_begins(url: &str) -> String {
 /// How many published videos were looked up, and how many of them were found.
 async fn look(catalog: &Handle, origin: &Origin) -> Result<(usize, usize), origin::Error> {
     let keys: Vec<String> = catalog.read(|catalog| {
-        let count = catalog.generations_in(Stage::Published).count();
-        let published = catalog.generations_in(Stage::Published);
-        let sample = published.step_by(count.div_ceil(SAMPLE).max(1));
+        let sample = catalog.sample_of(Stage::Published, SAMPLE);
         sample.map(|generation| last_written(generation)).collect()
     });
     let mut found = 0;
