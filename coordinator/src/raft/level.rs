@@ -88,7 +88,9 @@ impl Handle {
     pub(super) async fn begins_soon(&self, needed: Level) -> bool {
         let is_new = self.read(|catalog| {
             let has_data = catalog.videos().next().is_some() || catalog.uploads().next().is_some();
-            !has_data && catalog.supports_since(needed).is_some()
+            // The first node may propose its settings before it has announced itself.
+            let is_unannounced = catalog.members().next().is_none();
+            !has_data && (is_unannounced || catalog.supports_since(needed).is_some())
         });
         let mut changes = self.changes();
         let begun = changes.wait_for(|_| self.level() >= needed);

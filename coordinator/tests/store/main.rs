@@ -92,6 +92,27 @@ async fn a_node_alone_is_ready_at_once_and_after_every_start() {
     }
 }
 
+#[tokio::test]
+async fn the_first_settings_of_a_new_cluster_wait_for_the_level_that_they_need() {
+    let dir = TempDir::new().expect("a folder");
+    let (handle, _service) = start(options(dir.path())).await;
+    let mut settings = catalog::settings::Settings::default();
+    settings.ladder.av1 = protocol::level::Since(true);
+    let begin = async {
+        let mut announce = announce(1);
+        if let Command::AnnounceNode { node } = &mut announce {
+            "0.1.0 (levels 1-2)".clone_into(&mut node.version);
+        }
+        handle.propose(announce).await.expect("new");
+        handle.raise_level(protocol::level::Level::new(2)).await
+    };
+    // The settings are proposed before the node has announced itself.
+    let (set, raised) = tokio::join!(handle.propose(Command::SetSettings { settings }), begin);
+    raised.expect("supported");
+    set.expect("not refused");
+    handle.shutdown().await;
+}
+
 fn names(handle: &Handle) -> Vec<String> {
     handle.read(|catalog| catalog.nodes().map(|node| node.name.clone()).collect())
 }
