@@ -125,6 +125,7 @@ impl Net {
                 VITALS.names(),
                 Arc::new(vitals::Server {
                     handle: vitals.clone(),
+                    catalog: peers.catalog.clone(),
                     admit: admit(),
                 }),
                 PEERS_MAX,

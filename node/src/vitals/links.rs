@@ -1,11 +1,12 @@
-//! Measures the round-trip time to every other node by sending it this node's report regularly.
+//! Measures the round-trip time to other nodes by sending them this node's report regularly.
 //!
-//! As a side effect every node has the status of all others, even while there is no leader.
+//! As a side effect every node has their status, even while there is no leader.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use catalog::node::Role;
 use coordinator::raft;
 use futures::future::join_all;
 use protocol::id::{ClusterId, NodeId};
@@ -13,14 +14,13 @@ use protocol::vitals::{Link, Vitals};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
+use super::neighbours::{self, Peer};
 use super::{Handle, report};
 use crate::runtime::now;
 use transport::Pool;
 
-/// Interval between measurements of all links. Large clusters measure less often, since the number
-/// of links grows with the square of the nodes: see [`period`].
+/// Interval between measurements of the links.
 const PERIOD: Duration = Duration::from_secs(2);
-const PERIOD_MAX: Duration = Duration::from_secs(10);
 /// Delay before trying again while there is no report to send.
 const SOON: Duration = Duration::from_millis(100);
 /// A link with a longer round trip counts as down.
@@ -78,20 +78,26 @@ impl Links {
                 pause = SOON;
                 continue;
             };
-            let others: Vec<(NodeId, String)> = catalog.read(|catalog| {
+            let others: Vec<Peer> = catalog.read(|catalog| {
                 let others = catalog.members().filter(|node| node.id != me);
                 let others = others.filter(|node| !node.address.is_empty());
-                others.map(|node| (node.id, node.address.clone())).collect()
+                let peers = others.map(|node| Peer {
+                    id: node.id,
+                    address: node.address.clone(),
+                    is_voter: node.role == Role::Voter,
+                });
+                peers.collect()
             });
-            let looks = others.iter().map(|(to, address)| {
+            let others = neighbours::measured(me, others);
+            let looks = others.iter().map(|Peer { id, address, .. }| {
                 let vitals = &vitals;
-                let look = look(catalog, cluster, pool, handle, *to, address, vitals);
-                async move { (*to, look.await) }
+                let look = look(catalog, cluster, pool, handle, *id, address, vitals);
+                async move { (*id, look.await) }
             });
             let Some(trips) = shutdown.run_until_cancelled(join_all(looks)).await else {
                 return;
             };
-            pause = period(trips.len());
+            pause = PERIOD;
             let now: BTreeMap<_, _> = trips.into_iter().collect();
             let mut known = self.trips.lock().expect("no holder panics");
             for (node, answers) in turned(&known, &now) {
@@ -106,14 +112,6 @@ impl Links {
             *known = now;
         }
     }
-}
-
-/// Two seconds for up to ten other nodes, and 0.2 s more for each further one.
-fn period(others: usize) -> Duration {
-    let others = u32::try_from(others).unwrap_or(u32::MAX);
-    (PERIOD / 10)
-        .saturating_mul(others)
-        .clamp(PERIOD, PERIOD_MAX)
 }
 
 /// Nodes that have started or stopped responding since the last measurement.

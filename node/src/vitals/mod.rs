@@ -6,6 +6,7 @@
 mod availability;
 mod encoders;
 mod links;
+mod neighbours;
 mod report;
 pub mod sample;
 mod user_activity;
@@ -109,6 +110,17 @@ impl Handle {
             now,
             reports: self.table.borrow().values().cloned().collect(),
         }
+    }
+
+    /// What this node tells `asker` in return for its report.
+    fn answer(&self, catalog: &raft::Handle, asker: NodeId, now: Timestamp) -> VitalsReply {
+        let is_member = || catalog.members().iter().any(|member| member.node == asker);
+        let reports = self.table.borrow().len();
+        if neighbours::passes_all_on(reports, || catalog.is_leader() && is_member()) {
+            return self.fleet(now);
+        }
+        let reports = self.of(catalog.node()).into_iter().collect();
+        VitalsReply { now, reports }
     }
 
     /// Merges the reports of another node, converted to this node's clock. Reports about this node
@@ -230,6 +242,21 @@ mod tests {
             applied: 7,
             ..Vitals::empty(NodeId(node), Timestamp::from_millis(at))
         }
+    }
+
+    #[tokio::test]
+    async fn in_a_farm_only_members_get_the_reports_of_all_nodes() {
+        let handle = Handle {
+            table: Arc::new(watch::channel(Table::default()).0),
+            rest: watch::channel(None).1,
+        };
+        // It leads, and is the only member.
+        let (catalog, now) = (raft::Handle::in_memory(NodeId(1)), Timestamp::default());
+        let told = |asker| handle.answer(&catalog, NodeId(asker), now).reports.len();
+        (1..=3).for_each(|node| handle.take(vitals(node, 0), now));
+        assert_eq!((told(1), told(2)), (3, 3));
+        (4..=300).for_each(|node| handle.take(vitals(node, 0), now));
+        assert_eq!((told(1), told(2)), (300, 1));
     }
 
     #[test]

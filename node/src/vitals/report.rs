@@ -71,6 +71,7 @@ pub(super) async fn exchange(
 /// Receives the reports of other nodes.
 pub struct Server {
     pub handle: Handle,
+    pub catalog: raft::Handle,
     pub admit: Admit,
 }
 
@@ -95,7 +96,7 @@ impl Server {
                 if vitals.node == node {
                     self.handle.take(vitals, now);
                 }
-                let fleet = self.handle.fleet(now);
+                let fleet = self.handle.answer(&self.catalog, node, now);
                 stream::write_frame_at(level, &mut send, &fleet, FRAME_WITHIN).await?;
                 drop(send.finish());
                 Ok::<_, stream::Error>(())
