@@ -42,6 +42,7 @@ pub(super) async fn begin(
         grace: api.sweeping.grace,
         dry_run: wanted.dry_run,
         list_max: wanted.limit.unwrap_or(LISTED).min(sweep::LISTED_MAX),
+        every: None,
     };
     let sweeper = &api.sweeping.sweeper;
     let origin = api.edge.origin().clone();

@@ -281,6 +281,7 @@ async fn killed_in_the_middle(kind: Which) {
         grace: Duration::ZERO,
         dry_run: false,
         list_max: 10,
+        every: None,
     };
     let report = sweep::run(&origin, &catalog, all).await.unwrap();
     assert_eq!(report.foreign.objects, 0);
@@ -368,6 +369,7 @@ async fn an_abandoned_multipart_upload_is_removed() {
         grace: Duration::ZERO,
         dry_run,
         list_max: 10,
+        every: None,
     };
     for (dry_run, expect) in [(true, 1), (false, 1), (false, 0)] {
         let report = sweep::run(&origin, &catalog, sweeping(dry_run))

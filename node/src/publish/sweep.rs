@@ -12,7 +12,7 @@ use std::time::Duration;
 use coordinator::raft;
 use coordinator::raft::Handle;
 use futures::stream::StreamExt as _;
-use protocol::id::GenerationId;
+use protocol::id::{BlobHash, GenerationId};
 
 use super::mounted;
 use super::orphans;
@@ -38,7 +38,13 @@ pub struct Options {
     pub dry_run: bool,
     /// Number of objects to list in the report.
     pub list_max: usize,
+    /// Time between two sweeps, if this is a regular one. It reads the manifests only where objects are
+    /// new to it, and those of other generations in turns: a million videos have ten million.
+    pub every: Option<Duration>,
 }
+
+/// Regular sweeps in which the manifests of all generations are read once.
+const TURNS: i64 = 32;
 
 /// Why a sweep ended early. Objects removed before that stay removed.
 #[derive(Debug, thiserror::Error)]
@@ -146,7 +152,10 @@ impl Sweep<'_> {
                     self.report.foreign.add(found.size_bytes);
                     continue;
                 }
-                Verdict::Ask(id) if !self.is_needed(id, &found.key).await? => {
+                Verdict::Ask(id)
+                    if self.is_due(id, found.modified_ms)
+                        && !self.is_needed(id, &found.key).await? =>
+                {
                     Some(Reason::NotNamed)
                 }
                 Verdict::Keep | Verdict::Ask(_) => None,
@@ -182,8 +191,23 @@ impl Sweep<'_> {
     }
 
     fn is_young(&self, modified_ms: i64) -> bool {
-        let grace_ms = i64::try_from(self.options.grace.as_millis()).unwrap_or(i64::MAX);
-        self.now_ms.saturating_sub(modified_ms).max(0) < grace_ms
+        self.age_ms(modified_ms) < millis(self.options.grace)
+    }
+
+    /// Whether this sweep compares an object of a published generation with its manifests.
+    fn is_due(&self, id: GenerationId, modified_ms: i64) -> bool {
+        let Some(every) = self.options.every else {
+            return true;
+        };
+        // Two intervals, since a change of the leader may put a sweep off.
+        let is_new = self.age_ms(modified_ms) < millis(self.options.grace + 2 * every);
+        let hash = BlobHash::of(id.to_string().as_bytes());
+        let turn = self.now_ms / millis(every).max(1);
+        is_new || i64::from(hash.as_bytes()[0]) % TURNS == turn % TURNS
+    }
+
+    fn age_ms(&self, modified_ms: i64) -> i64 {
+        self.now_ms.saturating_sub(modified_ms).max(0)
     }
 
     /// Whether the manifests of a published generation list an object. If they cannot be read, all
@@ -256,6 +280,10 @@ impl Sweep<'_> {
         }
         Ok(())
     }
+}
+
+fn millis(duration: Duration) -> i64 {
+    i64::try_from(duration.as_millis()).unwrap_or(i64::MAX)
 }
 
 #[cfg(test)]

@@ -101,6 +101,7 @@ async fn a_video_finished_while_storage_is_unmounted_is_published_later() {
         grace: Duration::ZERO,
         dry_run: false,
         list_max: 1,
+        every: None,
     };
     let swept = sweep::run(&origin, &node.catalog, options).await;
     assert!(swept.unwrap_err().to_string().contains("is it mounted?"));

@@ -126,6 +126,7 @@ pub async fn regularly(
                 grace,
                 dry_run: false,
                 list_max: 100,
+                every: Some(every),
             };
             sweeper.begin(origin.clone(), catalog.clone(), options);
         }

@@ -11,6 +11,7 @@ const ALL_OLD: Options = Options {
     grace: Duration::ZERO,
     dry_run: false,
     list_max: 2,
+    every: None,
 };
 
 #[tokio::test]
@@ -124,4 +125,31 @@ async fn only_one_sweep_runs_at_a_time() {
     }
     assert!(sweeper.state().last.unwrap().result.is_ok());
     assert!(sweeper.begin(Origin::in_memory(), catalog, ALL_OLD));
+}
+
+#[tokio::test]
+async fn regular_sweeps_read_the_manifests_of_old_objects_in_turns() {
+    const DAY_MS: i64 = 86_400_000;
+    let (catalog, origin) = (fixture::library().await, Origin::in_memory());
+    let (_, generation) = fixture::probed(&catalog, 1, "a.mov", b"original").await;
+    let days_with_a_read = |every| -> Vec<i64> {
+        let is_read = |day: &i64| {
+            let sweep = Sweep {
+                origin: &origin,
+                catalog: &catalog,
+                options: Options { every, ..ALL_OLD },
+                now_ms: day * DAY_MS,
+                report: Report::default(),
+                needed: None,
+            };
+            sweep.is_due(generation, 0)
+        };
+        (0..66).filter(is_read).collect()
+    };
+    assert_eq!(days_with_a_read(None).len(), 66);
+    let days = days_with_a_read(Some(Duration::from_hours(24)));
+    let [0, 1, first, second] = days[..] else {
+        panic!("{days:?}");
+    };
+    assert_eq!(second - first, TURNS);
 }
