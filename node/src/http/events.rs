@@ -5,6 +5,8 @@
 
 mod changed;
 mod pace;
+mod round;
+mod topic;
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -15,14 +17,11 @@ use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
 use axum::response::sse::{Event as Frame, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
-use catalog::notify::mail::{Notice, Remark};
+use catalog::Effect;
 use catalog::people::Rights;
-use catalog::{Catalog, Effect};
 use futures::Stream;
-use protocol::http::event::{Event, Told};
-use protocol::http::node::Node;
+use protocol::http::event::Event;
 use protocol::http::problem::Problem;
-use protocol::id::{PersonId, ProjectId, VideoId};
 use serde::Deserialize;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::{Semaphore, broadcast, watch};
@@ -33,13 +32,12 @@ use super::access::Identity;
 use super::api::Api;
 use super::error::Error;
 use super::extract::Query;
-use super::node::{self, FileNames};
 use super::rights::Access;
-use super::view::{self, Reasons};
-use crate::runtime::now;
 use crate::telemetry::metrics;
 use changed::Changed;
 use pace::Pauses;
+use round::{Audience, Text};
+use topic::{Subscribers, Topic};
 
 /// Shortest time between two events about the same object.
 pub(super) const PACE: Duration = Duration::from_millis(100);
@@ -50,32 +48,8 @@ const NODES: Duration = Duration::from_secs(2);
 /// Interval of the comments that keep an idle connection open.
 pub(super) const HEARTBEAT: Duration = Duration::from_secs(15);
 
-/// Events that a subscriber may lag behind before it gets `reset`.
-const LAG_MAX: usize = 1024;
-
-/// A round with more changes than this is sent as one `reset`.
-const ROUND_MAX: usize = 500;
-
-/// A serialised event, shared by all subscribers.
-#[derive(Debug)]
-struct Text {
-    name: String,
-    data: String,
-    audience: Audience,
-}
-
-/// Who gets an event.
-#[derive(Debug)]
-enum Audience {
-    Everybody,
-    /// Everybody, but with different names of files.
-    Named(Box<Node>, Arc<FileNames>),
-    /// Those who see the project.
-    Project(ProjectId),
-    Person(PersonId),
-    /// Nobody: rights have changed, so each stream looks up what its client may see now.
-    Nobody,
-}
+/// Rounds that a subscriber may lag behind before it gets `reset`: several seconds.
+const LAG_MAX: usize = 64;
 
 /// Most open streams. A page that gets none asks for changes now and then instead.
 const STREAMS_MAX: usize = 4000;
@@ -90,7 +64,8 @@ const TURNS_FROM: usize = 200;
 #[derive(Debug, Clone)]
 pub(super) struct Handle {
     streams: Arc<Semaphore>,
-    events: broadcast::Sender<Arc<Text>>,
+    events: broadcast::Sender<Arc<[Text]>>,
+    subscribers: Subscribers,
     stopping: CancellationToken,
     /// Streams that were opened so far.
     opened: Arc<AtomicUsize>,
@@ -101,6 +76,7 @@ impl Handle {
         Self {
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             events: broadcast::channel(LAG_MAX).0,
+            subscribers: Subscribers::default(),
             stopping: CancellationToken::new(),
             opened: Arc::default(),
         }
@@ -129,16 +105,27 @@ impl Handle {
         self.stopping.is_cancelled()
     }
 
-    /// Returns how many bytes each subscriber gets.
-    fn send(&self, event: &Event, audience: Audience) -> u64 {
-        let text = Text {
-            audience,
-            ..text(event)
-        };
-        let bytes = text.data.len() as u64;
-        // Fails only when there are no subscribers.
-        drop(self.events.send(Arc::new(text)));
-        bytes
+    /// Sends the events about `changed`, and returns the pauses that their size calls for.
+    fn send(&self, api: &Api, changed: &Changed) -> Pauses {
+        let streams = self.events.receiver_count() as u64;
+        if streams == 0 {
+            return Pauses::after(0, 0);
+        }
+        let round = round::events(api, changed, &self.subscribers);
+        let (mut of_one, mut of_all) = (0, 0);
+        for text in &round {
+            let readers = text.topic.map(|topic| self.subscribers.of(topic));
+            of_all += text.data.len() as u64 * readers.unwrap_or(streams);
+            // Figures of nodes come at their own pace, which no pause changes.
+            if text.topic != Some(Topic::Nodes) {
+                of_one += text.data.len() as u64;
+            }
+        }
+        if !round.is_empty() {
+            // Fails only when there are no subscribers.
+            drop(self.events.send(round.into()));
+        }
+        Pauses::after(of_one, of_all)
     }
 }
 
@@ -150,6 +137,10 @@ pub(super) struct Follow {
     /// `reset`.
     #[serde(default)]
     since: Option<u64>,
+    /// Some of `library`, `jobs` and `nodes`, with commas; all if it is missing. The node that answers
+    /// always reports itself.
+    #[serde(default)]
+    about: Option<String>,
 }
 
 /// Subscribe to changes as server-sent events
@@ -172,6 +163,8 @@ pub(super) async fn follow(
     let identity = identity.map_or_else(Identity::default, |Extension(identity)| identity);
     let catalog = api.catalog.clone();
     let handle = api.events.clone();
+    let topics = Topic::named(follow.about.as_deref());
+    let subscription = handle.subscribers.add(topics);
     let mut events = handle.events.subscribe();
     let place = handle.opened.fetch_add(1, Ordering::Relaxed);
     let stopping = handle.stopping.clone();
@@ -192,28 +185,37 @@ pub(super) async fn follow(
         let hello = Frame::default().id("0").comment("reelmesh");
         yield Ok(hello.retry(Duration::from_secs(2)));
         if again || missed {
-            yield Ok(frame(&text(&Event::Reset {})));
+            yield Ok(frame(&Text::of(&Event::Reset {})));
         }
-        loop {
+        'stream: loop {
             let is_first = events.is_empty();
-            let event = tokio::select! {
-                event = events.recv() => event,
+            let round = tokio::select! {
+                round = events.recv() => round,
                 () = stopping.cancelled() => break,
             };
             if is_first {
                 // What has arrived by then is written together with it.
                 tokio::time::sleep(handle.turn(place)).await;
             }
-            match event {
-                Ok(text) => match &text.audience {
-                    Audience::Everybody => yield Ok(frame(&text)),
+            let round = match round {
+                Ok(round) => round,
+                Err(RecvError::Lagged(_)) => {
+                    events = events.resubscribe();
+                    yield Ok(frame(&Text::of(&Event::Reset {})));
+                    continue;
+                }
+                Err(RecvError::Closed) => break,
+            };
+            for text in round.iter().filter(|text| subscription.wants(text.topic)) {
+                match &text.audience {
+                    Audience::Everybody => yield Ok(frame(text)),
                     Audience::Named(node, names) => {
                         let node = names.shown((**node).clone(), &rights);
-                        yield Ok(frame(&self::text(&Event::Node(Box::new(node)))));
+                        yield Ok(frame(&Text::of(&Event::Node(Box::new(node)))));
                     }
-                    Audience::Project(project) if rights.sees(*project) => yield Ok(frame(&text)),
+                    Audience::Project(project) if rights.sees(*project) => yield Ok(frame(text)),
                     Audience::Person(person) if rights.person == Some(*person) => {
-                        yield Ok(frame(&text));
+                        yield Ok(frame(text));
                     }
                     Audience::Project(_) | Audience::Person(_) => {}
                     Audience::Nobody => {
@@ -221,19 +223,14 @@ pub(super) async fn follow(
                         let new = catalog.read(|catalog| identity.rights(catalog, now));
                         if new == Rights::NONE {
                             // The browser connects again, and learns that it has to sign in.
-                            break;
+                            break 'stream;
                         }
                         if new != *rights {
                             rights = Arc::new(new);
-                            yield Ok(frame(&self::text(&Event::Reset {})));
+                            yield Ok(frame(&Text::of(&Event::Reset {})));
                         }
                     }
-                },
-                Err(RecvError::Lagged(_)) => {
-                    events = events.resubscribe();
-                    yield Ok(frame(&text(&Event::Reset {})));
                 }
-                Err(RecvError::Closed) => break,
             }
         }
     };
@@ -269,18 +266,6 @@ impl Open {
 impl Drop for Open {
     fn drop(&mut self) {
         metrics::event_streams(-1);
-    }
-}
-
-/// Splits an event into the `event` and `data` fields of the stream.
-fn text(event: &Event) -> Text {
-    let mut value = serde_json::to_value(event).expect("an event is always JSON");
-    let name = value["event"].as_str().unwrap_or_default().to_owned();
-    let data = value["data"].take().to_string();
-    Text {
-        name,
-        data,
-        audience: Audience::Everybody,
     }
 }
 
@@ -331,8 +316,7 @@ async fn write(api: Api, mut effects: broadcast::Receiver<Effect>, shutdown: Can
                     rounds = rounds.wrapping_add(1);
                     figures = new;
                 }
-                let bytes = send(&api, &std::mem::take(&mut changed));
-                let pauses = Pauses::after(bytes, api.events.events.receiver_count() as u64);
+                let pauses = api.events.send(&api, &std::mem::take(&mut changed));
                 let now = Instant::now();
                 due = now + pauses.changes;
                 progress_due = progress_due.max(now + pauses.progress);
@@ -346,136 +330,5 @@ async fn write(api: Api, mut effects: broadcast::Receiver<Effect>, shutdown: Can
 async fn any<T>(receiver: &mut watch::Receiver<T>) {
     if receiver.changed().await.is_err() {
         std::future::pending::<()>().await;
-    }
-}
-
-/// Returns how many bytes each subscriber gets.
-fn send(api: &Api, changed: &Changed) -> u64 {
-    let handle = &api.events;
-    if handle.events.receiver_count() == 0 {
-        return 0;
-    }
-    let things = [
-        changed.proxies.len(),
-        changed.videos.len(),
-        changed.clips.len(),
-        changed.markers.len(),
-        changed.jobs.len(),
-    ];
-    if changed.access {
-        handle.send(&Event::Reset {}, Audience::Nobody);
-    }
-    if changed.missed || things.iter().sum::<usize>() > ROUND_MAX {
-        return handle.send(&Event::Reset {}, Audience::Everybody);
-    }
-    let events = events(api, changed).into_iter();
-    events
-        .map(|(event, audience)| handle.send(&event, audience))
-        .sum()
-}
-
-/// The events of a round, in the order in which they are sent.
-fn events(api: &Api, changed: &Changed) -> Vec<(Event, Audience)> {
-    let figures = api.live.look();
-    let (mut events, mut jobs, reasons) = api.catalog.read(|catalog| {
-        let of = |video: VideoId| {
-            let gone = changed.deleted.iter().find(|(id, _)| *id == video);
-            let project = gone.map(|(_, project)| *project);
-            let project = project.or_else(|| Some(*catalog.original(video)?.project));
-            project.map_or(Audience::Everybody, Audience::Project)
-        };
-        let mut events = Vec::new();
-        for &(id, project) in &changed.deleted {
-            events.push((Event::VideoDeleted { id }, Audience::Project(project)));
-        }
-        for &(id, video_id) in &changed.deleted_clips {
-            events.push((Event::ClipDeleted { id, video_id }, of(video_id)));
-        }
-        for &(id, video_id) in &changed.deleted_proxies {
-            events.push((Event::ProxyDeleted { id, video_id }, of(video_id)));
-        }
-        for &(id, video_id) in &changed.deleted_markers {
-            events.push((Event::MarkerDeleted { id, video_id }, of(video_id)));
-        }
-        if changed.bins {
-            events.push((Event::Bins {}, Audience::Everybody));
-        }
-        if changed.shares {
-            events.push((Event::Shares {}, Audience::Everybody));
-        }
-        let told = changed.told.iter();
-        events.extend(told.filter_map(|notice| {
-            Some((
-                told_event(catalog, notice)?,
-                Audience::Person(notice.person),
-            ))
-        }));
-        for marker in changed.markers.iter().filter_map(|id| catalog.marker(*id)) {
-            let shown = Event::Marker(Box::new(view::marker(catalog, marker)));
-            events.push((shown, of(marker.video)));
-        }
-        for video in changed.videos.iter().filter_map(|id| catalog.video(*id)) {
-            let shown = Event::Video(Box::new(view::video(catalog, &figures, video)));
-            events.push((shown, of(video.id)));
-        }
-        for clip in changed.clips.iter().filter_map(|id| catalog.clip(*id)) {
-            let shown = Event::Clip(Box::new(view::clip(catalog, &figures, clip)));
-            events.push((shown, of(clip.video)));
-        }
-        for proxy in changed.proxies.iter().filter_map(|id| catalog.proxy(*id)) {
-            let shown = Event::Proxy(Box::new(view::proxy(catalog, &figures, proxy)));
-            events.push((shown, of(proxy.video)));
-        }
-        let found = || changed.jobs.iter().filter_map(|id| catalog.job(*id));
-        let jobs: Vec<_> = found()
-            .map(|job| (view::job(catalog, &figures, job), of(job.video)))
-            .collect();
-        let reasons = Reasons::of(catalog, &figures, now(), found().map(Arc::as_ref));
-        (events, jobs, reasons)
-    });
-    for (job, _) in &mut jobs {
-        reasons.fill(job);
-    }
-    let jobs = jobs.into_iter();
-    events.extend(jobs.map(|(job, audience)| (Event::Job(Box::new(job)), audience)));
-    if changed.nodes {
-        let names = Arc::new(FileNames::of(api));
-        for node in node::all(api) {
-            let audience = if names.are_in(&node) {
-                Audience::Named(Box::new(node.clone()), Arc::clone(&names))
-            } else {
-                Audience::Everybody
-            };
-            events.push((Event::Node(Box::new(node)), audience));
-        }
-    }
-    events
-}
-
-fn told_event(catalog: &Catalog, notice: &Notice) -> Option<Event> {
-    Some(Event::Told(Box::new(Told {
-        reason: notice.reason,
-        author: notice.author.clone(),
-        video_id: notice.video,
-        filename: catalog.video(notice.video)?.filename.clone(),
-        marker_id: catalog.marker_of(notice.remark),
-        verdict: match notice.remark {
-            Remark::Verdict(decision) => Some(decision),
-            Remark::Note(_) | Remark::Reply(_) | Remark::Asked => None,
-        },
-    })))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_event_is_split_into_name_and_data() {
-        let id = VideoId::from_uuid(uuid::Uuid::from_u128(1));
-        let deleted = text(&Event::VideoDeleted { id });
-        assert_eq!(deleted.name, "video_deleted");
-        assert_eq!(deleted.data, format!(r#"{{"id":"{id}"}}"#));
-        assert_eq!(text(&Event::Reset {}).data, "{}");
     }
 }

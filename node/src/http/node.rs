@@ -92,8 +92,8 @@ pub(super) fn shown(api: &Api, access: &Access, name: &str) -> Result<Node, Erro
     Ok(FileNames::of(api).shown(node, &access.0))
 }
 
-/// All nodes, without the [`FileNames`] of damaged originals. Not paginated: a cluster has only a
-/// handful of nodes.
+/// All nodes, without the [`FileNames`] of damaged originals. Not paginated: a cluster has a
+/// thousand nodes at most.
 pub(super) fn all(api: &Api) -> Vec<Node> {
     let figures = api.live.look();
     let observer = Observer {

@@ -1,6 +1,6 @@
 // State of the event stream.
 
-import { useSyncExternalStore } from "react";
+import { useEffect, useSyncExternalStore } from "react";
 
 /** `silent`: the stream is open but delivers nothing, for example behind a buffering proxy. */
 export type Connection = "connecting" | "live" | "silent" | "lost";
@@ -27,4 +27,19 @@ export function useConnection(): Connection {
 
 export function isLive(): boolean {
   return connection === "live";
+}
+
+/** Events that only some pages need. */
+export type Topic = "jobs" | "nodes";
+
+/** The topics of the components that are shown, and what to call when there is one more. */
+export const topics = { wanted: new Set<Topic>(), onAdd: (): void => undefined };
+
+/** Subscribes to a topic while the component is shown. */
+export function useTopic(topic: Topic) {
+  useEffect(() => {
+    topics.wanted.add(topic);
+    topics.onAdd();
+    return () => void topics.wanted.delete(topic);
+  }, [topic]);
 }

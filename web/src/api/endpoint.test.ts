@@ -170,7 +170,10 @@ describe("a page", () => {
     states["http://home"] = "dead";
     opened[0]?.onerror?.();
     await vi.advanceTimersByTimeAsync(0);
-    expect(opened.map(({ url }) => url)).toEqual(["/api/v1/events?since=7", "http://a/api/v1/events"]);
+    expect(opened.map(({ url }) => url)).toEqual([
+      "/api/v1/events?about=library&since=7",
+      "http://a/api/v1/events?about=library",
+    ]);
     stop();
   });
 

@@ -7,7 +7,7 @@ import { EVENTS_URL } from "./client";
 import { notify } from "../lib/toasts";
 import { placeUrl } from "../player/place";
 import { SHELL } from "../strings/shell";
-import { setConnection } from "./connection";
+import { setConnection, type Topic, topics } from "./connection";
 import { at, currentOrigin, leave, loadEndpoints, onEndpointChange } from "./endpoint";
 import { matches, type VideoFilter } from "./filter";
 import { shifted, type Infinite } from "./places";
@@ -156,8 +156,11 @@ function createRefresher(client: QueryClient) {
 /** The handler of each event, by its name. */
 export function applyEvents(client: QueryClient) {
   const refresh = createRefresher(client);
+  // Events of jobs go only to the page that lists those of all videos.
+  const refreshJobs = (video: string | null) => client.getQueryState(["jobs", { video }]) && refresh("jobs");
   return {
     video(video: Video) {
+      refreshJobs(video.id);
       client.setQueryData(["video", video.id], video);
       // While it is rendered, it changes every second.
       if (video.status === "ready") refresh("synced-sound");
@@ -177,6 +180,7 @@ export function applyEvents(client: QueryClient) {
       void client.invalidateQueries({ queryKey: ["video", id] });
     },
     clip(clip: Clip) {
+      refreshJobs(clip.video_id);
       if (!clip.video_id) return refresh("video");
       changeVideo(client, clip.video_id, (video) => withClip(video, clip));
     },
@@ -192,6 +196,7 @@ export function applyEvents(client: QueryClient) {
       changeMarkers(client, video_id, (markers) => markers.filter((marker) => marker.id !== id));
     },
     proxy(proxy: EditProxy) {
+      refreshJobs(proxy.video_id);
       changeProxies(client, proxy.video_id, (all) => withProxy(all, proxy));
     },
     proxy_deleted({ id, video_id }: EventData["proxy_deleted"]) {
@@ -260,6 +265,8 @@ export function followEvents(client: QueryClient, since: number | null = null): 
   let origin = currentOrigin();
   /** Events may have been missed or delayed. */
   let hasGap = false;
+  /** They stay until the stream is opened again for another reason, which spares a refetch. */
+  let subscribed: Topic[] = [];
 
   const watchForSilence = () => {
     clearTimeout(silenceTimer);
@@ -282,7 +289,9 @@ export function followEvents(client: QueryClient, since: number | null = null): 
     watchForSilence();
     // `since` covers changes between the data embedded in the page and now.
     origin = currentOrigin();
-    source = new EventSource(at(since === null ? EVENTS_URL : `${EVENTS_URL}?since=${since}`));
+    subscribed = [...topics.wanted];
+    const url = `${EVENTS_URL}?about=${["library", ...subscribed]}`;
+    source = new EventSource(at(since === null ? url : `${url}&since=${since}`));
     since = null;
     source.onopen = () => {
       failures = 0;
@@ -323,12 +332,17 @@ export function followEvents(client: QueryClient, since: number | null = null): 
     if (document.visibilityState === "hidden") hiddenTimer = setTimeout(close, HIDDEN_MS);
     else open();
   };
-  const stopMoving = onEndpointChange(() => {
-    if (origin === currentOrigin()) return;
+  const reopen = () => {
     const isHidden = document.visibilityState === "hidden" && source?.readyState === EventSource.CLOSED;
     close();
     if (!isHidden) open();
+  };
+  const stopMoving = onEndpointChange(() => {
+    if (origin !== currentOrigin()) reopen();
   });
+  topics.onAdd = () => {
+    if ([...topics.wanted].some((topic) => !subscribed.includes(topic))) reopen();
+  };
   open();
   addEventListener("pagehide", close);
   addEventListener("pageshow", onVisibilityChange);

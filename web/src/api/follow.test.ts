@@ -2,7 +2,7 @@
 
 import { QueryClient } from "@tanstack/react-query";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { isLive } from "./connection";
+import { isLive, topics } from "./connection";
 import { followEvents } from "./events";
 
 class Stream extends EventTarget {
@@ -11,7 +11,7 @@ class Stream extends EventTarget {
   readyState = 0;
   onopen = (): void => undefined;
   onerror = (): void => undefined;
-  constructor() {
+  constructor(readonly url: string) {
     super();
     Stream.last = this;
   }
@@ -62,5 +62,22 @@ it("polls until a buffering proxy opens the stream", () => {
   expect(isLive()).toBe(true);
   vi.advanceTimersByTime(10_000);
   expect(isLive()).toBe(false);
+  stop();
+});
+
+it("asks for the events of jobs once a page needs them, and refetches what it has missed", () => {
+  const client = new QueryClient();
+  const refetch = vi.spyOn(client, "invalidateQueries");
+  const stop = followEvents(client);
+  const first = Stream.last;
+  expect(first.url).toBe("/api/v1/events?about=library");
+  topics.wanted.add("jobs");
+  topics.onAdd();
+  const second = Stream.last;
+  second.onopen();
+  expect([first.readyState, second.url]).toEqual([Stream.CLOSED, "/api/v1/events?about=library,jobs"]);
+  topics.onAdd();
+  expect([Stream.last, refetch.mock.calls.length]).toEqual([second, 1]);
+  topics.wanted.clear();
   stop();
 });

@@ -15,7 +15,11 @@ import {
 import type { Priority } from "./types";
 import { renderVideo } from "./videos";
 
+/** How often a video's page asks for its unfinished jobs: it gets no events of them. */
+const UNFINISHED_MS = 2000;
+
 export function useJobs(filter: JobFilter, enabled = true) {
+  const polling = usePolling();
   return useInfiniteQuery({
     enabled,
     queryKey: ["jobs", filter],
@@ -23,7 +27,10 @@ export function useJobs(filter: JobFilter, enabled = true) {
     initialPageParam: null as string | null,
     getNextPageParam: (last) => last.next_cursor,
     placeholderData: (old) => old,
-    refetchInterval: usePolling(),
+    refetchInterval: ({ state }) => {
+      const jobs = (filter.video && state.data?.pages[0]?.items) || [];
+      return jobs.some((job) => job.state === "waiting" || job.state === "running") ? UNFINISHED_MS : polling;
+    },
   });
 }
 

@@ -3,6 +3,7 @@
 import "../styles/work.css";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "react";
 import { useWindowVirtualizer } from "@tanstack/react-virtual";
+import { useTopic } from "../api/connection";
 import { useJobs, useRetryJobs } from "../api/useWork";
 import type { JobState } from "../api/types";
 import { isRetryable } from "../components/JobActions";
@@ -37,6 +38,7 @@ function urlOf({ state, video }: View): string {
 
 export default function Jobs() {
   const heading = usePageTitle(JOBS.title);
+  useTopic("jobs");
   const search = useSearch();
   const view = useMemo(() => parseView(search), [search]);
   const { state, video } = view;

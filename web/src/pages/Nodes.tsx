@@ -2,6 +2,7 @@
 
 import { useMemo } from "react";
 import "../styles/work.css";
+import { useTopic } from "../api/connection";
 import { useLevel, useNodes } from "../api/useWork";
 import { UNNAMED_SITE, type ClusterLevel, type Node } from "../api/types";
 import { alertsFor, bySite } from "../cluster/alerts";
@@ -20,6 +21,7 @@ import { Failed } from "../ui/states";
 
 export default function Nodes() {
   const heading = usePageTitle(NODES.title);
+  useTopic("nodes");
   const query = useNodes();
   const level = useLevel();
   const now = useNow(5000);

@@ -1,5 +1,5 @@
-//! Pure: how long changes are collected before they are sent. Each page gets each of them, so many changes
-//! and many pages together could take all of a node's time.
+//! Pure: how long changes are collected before they are sent. Many changes and many pages together could
+//! take all of a node's time.
 
 #![deny(
     clippy::disallowed_methods,
@@ -28,10 +28,10 @@ pub(super) struct Pauses {
 }
 
 impl Pauses {
-    /// The pauses after a round of so many bytes for each of `pages`.
-    pub(super) fn after(bytes: u64, pages: u64) -> Self {
-        let of_page = bytes.saturating_mul(1000) / PAGE_BYTES_PER_S;
-        let of_all = bytes.saturating_mul(pages).saturating_mul(1000) / ALL_BYTES_PER_S;
+    /// The pauses after a round of so many bytes for one page, and for all of them together.
+    pub(super) fn after(page_bytes: u64, all_bytes: u64) -> Self {
+        let of_page = page_bytes.saturating_mul(1000) / PAGE_BYTES_PER_S;
+        let of_all = all_bytes.saturating_mul(1000) / ALL_BYTES_PER_S;
         let pause = Duration::from_millis(of_page.max(of_all));
         Self {
             changes: pause.clamp(PACE, CHANGES_MAX),
@@ -46,8 +46,8 @@ mod tests {
 
     #[test]
     fn many_changes_for_many_pages_are_sent_rarely() {
-        let ms = |bytes, pages| {
-            let pauses = Pauses::after(bytes, pages);
+        let ms = |bytes: u64, pages: u64| {
+            let pauses = Pauses::after(bytes, bytes * pages);
             (pauses.changes.as_millis(), pauses.progress.as_millis())
         };
         assert_eq!(ms(6_000, 20), (100, 100));

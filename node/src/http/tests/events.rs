@@ -65,3 +65,41 @@ async fn events_report_changes() {
         rest.unwrap();
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_stream_gets_the_topics_that_it_asks_for() {
+    let names = async |query: &str| {
+        let node = Node::new().await;
+        let other = catalog::node::Node {
+            id: protocol::id::NodeId(2),
+            name: "other".to_owned(),
+            ..(node.catalog).read(|catalog| catalog.members().next().unwrap().clone())
+        };
+        let announce = Command::AnnounceNode {
+            node: Box::new(other),
+        };
+        node.catalog.propose(announce).await.unwrap();
+        let request = Request::get(format!("/api/v1/events{query}"));
+        let request = request.header(header::HOST, "localhost");
+        let response = node
+            .router
+            .clone()
+            .oneshot(request.body(Body::empty()).unwrap());
+        let body = response.await.unwrap().into_body();
+        let shutdown = CancellationToken::new();
+        tokio::spawn(events::run(node.api.clone(), shutdown.clone()));
+        fixture::probed(&node.catalog, 1, "a.mov", ORIGINAL).await;
+        let stop = async {
+            tokio::time::sleep(Duration::from_secs(3)).await;
+            shutdown.cancel();
+        };
+        let (bytes, ()) = tokio::join!(body.collect(), stop);
+        let text = String::from_utf8(bytes.unwrap().to_bytes().to_vec()).unwrap();
+        let signs = ["event: video", "event: job", "event: node", "\"other\""];
+        signs.map(|sign| text.contains(sign))
+    };
+    assert_eq!(names("").await, [true, true, true, true]);
+    assert_eq!(names("?about=library").await, [true, false, true, false]);
+    assert_eq!(names("?about=jobs,later").await, [false, true, true, false]);
+    assert_eq!(names("?about=nodes").await, [false, false, true, true]);
+}
