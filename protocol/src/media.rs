@@ -213,6 +213,8 @@ pub struct Rung {
     pub video_kbps: u32,
 }
 
+/// The ladder of a catalogue that was never given one. Logs are replayed with it, so it must not change;
+/// the defaults of `cluster.toml` may.
 impl Default for Ladder {
     fn default() -> Self {
         let rung = |height, video_kbps| Rung { height, video_kbps };

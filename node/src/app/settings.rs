@@ -10,6 +10,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use catalog::Catalog;
 use coordinator::raft::{self, Handle};
 use protocol::id::ClusterId;
 use serde::{Deserialize, Serialize};
@@ -65,13 +66,21 @@ impl Record {
     }
 
     /// The settings that were changed in the file since then.
-    fn changed_in(&self, file: &Shared) -> Shared {
+    fn changed_in(&self, file: &Shared, cluster: &Shared) -> Shared {
         // A setting that did not exist in an older version had its default value.
         let default = Config::default().shared();
         let before = |key: &String| self.agreed.get(key).or_else(|| default.get(key));
+        // A default that an upgrade has changed is no edit: it replaces the old default, but no value
+        // that was chosen in the cluster.
+        let first = shared::of_cluster(&Catalog::default());
+        let is_overruled = |key: &String, value: &Value| {
+            before(key) == first.get(key)
+                && default.get(key) == Some(value)
+                && cluster.get(key) != first.get(key)
+        };
         let changed = file
             .iter()
-            .filter(|(key, value)| before(key) != Some(value));
+            .filter(|(key, value)| before(key) != Some(value) && !is_overruled(key, value));
         let changed = changed.map(|(key, value)| (key.clone(), value.clone()));
         let removed =
             (self.agreed.keys()).filter(|key| key.starts_with(RULES) && !file.contains_key(*key));
@@ -147,7 +156,7 @@ impl Service {
         self.catalog.linearize().await?;
         let known = Record::load(&self.data_dir, self.cluster);
         let changed = match &known {
-            Some(record) => record.changed_in(&self.config),
+            Some(record) => record.changed_in(&self.config, &self.catalog.read(shared::of_cluster)),
             // The first node sets the cluster's settings; a node that joins accepts them.
             None if self.catalog.is_leader() => self.config.clone(),
             None => Shared::new(),
@@ -294,6 +303,28 @@ mod tests {
         assert!(settings.delivery_private);
         machines[0].restart().await;
         assert_eq!(catalog.read(|catalog| catalog.settings().clone()), settings);
+    }
+
+    #[tokio::test]
+    async fn a_new_default_replaces_the_old_one_but_no_ladder_that_was_chosen() {
+        let heights_after_upgrade = async |chosen: Option<Value>| {
+            let catalog = Handle::in_memory(NodeId(1));
+            let machine = Machine::new(&catalog);
+            let record = Record {
+                cluster: cluster(),
+                agreed: catalog.read(shared::of_cluster),
+            };
+            record.save(machine.dir.path()).unwrap();
+            let change = chosen.map(|ladder| ("render.ladder".to_owned(), ladder));
+            let change: Shared = change.into_iter().collect();
+            settings::apply(&catalog, &change).await.unwrap();
+            machine.restart().await;
+            let rungs = catalog.read(|catalog| catalog.settings().ladder.rungs.clone());
+            rungs.iter().map(|rung| rung.height).collect::<Vec<_>>()
+        };
+        assert_eq!(heights_after_upgrade(None).await, [1080, 720, 480, 360]);
+        let chosen = json!([{ "height": 540, "video_kbps": 2000 }]);
+        assert_eq!(heights_after_upgrade(Some(chosen)).await, [540]);
     }
 
     #[tokio::test]

@@ -14,6 +14,18 @@ use super::Error;
 use super::units;
 use super::units::{ByteSize, Span};
 
+/// Bit rates are 1.5 to 2 times apart, so that a player uses at least half of the bandwidth it has.
+const LADDER: [Rung; 4] = [
+    rung(1080, 5000),
+    rung(720, 2800),
+    rung(480, 1500),
+    rung(360, 800),
+];
+
+const fn rung(height: u32, video_kbps: u32) -> Rung {
+    Rung { height, video_kbps }
+}
+
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Render {
@@ -101,7 +113,7 @@ impl Default for Render {
             keep_top: ladder.keep_top,
             av1: *ladder.av1,
             audio_kbps: ladder.audio_kbps,
-            ladder: ladder.rungs,
+            ladder: LADDER.to_vec(),
             max_attempts: 3,
             lease: Span::from_millis(15_000),
             retry_backoff: Span::from_millis(5000),

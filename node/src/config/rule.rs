@@ -170,6 +170,8 @@ mod tests {
     #[tokio::test]
     async fn the_rules_of_a_file_reach_the_cluster_once() {
         let catalog = Handle::in_memory(NodeId(1));
+        let defaults = Config::default().shared();
+        settings::apply(&catalog, &defaults).await.unwrap();
         let file = read(FILE).shared();
         let told = settings::apply(&catalog, &file).await.unwrap();
         assert_eq!(told.len(), 2, "{told:?}");

@@ -218,8 +218,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_default_file_has_the_default_settings() {
-        assert_eq!(Config::default().settings(), Settings::default());
+    fn the_default_file_has_the_settings_of_a_new_catalogue_but_for_the_rungs() {
+        let mut settings = Config::default().settings();
+        let rungs = Settings::default().ladder.rungs;
+        let rungs = std::mem::replace(&mut settings.ladder.rungs, rungs);
+        assert_eq!(settings, Settings::default());
+        for pair in rungs.windows(2) {
+            let percent = pair[0].video_kbps * 100 / pair[1].video_kbps;
+            assert!((150..=200).contains(&percent), "{pair:?}");
+        }
     }
 
     /// A file in which every value differs from its default.
