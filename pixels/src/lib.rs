@@ -25,7 +25,7 @@ use fast_image_resize::images::{
     TypedCroppedImage, TypedCroppedImageMut, TypedImage, TypedImageRef,
 };
 use fast_image_resize::pixels::U8;
-use fast_image_resize::{FilterType, ResizeAlg, ResizeOptions, Resizer};
+use fast_image_resize::{Filter, FilterType, ResizeAlg, ResizeOptions, Resizer};
 
 use polyphase::PolyphaseScaler;
 
@@ -83,7 +83,8 @@ fn resize(
     let whole = TypedImage::<U8>::from_buffer(to_shape.stride, to_shape.height, to);
     let (width, height) = (to_shape.width, to_shape.height);
     let mut target = TypedCroppedImageMut::new(whole.ok()?, 0, 0, width, height).ok()?;
-    let cubic = ResizeAlg::Convolution(FilterType::CatmullRom);
+    let cubic = Filter::new("cubic", taps::cubic, taps::REACH).ok()?;
+    let cubic = ResizeAlg::Convolution(FilterType::Custom(cubic));
     let options = ResizeOptions::new().resize_alg(cubic);
     resizer.resize_typed(&source, &mut target, &options).ok()
 }
@@ -168,6 +169,31 @@ mod tests {
             let difference = quick.iter().zip(&slow).map(|(a, b)| a.abs_diff(*b)).max();
             assert!(difference <= Some(2), "{from:?} to {to:?}: {difference:?}");
         }
+    }
+
+    #[test]
+    fn fine_lines_keep_their_contrast_down_the_ladder() {
+        let shape = |width| Shape {
+            width,
+            height: 1,
+            stride: width,
+        };
+        // Waves of 12 samples, which are 4 in the smallest rendition.
+        let wave = [128, 178, 215, 228, 215, 178, 128, 78, 41, 28, 41, 78];
+        let mut line: Vec<u8> = wave.repeat(160);
+        let mut scaler = Scaler::default();
+        for (from, to) in [(1920, 1280), (1280, 852), (852, 640)] {
+            let mut smaller = vec![0; to as usize];
+            let done = scaler.scale((&line, shape(from)), (&mut smaller, shape(to)));
+            assert_eq!(done, Some(()));
+            line = smaller;
+        }
+        let power = |line: &[u8]| -> u32 {
+            let distances = line.iter().map(|sample| u32::from(sample.abs_diff(128)));
+            distances.map(|distance| distance * distance).sum()
+        };
+        let percent = power(&line[100..112]) * 100 / power(&wave);
+        assert!((95..=115).contains(&percent), "{percent} %");
     }
 
     #[test]

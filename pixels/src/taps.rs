@@ -21,7 +21,7 @@ pub(super) struct Tap {
 pub(super) fn taps(at: u32, old: u32, new: u32) -> Option<[Tap; TAPS]> {
     let ratio = f64::from(old) / f64::from(new);
     let centre = (f64::from(at) + 0.5) * ratio - 0.5;
-    let reach = 2.0 * ratio;
+    let reach = REACH * ratio;
     let first = (centre - reach).ceil() as i64;
     let last = (centre + reach).floor() as i64;
     let weights: Vec<f64> = (first..=last)
@@ -50,13 +50,18 @@ pub(super) fn taps(at: u32, old: u32, new: u32) -> Option<[Tap; TAPS]> {
     Some(taps)
 }
 
-/// Catmull-Rom kernel, which covers two samples on each side.
-fn cubic(x: f64) -> f64 {
+/// Samples that [`cubic`] covers on each side.
+pub(super) const REACH: f64 = 2.0;
+
+/// The cubic kernel of Keys with a = -0.75, which is about as sharp as Lanczos with two thirds of its
+/// taps. Catmull-Rom (a = -0.5) blurs visibly where each rendition is scaled from the one above it.
+pub(super) fn cubic(x: f64) -> f64 {
+    const A: f64 = -0.75;
     let x = x.abs();
     if x < 1.0 {
-        (1.5 * x - 2.5) * x * x + 1.0
-    } else if x < 2.0 {
-        ((-0.5 * x + 2.5) * x - 4.0) * x + 2.0
+        ((A + 2.0) * x - (A + 3.0)) * x * x + 1.0
+    } else if x < REACH {
+        (((x - 5.0) * x + 8.0) * x - 4.0) * A
     } else {
         0.0
     }

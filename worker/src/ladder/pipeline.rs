@@ -1,7 +1,7 @@
 //! Pure: the pipeline that decodes a video once and encodes all its renditions.
 //!
 //! Each rendition is scaled from the one above it. That costs less than scaling each from the
-//! source, and looks the same.
+//! source, and looks the same with a sharp filter.
 
 #![deny(
     clippy::disallowed_methods,
