@@ -66,6 +66,13 @@ function codec(bytes, entry) {
     const avcc = child(boxes(bytes, entry.body + 78, entry.end), "avcC");
     return `avc1.${bytes.toString("hex", avcc.body + 1, avcc.body + 4)}`;
   }
+  if (entry.kind === "av01") {
+    // AV1 Codec ISO Media File Format Binding, 2.3.3 and 5.
+    const av1c = child(boxes(bytes, entry.body + 78, entry.end), "av1C");
+    const [first, second] = bytes.subarray(av1c.body + 1);
+    const bits = second & 0x20 ? "12" : second & 0x40 ? "10" : "08";
+    return `av01.${first >> 5}.${String(first & 31).padStart(2, "0")}${second & 0x80 ? "H" : "M"}.${bits}`;
+  }
   if (entry.kind === "mp4a") {
     const esds = child(boxes(bytes, entry.body + 28, entry.end), "esds");
     const descriptors = bytes.subarray(esds.body + 4, esds.end);
@@ -151,8 +158,12 @@ function fragment(bytes, moof, track) {
   return { time, samples };
 }
 
+/** Whether a video sample has an IDR picture (H.264), or begins with a sequence header (AV1). */
+export const startsDecoding = ({ entry }, bytes) =>
+  entry === "av01" ? ((bytes[0] >> 3) & 15) === 1 : nalKinds(bytes).includes(5);
+
 /** Types of the NAL units in an AVC sample with four-byte lengths. */
-export function nalKinds(bytes) {
+function nalKinds(bytes) {
   const kinds = [];
   let at = 0;
   while (at + 4 <= bytes.length) {

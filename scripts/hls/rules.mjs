@@ -1,7 +1,7 @@
 // Checks every playlist and segment of a video against RFC 8216 and Apple's HLS Authoring Specification. Does
 // not access the network itself: `fetch` returns the content of a URL.
 
-import { captioned, fragments, init as readInit, nalKinds } from "./boxes.mjs";
+import { captioned, fragments, init as readInit, startsDecoding } from "./boxes.mjs";
 import { attributes, parse } from "./m3u8.mjs";
 
 const PLAYLIST_TYPE = "application/vnd.apple.mpegurl";
@@ -282,11 +282,11 @@ function segmentTimes(bytes, init, segment, track, context, at) {
     let offset = part.mdat.body;
     for (const sample of part.samples) {
       if (sample.sync && init.handler === "vide") {
-        const kinds = nalKinds(bytes.subarray(offset, offset + sample.size));
-        must(context, at, kinds.includes(5), `a key picture without an IDR: ${kinds}`);
+        const isEntry = startsDecoding(init, bytes.subarray(offset, offset + sample.size));
+        must(context, at, isEntry, "a key picture without an IDR or a sequence header");
         track.keys.push(`${track.ticks + sample.offset}/${init.timescale}`);
       }
-      if (init.handler === "vide") track.captioned ||= captioned(bytes.subarray(offset, offset + sample.size));
+      if (init.entry === "avc1") track.captioned ||= captioned(bytes.subarray(offset, offset + sample.size));
       shown.push(track.ticks + sample.offset);
       offset += sample.size;
       track.ticks += sample.duration;
@@ -338,8 +338,8 @@ async function iframes(url, variant, reference, context) {
     const sample = part.samples[0];
     must(context, at, rest.length === 0 && sample.sync, "it is not one picture that decodes alone");
     must(context, at, part.mdat.body + sample.size === bytes.length, "the range does not end with its picture");
-    const kinds = nalKinds(bytes.subarray(part.mdat.body, part.mdat.body + sample.size));
-    must(context, at, kinds.includes(5), "it holds no IDR");
+    const picture = bytes.subarray(part.mdat.body, part.mdat.body + sample.size);
+    must(context, at, startsDecoding(init, picture), "it holds no IDR and no sequence header");
     const shown = part.time + sample.offset;
     must(context, at, Math.abs((shown * 1e6) / init.timescale - us) <= 1, `shown at ${shown}, listed at ${us} µs`);
     times.push(`${shown}/${init.timescale}`);
