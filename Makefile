@@ -47,7 +47,7 @@ pages-test: setup-test web/node_modules/.package-lock.json ## Open every page wi
 	cd web && npm run --silent e2e:mock
 
 .PHONY: bench
-bench: setup-bench web/dist/index.html ## Print the figures that the documents quote
+bench: setup-bench web/dist/index.html ## Print the figures that the documents quote; takes an hour (OLDER=path starts an older program beside it)
 	cargo build --release --locked --package reelmesh --package bench --bins --examples
 	@scripts/bench.sh
 

@@ -7,7 +7,7 @@
 
 import { readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { cpus, loadavg } from "node:os";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { fetchJson } from "./common/api.mjs";
 import { readArguments } from "./common/arguments.mjs";
 import { TestNode } from "./common/node.mjs";
@@ -71,13 +71,16 @@ const ffmpeg = (output, ...args) =>
     return { file: output };
   });
 
-/** The median of several runs, with all their times. */
-const several = async (job) => {
-  const results = [];
-  for (let n = 0; n < RUNS; n += 1) results.push(await job(n));
-  const walls = results.map(({ wall }) => wall.toFixed(3)).join(", ");
-  return { ...median(results, ({ wall }) => wall), walls };
+/** For each of `jobs`, which take turns, the median of several runs with all their times. */
+const inTurns = async (...jobs) => {
+  const all = jobs.map(() => []);
+  for (let n = 0; n < RUNS; n += 1) for (const [number, job] of jobs.entries()) all[number].push(await job(n));
+  return all.map((results) => {
+    const walls = results.map(({ wall }) => wall.toFixed(3)).join(", ");
+    return { ...median(results, ({ wall }) => wall), walls };
+  });
 };
+const several = async (job) => (await inTurns(job))[0];
 
 const show = async (name, { file, wall, cpu, memory, walls }, source, first) => {
   const size = (statSync(file).size / (1 << 20)).toFixed(1);
@@ -122,7 +125,7 @@ const upload = async (file) => {
   return items[0];
 };
 
-const proxies = async (video) => {
+const proxies = async (video, source) => {
   const size = `scale=${video.width / 2}:${video.height / 2}:flags=lanczos`;
   const theirs = {
     "prores-proxy": ["-c:v", "prores_ks", "-profile:v", "proxy", "-pix_fmt", "yuv422p10le", "-c:a", "pcm_s16le"],
@@ -131,16 +134,23 @@ const proxies = async (video) => {
     "h264-intra": ["-c:v", "libx264", "-preset", "ultrafast", "-crf", "20", "-g", "1", "-pix_fmt", "yuv420p", "-c:a", "pcm_s16le"],
   };
   for (const [preset, args] of Object.entries(theirs)) {
-    const ask = () => json(`/videos/${video.id}/proxies`, { preset });
-    const ours = await show(`proxy ${preset}, proof included`, await made(`${preset}.mov`, ask, "proxies"), clip);
-    const other = await show(`ffmpeg ${preset}`, await ffmpeg(join(work, `ffmpeg-${preset}.mov`), "-i", clip, "-vf", size, ...args), clip);
-    ratio(preset, ours, other);
+    const ours = async () => {
+      const ask = () => json(`/videos/${video.id}/proxies`, { preset });
+      const result = await made(`${preset}.mov`, ask, "proxies");
+      // Otherwise the next round would get the same one.
+      await fetch(`${url}/api/v1/proxies/${result.id}`, { method: "DELETE" });
+      return result;
+    };
+    const other = () => ffmpeg(join(work, `ffmpeg-${preset}.mov`), "-i", source, "-vf", size, ...args);
+    const [one, two] = await inTurns(ours, other);
+    ratio(preset, await show(`proxy ${preset}, proof included`, one, source), await show(`ffmpeg ${preset}`, two, source), 1);
   }
 };
 
 const subclips = async (video, source, name) => {
   const rate = video.frame_rate.num / video.frame_rate.den;
-  const [first, last] = [Math.round(20.5 * rate), Math.round(30.5 * rate)];
+  // In the middle between two keyframes of both clips of `footage.sh`.
+  const [first, last] = [Math.round(19.5 * rate), Math.round(29.5 * rate)];
   const walls = {};
   for (const mode of ["instant", "smart", "encode"]) {
     const result = await several(() => {
@@ -153,7 +163,7 @@ const subclips = async (video, source, name) => {
   const args = ["-c:v", "libx264", "-preset", "veryfast", "-crf", "20", "-c:a", "copy"];
   const theirs = await several(() => ffmpeg(join(work, "cut.mp4"), ...cut, ...args));
   const encoded = await show("ffmpeg, encoded again, veryfast", theirs, source, first);
-  ratio("smart", walls.smart, encoded, 0.25);
+  ratio("smart", walls.smart, encoded, 0.15);
   ratio("encode", walls.encode, encoded);
   const copied = await several(() => ffmpeg(join(work, "copy.mp4"), ...cut, "-c", "copy"));
   await show("ffmpeg -c copy (not exact)", copied);
@@ -204,16 +214,16 @@ const stills = async (source, name) => {
 
 console.log(`${cpus().length} cores, load ${loadavg()[0].toFixed(2)}`);
 await node.start();
-if (only.includes("proxies") || only.includes("subclips")) {
-  const video = await upload(clip);
-  if (only.includes("proxies")) await proxies(video);
-  if (only.includes("subclips")) {
-    await subclips(video, clip, "key pictures 2 s apart");
-    if (longGop !== clip) await subclips(await upload(longGop), longGop, "long groups");
-  }
+if (only.includes("proxies")) {
+  const part = join(work, "part-0.mp4");
+  await run("ffmpeg", ["-v", "error", "-i", clip, "-c", "copy", "-f", "segment", "-segment_times", "20", join(work, "part-%d.mp4")]);
+  console.log(`The first 20 s of ${basename(clip)}`);
+  await proxies(await upload(part), part);
+}
+if (only.includes("subclips")) {
+  for (const source of new Set([clip, longGop])) await subclips(await upload(source), source, basename(source));
 }
 if (only.includes("stills")) {
-  await stills(clip, "key pictures 2 s apart");
-  if (longGop !== clip) await stills(longGop, "long groups");
+  for (const source of new Set([clip, longGop])) await stills(source, basename(source));
 }
 process.exit(0);

@@ -7,6 +7,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { cpus, loadavg } from "node:os";
+import { basename } from "node:path";
 import { createInterface } from "node:readline";
 import { openBrowser } from "../web/e2e/browser.mjs";
 import { fetchJson } from "./common/api.mjs";
@@ -14,10 +15,12 @@ import { readArguments } from "./common/arguments.mjs";
 import { TestNode } from "./common/node.mjs";
 import { start } from "./common/process.mjs";
 import { median } from "./common/statistics.mjs";
-import { pause } from "./common/wait.mjs";
+import { pause, until } from "./common/wait.mjs";
 
 const [, program, clip, rounds = "3"] = readArguments("bench-first-frame.mjs PROGRAM CLIP [ROUNDS]");
-const GOAL_S = 3;
+const GOAL_S = 1.5;
+/** Time for the page to load, and for the node to start its idle workers. */
+const SETTLE_MS = 4000;
 
 /** Records in the page when the first frame is shown. */
 function watch() {
@@ -46,7 +49,7 @@ function upload(base) {
     const said = JSON.parse(line);
     told[said.event]?.({ ...said, at: Date.now() });
   });
-  return { opened, uploaded, ended: once(child, "exit") };
+  return { child, opened, uploaded, ended: once(child, "exit") };
 }
 
 async function round(base, browser) {
@@ -55,27 +58,27 @@ async function round(base, browser) {
   await page.addInitScript(watch);
   const sending = upload(base);
   const { video: id } = await sending.opened;
+  // Over loopback the upload would end before the page has loaded.
+  sending.child.kill("SIGSTOP");
   await page.goto(`${base}/videos/${id}`, { waitUntil: "domcontentloaded" });
+  // The player loads on the first mouse movement.
+  await page.getByRole("heading", { level: 1 }).waitFor();
+  await page.mouse.move(200, 200, { steps: 5 });
+  await pause(SETTLE_MS);
+  sending.child.kill("SIGCONT");
   const { at: end } = await sending.uploaded;
   const marks = {};
   const note = (name) => (marks[name] ??= Date.now() - end);
-  const api = (path) => fetchJson(`${base}/api/v1${path}`);
-  let first = null;
-  let moves = 0;
-  for (const limit = Date.now() + 60_000; Date.now() < limit && first === null; ) {
-    const video = await api(`/videos/${id}`);
+  // Seldom, since this takes processor time from the render.
+  const isPlayable = async () => {
+    const video = await fetchJson(`${base}/api/v1/videos/${id}`);
     assert.notEqual(video.status, "failed", JSON.stringify(video.error));
     if (video.status === "rendering" || video.status === "ready") note("probed");
-    if (video.hls_url && marks.playable === undefined) {
-      const list = await (await fetch(new URL("360p/media.m3u8", new URL(video.hls_url, base)))).text();
-      if (/^[^#].*\.m4s$/m.test(list)) note("playable");
-    }
-    // The player loads on the first mouse movement.
-    await page.mouse.move(200 + (moves += 1), 200);
-    first = await page.evaluate(() => window.firstPicture ?? null);
-    await pause(15);
-  }
-  assert.ok(first, `a picture was shown; ${JSON.stringify(marks)}`);
+    return video.hls_url;
+  };
+  await until("there is something to play", isPlayable, 60, 50);
+  note("playable");
+  const first = await until("a picture is shown", () => page.evaluate(() => window.firstPicture), 60, 200);
   await sending.ended;
   await context.close();
   // Start the next round on an idle machine: the worker of a deleted job ends shortly.
@@ -96,7 +99,7 @@ for (let count = 0; count < Number(rounds); count += 1) {
 }
 const seconds = median(results.map(({ first }) => first)) / 1000;
 console.log(
-  `First picture in a browser ${seconds.toFixed(2)} s after the end of the upload (goal: ${GOAL_S} s); ` +
+  `${basename(clip)}: first picture in a browser ${seconds.toFixed(2)} s after the end of the upload (goal: ${GOAL_S} s); ` +
     `${cpus().length} processors, load ${loadavg()[0].toFixed(1)}`,
 );
 process.exit(0);

@@ -11,6 +11,7 @@ import { isMainThread, parentPort, Worker, workerData } from "node:worker_thread
 import { uploadRequest } from "./common/api.mjs";
 import { readArguments } from "./common/arguments.mjs";
 import { TestNode } from "./common/node.mjs";
+import { percentile } from "./common/statistics.mjs";
 import { pause } from "./common/wait.mjs";
 
 const PIECE = 64 * 1024;
@@ -34,7 +35,7 @@ async function main() {
   const seconds = (performance.now() - began) / 1000;
   checks.postMessage("stop");
   const [took] = await once(checks, "message");
-  const at = (share) => `${took[Math.min(took.length - 1, Math.floor(took.length * share))].toFixed(1)} ms`;
+  const at = (share) => `${percentile(took, share).toFixed(1)} ms`;
   console.log(`${uploads} uploads of ${(PIECE * PIECES) >> 20} MiB at once took ${seconds.toFixed(1)} s`);
   console.log(`health checks meanwhile, ${took.length}: p50 ${at(0.5)}, p99 ${at(0.99)}, slowest ${at(1)}`);
   process.exit(0);

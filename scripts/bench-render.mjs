@@ -7,10 +7,11 @@
 // in FOLDER, and `--quality` analyses them later.
 
 import { execFileSync } from "node:child_process";
-import { readFileSync, readdirSync, statSync, writeFileSync, appendFileSync, mkdirSync } from "node:fs";
+import { readFileSync, readdirSync, statSync, writeFileSync, mkdirSync } from "node:fs";
 import { loadavg, cpus } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { fetchJson } from "./common/api.mjs";
+import { downloadRendition, RUNGS } from "./common/ladder.mjs";
 import { TestNode } from "./common/node.mjs";
 import { run, temporaryFolder } from "./common/process.mjs";
 import { median } from "./common/statistics.mjs";
@@ -20,14 +21,17 @@ if (!program || !clip || (only && (!["--times", "--quality"].includes(only) || !
   console.error("usage: bench-render.mjs PROGRAM CLIP [--times FOLDER | --quality FOLDER]");
   process.exit(2);
 }
-// `own` has the x264 options of `worker/src/encoder.rs`, `crf` its quality, and `aim` the most bits that it uses.
+// The x264 options of `worker/src/encoder.rs`: those of all rungs, and the quality and options of each.
 const common = "mbtree=1:rc-lookahead=20:b-adapt=0:vbv-init=0.4:scenecut=0:aq-mode=2:aq-strength=0.7:deblock=1,1:deadzone-inter=16:deadzone-intra=11:dct-decimate=0:open-gop=0";
-const rungs = [
-  { name: "1080p", size: "1920x1080", kbps: 5000, aim: 4850, crf: 21, own: "bframes=2:b-pyramid=none:partitions=i8x8:subme=1" },
-  { name: "720p", size: "1280x720", kbps: 2800, aim: 2632, crf: 19, own: "bframes=2:b-pyramid=none:partitions=i8x8" },
-  { name: "360p", size: "640x360", kbps: 800, aim: 720, crf: 18, own: "bframes=3:partitions=i8x8:subme=2" },
-];
-const rounds = Number(process.env.ROUNDS ?? 1);
+const medium = { crf: 19, own: "bframes=2:b-pyramid=none:partitions=i8x8" };
+const settingsOf = {
+  "1080p": { crf: 21, own: "bframes=2:b-pyramid=none:partitions=i8x8:subme=1" },
+  "720p": medium,
+  "480p": medium,
+  "360p": { crf: 18, own: "bframes=3:partitions=i8x8:subme=2" },
+};
+const rungs = RUNGS.map((rung) => ({ ...rung, ...settingsOf[rung.name] }));
+const rounds = Number(process.env.ROUNDS ?? 3);
 const work = folder ?? temporaryFolder("bench");
 mkdirSync(work, { recursive: true });
 const seconds = (from) => Number(process.hrtime.bigint() - from) / 1e9;
@@ -67,17 +71,8 @@ const ours = async (keep) => {
   const base = new URL(video.hls_url, node.url);
   const results = [];
   for (const rung of rungs) {
-    const playlistUrl = new URL(`${rung.name}/media.m3u8`, base);
-    const playlist = await (await fetch(playlistUrl)).text();
     const file = join(work, `ours-${keep}-${rung.name}.mp4`);
-    const names = [playlist.match(/URI="([^"]+)"/)[1], ...playlist.split("\n").filter((line) => line && !line.startsWith("#"))];
-    let bytes = 0;
-    writeFileSync(file, "");
-    for (const name of names) {
-      const part = Buffer.from(await (await fetch(new URL(name, playlistUrl))).arrayBuffer());
-      bytes += part.length;
-      appendFileSync(file, part);
-    }
+    const bytes = await downloadRendition(base, rung.name, file);
     results.push({ ...rung, file, kbps: (bytes * 8) / duration / 1000 });
   }
   await node.remove();
@@ -90,7 +85,7 @@ const theirs = (what) => {
   const outputs = rungs.flatMap((rung, number) => {
     const folder = join(work, `${what}-${rung.name}`);
     mkdirSync(folder, { recursive: true });
-    const [rate, buffer] = [`${rung.aim}k`, `${rung.aim * 2}k`];
+    const [rate, buffer] = [`${rung.mostKbps}k`, `${rung.mostKbps * 2}k`];
     const settings =
       what === "veryfast"
         ? ["-preset", "veryfast", "-b:v", `${rung.kbps}k`]
@@ -102,11 +97,10 @@ const theirs = (what) => {
       join(folder, "media.m3u8"),
     ];
   });
+  const split = `[0:v]split=${rungs.length}${rungs.map((_, number) => `[s${number}]`).join("")}`;
+  const scales = rungs.map(({ size }, number) => `[s${number}]scale=${size}[v${number}]`);
   const start = process.hrtime.bigint();
-  execFileSync("ffmpeg", [
-    "-v", "error", "-y", "-i", clip, "-filter_complex",
-    "[0:v]split=3[v0][s1][s2];[s1]scale=1280:720[v1];[s2]scale=640:360[v2]", ...outputs,
-  ]);
+  execFileSync("ffmpeg", ["-v", "error", "-y", "-i", clip, "-filter_complex", [split, ...scales].join(";"), ...outputs]);
   const wall = seconds(start);
   const results = rungs.map((rung) => {
     const folder = join(work, `${what}-${rung.name}`);
@@ -118,7 +112,7 @@ const theirs = (what) => {
 };
 
 const times = async () => {
-  console.log(`${cpus().length} cores, load ${loadavg()[0].toFixed(2)}, clip of ${duration} s, rounds: ${rounds}`);
+  console.log(`${cpus().length} cores, load ${loadavg()[0].toFixed(2)}, ${basename(clip)} of ${duration} s, rounds: ${rounds}`);
   const runs = {
     same: { what: "ffmpeg with the same settings of x264", run: () => theirs("same") },
     reelmesh: { what: "reelmesh, upload to ready", run: () => ours("never") },
@@ -143,7 +137,7 @@ const times = async () => {
     console.log(`  ${what.padEnd(44)} ${median(rows.map(of)).toFixed(2)}   (aim: ${aim} or less${spread})`);
   };
   const [{ reelmesh, veryfast, same, kept }] = rows;
-  ratio("all encoded, of veryfast", "reelmesh", "veryfast", 0.6);
+  ratio("all encoded, of veryfast", "reelmesh", "veryfast", 0.4);
   ratio("all encoded, of the same settings", "reelmesh", "same", 1);
   if (kept.kept) ratio("top rung kept, of veryfast", "kept", "veryfast", 0.35);
   else console.log(`  the top rung is not kept: ${kept.because ?? "no reason given"}`);

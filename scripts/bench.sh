@@ -9,6 +9,12 @@ footage=${FOOTAGE:-target/footage}
 
 step() { printf '\n== %s\n' "$*"; }
 
+scripts/quality-clips.sh "$footage"
+clip=$footage/clip-60s-1080p30.mp4
+
+step "Library: start and memory with 1 000 000 videos; lists out of 100 000 during uploads and renders"
+node scripts/bench-library.mjs "$program" "$footage/kinds/talk.mp4" ${OLDER:+--older "$OLDER"}
+
 step "List: a filtered, sorted page of 50 out of 100 000 and 1 000 000 videos"
 target/release/examples/list_bench
 
@@ -33,15 +39,23 @@ node scripts/bench-pages.mjs "$program"
 step "Sign-in: a known name beside an unknown one, and lists while 100 people sign in"
 node scripts/bench-sign-in.mjs "$program"
 
-step "Render: 60 s of 1080p, three rungs"
-scripts/footage.sh "$footage"
-node scripts/bench-render.mjs "$program" "$footage/clip-60s-1080p30.mp4"
+step "Render: 60 s of 1080p, four rungs"
+node scripts/bench-render.mjs "$program" "$clip"
 
-step "Render: the same video on 1, 2 and 4 nodes, each with the same share of the processors"
-node scripts/bench-nodes.mjs "$program" "$footage/clip-60s-1080p30.mp4" || [ $? -eq 3 ]
+step "Bits of the ladder beside one bit rate for all, by SSIM and VMAF, for ten kinds of clips"
+node scripts/bench-quality.mjs "$program" "$footage/kinds"
+
+step "Render: the 60 s on 1, 2 and 4 nodes, each with the same share of the processors"
+node scripts/bench-nodes.mjs "$program" "$clip" || [ $? -eq 3 ]
 
 step "First picture in a browser after the end of an upload"
-node scripts/bench-first-frame.mjs "$program" "$footage/clip-60s-1080p30.mp4"
+for ending in mkv ts; do
+  ffmpeg -v error -y -i "$clip" -c copy "${clip%.mp4}.$ending"
+  node scripts/bench-first-frame.mjs "$program" "${clip%.mp4}.$ending"
+done
+
+step "First picture in a browser during the upload of an MP4 file"
+for _ in 1 2 3; do node scripts/early-test.mjs "$program" --by command; done
 
 step "A segment of 1 MB beside nginx; HTTP/3 beside HTTP/2"
 node scripts/bench-edge.mjs "$program"
@@ -51,7 +65,7 @@ scripts/store-test.sh --only-install moto
 node scripts/cdn-test.mjs "$program" s3
 
 step "Edit proxies, subclips, posters and sprite sheets beside ffmpeg"
-node scripts/bench-edit.mjs "$program" "$footage/clip-60s-1080p30.mp4" "$footage/long-gop-60s-1080p30.mp4"
+node scripts/bench-edit.mjs "$program" "$clip" "$footage/long-gop-60s-1080p30.mp4"
 
 step "Lighthouse, throttled telephone, on the library and on a video"
 node scripts/lighthouse.mjs "$program"

@@ -65,7 +65,17 @@ etcd_beside_us() {
   local fetch=(apt-get download -qq -o APT::Sandbox::User=root etcd-server)
   (cd target/etcd && { "${fetch[@]}" 2>/dev/null || { apt-get update -qq && "${fetch[@]}"; }; } && dpkg -x etcd-server_*.deb .)
 }
-case " $* " in *" bench "*) etcd_beside_us ;; esac
+
+# Debian has no program that computes VMAF; the ffmpeg in PyPI's imageio-ffmpeg does.
+vmaf_beside_us() {
+  [ -x target/vmaf/ffmpeg ] && return
+  need python3 "install Python 3 with pip"
+  echo "Unpacking from PyPI: imageio-ffmpeg"
+  mkdir -p target/vmaf
+  python3 -m pip download --quiet --no-deps --only-binary :all: --dest target/vmaf imageio-ffmpeg==0.8.2
+  (cd target/vmaf && python3 -m zipfile -e imageio_ffmpeg-*.whl . && install imageio_ffmpeg/binaries/ffmpeg-* ffmpeg && rm -r imageio_ffmpeg*)
+}
+case " $* " in *" bench "*) etcd_beside_us && vmaf_beside_us ;; esac
 
 # Unpacked, because installing it would start a service.
 prometheus_beside_us() {

@@ -27,6 +27,8 @@ struct Waited {
     behind_the_queue: Duration,
     /// From the loss of the leader to the first place of another one that was uploaded then.
     without_a_leader: Duration,
+    /// The part of it after the election.
+    with_the_new_leader: Duration,
     /// One round of the scheduler, in real time.
     round: Duration,
     jobs: u64,
@@ -77,11 +79,14 @@ async fn run(workers: u64, jobs: u64) -> Waited {
     let jobs = leader.read(waiting);
     let lost = Instant::now();
     cluster.kill(leader.node());
+    leader_of(&cluster).await;
+    let elected = Instant::now();
     urgent(&cluster, films + 2).await;
-    let without_a_leader = lost.elapsed();
+    let (without_a_leader, with_the_new_leader) = (lost.elapsed(), elected.elapsed());
     Waited {
         behind_the_queue,
         without_a_leader,
+        with_the_new_leader,
         round,
         jobs,
     }
@@ -183,8 +188,8 @@ fn check(workers: u64, jobs: u64) {
         round, jobs: left, ..
     } = waited;
     tell(&format!(
-        "{workers} workers, {left} jobs: {:?} behind the queue, {:?} after the loss of the leader, with its upload; a round of the scheduler takes {round:?}",
-        waited.behind_the_queue, waited.without_a_leader
+        "{workers} workers, {left} jobs: {:?} behind the queue, {:?} after the loss of the leader, with its upload, and {:?} after the election; a round of the scheduler takes {round:?}",
+        waited.behind_the_queue, waited.without_a_leader, waited.with_the_new_leader
     ));
     assert!(waited.jobs >= jobs / 2, "{waited:?}");
     assert!(

@@ -1,0 +1,231 @@
+//! Made-up records of a large library.
+
+use std::collections::BTreeSet;
+
+use catalog::command::UnitTotals;
+use catalog::generation::{Generation, Stage, UnitState};
+use catalog::labels::Labels;
+use catalog::snapshot::Record;
+use catalog::sorted_set::SortedSet;
+use catalog::video::{Status, Video};
+use protocol::failure::{Failure, FailureClass};
+use protocol::id::{BlobHash, GenerationId, NodeId, VideoId};
+use protocol::job::Unit;
+use protocol::level::Since;
+use protocol::media::{FrameRange, FrameRate, Rendition, Resolution};
+use protocol::probe::{AudioTrack, Probe, VideoTrack};
+use protocol::time::Timestamp;
+
+/// So many films of a minute, with what rendering them has left.
+pub(crate) fn records(videos: u64, name: fn(u64) -> String) -> impl Iterator<Item = Record> {
+    let films = move || (0..videos).map(move |number| video(number, name(number)));
+    let published = films().filter(|video| video.published.is_some());
+    let generations = published.map(|video| Record::Generation(generation(&video)));
+    films().map(Record::Video).chain(generations)
+}
+
+/// A library as it might be: most are ready, one in a hundred failed.
+fn video(number: u64, filename: String) -> Video {
+    let at = Timestamp::from_millis(1_700_000_000_000 + i64::try_from(number).unwrap_or(0) * 1000);
+    let scattered = scattered(number);
+    let status = match scattered % 100 {
+        0 => Status::Failed,
+        1..=4 => Status::Uploading,
+        5..=9 => Status::Rendering,
+        _ => Status::Ready,
+    };
+    let generation = GenerationId::derived(at, number, 1);
+    let failure = || {
+        Failure::new(
+            FailureClass::Input,
+            "not_a_video",
+            "The file is not a video.",
+            "",
+        )
+    };
+    let complete = status != Status::Uploading;
+    Video {
+        id: VideoId::derived(at, number, 0),
+        filename,
+        size_bytes: 4_000_000_000,
+        created_at: at,
+        upload: None,
+        blob: complete.then(|| BlobHash::of(&number.to_be_bytes())),
+        copies: if complete {
+            vec![NodeId(1)]
+        } else {
+            Vec::new()
+        },
+        probe: complete.then(|| Box::new(probe())),
+        published: (status == Status::Ready).then_some(generation),
+        building: (status == Status::Rendering).then_some(generation),
+        failure: (status == Status::Failed).then(|| Box::new(failure())),
+        status,
+        labels: Labels {
+            tags: [format!("Day {}", number % 20)]
+                .into_iter()
+                .chain(number.is_multiple_of(3).then(|| "B-roll".to_owned()))
+                .collect(),
+            bins: SortedSet::default(),
+        },
+        slots: BTreeSet::new(),
+        is_kept: false,
+        is_upload_terminated: Since::default(),
+        rules: Since::default(),
+        in_place: Since::default(),
+        shown_from: Since::default(),
+        project: Since::default(),
+    }
+}
+
+/// The published render of a film of a minute, in five pieces.
+fn generation(video: &Video) -> Generation {
+    let rendition = |name: &str, width, height, video_kbps| Rendition {
+        name: name.to_owned(),
+        resolution: Resolution { width, height },
+        video_kbps,
+        skipped: Since::default(),
+        codec: Since::default(),
+    };
+    let ranges = |cuts: &[u64]| -> Vec<FrameRange> {
+        let pairs = cuts.windows(2);
+        pairs
+            .map(|pair| FrameRange {
+                start: pair[0],
+                end: pair[1],
+            })
+            .collect()
+    };
+    let published = |unit| {
+        let totals = UnitTotals::default();
+        (unit, UnitState::Published { totals })
+    };
+    let units = (0..5).map(Unit::Piece).chain((0..3).map(Unit::Audio));
+    Generation {
+        id: video.published.expect("only of these"),
+        video: video.id,
+        created_at: video.created_at,
+        renditions: vec![
+            rendition("1080p", 1920, 1080, 5000),
+            rendition("720p", 1280, 720, 2800),
+            rendition("480p", 852, 480, 1500),
+            rendition("360p", 640, 360, 800),
+        ],
+        gop_frames: 50,
+        segment_frames: 150,
+        cuts: Vec::new(),
+        encoded_because: String::new(),
+        audio_kbps: 128,
+        sound: ranges(&[0, 150, 750, 1500]),
+        pieces: ranges(&[0, 300, 600, 900, 1200, 1500]),
+        units: units.chain([Unit::Stills]).map(published).collect(),
+        stage: Stage::Published,
+        has_subtitles: false,
+    }
+}
+
+/// A name as a slate makes it.
+pub(crate) fn reel(number: u64) -> String {
+    let scattered = scattered(number);
+    format!("Scene {:04}-Take-{}.mov", scattered >> 50, scattered % 1000)
+}
+
+/// A name as people make it: two to five words and a number.
+pub(crate) fn words(number: u64) -> String {
+    const WORDS: [&str; 32] = [
+        "Wedding",
+        "interview",
+        "B-Roll",
+        "final",
+        "River",
+        "harbour",
+        "drone",
+        "Mountain",
+        "kitchen",
+        "opening",
+        "goal",
+        "Städtetour",
+        "crowd",
+        "night",
+        "rain",
+        "Train",
+        "station",
+        "market",
+        "children",
+        "beach",
+        "sunset",
+        "speech",
+        "audience",
+        "piano",
+        "factory",
+        "welding",
+        "robot",
+        "forest",
+        "snow",
+        "Müller",
+        "garden",
+        "éclair",
+    ];
+    let mut scattered = scattered(number) >> 20;
+    let mut name = String::new();
+    for _ in 0..2 + scattered % 4 {
+        scattered /= 4;
+        name.push_str(WORDS[usize::try_from(scattered % 32).unwrap_or(0)]);
+        name.push([' ', '_'][usize::from(scattered.is_multiple_of(3))]);
+        scattered /= 32;
+    }
+    let extension = if number.is_multiple_of(5) {
+        "mp4"
+    } else {
+        "mov"
+    };
+    format!("{name}{:04}.{extension}", number % 10_000)
+}
+
+fn scattered(number: u64) -> u64 {
+    number.wrapping_mul(0x9e37_79b9_7f4a_7c15)
+}
+
+fn probe() -> Probe {
+    let size = Resolution {
+        width: 1920,
+        height: 1080,
+    };
+    Probe {
+        container: "mov".to_owned(),
+        web: protocol::probe::Web::default(),
+        video: VideoTrack {
+            codec: "prores".to_owned(),
+            coded: size,
+            display: size,
+            pixel_aspect: (1, 1),
+            rotation: 0,
+            frame_rate: FrameRate::new(25, 1).expect("not zero"),
+            variable_frame_rate: false,
+            frames: 15_000,
+            duration_ns: 600_000_000_000,
+            bit_depth: 10,
+            chroma: "4:2:2".to_owned(),
+            field_order: "progressive".to_owned(),
+            colorimetry: "bt709".to_owned(),
+            colour: protocol::probe::Colour::default(),
+            hdr: false,
+            random_access: true,
+        },
+        audio: vec![AudioTrack {
+            codec: "pcm".to_owned(),
+            channels: 2,
+            sample_rate: 48_000,
+            language: None,
+            duration_ns: 600_000_000_000,
+            label: None,
+            layout: "stereo".to_owned(),
+            sample_bits: 0,
+        }],
+        timecode: None,
+        reel: None,
+        found: protocol::probe::Found::default(),
+        remarks: Vec::new(),
+        subtitles: Vec::new(),
+    }
+}
