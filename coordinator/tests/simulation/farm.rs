@@ -10,7 +10,7 @@ use catalog::scheduler::{self, View};
 use catalog::settings::Settings;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command};
-use protocol::id::{NodeId, VideoId};
+use protocol::id::{JobId, NodeId, VideoId};
 use protocol::job::Priority;
 use tokio::time::{Instant, sleep};
 
@@ -25,7 +25,7 @@ const LONG_FRAMES: u64 = 450_001;
 struct Waited {
     /// From the wish that a film is urgent to its first place.
     behind_the_queue: Duration,
-    /// From the loss of the leader to the first place of another one that was uploaded then.
+    /// From the loss of the leader to the first place of a film that is made urgent then.
     without_a_leader: Duration,
     /// The part of it after the election.
     with_the_new_leader: Duration,
@@ -67,7 +67,9 @@ async fn run(workers: u64, jobs: u64) -> Waited {
     while !leader_of(&cluster).await.handle.read(busy) {
         sleep(Duration::from_millis(100)).await;
     }
-    let behind_the_queue = urgent(&cluster, films + 1).await;
+    let first = analysed(&cluster, films + 1).await;
+    let behind_the_queue = urgent(&cluster, first).await;
+    let second = analysed(&cluster, films + 2).await;
     let leader = leader_of(&cluster).await.handle;
     let round = leader.read(|catalog| {
         let (reports, now) = (world::fresh_vitals(catalog, catalog.at()), catalog.at());
@@ -80,9 +82,8 @@ async fn run(workers: u64, jobs: u64) -> Waited {
     let lost = Instant::now();
     cluster.kill(leader.node());
     leader_of(&cluster).await;
-    let elected = Instant::now();
-    urgent(&cluster, films + 2).await;
-    let (without_a_leader, with_the_new_leader) = (lost.elapsed(), elected.elapsed());
+    let with_the_new_leader = urgent(&cluster, second).await;
+    let without_a_leader = lost.elapsed();
     Waited {
         behind_the_queue,
         without_a_leader,
@@ -149,18 +150,21 @@ async fn probe(cluster: &Cluster, number: u64) {
     }
 }
 
-/// Uploads a film and says that it is urgent once its pieces wait. Returns the time until one of them is
-/// rendered.
-async fn urgent(cluster: &Cluster, number: u64) -> Duration {
+/// Uploads a film, and returns it and one of its jobs once a worker has analysed it.
+async fn analysed(cluster: &Cluster, number: u64) -> (VideoId, JobId) {
     upload(cluster, number).await;
     let video = world::video_id(number);
     let piece = |catalog: &Catalog| piece_of(catalog, video).map(|job| job.id);
-    let job = loop {
+    loop {
         if let Some(job) = leader_of(cluster).await.handle.read(piece) {
-            break job;
+            return (video, job);
         }
         sleep(Duration::from_millis(10)).await;
-    };
+    }
+}
+
+/// Says that a film is urgent. Returns the time until one of its pieces is rendered.
+async fn urgent(cluster: &Cluster, (video, job): (VideoId, JobId)) -> Duration {
     let set = SetPriority {
         job,
         priority: Priority::High,
@@ -188,12 +192,16 @@ fn check(workers: u64, jobs: u64) {
         round, jobs: left, ..
     } = waited;
     tell(&format!(
-        "{workers} workers, {left} jobs: {:?} behind the queue, {:?} after the loss of the leader, with its upload, and {:?} after the election; a round of the scheduler takes {round:?}",
+        "{workers} workers, {left} jobs: {:?} behind the queue, {:?} after the loss of the leader, of which {:?} after the election; a round of the scheduler takes {round:?}",
         waited.behind_the_queue, waited.without_a_leader, waited.with_the_new_leader
     ));
     assert!(waited.jobs >= jobs / 2, "{waited:?}");
     assert!(
         waited.behind_the_queue < Duration::from_secs(1),
+        "{waited:?}"
+    );
+    assert!(
+        waited.with_the_new_leader < Duration::from_secs(1),
         "{waited:?}"
     );
     assert!(
