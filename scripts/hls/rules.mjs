@@ -338,8 +338,8 @@ async function iframes(url, variant, reference, context) {
     const sample = part.samples[0];
     must(context, at, rest.length === 0 && sample.sync, "it is not one picture that decodes alone");
     must(context, at, part.mdat.body + sample.size === bytes.length, "the range does not end with its picture");
-    const picture = bytes.subarray(part.mdat.body, part.mdat.body + sample.size);
-    must(context, at, startsDecoding(init, picture), "it holds no IDR and no sequence header");
+    const coded = bytes.subarray(part.mdat.body, part.mdat.body + sample.size);
+    must(context, at, startsDecoding(init, coded), "it holds no IDR and no sequence header");
     const shown = part.time + sample.offset;
     must(context, at, Math.abs((shown * 1e6) / init.timescale - us) <= 1, `shown at ${shown}, listed at ${us} µs`);
     times.push(`${shown}/${init.timescale}`);
