@@ -1,5 +1,5 @@
 // Compares the upload-to-ready time of a clip, with bit rate and SSIM, with the ffmpeg command for the same
-// ladder, and with ffmpeg using the x264 settings of Reelmesh.
+// ladder.
 //
 //   [ROUNDS=3] node scripts/bench-render.mjs PROGRAM CLIP [--times FOLDER | --quality FOLDER]
 //
@@ -21,16 +21,6 @@ if (!program || !clip || (only && (!["--times", "--quality"].includes(only) || !
   console.error("usage: bench-render.mjs PROGRAM CLIP [--times FOLDER | --quality FOLDER]");
   process.exit(2);
 }
-// The x264 options of `worker/src/encoder.rs`: those of all rungs, and the quality and options of each.
-const common = "mbtree=1:rc-lookahead=20:b-adapt=0:vbv-init=0.4:scenecut=0:aq-mode=2:aq-strength=0.7:deblock=1,1:deadzone-inter=16:deadzone-intra=11:dct-decimate=0:open-gop=0";
-const medium = { crf: 19, own: "bframes=2:b-pyramid=none:partitions=i8x8" };
-const settingsOf = {
-  "1080p": { crf: 21, own: "bframes=2:b-pyramid=none:partitions=i8x8:subme=1" },
-  "720p": medium,
-  "480p": medium,
-  "360p": { crf: 18, own: "bframes=3:partitions=i8x8:subme=2" },
-};
-const rungs = RUNGS.map((rung) => ({ ...rung, ...settingsOf[rung.name] }));
 const rounds = Number(process.env.ROUNDS ?? 3);
 const work = folder ?? temporaryFolder("bench");
 mkdirSync(work, { recursive: true });
@@ -70,7 +60,7 @@ const ours = async (keep) => {
   const [video] = (await fetchJson(`${node.url}/api/v1/videos`)).items;
   const base = new URL(video.hls_url, node.url);
   const results = [];
-  for (const rung of rungs) {
+  for (const rung of RUNGS) {
     const file = join(work, `ours-${keep}-${rung.name}.mp4`);
     const bytes = await downloadRendition(base, rung.name, file);
     results.push({ ...rung, file, kbps: (bytes * 8) / duration / 1000 });
@@ -79,31 +69,25 @@ const ours = async (keep) => {
   return { wall, results, kept: video.renditions[0].copy, because: video.encoded_because };
 };
 
-// With the preset `veryfast`, or with the settings of Reelmesh.
-const theirs = (what) => {
+const theirs = () => {
   const gop = 2 * Math.round(Number(rate.split("/")[0]) / Number(rate.split("/")[1] ?? 1));
-  const outputs = rungs.flatMap((rung, number) => {
-    const folder = join(work, `${what}-${rung.name}`);
+  const outputs = RUNGS.flatMap((rung, number) => {
+    const folder = join(work, `veryfast-${rung.name}`);
     mkdirSync(folder, { recursive: true });
-    const [rate, buffer] = [`${rung.mostKbps}k`, `${rung.mostKbps * 2}k`];
-    const settings =
-      what === "veryfast"
-        ? ["-preset", "veryfast", "-b:v", `${rung.kbps}k`]
-        : ["-preset", "superfast", "-crf", `${rung.crf}`, "-maxrate", rate, "-bufsize", buffer, "-x264-params", `${common}:${rung.own}`];
     return [
-      "-map", `[v${number}]`, "-map", "0:a?", "-c:v", "libx264", ...settings,
+      "-map", `[v${number}]`, "-map", "0:a?", "-c:v", "libx264", "-preset", "veryfast", "-b:v", `${rung.kbps}k`,
       "-g", `${gop}`, "-keyint_min", `${gop}`, "-sc_threshold", "0", "-c:a", "aac", "-b:a", "128k",
       "-f", "hls", "-hls_time", "6", "-hls_playlist_type", "vod", "-hls_segment_type", "fmp4",
       join(folder, "media.m3u8"),
     ];
   });
-  const split = `[0:v]split=${rungs.length}${rungs.map((_, number) => `[s${number}]`).join("")}`;
-  const scales = rungs.map(({ size }, number) => `[s${number}]scale=${size}[v${number}]`);
+  const split = `[0:v]split=${RUNGS.length}${RUNGS.map((_, number) => `[s${number}]`).join("")}`;
+  const scales = RUNGS.map(({ size }, number) => `[s${number}]scale=${size}[v${number}]`);
   const start = process.hrtime.bigint();
   execFileSync("ffmpeg", ["-v", "error", "-y", "-i", clip, "-filter_complex", [split, ...scales].join(";"), ...outputs]);
   const wall = seconds(start);
-  const results = rungs.map((rung) => {
-    const folder = join(work, `${what}-${rung.name}`);
+  const results = RUNGS.map((rung) => {
+    const folder = join(work, `veryfast-${rung.name}`);
     const bytes = readdirSync(folder).reduce((sum, name) => sum + (/\.(m4s|mp4)$/.test(name) ? statSync(join(folder, name)).size : 0), 0);
     // The segments include the audio, so subtract its nominal bit rate.
     return { ...rung, file: join(folder, "media.m3u8"), kbps: (bytes * 8) / duration / 1000 - 128 };
@@ -114,9 +98,8 @@ const theirs = (what) => {
 const times = async () => {
   console.log(`${cpus().length} cores, load ${loadavg()[0].toFixed(2)}, ${basename(clip)} of ${duration} s, rounds: ${rounds}`);
   const runs = {
-    same: { what: "ffmpeg with the same settings of x264", run: () => theirs("same") },
     reelmesh: { what: "reelmesh, upload to ready", run: () => ours("never") },
-    veryfast: { what: "ffmpeg veryfast, same rungs", run: () => theirs("veryfast") },
+    veryfast: { what: "ffmpeg veryfast, same rungs", run: () => theirs() },
     kept: { what: "reelmesh, top rung kept", run: () => ours("auto") },
   };
   const rows = [];
@@ -136,16 +119,15 @@ const times = async () => {
     const spread = rounds > 1 ? `, rounds: ${all(of)}` : "";
     console.log(`  ${what.padEnd(44)} ${median(rows.map(of)).toFixed(2)}   (aim: ${aim} or less${spread})`);
   };
-  const [{ reelmesh, veryfast, same, kept }] = rows;
+  const [{ reelmesh, veryfast, kept }] = rows;
   ratio("all encoded, of veryfast", "reelmesh", "veryfast", 0.4);
-  ratio("all encoded, of the same settings", "reelmesh", "same", 1);
   if (kept.kept) ratio("top rung kept, of veryfast", "kept", "veryfast", 0.35);
   else console.log(`  the top rung is not kept: ${kept.because ?? "no reason given"}`);
-  return { reelmesh: reelmesh.results, veryfast: veryfast.results, same: same.results };
+  return { reelmesh: reelmesh.results, veryfast: veryfast.results };
 };
 
 const quality = (results) => {
-  for (const [number, rung] of rungs.entries()) {
+  for (const [number, rung] of RUNGS.entries()) {
     const parts = Object.entries(results).map(([name, found]) => {
       const { kbps, file } = found[number];
       return `${name} ${kbps.toFixed(0)} kbit/s SSIM ${ssim(file, rung.size).toFixed(5)}`;

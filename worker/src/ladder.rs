@@ -45,7 +45,7 @@ pub(super) fn run(
     };
     let mut rest = task.clone();
     rest.renditions.retain(|rendition| !is_done(rendition));
-    let pipeline = pipeline::of(&rest)?;
+    let pipeline = pipeline::of(&rest, &task.renditions)?;
     let begun = &opening.tracks;
     let (mut manifest, _) = run_pipeline(&rest, &pipeline, input, output, progress, false, begun)?;
     if opening.is_whole {

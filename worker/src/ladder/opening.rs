@@ -27,7 +27,7 @@ pub(super) fn render(task: &LadderTask, input: &str, output: &Output) -> Result<
     let Some(first) = of(task) else {
         return Ok(Opening::default());
     };
-    let pipeline = pipeline::of(&first)?;
+    let pipeline = pipeline::of(&first, &task.renditions)?;
     let (manifest, _) = run_pipeline(&first, &pipeline, input, output, &mut |_, _| (), false, &[])?;
     let Manifest {
         tracks, captions, ..

@@ -69,9 +69,12 @@ impl KeyframeInterval {
 /// The pipeline of `task`: one sink for each rendition, in order, and one for the thumbnails.
 /// Frames stay in device memory if possible.
 ///
+/// If `task` has only some of the renditions of `ladder`, frames are scaled by way of the others, so that
+/// they are the same as in the whole ladder.
+///
 /// # Errors
 /// An unsupported container or codec, or no renditions.
-pub(crate) fn of(task: &LadderTask) -> Result<Pipeline, Error> {
+pub(super) fn of(task: &LadderTask, ladder: &[Rendition]) -> Result<Pipeline, Error> {
     let (probe, renditions) = (&task.probe, &task.renditions);
     let keys = if task.keys.is_empty() {
         KeyframeInterval::fixed(task.gop_frames)
@@ -88,7 +91,7 @@ pub(crate) fn of(task: &LadderTask) -> Result<Pipeline, Error> {
             cells.map(|cells| sprites::branch_on_device(renditions.len(), cells, task.encoder));
         (pipeline, branch)
     } else {
-        let pipeline = describe(probe, renditions, keys, task.threads, task.encoder)?;
+        let pipeline = describe_part(probe, ladder, renditions, keys, task.threads, task.encoder)?;
         let branch = cells.map(|cells| sprites::branch(renditions.len(), cells));
         (pipeline, branch)
     };
@@ -111,7 +114,19 @@ pub(crate) fn describe(
     threads: u16,
     encoder: Encoder,
 ) -> Result<Pipeline, Error> {
-    let first = renditions.first().ok_or(Error::NoRenditions)?;
+    describe_part(probe, renditions, renditions, keys, threads, encoder)
+}
+
+/// Scales to each size of `ladder`, and encodes those that are in `renditions`.
+fn describe_part(
+    probe: &Probe,
+    ladder: &[Rendition],
+    renditions: &[Rendition],
+    keys: KeyframeInterval,
+    threads: u16,
+    encoder: Encoder,
+) -> Result<Pipeline, Error> {
+    let first = ladder.first().ok_or(Error::NoRenditions)?;
     let video = &probe.video;
     source(&probe.container)?;
     let mut text = format!(
@@ -123,26 +138,28 @@ pub(crate) fn describe(
         upright(video.rotation),
         crop_to_even(video, first),
     );
+    // Four frames are enough for the encoders to run in parallel. x264 buffers its own look-ahead,
+    // and the branches never join again, so they cannot deadlock.
+    let queue = "queue max-size-buffers=4 max-size-bytes=0 max-size-time=0";
+    let mut steps = ladder.iter().enumerate();
     for (index, rendition) in renditions.iter().enumerate() {
-        // Four frames are enough for the encoders to run in parallel. x264 buffers its own
-        // look-ahead, and the branches never join again, so they cannot deadlock.
-        let queue = "queue max-size-buffers=4 max-size-bytes=0 max-size-time=0";
         if index > 0 {
             let _ = write!(text, " tee{}. ! {queue} ! ", index - 1);
         }
+        for (step, size) in steps.by_ref() {
+            let is_8_bit = step > 0 || !is_progressive(video) || !needs_tone_mapping(video);
+            let _ = write!(text, "{} ! ", scale(size, is_8_bit));
+            // Tone mapping costs least after scaling.
+            if step == 0 && is_progressive(video) {
+                text.push_str(&to_sdr(video));
+            }
+            if size == rendition {
+                break;
+            }
+        }
         let _ = write!(
             text,
-            "{} ! {}tee name=tee{index} tee{index}. ! {queue} ! {}{}{} ! appsink name={} sync=false async=false max-buffers=8",
-            scale(
-                rendition,
-                index > 0 || !is_progressive(video) || !needs_tone_mapping(video)
-            ),
-            // Tone mapping costs least after scaling.
-            if index == 0 && is_progressive(video) {
-                to_sdr(video)
-            } else {
-                String::new()
-            },
+            "tee name=tee{index} tee{index}. ! {queue} ! {}{}{} ! appsink name={} sync=false async=false max-buffers=8",
             fewer_frames(index, rendition, video, ""),
             encoder::format(encoder::of(rendition, encoder)),
             encoder::element(
@@ -424,6 +441,22 @@ pub(crate) mod tests {
             ),
         );
         assert_eq!(text(&probe(), &renditions, 2), expected);
+    }
+
+    #[test]
+    fn a_part_of_a_ladder_is_scaled_like_the_whole() {
+        let ladder = [
+            rendition("1080p", 1920, 1080, 5000),
+            rendition("720p", 1280, 720, 2800),
+            rendition("360p", 640, 360, 800),
+        ];
+        let keys = KeyframeInterval::fixed(60);
+        let part = describe_part(&probe(), &ladder, &ladder[2..], keys, 2, Encoder::X264);
+        let text = part.expect("offered").text;
+        let steps = ["height=1080", "height=720", "height=360", "name=encoder0"];
+        let places: Vec<_> = steps.iter().map(|step| text.find(step)).collect();
+        assert!(places[0].is_some() && places.is_sorted(), "{text}");
+        assert_eq!(text.matches("x264enc").count(), 1, "{text}");
     }
 
     #[test]
