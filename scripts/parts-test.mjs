@@ -20,7 +20,9 @@ const [given, program] = readArguments(usage, { seconds: 120, clip: "", again: "
 const BESIDE = 0.1;
 const CHUNK = 4 << 20;
 
-const settings = '[limits]\ndisk_reserve = "64MiB"\n[cluster]\ncopies = 1\n';
+// Widths that are multiples of 128: with others, x264 does not write the same bytes twice on processors with AVX-512.
+const rungs = [720, 432, 360].map((height) => `{ height = ${height}, video_kbps = ${height * 3} }`);
+const settings = `[limits]\ndisk_reserve = "64MiB"\n[cluster]\ncopies = 1\n[render]\nladder = [${rungs}]\n`;
 const cluster = await TestCluster.start(program, ["a", "b", "c"], settings);
 const [holder, ...others] = cluster.nodes;
 for (const node of cluster.nodes) await node.encoders();
