@@ -141,7 +141,7 @@ const proxies = async (video, source) => {
       await fetch(`${url}/api/v1/proxies/${result.id}`, { method: "DELETE" });
       return result;
     };
-    const other = () => ffmpeg(join(work, `ffmpeg-${preset}.mov`), "-i", source, "-vf", size, ...args);
+    const other = () => ffmpeg(join(work, `ffmpeg-${preset}.mov`), "-i", source, "-fps_mode", "passthrough", "-vf", size, ...args);
     const [one, two] = await inTurns(ours, other);
     ratio(preset, await show(`proxy ${preset}, proof included`, one, source), await show(`ffmpeg ${preset}`, two, source), 1);
   }
