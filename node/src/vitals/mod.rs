@@ -1,6 +1,6 @@
 //! Node status reports: load, memory, disk space and progress of replication.
 //!
-//! Each node reports to the leader every two seconds and receives the reports of all others. They
+//! Each node reports to the leader every two seconds and receives those that it needs. Reports
 //! do not go through the Raft log: a lost report is replaced by the next one.
 
 mod availability;
