@@ -30,8 +30,12 @@ pub struct Level(u8);
 impl Level {
     /// What commit `464a10b` writes and reads.
     pub const FIRST: Self = Self(1);
+    /// What commit `f5b1a520` writes and reads.
+    pub const SECOND: Self = Self(2);
+    /// Not released yet, so it can still be extended.
+    pub const THIRD: Self = Self(3);
     /// The newest level of this program.
-    pub const NEWEST: Self = Self(2);
+    pub const NEWEST: Self = Self::THIRD;
 
     pub const fn new(number: u8) -> Self {
         Self(number)
