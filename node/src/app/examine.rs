@@ -124,7 +124,7 @@ async fn directory(provider: &oidc::Provider, page: Option<String>) -> Seen {
         )),
         Err(error) => failed(
             error.to_string(),
-            "correct [oidc] in cluster.toml; docs/people.md describes each key",
+            "correct [oidc] in cluster.toml; docs/single-sign-on.md describes each key",
         ),
     }
 }
