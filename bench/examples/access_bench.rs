@@ -11,10 +11,11 @@ use anyhow::Context as _;
 use axum::Router;
 use catalog::Command;
 use catalog::access::{AccessCommand, CreateApiToken, Scope};
+use catalog::by::Caller;
 use catalog::command::CompleteUpload;
 use catalog::people::{CreatePerson, CreateProject, PeopleCommand};
 use catalog::upload::OpenUpload;
-use coordinator::raft::{Handle, caller};
+use coordinator::raft::Handle;
 use http_body_util::{BodyExt as _, Empty};
 use hyper::Request;
 use hyper::client::conn::http1;
@@ -67,13 +68,13 @@ async fn fill(catalog: &Handle, videos: u64, sizes: &[u64]) -> anyhow::Result<()
         is_admin: true,
         invitation: None,
     });
-    catalog.propose(people(admin)).await?;
+    catalog.propose(Caller::Node, people(admin)).await?;
     for number in 0..PROJECTS {
         let create = PeopleCommand::CreateProject(CreateProject {
             project: project(number),
             name: format!("Film {number}"),
         });
-        catalog.propose(people(create)).await?;
+        catalog.propose(Caller::Node, people(create)).await?;
     }
     for &size in sizes {
         let levels: BTreeMap<_, _> = (0..size)
@@ -89,7 +90,9 @@ async fn fill(catalog: &Handle, videos: u64, sizes: &[u64]) -> anyhow::Result<()
             quota_bytes: None,
             scope: Since(scope),
         });
-        catalog.propose(Command::Access(create)).await?;
+        catalog
+            .propose(Caller::Node, Command::Access(create))
+            .await?;
     }
     for number in 0..videos {
         let at = Timestamp::from_millis(1_700_000_000_000);
@@ -102,13 +105,18 @@ async fn fill(catalog: &Handle, videos: u64, sizes: &[u64]) -> anyhow::Result<()
             size_bytes: 4_000_000_000,
             node: ME,
         });
-        caller::in_project(ME, project(number % PROJECTS), catalog.propose(open)).await?;
+        catalog
+            .propose(
+                Caller::Node.in_project(ME, project(number % PROJECTS)),
+                open,
+            )
+            .await?;
         let complete = Command::CompleteUpload(CompleteUpload {
             upload,
             blob: BlobHash::of(&number.to_be_bytes()),
             node: ME,
         });
-        catalog.propose(complete).await?;
+        catalog.propose(Caller::Node, complete).await?;
     }
     Ok(())
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use catalog::Command;
+use catalog::by::Caller;
 use coordinator::raft::{Handle, NoPeers, Options, open};
 use protocol::id::{NodeId, VideoId};
 use protocol::time::Timestamp;
@@ -24,7 +25,11 @@ async fn propose(handle: Handle, end: Instant) -> Vec<Duration> {
     let mut took = Vec::new();
     while Instant::now() < end {
         let start = Instant::now();
-        drop(handle.propose(Command::DeleteVideo { video }).await);
+        drop(
+            handle
+                .propose(Caller::Node, Command::DeleteVideo { video })
+                .await,
+        );
         took.push(start.elapsed());
     }
     took

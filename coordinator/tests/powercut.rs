@@ -15,6 +15,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, bail, ensure};
+use catalog::by::Caller;
 use catalog::node::{Node, Role};
 use coordinator::raft::{
     Batch, Durability, Error, NoPeers, OpenError, Options, open, open_storage, types,
@@ -483,7 +484,7 @@ fn write_commands(dir: &Path, how: &str) -> Result<ExitCode> {
     runtime().block_on(async {
         let (handle, service) = open(options, NoPeers).await?;
         for id in 0.. {
-            if handle.propose(announce(id)).await.is_err() {
+            if handle.propose(Caller::Node, announce(id)).await.is_err() {
                 break;
             }
             say(&format!("entry {id}"));

@@ -6,6 +6,7 @@
 
 #![expect(clippy::print_stderr, reason = "a test program without a harness")]
 
+use catalog::by::Caller;
 use catalog::command::{AssignJob, CompleteUpload, ReleaseJob};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -466,7 +467,10 @@ impl Site {
                 node: NODE,
             }),
         ] {
-            catalogue.propose(command).await.expect("accepted");
+            catalogue
+                .propose(Caller::Node, command)
+                .await
+                .expect("accepted");
         }
         let (rest, resting) = watch::channel(None);
         let options = node::jobs::Options {
@@ -518,7 +522,7 @@ impl Site {
                 node: NODE,
                 lease_until: wall_clock() + Span::from_secs(2),
             });
-            match self.catalogue.propose(command).await {
+            match self.catalogue.propose(Caller::Node, command).await {
                 Ok(_) => return job,
                 // The job is not due yet.
                 Err(_) => tokio::time::sleep(Duration::from_millis(20)).await,
@@ -661,7 +665,10 @@ async fn jobs_are_let_go() {
     let reason = "the lease lapsed".to_owned();
     let job = piece;
     let command = Command::ReleaseJob(ReleaseJob { job, epoch, reason });
-    site.catalogue.propose(command).await.expect("accepted");
+    site.catalogue
+        .propose(Caller::Node, command)
+        .await
+        .expect("accepted");
     process_ends(&first_pid).await;
     progress
         .wait_for(|running| !running.contains_key(&piece))

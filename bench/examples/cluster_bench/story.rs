@@ -1,5 +1,6 @@
 //! What is written and read: notes on a video, each of 256 bytes, each client his own.
 
+use catalog::by::Caller;
 use catalog::command::{AssignJob, CompleteUpload, FinishJob};
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -38,44 +39,55 @@ fn marker(client: u64) -> MarkerId {
 pub(crate) async fn tell(catalog: &Handle) -> anyhow::Result<()> {
     let (at, node) = (Timestamp::from_millis(1), NodeId(1));
     catalog
-        .propose(Command::AnnounceNode {
-            node: Box::new(announced(node)),
-        })
+        .propose(
+            Caller::Node,
+            Command::AnnounceNode {
+                node: Box::new(announced(node)),
+            },
+        )
         .await?;
     let (upload, video) = (UploadId::derived(at, 1, 1), VideoId::derived(at, 1, 2));
     catalog
-        .propose(Command::OpenUpload(OpenUpload {
-            upload,
-            video,
-            filename: "measured.mov".to_owned(),
-            size_bytes: 1,
-            node,
-        }))
+        .propose(
+            Caller::Node,
+            Command::OpenUpload(OpenUpload {
+                upload,
+                video,
+                filename: "measured.mov".to_owned(),
+                size_bytes: 1,
+                node,
+            }),
+        )
         .await?;
     let blob = BlobHash::of(b"measured");
     catalog
-        .propose(Command::CompleteUpload(CompleteUpload {
-            upload,
-            blob,
-            node,
-        }))
+        .propose(
+            Caller::Node,
+            Command::CompleteUpload(CompleteUpload { upload, blob, node }),
+        )
         .await?;
     let job = catalog.read(|catalog| catalog.jobs().next().map(|job| job.id));
     let job = job.context("nobody wants to look into the video")?;
     catalog
-        .propose(Command::AssignJob(AssignJob {
-            job,
-            node,
-            lease_until: now() + Span::from_secs(60),
-        }))
+        .propose(
+            Caller::Node,
+            Command::AssignJob(AssignJob {
+                job,
+                node,
+                lease_until: now() + Span::from_secs(60),
+            }),
+        )
         .await?;
     catalog
-        .propose(Command::FinishJob(FinishJob {
-            job,
-            epoch: 1,
-            node,
-            result: JobResult::Probe(Box::new(probe()?)),
-        }))
+        .propose(
+            Caller::Node,
+            Command::FinishJob(FinishJob {
+                job,
+                epoch: 1,
+                node,
+                result: JobResult::Probe(Box::new(probe()?)),
+            }),
+        )
         .await?;
     for client in 0..CLIENTS {
         let create = ReviewCommand::CreateMarker(CreateMarker {
@@ -91,7 +103,9 @@ pub(crate) async fn tell(catalog: &Handle) -> anyhow::Result<()> {
             is_shared: Since::default(),
             carried: Since::default(),
         });
-        catalog.propose(Command::Review(create)).await?;
+        catalog
+            .propose(Caller::Node, Command::Review(create))
+            .await?;
     }
     Ok(())
 }
@@ -164,7 +178,7 @@ pub(crate) fn change(client: u64, turn: u64) -> Command {
 }
 
 pub(crate) async fn write(catalog: &Handle, client: u64, turn: u64) -> anyhow::Result<()> {
-    catalog.propose(change(client, turn)).await?;
+    catalog.propose(Caller::Node, change(client, turn)).await?;
     Ok(())
 }
 

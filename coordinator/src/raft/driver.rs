@@ -8,6 +8,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use catalog::by::Caller;
 use futures::future::BoxFuture;
 use futures::{StreamExt, stream};
 use protocol::id::NodeId;
@@ -151,7 +152,10 @@ fn millis(time: Duration) -> u64 {
 }
 
 async fn propose(catalog: &Handle, decision: Decision) -> Result<(), Error> {
-    match catalog.propose(Command::from(decision.clone())).await {
+    match catalog
+        .propose(Caller::Node, Command::from(decision.clone()))
+        .await
+    {
         Ok(_) => {
             debug!(?decision, "decided");
             Ok(())
@@ -227,7 +231,10 @@ mod tests {
         }
 
         async fn propose(&self, command: Command) {
-            self.handle.propose(command).await.expect("accepted");
+            self.handle
+                .propose(Caller::Node, command)
+                .await
+                .expect("accepted");
         }
 
         /// Adds a node, and a video whose original is stored on it.

@@ -19,12 +19,14 @@ use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::{error, info};
 
+use catalog::by::Caller;
 use catalog::{Catalog, Command, Effect, Rejection, Reply, Request};
 
 use super::batcher::{self, Proposal};
 use super::blocking::blocking;
 use super::clock::{ClockOff, Clocks};
 use super::contact::Contact;
+use super::keyed;
 use super::level::Promise;
 use super::log_store::LogStore;
 use super::machine::Replica;
@@ -37,7 +39,6 @@ use super::snapshots::Snapshots;
 use super::types::Raft;
 use super::wire::Failed;
 use super::{COMMIT_WITHIN, Clock, Pace};
-use super::{caller, keyed};
 
 pub use super::error::Error;
 
@@ -216,8 +217,8 @@ impl Handle {
         }
     }
 
-    /// Commits `command` on a majority of voters and returns its reply. It is carried out only
-    /// once, even if it has to be sent to several leaders in turn.
+    /// Commits `command` for `caller` on a majority of voters and returns its reply. It is carried
+    /// out only once, even if it has to be sent to several leaders in turn.
     ///
     /// Calling this again after a timeout is a new request. Its effect is then only limited by the
     /// ids and epochs in the command.
@@ -225,7 +226,7 @@ impl Handle {
     /// # Errors
     /// [`Error::Rejected`] if the catalogue refuses, also a command over 64 KiB;
     /// [`Error::Timeout`] leaves open whether it took effect.
-    pub fn propose(&self, command: Command) -> BoxFuture<'_, Result<Reply, Error>> {
+    pub fn propose(&self, caller: Caller, command: Command) -> BoxFuture<'_, Result<Reply, Error>> {
         Box::pin(async move {
             // Kept until the reply arrives or the caller is dropped.
             let asking = match &self.inner.backend {
@@ -237,7 +238,7 @@ impl Handle {
             let request = Request {
                 id: open.as_ref().map(|open| open.id),
                 once: keyed::next(),
-                by: Since(caller::current()),
+                by: Since(caller.by()),
                 command,
             };
             let level_of = |request: &Request| match &request.command {

@@ -9,6 +9,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use catalog::by::Caller;
 use catalog::level::RaiseLevel;
 use catalog::{Catalog, Command, Rejection};
 use futures::future::{BoxFuture, try_join_all};
@@ -80,7 +81,7 @@ impl Handle {
 
     async fn propose_level(&self, to: Level, nodes: BTreeSet<NodeId>) -> Result<(), Error> {
         let raise = Command::RaiseLevel(Only(RaiseLevel { to, nodes }));
-        self.propose(raise).await.map(drop)
+        self.propose(Caller::Node, raise).await.map(drop)
     }
 
     /// Waits for a level that a new cluster is about to begin, so that its first commands are not

@@ -14,7 +14,6 @@ pub mod handle;
 pub mod driver;
 
 mod batcher;
-pub mod caller;
 mod clock;
 mod clock_watch;
 mod contact;

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use catalog::by::Caller;
 use catalog::rule::RuleCommand;
 use catalog::{Catalog, Command};
 use futures::future::BoxFuture;
@@ -46,7 +47,7 @@ async fn look(catalog: Handle) {
 async fn apply(catalog: &Handle) -> Result<(), Error> {
     for due in catalog.read(Catalog::due_by_rules) {
         let command = Command::Rule(Only(RuleCommand::Apply(due)));
-        match catalog.propose(command).await {
+        match catalog.propose(Caller::Node, command).await {
             Ok(_) => {}
             // The rule was changed meanwhile; the next search sees that.
             Err(Error::Rejected(rejection)) => warn!(%rejection, "a rule was not applied"),
@@ -81,7 +82,10 @@ mod tests {
             is_for_past: true,
             priority: Priority::Low,
         }));
-        catalog.propose(Command::Rule(Only(put))).await.unwrap();
+        catalog
+            .propose(Caller::Node, Command::Rule(Only(put)))
+            .await
+            .unwrap();
         let before = *catalog.changes().borrow();
         sleep(Duration::from_mins(5)).await;
         assert_eq!(*catalog.changes().borrow(), before);

@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicI64, AtomicU8, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use catalog::by::Caller;
 use catalog::node::{Node, Role};
 use catalog::{Catalog, Command, invariant};
 use coordinator::raft::driver;
@@ -701,7 +702,7 @@ async fn announce(handle: Handle, id: NodeId, address: String, levels: Levels, r
     let command = Command::AnnounceNode {
         node: Box::new(node),
     };
-    while handle.propose(command.clone()).await.is_err() {
+    while handle.propose(Caller::Node, command.clone()).await.is_err() {
         sleep(Duration::from_millis(500)).await;
     }
 }

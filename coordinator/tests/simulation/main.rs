@@ -21,6 +21,7 @@ mod work;
 #[path = "../../../catalog/tests/catalog/world/mod.rs"]
 mod world;
 
+use catalog::by::Caller;
 use catalog::command::{CompleteUpload, RenameVideo};
 use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -296,7 +297,7 @@ async fn upgrade(cluster: &Cluster, history: &History, asks: bool) {
                     contact.handle.raise_level(next).await
                 } else {
                     let raise = Command::RaiseLevel(Only(RaiseLevel { to: next, nodes }));
-                    contact.handle.propose(raise).await.map(drop)
+                    contact.handle.propose(Caller::Node, raise).await.map(drop)
                 }
             };
             let raised = contact.stop.run_until_cancelled(raise).await;
@@ -443,7 +444,11 @@ async fn another_address(cluster: &Cluster) {
             sleep(Duration::from_secs(1)).await;
             let known = leader.read(|catalog| catalog.node(node).map(|node| (**node).clone()));
             let node = Box::new(known.expect("a member"));
-            drop(leader.propose(Command::AnnounceNode { node }).await);
+            drop(
+                leader
+                    .propose(Caller::Node, Command::AnnounceNode { node })
+                    .await,
+            );
         }
         if !is_reached() {
             let leader = leader.node();
@@ -486,7 +491,7 @@ async fn lost_majority(cluster: &Cluster) {
         if let Some(leader) = alone.leader() {
             shared.violation(format!("node {left} is alone and names {leader} as leader"));
         }
-        let refused = alone.propose(rename(0, 1)).await;
+        let refused = alone.propose(Caller::Node, rename(0, 1)).await;
         if !matches!(
             refused,
             Err(Error::NotLeader { leader: None } | Error::Timeout)
@@ -587,7 +592,7 @@ async fn prepare(cluster: &Cluster) {
 async fn insist(cluster: &Cluster, command: Command) {
     loop {
         if let Some(contact) = cluster.leader() {
-            match contact.handle.propose(command.clone()).await {
+            match contact.handle.propose(Caller::Node, command.clone()).await {
                 Ok(_) | Err(Error::Rejected(_)) => return,
                 Err(_) => {}
             }
@@ -644,7 +649,7 @@ async fn write(
 ) -> bool {
     let node = contact.handle.node();
     let began = cluster.note(&format!("write {key} {value} at {node}"));
-    let proposed = contact.handle.propose(rename(key, value));
+    let proposed = contact.handle.propose(Caller::Node, rename(key, value));
     let told = match contact.stop.run_until_cancelled(proposed).await {
         Some(Ok(_)) => Told::Done,
         Some(Err(Error::NotLeader { .. })) => Told::Refused,
@@ -728,7 +733,7 @@ impl Client {
         for command in [open, complete] {
             let done = contact
                 .stop
-                .run_until_cancelled(contact.handle.propose(command))
+                .run_until_cancelled(contact.handle.propose(Caller::Node, command))
                 .await;
             if !matches!(done, Some(Ok(_))) {
                 return false;

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use catalog::by::{By, Who};
+use catalog::by::{By, Caller, Who};
 use catalog::command::RenameVideo;
 use catalog::people::{
     Act, ChangePerson, CreatePerson, CreateProject, Member, MoveVideos, PeopleCommand, SetMember,
@@ -11,7 +11,7 @@ use catalog::people::{
 };
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command, Rejection};
-use coordinator::raft::{Error, caller};
+use coordinator::raft::Error;
 use protocol::id::{NodeId, PersonId, ProjectId, VideoId};
 use protocol::level::{Level, Only};
 use protocol::people::AccessLevel;
@@ -120,7 +120,7 @@ async fn one(cluster: &Cluster, person: PersonId, number: u64) -> u64 {
         let Some(leader) = cluster.leader() else {
             return 0;
         };
-        let proposed = leader.handle.propose(command);
+        let proposed = leader.handle.propose(Caller::Node, command);
         if !matches!(leader.stop.run_until_cancelled(proposed).await, Some(Ok(_))) {
             return 0;
         }
@@ -181,7 +181,7 @@ async fn rename(cluster: &Cluster, contact: Contact, person: PersonId, name: &st
         video: video(),
         filename: name.to_owned(),
     });
-    let proposed = caller::served(by, contact.handle.propose(command));
+    let proposed = contact.handle.propose(Caller::Client(by), command);
     let answer = contact.stop.run_until_cancelled(proposed).await;
     match answer {
         Some(Ok(_)) if name.starts_with(TOO_LATE) => {

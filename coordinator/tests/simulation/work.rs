@@ -1,5 +1,6 @@
 //! Simulated work of a node: workers that take time, an outbox, and the origin.
 
+use catalog::by::Caller;
 use catalog::command::{FailJob, FinishJob, LoseUnit, PublishUnit, RenewLease};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -81,7 +82,9 @@ async fn attempt(here: Here, job: Arc<Job>) {
                 total: steps,
             },
         });
-        if let Err(Error::Rejected(Rejection::Stale { .. })) = here.catalog.propose(command).await {
+        if let Err(Error::Rejected(Rejection::Stale { .. })) =
+            here.catalog.propose(Caller::Node, command).await
+        {
             return;
         }
     }
@@ -111,7 +114,7 @@ async fn attempt(here: Here, job: Arc<Job>) {
     };
     // Until the cluster has recorded the result, or no longer needs it.
     loop {
-        match here.catalog.propose(command.clone()).await {
+        match here.catalog.propose(Caller::Node, command.clone()).await {
             Ok(_) | Err(Error::Rejected(_) | Error::Closed) => return,
             Err(_) => sleep(Duration::from_millis(200)).await,
         }
@@ -166,7 +169,7 @@ async fn publish(here: &Here) {
 }
 
 async fn propose(here: &Here, command: Command) -> Option<Reply> {
-    here.catalog.propose(command).await.ok()
+    here.catalog.propose(Caller::Node, command).await.ok()
 }
 
 /// Whether every original was rendered and published, or has a failure with a reason.

@@ -1,5 +1,6 @@
 //! Tests of backups: exporting the catalogue to a file, and starting a new cluster from it.
 
+use catalog::by::Caller;
 use catalog::command::CompleteUpload;
 use catalog::upload::OpenUpload;
 use std::path::Path;
@@ -27,10 +28,10 @@ async fn upload(handle: &Handle, number: u64) {
         size_bytes: 1,
         node,
     });
-    handle.propose(open).await.expect("new");
+    handle.propose(Caller::Node, open).await.expect("new");
     let blob = BlobHash::of(&number.to_be_bytes());
     let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });
-    handle.propose(complete).await.expect("open");
+    handle.propose(Caller::Node, complete).await.expect("open");
 }
 
 fn names(handle: &Handle) -> Vec<String> {

@@ -5,6 +5,7 @@ mod backup;
 mod cluster;
 mod released;
 
+use catalog::by::Caller;
 use catalog::command::RenameVideo;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -80,13 +81,13 @@ async fn a_node_alone_is_ready_at_once_and_after_every_start() {
         let (handle, _service) = start(options(dir.path())).await;
         assert!(handle.is_leader());
         assert!(*handle.changes().borrow() >= before);
-        drop(handle.propose(announce(id)).await);
+        drop(handle.propose(Caller::Node, announce(id)).await);
         handle.linearize().await.expect("leads");
         before = *handle.changes().borrow();
         assert!(before > 0);
         handle.shutdown().await;
         assert!(matches!(
-            handle.propose(announce(id)).await,
+            handle.propose(Caller::Node, announce(id)).await,
             Err(Error::Closed)
         ));
     }
@@ -103,11 +104,14 @@ async fn the_first_settings_of_a_new_cluster_wait_for_the_level_that_they_need()
         if let Command::AnnounceNode { node } = &mut announce {
             "0.1.0 (levels 1-2)".clone_into(&mut node.version);
         }
-        handle.propose(announce).await.expect("new");
+        handle.propose(Caller::Node, announce).await.expect("new");
         handle.raise_level(protocol::level::Level::new(2)).await
     };
     // The settings are proposed before the node has announced itself.
-    let (set, raised) = tokio::join!(handle.propose(Command::SetSettings { settings }), begin);
+    let (set, raised) = tokio::join!(
+        handle.propose(Caller::Node, Command::SetSettings { settings }),
+        begin
+    );
     raised.expect("supported");
     set.expect("not refused");
     handle.shutdown().await;
@@ -130,9 +134,11 @@ async fn every_proposer_gets_the_reply_to_its_own_command() {
                 match id % 3 {
                     0 => {
                         let video = VideoId::derived(Timestamp::from_millis(1), id, 0);
-                        handle.propose(Command::DeleteVideo { video }).await
+                        handle
+                            .propose(Caller::Node, Command::DeleteVideo { video })
+                            .await
                     }
-                    _ => handle.propose(announce(id)).await,
+                    _ => handle.propose(Caller::Node, announce(id)).await,
                 }
             })
         })
@@ -161,13 +167,13 @@ async fn a_command_too_large_for_an_entry_is_refused_without_side_effects() {
         })
     };
     for length in [ENTRY_MAX, 1 << 20, 2 << 20] {
-        let refused = handle.propose(rename(length)).await;
+        let refused = handle.propose(Caller::Node, rename(length)).await;
         assert!(
             matches!(refused, Err(Error::Rejected(Rejection::Limit { .. }))),
             "{refused:?}"
         );
     }
-    assert!(handle.propose(announce(1)).await.is_ok());
+    assert!(handle.propose(Caller::Node, announce(1)).await.is_ok());
     handle.shutdown().await;
 }
 
@@ -179,16 +185,25 @@ async fn time_in_the_log_never_runs_backwards() {
     let clock = move || Timestamp::from_millis(clock.load(Ordering::Relaxed));
     let options = Options::new(dir.path(), NodeId(1), Arc::new(clock));
     let (handle, service) = start(options.clone()).await;
-    handle.propose(announce(1)).await.expect("new");
+    handle
+        .propose(Caller::Node, announce(1))
+        .await
+        .expect("new");
     now.store(1_000, Ordering::Relaxed);
-    handle.propose(announce(2)).await.expect("new");
+    handle
+        .propose(Caller::Node, announce(2))
+        .await
+        .expect("new");
     let at = |handle: &Handle| handle.read(|catalog| catalog.at().as_millis());
     let second = at(&handle);
     assert!(second >= 5_000, "{second}");
     handle.shutdown().await;
     drop(service);
     let (handle, _service) = start(options).await;
-    handle.propose(announce(3)).await.expect("new");
+    handle
+        .propose(Caller::Node, announce(3))
+        .await
+        .expect("new");
     assert!(at(&handle) >= second);
     handle.shutdown().await;
 }
@@ -223,7 +238,10 @@ fn few_entries(dir: &Path) -> Options {
 async fn with_snapshots(dir: &Path) -> Vec<String> {
     let (handle, _service) = start(few_entries(dir)).await;
     for id in 1..=150 {
-        handle.propose(announce(id)).await.expect("new");
+        handle
+            .propose(Caller::Node, announce(id))
+            .await
+            .expect("new");
         if id % 50 == 0 {
             let path = handle.snapshot().await.expect("written");
             assert!(path.exists());
@@ -295,10 +313,16 @@ async fn a_damaged_first_snapshot_loses_nothing() {
     };
     let (handle, _service) = start(once.clone()).await;
     for id in 1..=50 {
-        handle.propose(announce(id)).await.expect("new");
+        handle
+            .propose(Caller::Node, announce(id))
+            .await
+            .expect("new");
     }
     damage(&handle.snapshot().await.expect("written"));
-    handle.propose(announce(51)).await.expect("new");
+    handle
+        .propose(Caller::Node, announce(51))
+        .await
+        .expect("new");
     handle.shutdown().await;
     let (handle, _service) = start(once).await;
     assert_eq!(names(&handle).len(), 51);
@@ -360,7 +384,10 @@ async fn check_refused(name: &str, change: impl FnOnce(&sled::Tree)) {
     let dir = TempDir::new().expect("a folder");
     let (handle, _service) = start(options(dir.path())).await;
     for id in 1..=10 {
-        handle.propose(announce(id)).await.expect("new");
+        handle
+            .propose(Caller::Node, announce(id))
+            .await
+            .expect("new");
     }
     handle.shutdown().await;
     // The latest writes are also in the journal until the next start, so start once.
@@ -422,11 +449,14 @@ async fn a_service_told_to_stop_closes_the_catalogue() {
     let (handle, service) = start(options(dir.path())).await;
     let stop = CancellationToken::new();
     let running = tokio::spawn(service.run(stop.clone()));
-    handle.propose(announce(1)).await.expect("new");
+    handle
+        .propose(Caller::Node, announce(1))
+        .await
+        .expect("new");
     stop.cancel();
     running.await.expect("no panic").expect("a clean stop");
     assert!(matches!(
-        handle.propose(announce(2)).await,
+        handle.propose(Caller::Node, announce(2)).await,
         Err(Error::Closed)
     ));
     let (handle, _service) = start(options(dir.path())).await;

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::node::{Node, Role};
 use coordinator::raft::{Error, Handle};
 use protocol::level::{Levels, Since, Version};
@@ -85,7 +86,7 @@ impl Service {
         };
         let node = Box::new(node);
         self.catalog
-            .propose(Command::AnnounceNode { node })
+            .propose(Caller::Node, Command::AnnounceNode { node })
             .await
             .map(drop)
     }

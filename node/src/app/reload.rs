@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use anyhow::Context;
+use catalog::by::Caller;
 use catalog::cluster::Wanted;
 use coordinator::raft;
 use tracing::{info, warn};
@@ -20,8 +21,9 @@ pub(super) async fn apply_file(catalog: &raft::Handle, file: Option<&Path>) {
     let applied = async {
         let config = Config::load(Some(file))?;
         let wanted = wanted(&config)?;
-        let mut sentences = config::settings::apply(catalog, &config.shared()).await?;
-        sentences.extend(http::cluster::apply(catalog, &wanted).await?);
+        let mut sentences =
+            config::settings::apply(catalog, Caller::Node, &config.shared()).await?;
+        sentences.extend(http::cluster::apply(catalog, Caller::Node, &wanted).await?);
         anyhow::Ok(sentences)
     };
     match applied.await {

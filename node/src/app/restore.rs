@@ -14,6 +14,7 @@ use std::sync::Arc;
 use anyhow::Context;
 use catalog::Catalog;
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::delivery::DeliveryCommand;
 use catalog::generation::{Generation, Stage};
 use coordinator::raft::{self, Backup, NoPeers};
@@ -234,7 +235,7 @@ async fn make_again(
     let gone: Vec<GenerationId> = gone.into_iter().flatten().collect();
     for &generation in &gone {
         let lost = Command::Delivery(DeliveryCommand::LoseGeneration { generation });
-        let lost = catalog.propose(lost).await;
+        let lost = catalog.propose(Caller::Node, lost).await;
         lost.map_err(|error| error.to_string())?;
     }
     Ok(gone.len())

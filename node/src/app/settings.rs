@@ -161,7 +161,7 @@ impl Service {
             None if self.catalog.is_leader() => self.config.clone(),
             None => Shared::new(),
         };
-        match settings::apply(&self.catalog, &changed).await {
+        match settings::apply(&self.catalog, catalog::by::Caller::Node, &changed).await {
             Ok(sentences) => {
                 for sentence in &sentences {
                     info!("from this node's file: {sentence}");
@@ -317,7 +317,9 @@ mod tests {
             record.save(machine.dir.path()).unwrap();
             let change = chosen.map(|ladder| ("render.ladder".to_owned(), ladder));
             let change: Shared = change.into_iter().collect();
-            settings::apply(&catalog, &change).await.unwrap();
+            settings::apply(&catalog, catalog::by::Caller::Node, &change)
+                .await
+                .unwrap();
             machine.restart().await;
             let rungs = catalog.read(|catalog| catalog.settings().ladder.rungs.clone());
             rungs.iter().map(|rung| rung.height).collect::<Vec<_>>()
@@ -333,7 +335,9 @@ mod tests {
         let machine = Machine::new(&catalog);
         machine.write(PRIVATE);
         let change = Shared::from([("delivery.private".to_owned(), json!(true))]);
-        settings::apply(&catalog, &change).await.unwrap();
+        settings::apply(&catalog, catalog::by::Caller::Node, &change)
+            .await
+            .unwrap();
         machine.look().await;
         machine.write("");
         machine.restart().await;

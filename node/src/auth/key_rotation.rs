@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use catalog::by::Caller;
 use catalog::delivery::{AddKey, DeliveryCommand, Secret};
 use catalog::{Catalog, Command, Reply};
 use coordinator::raft::{Error, Handle};
@@ -109,7 +110,10 @@ async fn add(catalog: &Handle, Due { after, secret }: Due) -> anyhow::Result<()>
         None => Secret(authority::random_secret()?),
     };
     let command = DeliveryCommand::AddKey(AddKey { after, secret });
-    match catalog.propose(Command::Delivery(command)).await {
+    match catalog
+        .propose(Caller::Node, Command::Delivery(command))
+        .await
+    {
         Ok(Reply::Already) | Err(Error::Closed) => {}
         Ok(_) => info!(
             key = after + 1,

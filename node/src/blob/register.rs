@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::cluster::{AddCopy, ClusterCommand};
 use catalog::video::Video;
 use coordinator::raft::Handle;
@@ -77,7 +78,10 @@ async fn look(catalog: &Handle, store: &Store, damaged: &mut BTreeSet<BlobHash>)
         for video in videos {
             let (blob, node) = (hash, catalog.node());
             let command = ClusterCommand::AddCopy(AddCopy { video, blob, node });
-            match catalog.propose(Command::Cluster(command)).await {
+            match catalog
+                .propose(Caller::Node, Command::Cluster(command))
+                .await
+            {
                 Ok(_) => info!(%video, %blob, "registered an original found on this disk"),
                 Err(error) => {
                     warn!(%video, %blob, %error, "cannot register an original found on this disk yet");

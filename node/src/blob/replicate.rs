@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use catalog::by::Caller;
 use catalog::cluster::{AddCopy, ClusterCommand};
 use catalog::node::Role;
 use catalog::video::Video;
@@ -69,7 +70,10 @@ pub(crate) async fn run(
                 }
                 let node = catalog.node();
                 let command = ClusterCommand::AddCopy(AddCopy { video, blob, node });
-                match catalog.propose(Command::Cluster(command)).await {
+                match catalog
+                    .propose(Caller::Node, Command::Cluster(command))
+                    .await
+                {
                     Ok(_) => info!(%video, %blob, "original copied here"),
                     Err(error) => {
                         warn!(%video, %blob, %error, "cannot record the copy of an original");

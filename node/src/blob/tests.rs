@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::cluster::{AddCopy, ClusterCommand};
 use coordinator::raft;
 use futures::TryStreamExt;
@@ -69,7 +70,7 @@ async fn world(bytes: &[u8], said: &[u8]) -> World {
         node: ME,
     }));
     for command in nodes.into_iter().chain(uploaded).chain([copy]) {
-        catalog.propose(command).await.unwrap();
+        catalog.propose(Caller::Node, command).await.unwrap();
     }
     let tls = identity.peer_config(BLOB.names()).unwrap();
     let pool = Pool::new(endpoint, tls).unwrap();

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use catalog::by::Caller;
 use catalog::trash::{TrashCommand, Trashed};
 use catalog::{Catalog, Command};
 use coordinator::raft::{self, Handle};
@@ -56,7 +57,7 @@ pub(crate) async fn run(
         }
         for video in over.into_iter().chain(early) {
             let delete = Command::Trash(Only(TrashCommand::Delete { video }));
-            match catalog.propose(delete).await {
+            match catalog.propose(Caller::Node, delete).await {
                 Ok(_) => info!(%video, "a video in the trash is deleted for good"),
                 // Restored meanwhile, or its project is locked.
                 Err(raft::Error::Rejected(_)) => {}
@@ -120,10 +121,13 @@ mod tests {
             let blob = BlobHash::of(&[number]);
             let (video, commands) = fixture::upload(number.into(), blob, 60, NodeId(1));
             for command in commands {
-                catalog.propose(command).await.unwrap();
+                catalog.propose(Caller::Node, command).await.unwrap();
             }
             let put = TrashCommand::Put { video };
-            catalog.propose(Command::Trash(Only(put))).await.unwrap();
+            catalog
+                .propose(Caller::Node, Command::Trash(Only(put)))
+                .await
+                .unwrap();
         }
         let chosen = |free_bytes| {
             let fleet = BTreeMap::from([vitals(1, free_bytes), vitals(2, 0)]);

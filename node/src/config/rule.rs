@@ -171,11 +171,20 @@ mod tests {
     async fn the_rules_of_a_file_reach_the_cluster_once() {
         let catalog = Handle::in_memory(NodeId(1));
         let defaults = Config::default().shared();
-        settings::apply(&catalog, &defaults).await.unwrap();
+        settings::apply(&catalog, catalog::by::Caller::Node, &defaults)
+            .await
+            .unwrap();
         let file = read(FILE).shared();
-        let told = settings::apply(&catalog, &file).await.unwrap();
+        let told = settings::apply(&catalog, catalog::by::Caller::Node, &file)
+            .await
+            .unwrap();
         assert_eq!(told.len(), 2, "{told:?}");
-        assert_eq!(settings::apply(&catalog, &file).await.unwrap(), [""; 0]);
+        assert_eq!(
+            settings::apply(&catalog, catalog::by::Caller::Node, &file)
+                .await
+                .unwrap(),
+            [""; 0]
+        );
         catalog.read(|catalog| {
             let rule = catalog.rule_called("dailies").unwrap();
             let filter: Vec<String> = (rule.filter.iter())
@@ -186,7 +195,7 @@ mod tests {
             assert!(rule.since.is_some());
         });
         let other = FILE.replace("ARRI*", "Sony*");
-        let told = settings::apply(&catalog, &read(&other).shared())
+        let told = settings::apply(&catalog, catalog::by::Caller::Node, &read(&other).shared())
             .await
             .unwrap();
         assert!(told[0].starts_with("rule.Dailies is now"), "{told:?}");
@@ -200,7 +209,8 @@ mod tests {
             ("project = \"Feature\"", "Feature"),
         ] {
             let text = format!("[[node]]\nname = \"a\"\n[[rule]]\nname = \"x\"\n{wrong}");
-            let refused = settings::apply(&catalog, &read(&text).shared()).await;
+            let refused =
+                settings::apply(&catalog, catalog::by::Caller::Node, &read(&text).shared()).await;
             let refused = refused.unwrap_err().to_string();
             assert!(
                 refused.contains("rule \"x\"") && refused.contains(expected),

@@ -1,5 +1,6 @@
 //! Compares the cluster-wide settings of a configuration file with the cluster's, and applies them.
 
+use catalog::by::Caller;
 use catalog::proxy::ProxyCommand;
 use catalog::{Catalog, Command};
 use coordinator::raft::{self, Handle};
@@ -64,7 +65,7 @@ fn is_same(one: &Value, other: &Value) -> bool {
 ///
 /// # Errors
 /// A value is out of bounds, or the cluster has no leader.
-pub async fn apply(catalog: &Handle, file: &Shared) -> Result<Vec<String>, Error> {
+pub async fn apply(catalog: &Handle, caller: Caller, file: &Shared) -> Result<Vec<String>, Error> {
     catalog.linearize().await?;
     let (found, before) =
         catalog.read(|catalog| (differences(catalog, file), catalog.settings().clone()));
@@ -74,18 +75,20 @@ pub async fn apply(catalog: &Handle, file: &Shared) -> Result<Vec<String>, Error
     let (settings, presets) = shared::change(&before, &changes.into_iter().collect())?;
     if settings != before {
         let command = Command::SetSettings { settings };
-        catalog.propose(command).await?;
+        catalog.propose(caller, command).await?;
     }
     for preset in presets {
         let command = Command::Proxy(ProxyCommand::SavePreset { preset });
-        catalog.propose(command).await?;
+        catalog.propose(caller, command).await?;
     }
     // Last, since a rule may use a preset of the same file.
     for (key, value) in rules {
         let name = key.strip_prefix(RULES).unwrap_or_default();
         let command = catalog.read(|catalog| rule::command(catalog, name, &value))?;
         if let Some(command) = command {
-            catalog.propose(Command::Rule(Only(command))).await?;
+            catalog
+                .propose(caller, Command::Rule(Only(command)))
+                .await?;
         }
     }
     Ok(found.iter().map(Difference::made).collect())

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
+use catalog::by::Caller;
 use catalog::card::{AddFile, CardCommand};
 use catalog::command::{
     AssignJob, CompleteUpload, CreateClip, FinishJob, JobResult, PublishUnit, UnitTotals,
@@ -67,7 +68,7 @@ impl Cluster {
     }
 
     pub(super) async fn propose(&self, command: Command) -> Reply {
-        self.catalog.propose(command).await.unwrap()
+        self.catalog.propose(Caller::Node, command).await.unwrap()
     }
 
     fn uuid(&self) -> Uuid {

@@ -13,9 +13,9 @@ use axum::http::header::{self, HeaderMap, HeaderValue};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Redirect, Response};
 use catalog::Catalog;
-use catalog::by::{By, Who};
+use catalog::by::{By, Caller, Who};
 use catalog::people::Rights;
-use coordinator::raft::{Handle, caller};
+use coordinator::raft::Handle;
 use protocol::access::{ParseSecretError, Secret};
 use protocol::id::BlobHash;
 use protocol::time::Timestamp;
@@ -209,6 +209,7 @@ pub(super) async fn admit(
     });
     let known = request.extensions_mut();
     known.insert(identity);
+    known.insert(by.map_or(Caller::Node, Caller::Client));
     known.insert(Access(Arc::new(rights)));
     if let Some(owner) = owner {
         known.insert(Owner(owner));
@@ -217,7 +218,7 @@ pub(super) async fn admit(
         known.insert(local);
     }
     let is_restricted = has_people && is_api && !is_public;
-    let mut response = caller::maybe(by, next.run(request)).await;
+    let mut response = next.run(request).await;
     if is_restricted {
         keep_private(response.headers_mut());
     }

@@ -3,6 +3,7 @@
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use catalog::access::{self, AccessCommand, SetQuota};
+use catalog::by::Caller;
 use catalog::{Catalog, Command};
 use coordinator::raft;
 use protocol::http::Page;
@@ -30,6 +31,7 @@ const PREVIOUS_MAX_S: u64 = 366 * 86_400;
     responses((status = 201, body = NewApiToken), (status = 403, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn create(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
     Json(wanted): Json<CreateApiToken>,
 ) -> Result<(StatusCode, axum::Json<NewApiToken>), Error> {
@@ -40,7 +42,7 @@ pub(super) async fn create(
         quota_bytes: wanted.quota_bytes,
         scope: Since(scope(wanted.access)),
     });
-    api.catalog.propose(Command::Access(create)).await?;
+    api.catalog.propose(caller, Command::Access(create)).await?;
     let made = NewApiToken {
         token: secret.to_string(),
         name: wanted.name,
@@ -54,13 +56,14 @@ pub(super) async fn create(
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(super) async fn limit(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
     Path(name): Path<String>,
     Json(wanted): Json<TokenAccess>,
 ) -> Result<StatusCode, Error> {
     let scope = scope(wanted);
     let set = AccessCommand::SetScope(Only(access::SetScope { name, scope }));
-    api.catalog.propose(Command::Access(set)).await?;
+    api.catalog.propose(caller, Command::Access(set)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -84,6 +87,7 @@ fn scope(wanted: TokenAccess) -> Option<access::Scope> {
     responses((status = 200, body = NewApiToken), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn replace_secret(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
     Path(name): Path<String>,
     Json(wanted): Json<ReplaceSecret>,
@@ -100,7 +104,9 @@ pub(super) async fn replace_secret(
         token: secret.hash(),
         previous_until: api.catalog.now() + Span::from_secs(wanted.previous_valid_for_s),
     }));
-    api.catalog.propose(Command::Access(replace)).await?;
+    api.catalog
+        .propose(caller, Command::Access(replace))
+        .await?;
     Ok(axum::Json(NewApiToken {
         token: secret.to_string(),
         name,
@@ -146,6 +152,7 @@ pub(super) async fn list(
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(super) async fn change(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
     Path(name): Path<String>,
     Json(wanted): Json<ChangeApiToken>,
@@ -154,7 +161,7 @@ pub(super) async fn change(
         name,
         quota_bytes: wanted.quota_bytes,
     });
-    api.catalog.propose(Command::Access(change)).await?;
+    api.catalog.propose(caller, Command::Access(change)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -164,6 +171,7 @@ pub(super) async fn change(
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(super) async fn revoke(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
     Path(name): Path<String>,
 ) -> Result<StatusCode, Error> {
@@ -171,9 +179,13 @@ pub(super) async fn revoke(
     // because the catalogue drops their owner together with the token.
     let uploads = api.catalog.read(|catalog| unfinished(catalog, &name));
     let revoke = AccessCommand::RevokeToken { name };
-    api.catalog.propose(Command::Access(revoke)).await?;
+    api.catalog.propose(caller, Command::Access(revoke)).await?;
     for upload in uploads {
-        match api.catalog.propose(Command::AbortUpload { upload }).await {
+        match api
+            .catalog
+            .propose(caller, Command::AbortUpload { upload })
+            .await
+        {
             // The upload was completed in the meantime.
             Ok(_) | Err(raft::Error::Rejected(_)) => {}
             // The token is revoked in any case, and the upload expires by itself.

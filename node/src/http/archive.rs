@@ -8,6 +8,7 @@ use axum::extract::State;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
+use catalog::by::Caller;
 use catalog::history::Note;
 use catalog::people::Act;
 use futures::stream::{self, BoxStream, Stream, StreamExt as _, TryStreamExt as _};
@@ -63,6 +64,7 @@ pub(super) struct WantedArchive {
         (status = 422, body = Problem)))]
 pub(super) async fn of_videos(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Form(wanted): Form<WantedArchive>,
 ) -> Result<Response, Error> {
@@ -98,7 +100,7 @@ pub(super) async fn of_videos(
         .into_response());
     }
     let name = wanted.name.as_deref().unwrap_or("videos");
-    answer(&api, &access, name, files).await
+    answer(&api, caller, &access, name, files).await
 }
 
 /// Download all files of a card as a ZIP archive
@@ -109,6 +111,7 @@ pub(super) async fn of_videos(
     responses((status = 200, content_type = "application/zip"), (status = 404, body = Problem)))]
 pub(super) async fn of_card(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(id): Id<CardId>,
 ) -> Result<Response, Error> {
@@ -134,7 +137,7 @@ pub(super) async fn of_card(
     let files = stream::iter(files).map(|(video, file)| sized(&api, video, file));
     let mut files: Vec<File> = files.buffered(PARALLEL).try_collect().await?;
     files.sort_by(|one, other| one.path.cmp(&other.path));
-    answer(&api, &access, &name, files).await
+    answer(&api, caller, &access, &name, files).await
 }
 
 /// Adds the size of a file of a card, after checking that it can be read.
@@ -226,6 +229,7 @@ impl Content {
 
 async fn answer(
     api: &Api,
+    caller: Caller,
     access: &Access,
     name: &str,
     files: Vec<File>,
@@ -236,7 +240,7 @@ async fn answer(
             Content::Empty | Content::Proxy(_) => None,
         });
         let originals: Vec<Note> = originals.collect();
-        let noted = stream::iter(originals).map(|note| history::record(api, note));
+        let noted = stream::iter(originals).map(|note| history::record(api, caller, note));
         let noted = noted.buffer_unordered(PARALLEL);
         noted.try_collect::<()>().await?;
     }

@@ -10,6 +10,7 @@ use axum::body::Body;
 use axum::extract::{Query, State};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
+use catalog::by::Caller;
 use catalog::history::Note;
 use coordinator::raft::Backup;
 use futures::TryStreamExt;
@@ -42,13 +43,14 @@ pub(super) struct Asked {
         (status = 503, body = Problem)))]
 pub(super) async fn backup(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
     Query(asked): Query<Asked>,
 ) -> Result<Response, Error> {
     // The backup includes every change that was acknowledged before the request.
     if !asked.without_leader {
         api.catalog.linearize().await?;
-        history::record(&api, Note::Backup).await?;
+        history::record(&api, caller, Note::Backup).await?;
     }
     let failed = |error: &dyn std::fmt::Display| Error::internal("write the backup", error);
     let written = tokio::task::spawn_blocking(move || {

@@ -2,6 +2,7 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
+use catalog::by::Caller;
 use catalog::card::{AddFile, CardCommand};
 use catalog::people::Act;
 use catalog::{Catalog, Command};
@@ -85,6 +86,7 @@ pub(super) async fn one(
     responses((status = 200, body = Card), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn file(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Json(wanted): Json<CardFiling>,
 ) -> Result<axum::Json<Card>, Error> {
@@ -110,7 +112,7 @@ pub(super) async fn file(
     };
     let video = wanted.video;
     let command = CardCommand::File(AddFile { video, place });
-    api.catalog.propose(Command::Card(command)).await?;
+    api.catalog.propose(caller, Command::Card(command)).await?;
     api.catalog.read(|catalog| {
         let card = catalog
             .card(card)
@@ -127,6 +129,7 @@ pub(super) async fn file(
     responses((status = 204), (status = 404, body = Problem)))]
 pub(super) async fn remove(
     State(api): State<Api>,
+    caller: Caller,
     Id(id): Id<CardId>,
 ) -> Result<StatusCode, Error> {
     let is_there = api.catalog.read(|catalog| catalog.card(id).is_some());
@@ -134,7 +137,7 @@ pub(super) async fn remove(
         return Err(Error::card_not_found(id));
     }
     let command = CardCommand::Delete { card: id };
-    api.catalog.propose(Command::Card(command)).await?;
+    api.catalog.propose(caller, Command::Card(command)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -3,6 +3,7 @@
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
+use catalog::by::Caller;
 use catalog::command::{ChangeClip, CreateClip};
 use catalog::{Command, limits};
 use protocol::clip::{Clock, Mode};
@@ -32,6 +33,7 @@ use worker::clip::pipeline::offered;
         (status = 422, body = Problem)))]
 pub(super) async fn mark(
     State(api): State<Api>,
+    caller: Caller,
     Id(video): Id<VideoId>,
     Json(new): Json<NewClip>,
 ) -> Result<(StatusCode, axum::Json<Clip>), Error> {
@@ -62,10 +64,10 @@ pub(super) async fn mark(
         // Checked before the subclip is created.
         source.check_mode(new.mode)?;
     }
-    api.catalog.propose(command).await?;
+    api.catalog.propose(caller, command).await?;
     if new.render {
         api.catalog
-            .propose(Command::RenderClip { clip: id })
+            .propose(caller, Command::RenderClip { clip: id })
             .await?;
     }
     shown(&api, id).map(|clip| (StatusCode::CREATED, axum::Json(clip)))
@@ -90,6 +92,7 @@ pub(super) async fn one(
     responses((status = 200, body = Clip), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn change(
     State(api): State<Api>,
+    caller: Caller,
     Id(id): Id<ClipId>,
     Json(change): Json<ClipChange>,
 ) -> Result<axum::Json<Clip>, Error> {
@@ -113,7 +116,7 @@ pub(super) async fn change(
         frames,
         mode: change.mode,
     });
-    api.catalog.propose(command).await?;
+    api.catalog.propose(caller, command).await?;
     shown(&api, id).map(axum::Json)
 }
 
@@ -123,11 +126,12 @@ pub(super) async fn change(
     responses((status = 204), (status = 404, body = Problem)))]
 pub(super) async fn remove(
     State(api): State<Api>,
+    caller: Caller,
     Id(id): Id<ClipId>,
 ) -> Result<StatusCode, Error> {
     shown(&api, id)?;
     api.catalog
-        .propose(Command::DeleteClip { clip: id })
+        .propose(caller, Command::DeleteClip { clip: id })
         .await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -141,6 +145,7 @@ pub(super) async fn remove(
         (status = 422, body = Problem, description = "The source does not support this mode")))]
 pub(super) async fn render(
     State(api): State<Api>,
+    caller: Caller,
     Id(id): Id<ClipId>,
 ) -> Result<(StatusCode, axum::Json<Clip>), Error> {
     let (video, mode) = api.catalog.read(|catalog| {
@@ -149,7 +154,7 @@ pub(super) async fn render(
     })?;
     Source::of(&api, video)?.check_mode(mode)?;
     api.catalog
-        .propose(Command::RenderClip { clip: id })
+        .propose(caller, Command::RenderClip { clip: id })
         .await?;
     shown(&api, id).map(|clip| (StatusCode::ACCEPTED, axum::Json(clip)))
 }

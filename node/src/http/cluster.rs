@@ -4,6 +4,7 @@
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
+use catalog::by::Caller;
 use catalog::cluster::{
     self, ClusterCommand, Difference, DrainNode, PlaceNode, Wanted, differences,
 };
@@ -45,6 +46,7 @@ pub struct Membership {
     responses((status = 200, body = JoinToken), (status = 403, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn create_token(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
     Json(wanted): Json<CreateToken>,
 ) -> Result<axum::Json<JoinToken>, Error> {
@@ -78,7 +80,9 @@ pub(super) async fn create_token(
         role,
         expires_at: api.catalog.now() + valid_for,
     });
-    api.catalog.propose(Command::Cluster(create)).await?;
+    api.catalog
+        .propose(caller, Command::Cluster(create))
+        .await?;
     Ok(axum::Json(JoinToken {
         token: token.to_string(),
         role: role.as_str().to_owned(),
@@ -119,6 +123,7 @@ fn addresses(api: &Api) -> Vec<String> {
     responses((status = 200, body = Applied), (status = 403, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn apply_file(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
     Json(file): Json<Apply>,
 ) -> Result<axum::Json<Applied>, Error> {
@@ -129,7 +134,7 @@ pub(super) async fn apply_file(
         ));
     }
     let mut sentences = match &file.settings {
-        Some(wanted) => settings::apply(&api.catalog, wanted).await?,
+        Some(wanted) => settings::apply(&api.catalog, caller, wanted).await?,
         None => Vec::new(),
     };
     let wanted = file
@@ -144,7 +149,7 @@ pub(super) async fn apply_file(
             })
         })
         .collect::<Result<Vec<_>, Error>>()?;
-    sentences.extend(apply(&api.catalog, &wanted).await?);
+    sentences.extend(apply(&api.catalog, caller, &wanted).await?);
     Ok(axum::Json(Applied {
         sentences,
         compared_settings: true,
@@ -166,7 +171,11 @@ impl From<settings::Error> for Error {
 ///
 /// # Errors
 /// The catalogue rejects a change, or the cluster has no leader.
-pub async fn apply(catalog: &Handle, wanted: &[Wanted]) -> Result<Vec<String>, raft::Error> {
+pub async fn apply(
+    catalog: &Handle,
+    caller: Caller,
+    wanted: &[Wanted],
+) -> Result<Vec<String>, raft::Error> {
     catalog.linearize().await?;
     let mut found = catalog.read(|catalog| differences(catalog, wanted));
     found.sort_by_key(|difference| {
@@ -195,7 +204,7 @@ pub async fn apply(catalog: &Handle, wanted: &[Wanted]) -> Result<Vec<String>, r
                     role,
                     address: wanted.address,
                 });
-                catalog.propose(Command::Cluster(place)).await?;
+                catalog.propose(caller, Command::Cluster(place)).await?;
                 if before == role {
                     format!("Node {name} is now placed as the file says, at {address}.")
                 } else {
@@ -217,6 +226,7 @@ pub async fn apply(catalog: &Handle, wanted: &[Wanted]) -> Result<Vec<String>, r
     responses((status = 200, body = Node), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(super) async fn drain(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
     access: Access,
     Path(name): Path<String>,
@@ -225,7 +235,7 @@ pub(super) async fn drain(
     let node = find(&api, &name)?;
     let draining = wanted.draining;
     let drain = ClusterCommand::DrainNode(DrainNode { node, draining });
-    api.catalog.propose(Command::Cluster(drain)).await?;
+    api.catalog.propose(caller, Command::Cluster(drain)).await?;
     super::node::shown(&api, &access, &name).map(axum::Json)
 }
 
@@ -251,6 +261,7 @@ pub(super) async fn restart(
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn remove(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
     Path(name): Path<String>,
 ) -> Result<StatusCode, Error> {
@@ -268,22 +279,24 @@ pub(super) async fn remove(
     // The node stops voting first, so that the remaining voters keep a majority at every moment.
     let members = api.catalog.members();
     if members.iter().any(|member| member.node == node) {
-        let before = place(&api, node, Role::Learner).await?;
+        let before = place(&api, caller, node, Role::Learner).await?;
         if let Err(error) = api.catalog.change(Change::Demote { node }).await {
             if let Some(before) = before {
-                place(&api, node, before).await?;
+                place(&api, caller, node, before).await?;
             }
             return Err(error.into());
         }
     }
     let remove = ClusterCommand::RemoveNode { node };
-    api.catalog.propose(Command::Cluster(remove)).await?;
+    api.catalog
+        .propose(caller, Command::Cluster(remove))
+        .await?;
     api.catalog.change(Change::Remove { node }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// Assigns another role to the node, unless it is a worker already; returns the previous role.
-async fn place(api: &Api, id: NodeId, role: Role) -> Result<Option<Role>, Error> {
+async fn place(api: &Api, caller: Caller, id: NodeId, role: Role) -> Result<Option<Role>, Error> {
     let found = api
         .catalog
         .read(|catalog| catalog.node(id).map(|node| (**node).clone()));
@@ -296,7 +309,7 @@ async fn place(api: &Api, id: NodeId, role: Role) -> Result<Option<Role>, Error>
         role,
         address: node.address,
     });
-    api.catalog.propose(Command::Cluster(place)).await?;
+    api.catalog.propose(caller, Command::Cluster(place)).await?;
     Ok(Some(node.role))
 }
 

@@ -1,6 +1,7 @@
 //! Serves `/api/v1/clips/import`: makes subclips and markers from a cut list of edit software.
 
 use axum::extract::State;
+use catalog::by::Caller;
 use catalog::people::Act;
 use protocol::clip::Mode;
 use protocol::http::clip::{Cut, CutList, CutOutcome};
@@ -40,6 +41,7 @@ pub(super) struct How {
         (status = 422, body = Problem, description = "It is no cut list")))]
 pub(super) async fn import(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Query(how): Query<How>,
     body: axum::body::Bytes,
@@ -59,7 +61,7 @@ pub(super) async fn import(
     };
     for (cut, matched) in found.list.cuts.iter().zip(&found.matches) {
         let one = match (&matched.reason, matched.offers.first()) {
-            (None, Some(offer)) => made(&api, &found, cut, offer, how.dry_run).await?,
+            (None, Some(offer)) => made(&api, caller, &found, cut, offer, how.dry_run).await?,
             (reason, _) => {
                 let reason = reason.as_ref().map(ToString::to_string);
                 missed(cut, reason.unwrap_or_default())
@@ -89,6 +91,7 @@ fn missed(cut: &read::Cut, reason: String) -> Cut {
 /// Creates what the video does not have yet.
 async fn made(
     api: &Api,
+    caller: Caller,
     found: &Found,
     cut: &read::Cut,
     offer: &Offer,
@@ -114,7 +117,7 @@ async fn made(
             None => CutOutcome::New,
         }
     } else {
-        match make::clip(api, video, &source, frames, given, Mode::default()).await? {
+        match make::clip(api, caller, video, &source, frames, given, Mode::default()).await? {
             (_, ImportOutcome::New) => CutOutcome::New,
             _ => CutOutcome::Known,
         }
@@ -129,6 +132,6 @@ async fn made(
         name: (!cut.is_marker).then_some(name),
         in_frame: Some(frames.start),
         out_frame: Some(frames.end),
-        new_markers: make::mark(api, video, &source, &markers, is_dry).await?,
+        new_markers: make::mark(api, caller, video, &source, &markers, is_dry).await?,
     })
 }

@@ -6,11 +6,12 @@ use std::time::{Duration, Instant};
 
 use axum::extract::State;
 use axum::http::StatusCode;
+use catalog::by::Caller;
 use catalog::delivery::{AddKey, DeliveryCommand, Secret, WantUnit};
 use catalog::generation::{Generation, Stage, UnitState};
 use catalog::history::Note;
 use catalog::{self, Catalog, Command};
-use coordinator::raft::{self, caller};
+use coordinator::raft::{self};
 use protocol::http::delivery::{Grant, SigningKey, Want};
 use protocol::http::problem::Problem;
 use protocol::id::{GenerationId, VideoId};
@@ -173,18 +174,19 @@ fn listed(catalog: &Catalog, options: Options) -> Vec<SigningKey> {
     responses((status = 200, body = Vec<SigningKey>), (status = 403, body = Problem)))]
 pub(super) async fn list_keys(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
 ) -> Result<axum::Json<Vec<SigningKey>>, Error> {
     // A CDN gets its keys also while the cluster cannot store anything.
     let asked = api.clone();
-    tokio::spawn(caller::kept(async move {
-        if let Err(error) = history::record(&asked, Note::Keys).await {
+    tokio::spawn(async move {
+        if let Err(error) = history::record(&asked, caller, Note::Keys).await {
             warn!(
                 error = error.detail(),
                 "the history lacks that the keys of private playback were read"
             );
         }
-    }));
+    });
     let keys = api.catalog.read(|catalog| listed(catalog, api.delivery));
     Ok(axum::Json(keys))
 }
@@ -206,6 +208,7 @@ pub(super) struct Rotate {
     responses((status = 200, body = Vec<SigningKey>), (status = 403, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn add_key(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
     Query(Rotate { announced }): Query<Rotate>,
 ) -> Result<axum::Json<Vec<SigningKey>>, Error> {
@@ -220,7 +223,9 @@ pub(super) async fn add_key(
         Secret(secret.map_err(|error| Error::internal("make a key", &error))?)
     };
     let command = DeliveryCommand::AddKey(AddKey { after, secret });
-    api.catalog.propose(Command::Delivery(command)).await?;
+    api.catalog
+        .propose(caller, Command::Delivery(command))
+        .await?;
     let keys = api.catalog.read(|catalog| listed(catalog, api.delivery));
     Ok(axum::Json(keys))
 }
@@ -284,7 +289,10 @@ fn wish<'a>(
             generation: id,
             unit,
         });
-        match catalog.propose(Command::Delivery(command)).await {
+        match catalog
+            .propose(Caller::Node, Command::Delivery(command))
+            .await
+        {
             Ok(_) | Err(raft::Error::Rejected(catalog::Rejection::WrongState { .. })) => {}
             Err(error) => {
                 tracing::debug!(generation = %id, %error, "a priority hint was not stored");

@@ -102,3 +102,16 @@ where
 pub(super) fn text<'h>(headers: &'h HeaderMap, name: &HeaderName) -> Option<&'h str> {
     headers.get(name)?.to_str().ok()
 }
+
+/// The caller that authentication found. A request that skipped authentication has none, and is
+/// refused.
+impl FromRequestParts<super::api::Api> for catalog::by::Caller {
+    type Rejection = Error;
+
+    async fn from_request_parts(
+        parts: &mut request::Parts,
+        _: &super::api::Api,
+    ) -> Result<Self, Error> {
+        parts.extensions.get().copied().ok_or_else(Error::forbidden)
+    }
+}

@@ -310,6 +310,7 @@ fn uncached(response: impl IntoResponse) -> Response {
 
 #[cfg(test)]
 mod tests {
+    use catalog::by::Caller;
     use protocol::id::BlobHash;
 
     use super::*;
@@ -321,11 +322,17 @@ mod tests {
         let catalog = Handle::in_memory(first);
         let (_, uploaded) = fixture::upload(1, BlobHash::of(b"a"), 1, first);
         for command in [fixture::announce(first, "")].into_iter().chain(uploaded) {
-            catalog.propose(command).await.expect("accepted");
+            catalog
+                .propose(Caller::Node, command)
+                .await
+                .expect("accepted");
         }
         assert_eq!(under_replicated(&catalog).await, 0);
         let second = fixture::announce(NodeId(2), "");
-        catalog.propose(second).await.expect("accepted");
+        catalog
+            .propose(Caller::Node, second)
+            .await
+            .expect("accepted");
         assert_eq!(under_replicated(&catalog).await, 1);
     }
 }

@@ -1,6 +1,7 @@
 //! Serves `/api/v1/trail`: who changed what.
 
 use axum::extract::State;
+use catalog::by::Caller;
 use catalog::by::Who;
 use catalog::history::{Entry, Note};
 use catalog::people::Act;
@@ -24,9 +25,11 @@ const ARCHIVES_MAX: usize = 5;
 
 /// Records that something was read that one has to account for. Before there are people, nobody asks
 /// who did.
-pub(super) async fn record(api: &Api, note: Note) -> Result<(), Error> {
+pub(super) async fn record(api: &Api, caller: Caller, note: Note) -> Result<(), Error> {
     if api.catalog.read(Catalog::has_people) {
-        api.catalog.propose(Command::Note(Only(note))).await?;
+        api.catalog
+            .propose(caller, Command::Note(Only(note)))
+            .await?;
     }
     Ok(())
 }

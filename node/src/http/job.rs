@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use catalog::by::Caller;
 use catalog::job::{Phase, State as Running};
 use catalog::priority::{PriorityCommand, SetPriority};
 use catalog::query::{JobCursor, JobQuery};
@@ -117,10 +118,14 @@ pub(super) async fn one(
     responses((status = 200, body = Job), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn retry(
     State(api): State<Api>,
+    caller: Caller,
     Id(id): Id<JobId>,
 ) -> Result<axum::Json<Job>, Error> {
     shown(&api, id)?;
-    let retried = api.catalog.propose(Command::RetryJob { job: id }).await;
+    let retried = api
+        .catalog
+        .propose(caller, Command::RetryJob { job: id })
+        .await;
     if matches!(
         retried,
         Err(raft::Error::Rejected(Rejection::WrongState { .. }))
@@ -140,10 +145,13 @@ pub(super) async fn retry(
     responses((status = 200, body = Job), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn cancel(
     State(api): State<Api>,
+    caller: Caller,
     Id(id): Id<JobId>,
 ) -> Result<axum::Json<Job>, Error> {
     shown(&api, id)?;
-    api.catalog.propose(Command::CancelJob { job: id }).await?;
+    api.catalog
+        .propose(caller, Command::CancelJob { job: id })
+        .await?;
     shown(&api, id).map(axum::Json)
 }
 
@@ -156,12 +164,13 @@ pub(super) async fn cancel(
     responses((status = 200, body = Job), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn prioritise(
     State(api): State<Api>,
+    caller: Caller,
     Id(id): Id<JobId>,
     Json(PriorityChange { priority }): Json<PriorityChange>,
 ) -> Result<axum::Json<Job>, Error> {
     shown(&api, id)?;
     let set = PriorityCommand::Set(SetPriority { job: id, priority });
-    api.catalog.propose(Command::Priority(set)).await?;
+    api.catalog.propose(caller, Command::Priority(set)).await?;
     shown(&api, id).map(axum::Json)
 }
 

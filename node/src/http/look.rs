@@ -3,6 +3,7 @@
 use axum::extract::State;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
+use catalog::by::Caller;
 use catalog::look::{Look, LookOf, SetLook};
 use catalog::video::Video;
 use catalog::{Catalog, Command};
@@ -33,6 +34,7 @@ const OFF: &str = "off";
     responses((status = 200, body = Option<body::Look>), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn choose_look(
     State(api): State<Api>,
+    caller: Caller,
     Id(video): Id<VideoId>,
     Json(change): Json<LookChange>,
 ) -> Result<axum::Json<Option<body::Look>>, Error> {
@@ -50,7 +52,7 @@ pub(super) async fn choose_look(
         }
     })?;
     let command = Command::SetLook(Only(SetLook { of, look }));
-    api.catalog.propose(command).await?;
+    api.catalog.propose(caller, command).await?;
     let shown = api
         .catalog
         .read(|catalog| shown(catalog, catalog.video(video)?));

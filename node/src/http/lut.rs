@@ -1,6 +1,7 @@
 //! Saves LUTs in the catalogue.
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::proxy::ProxyCommand;
 use coordinator::raft::{self, Handle};
 use protocol::codec;
@@ -26,12 +27,15 @@ pub(super) fn size_max(catalog: &Handle) -> u8 {
 ///
 /// # Errors
 /// The cluster is at a level that has no parts, has too many LUTs, or has no leader.
-pub(super) async fn save(catalog: &Handle, lut: Lut) -> Result<(), raft::Error> {
+pub(super) async fn save(catalog: &Handle, caller: Caller, lut: Lut) -> Result<(), raft::Error> {
     let fits = |bytes: Vec<u8>| bytes.len() + OVERHEAD <= raft::ENTRY_MAX;
     if codec::encode(&lut).is_ok_and(fits) {
         let lut = Box::new(lut);
         let command = ProxyCommand::SaveLut { lut };
-        return catalog.propose(Command::Proxy(command)).await.map(drop);
+        return catalog
+            .propose(caller, Command::Proxy(command))
+            .await
+            .map(drop);
     }
     let catalog = catalog.clone();
     // In a task of its own, without the idempotency key of the request: the parts are idempotent by
@@ -39,7 +43,7 @@ pub(super) async fn save(catalog: &Handle, lut: Lut) -> Result<(), raft::Error> 
     let parts = tokio::spawn(async move {
         for part in lut.parts() {
             let command = ProxyCommand::SaveLutPart(Only(part));
-            catalog.propose(Command::Proxy(command)).await?;
+            catalog.propose(caller, Command::Proxy(command)).await?;
         }
         Ok(())
     });

@@ -3,6 +3,7 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::Catalog;
+use catalog::by::Caller;
 use catalog::marker::{ChangeComment, ChangeMarker, CreateComment, CreateMarker};
 use catalog::review::ReviewCommand;
 use protocol::http::Page;
@@ -61,6 +62,7 @@ pub(super) fn of_video(api: &Api, video: VideoId) -> Result<Page<Marker>, Error>
         (status = 422, body = Problem)))]
 pub(super) async fn pin(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(video): Id<VideoId>,
     Json(new): Json<NewMarker>,
@@ -87,9 +89,9 @@ pub(super) async fn pin(
         is_shared: Since(new.shared),
         carried: Since(None),
     });
-    propose(&api, command).await?;
+    propose(&api, caller, command).await?;
     for drawing in new.strokes {
-        propose(&api, stroke::command(marker, drawing)).await?;
+        propose(&api, caller, stroke::command(marker, drawing)).await?;
     }
     shown(&api, marker).map(|marker| (StatusCode::CREATED, axum::Json(marker)))
 }
@@ -111,6 +113,7 @@ pub(super) async fn one(
     responses((status = 200, body = Marker), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn change(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(id): Id<MarkerId>,
     Json(change): Json<MarkerChange>,
@@ -141,7 +144,7 @@ pub(super) async fn change(
         previous: Since(change.previous_text.clone()),
         is_shared: Since(change.shared),
     });
-    let changed = propose(&api, command).await;
+    let changed = propose(&api, caller, command).await;
     let current = shown(&api, id)?;
     check_previous(changed, change.previous_text.as_deref(), &current.text)?;
     Ok(axum::Json(current))
@@ -153,10 +156,11 @@ pub(super) async fn change(
     responses((status = 204), (status = 404, body = Problem)))]
 pub(super) async fn remove(
     State(api): State<Api>,
+    caller: Caller,
     Id(marker): Id<MarkerId>,
 ) -> Result<StatusCode, Error> {
     shown(&api, marker)?;
-    propose(&api, ReviewCommand::DeleteMarker { marker }).await?;
+    propose(&api, caller, ReviewCommand::DeleteMarker { marker }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -166,6 +170,7 @@ pub(super) async fn remove(
     responses((status = 201, body = Marker), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn comment(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(marker): Id<MarkerId>,
     Json(new): Json<NewComment>,
@@ -178,7 +183,7 @@ pub(super) async fn comment(
         author: author(&api, &access, &new.author),
         is_shared: Since(new.shared),
     });
-    propose(&api, command).await?;
+    propose(&api, caller, command).await?;
     shown(&api, marker).map(|marker| (StatusCode::CREATED, axum::Json(marker)))
 }
 
@@ -188,6 +193,7 @@ pub(super) async fn comment(
     responses((status = 200, body = Marker), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn reword(
     State(api): State<Api>,
+    caller: Caller,
     Id(comment): Id<CommentId>,
     Json(change): Json<CommentChange>,
 ) -> Result<axum::Json<Marker>, Error> {
@@ -197,7 +203,7 @@ pub(super) async fn reword(
         text: text(&change.text),
         previous: Since(change.previous_text.clone()),
     });
-    let changed = propose(&api, command).await;
+    let changed = propose(&api, caller, command).await;
     let marker = shown(&api, marker)?;
     let current = marker.comments.iter().find(|known| known.id == comment);
     let current = current.map_or("", |known| known.text.as_str());
@@ -225,10 +231,11 @@ fn check_previous<T>(
     responses((status = 204), (status = 404, body = Problem)))]
 pub(super) async fn retract(
     State(api): State<Api>,
+    caller: Caller,
     Id(comment): Id<CommentId>,
 ) -> Result<StatusCode, Error> {
     marker_of(&api, comment)?;
-    propose(&api, ReviewCommand::DeleteComment { comment }).await?;
+    propose(&api, caller, ReviewCommand::DeleteComment { comment }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -1,6 +1,7 @@
 //! Serves `/api/v1/videos/{id}/markers/import`: puts markers from edit software onto a video.
 
 use axum::extract::State;
+use catalog::by::Caller;
 use catalog::marker::{AUTHOR_MAX_CHARS, CreateMarker, MARKERS_PER_VIDEO_MAX, TEXT_MAX_CHARS};
 use catalog::review::ReviewCommand;
 use protocol::http::marker_list::{ListedMarker, MarkerList, MarkerOutcome};
@@ -47,6 +48,7 @@ pub(super) struct How {
         (status = 422, body = Problem, description = "It is no marker list, or does not fit the video")))]
 pub(super) async fn import(
     State(api): State<Api>,
+    caller: Caller,
     Id(id): Id<VideoId>,
     Query(how): Query<How>,
     body: axum::body::Bytes,
@@ -126,7 +128,7 @@ pub(super) async fn import(
     let new_markers = commands.len() as u64;
     if !how.dry_run {
         for command in commands {
-            review::propose(&api, command).await?;
+            review::propose(&api, caller, command).await?;
         }
     }
     Ok(axum::Json(MarkerList {

@@ -6,6 +6,7 @@ use axum::extract::{Form, Query, State};
 use axum::http::header::{self, HeaderMap, HeaderValue};
 use axum::http::{StatusCode, Uri};
 use axum::response::{Html, IntoResponse, Redirect, Response};
+use catalog::by::Caller;
 use catalog::people::{EnterByDirectory, Identity, PeopleCommand};
 use catalog::{Catalog, Command};
 use protocol::access::Secret;
@@ -342,7 +343,13 @@ pub(super) async fn enter(
         groups: (account.groups).map(|groups| groups.intersection(&listed).cloned().collect()),
         is_admin,
     });
-    let entered = api.catalog.propose(Command::People(Only(command))).await;
+    let entered = api
+        .catalog
+        .propose(
+            Caller::machine(api.catalog.node()),
+            Command::People(Only(command)),
+        )
+        .await;
     if let Err(coordinator::raft::Error::Rejected(catalog::Rejection::Exists { .. })) = &entered
         && join.is_none()
     {
@@ -424,7 +431,9 @@ pub(super) async fn signed_out(
         .read(|catalog: &Catalog| catalog.person_with(&identity).is_some())
     {
         let leave = PeopleCommand::LeaveByDirectory { identity };
-        api.catalog.propose(Command::People(Only(leave))).await?;
+        api.catalog
+            .propose(Caller::Node, Command::People(Only(leave)))
+            .await?;
     }
     Ok(StatusCode::OK)
 }

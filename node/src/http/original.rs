@@ -9,6 +9,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::Response;
 use bytes::Bytes;
+use catalog::by::Caller;
 use catalog::history::Note;
 use futures::stream::BoxStream;
 use media::digest::Algorithm;
@@ -33,13 +34,14 @@ use crate::blob;
         (status = 416, body = Problem)))]
 pub(super) async fn original(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(id): Id<VideoId>,
     headers: HeaderMap,
 ) -> Result<Response, Error> {
     if access.0.account.is_some() && begins(&headers) {
         find(&api, id).await?;
-        history::record(&api, Note::Original { video: id }).await?;
+        history::record(&api, caller, Note::Original { video: id }).await?;
     }
     send(&api, id, &headers).await
 }

@@ -3,6 +3,7 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::people::{ChangePerson, CreatePerson, Invite, PeopleCommand};
 use protocol::http::Page;
 use protocol::http::people::{Group, GroupContent, Invitation, NewPerson, Person, PersonChange};
@@ -40,8 +41,10 @@ fn one(api: &Api, id: PersonId) -> Result<Person, Error> {
     found.ok_or_else(|| Error::person_not_found(id))
 }
 
-async fn propose(api: &Api, command: PeopleCommand) -> Result<(), Error> {
-    api.catalog.propose(Command::People(Only(command))).await?;
+async fn propose(api: &Api, caller: Caller, command: PeopleCommand) -> Result<(), Error> {
+    api.catalog
+        .propose(caller, Command::People(Only(command)))
+        .await?;
     Ok(())
 }
 
@@ -90,6 +93,7 @@ pub(super) async fn of_video(
     responses((status = 201, body = Invitation), (status = 403, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn create(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
     Json(new): Json<NewPerson>,
 ) -> Result<(StatusCode, axum::Json<Invitation>), Error> {
@@ -102,7 +106,7 @@ pub(super) async fn create(
         is_admin: new.is_admin,
         invitation: Some(invitation),
     });
-    propose(&api, create).await?;
+    propose(&api, caller, create).await?;
     let invitation = told(&api, person, path, invitation.valid_until).await?;
     Ok((StatusCode::CREATED, axum::Json(invitation)))
 }
@@ -123,12 +127,18 @@ fn link(api: &Api) -> Result<(String, catalog::people::Invitation), Error> {
     responses((status = 200, body = Invitation), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(super) async fn invite(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
     Id(person): Id<PersonId>,
 ) -> Result<axum::Json<Invitation>, Error> {
     one(&api, person)?;
     let (path, invitation) = link(&api)?;
-    propose(&api, PeopleCommand::Invite(Invite { person, invitation })).await?;
+    propose(
+        &api,
+        caller,
+        PeopleCommand::Invite(Invite { person, invitation }),
+    )
+    .await?;
     let invitation = told(&api, person, path, invitation.valid_until).await?;
     Ok(axum::Json(invitation))
 }
@@ -159,6 +169,7 @@ async fn told(
     responses((status = 200, body = Person), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn change(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
     Id(person): Id<PersonId>,
     Json(change): Json<PersonChange>,
@@ -171,7 +182,7 @@ pub(super) async fn change(
         is_admin: change.is_admin,
         is_disabled: change.is_disabled,
     });
-    propose(&api, change).await?;
+    propose(&api, caller, change).await?;
     one(&api, person).map(axum::Json)
 }
 
@@ -184,11 +195,12 @@ pub(super) async fn change(
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn remove(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
     Id(person): Id<PersonId>,
 ) -> Result<StatusCode, Error> {
     one(&api, person)?;
-    propose(&api, PeopleCommand::RemovePerson { person }).await?;
+    propose(&api, caller, PeopleCommand::RemovePerson { person }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -222,11 +234,12 @@ pub(super) async fn groups(State(api): State<Api>) -> axum::Json<Page<Group>> {
     responses((status = 201, body = Group), (status = 403, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn create_group(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
     Json(content): Json<GroupContent>,
 ) -> Result<(StatusCode, axum::Json<Group>), Error> {
     let id = GroupId::from_uuid(uuid::Uuid::now_v7());
-    let group = put_group(&api, id, content).await?;
+    let group = put_group(&api, caller, id, content).await?;
     Ok((StatusCode::CREATED, axum::Json(group)))
 }
 
@@ -236,14 +249,20 @@ pub(super) async fn create_group(
     responses((status = 200, body = Group), (status = 403, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn change_group(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
     Id(id): Id<GroupId>,
     Json(content): Json<GroupContent>,
 ) -> Result<axum::Json<Group>, Error> {
-    put_group(&api, id, content).await.map(axum::Json)
+    put_group(&api, caller, id, content).await.map(axum::Json)
 }
 
-async fn put_group(api: &Api, id: GroupId, content: GroupContent) -> Result<Group, Error> {
+async fn put_group(
+    api: &Api,
+    caller: Caller,
+    id: GroupId,
+    content: GroupContent,
+) -> Result<Group, Error> {
     let group = catalog::people::Group {
         id,
         name: content.name.trim().to_owned(),
@@ -253,7 +272,7 @@ async fn put_group(api: &Api, id: GroupId, content: GroupContent) -> Result<Grou
             .filter(|name| !name.is_empty()),
     };
     let shown = shown_group(&group);
-    propose(api, PeopleCommand::PutGroup { group }).await?;
+    propose(api, caller, PeopleCommand::PutGroup { group }).await?;
     Ok(shown)
 }
 
@@ -265,9 +284,10 @@ async fn put_group(api: &Api, id: GroupId, content: GroupContent) -> Result<Grou
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(super) async fn remove_group(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
     Id(group): Id<GroupId>,
 ) -> Result<StatusCode, Error> {
-    propose(&api, PeopleCommand::RemoveGroup { group }).await?;
+    propose(&api, caller, PeopleCommand::RemoveGroup { group }).await?;
     Ok(StatusCode::NO_CONTENT)
 }

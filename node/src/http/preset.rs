@@ -3,6 +3,7 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::proxy::ProxyCommand;
 use protocol::http::problem::Problem;
 use protocol::http::proxy::{Lut, Preset, PresetChange, Presets};
@@ -46,6 +47,7 @@ pub(super) fn all(api: &Api) -> Presets {
         (status = 422, body = Problem)))]
 pub(super) async fn save(
     State(api): State<Api>,
+    caller: Caller,
     Id(name): Id<String>,
     Json(change): Json<PresetChange>,
 ) -> Result<axum::Json<Preset>, Error> {
@@ -70,7 +72,7 @@ pub(super) async fn save(
         )
     })?;
     api.catalog
-        .propose(Command::Proxy(ProxyCommand::SavePreset { preset }))
+        .propose(caller, Command::Proxy(ProxyCommand::SavePreset { preset }))
         .await?;
     let saved = api.catalog.read(|catalog| catalog.preset(&name));
     let saved = saved.ok_or_else(|| Error::preset_not_found(&name))?;
@@ -88,13 +90,14 @@ pub(super) async fn save(
         (status = 409, body = Problem, description = "It is built in")))]
 pub(super) async fn remove(
     State(api): State<Api>,
+    caller: Caller,
     Id(name): Id<String>,
 ) -> Result<StatusCode, Error> {
     if api.catalog.read(|catalog| catalog.preset(&name)).is_none() {
         return Err(Error::preset_not_found(&name));
     }
     api.catalog
-        .propose(Command::Proxy(ProxyCommand::DeletePreset { name }))
+        .propose(caller, Command::Proxy(ProxyCommand::DeletePreset { name }))
         .await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -127,6 +130,7 @@ pub(super) async fn luts(State(api): State<Api>) -> axum::Json<Vec<Lut>> {
     responses((status = 201, body = Lut), (status = 422, body = Problem)))]
 pub(super) async fn add_lut(
     State(api): State<Api>,
+    caller: Caller,
     Query(named): Query<Named>,
     body: axum::body::Bytes,
 ) -> Result<(StatusCode, axum::Json<Lut>), Error> {
@@ -138,7 +142,7 @@ pub(super) async fn add_lut(
         Error::bad_request("bad_lut", detail)
     })?;
     let answer = known(lut.hash(), &lut);
-    super::lut::save(&api.catalog, lut).await?;
+    super::lut::save(&api.catalog, caller, lut).await?;
     Ok((StatusCode::CREATED, axum::Json(answer)))
 }
 
@@ -148,11 +152,12 @@ pub(super) async fn add_lut(
     responses((status = 204), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn remove_lut(
     State(api): State<Api>,
+    caller: Caller,
     Id(hash): Id<String>,
 ) -> Result<StatusCode, Error> {
     let lut = look(&hash)?;
     api.catalog
-        .propose(Command::Proxy(ProxyCommand::DeleteLut { lut }))
+        .propose(caller, Command::Proxy(ProxyCommand::DeleteLut { lut }))
         .await?;
     Ok(StatusCode::NO_CONTENT)
 }

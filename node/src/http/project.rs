@@ -2,6 +2,7 @@
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
+use catalog::by::Caller;
 use catalog::people::{ChangeProject, CreateProject, Member, MoveVideos, PeopleCommand, SetMember};
 use catalog::{Catalog, Command};
 use protocol::http::Page;
@@ -76,8 +77,10 @@ fn found(api: &Api, access: &Access, id: ProjectId) -> Result<Project, Error> {
     found.ok_or_else(|| Error::project_not_found(id))
 }
 
-async fn propose(api: &Api, command: PeopleCommand) -> Result<(), Error> {
-    api.catalog.propose(Command::People(Only(command))).await?;
+async fn propose(api: &Api, caller: Caller, command: PeopleCommand) -> Result<(), Error> {
+    api.catalog
+        .propose(caller, Command::People(Only(command)))
+        .await?;
     Ok(())
 }
 
@@ -104,6 +107,7 @@ pub(super) async fn list(State(api): State<Api>, access: Access) -> axum::Json<P
     responses((status = 201, body = Project), (status = 403, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn create(
     State(api): State<Api>,
+    caller: Caller,
     _: Local,
     access: Access,
     Json(new): Json<NewProject>,
@@ -111,7 +115,7 @@ pub(super) async fn create(
     let project = ProjectId::from_uuid(uuid::Uuid::now_v7());
     let name = new.name.trim().to_owned();
     let create = PeopleCommand::CreateProject(CreateProject { project, name });
-    propose(&api, create).await?;
+    propose(&api, caller, create).await?;
     found(&api, &access, project).map(|project| (StatusCode::CREATED, axum::Json(project)))
 }
 
@@ -133,6 +137,7 @@ pub(super) async fn one(
     responses((status = 200, body = Project), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn change(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(project): Id<ProjectId>,
     Json(change): Json<ProjectChange>,
@@ -152,7 +157,7 @@ pub(super) async fn change(
         share: change.share,
         preset: change.preset,
     });
-    propose(&api, change).await?;
+    propose(&api, caller, change).await?;
     found(&api, &access, project).map(axum::Json)
 }
 
@@ -162,11 +167,12 @@ pub(super) async fn change(
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn remove(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(project): Id<ProjectId>,
 ) -> Result<StatusCode, Error> {
     found(&api, &access, project)?;
-    propose(&api, PeopleCommand::RemoveProject { project }).await?;
+    propose(&api, caller, PeopleCommand::RemoveProject { project }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -195,11 +201,12 @@ fn member(api: &Api, text: &str) -> Result<Member, Error> {
     responses((status = 200, body = Project), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(super) async fn add_member(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Path((project, name)): Path<(ProjectId, String)>,
     Json(MemberLevel { level }): Json<MemberLevel>,
 ) -> Result<axum::Json<Project>, Error> {
-    set_member(&api, &access, project, &name, Some(level)).await?;
+    set_member(&api, caller, &access, project, &name, Some(level)).await?;
     found(&api, &access, project).map(axum::Json)
 }
 
@@ -209,15 +216,17 @@ pub(super) async fn add_member(
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(super) async fn remove_member(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Path((project, name)): Path<(ProjectId, String)>,
 ) -> Result<StatusCode, Error> {
-    set_member(&api, &access, project, &name, None).await?;
+    set_member(&api, caller, &access, project, &name, None).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 async fn set_member(
     api: &Api,
+    caller: Caller,
     access: &Access,
     project: ProjectId,
     name: &str,
@@ -230,7 +239,7 @@ async fn set_member(
         member,
         level,
     };
-    propose(api, PeopleCommand::SetMember(set)).await
+    propose(api, caller, PeopleCommand::SetMember(set)).await
 }
 
 /// Move videos into a project
@@ -241,6 +250,7 @@ async fn set_member(
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(super) async fn take_videos(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(to): Id<ProjectId>,
     Json(Moved { videos }): Json<Moved>,
@@ -250,6 +260,11 @@ pub(super) async fn take_videos(
         let mut videos = videos.iter();
         videos.try_for_each(|id| access.check(catalog, catalog::people::Act::Manage, *id))
     })?;
-    propose(&api, PeopleCommand::MoveVideos(MoveVideos { videos, to })).await?;
+    propose(
+        &api,
+        caller,
+        PeopleCommand::MoveVideos(MoveVideos { videos, to }),
+    )
+    .await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -3,6 +3,7 @@
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
+use catalog::by::Caller;
 use catalog::proxy::{CreateProxy, ProxyCommand};
 use catalog::{Catalog, Command};
 use protocol::http::problem::Problem;
@@ -38,6 +39,7 @@ const PRESET: &str = "prores-proxy";
         (status = 422, body = Problem, description = "The preset does not support this source")))]
 pub(super) async fn make(
     State(api): State<Api>,
+    caller: Caller,
     Id(video): Id<VideoId>,
     Json(new): Json<NewProxy>,
 ) -> Result<(StatusCode, axum::Json<Proxy>), Error> {
@@ -73,7 +75,7 @@ pub(super) async fn make(
         video,
         preset,
     }));
-    api.catalog.propose(command).await?;
+    api.catalog.propose(caller, command).await?;
     shown(&api, id).map(|proxy| (StatusCode::CREATED, axum::Json(proxy)))
 }
 
@@ -132,11 +134,12 @@ pub(super) async fn one(
     responses((status = 204), (status = 404, body = Problem)))]
 pub(super) async fn remove(
     State(api): State<Api>,
+    caller: Caller,
     Id(id): Id<ProxyId>,
 ) -> Result<StatusCode, Error> {
     shown(&api, id)?;
     api.catalog
-        .propose(Command::Proxy(ProxyCommand::Delete { proxy: id }))
+        .propose(caller, Command::Proxy(ProxyCommand::Delete { proxy: id }))
         .await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::delivery::DeliveryCommand;
 use catalog::generation::{Generation, Stage};
 use catalog::video::Status;
@@ -54,6 +55,7 @@ impl RenderedAgain {
     responses((status = 200, body = RenderedAgain), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn again(
     State(api): State<Api>,
+    caller: Caller,
     Id(id): Id<VideoId>,
     Json(wanted): Json<RenderAgain>,
 ) -> Result<axum::Json<RenderedAgain>, Error> {
@@ -83,7 +85,7 @@ pub(super) async fn again(
         let lose = DeliveryCommand::LoseGeneration {
             generation: generation.id,
         };
-        api.catalog.propose(Command::Delivery(lose)).await?;
+        api.catalog.propose(caller, Command::Delivery(lose)).await?;
         if generation.is_of_clip() {
             done.clips += 1;
         } else if generation.is_of_proxy() {

@@ -3,10 +3,11 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::bins::{CreateBin, MoveBin, RenameBin};
+use catalog::by::Caller;
 use catalog::labels::SetLabels;
 use catalog::review::{OrderClips, ReviewCommand};
 use catalog::{Command, Rejection};
-use coordinator::raft::{self, caller};
+use coordinator::raft::{self};
 use protocol::http::Page;
 use protocol::http::clip::Clip;
 use protocol::http::problem::Problem;
@@ -91,6 +92,7 @@ fn counted(names: Vec<(&str, u64)>) -> Vec<NameCount> {
     responses((status = 204), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn label(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Json(mut wanted): Json<Labelling>,
 ) -> Result<StatusCode, Error> {
@@ -119,7 +121,7 @@ pub(super) async fn label(
         add_bins: wanted.add_bins,
         remove_bins: wanted.remove_bins,
     });
-    propose(&api, command).await?;
+    propose(&api, caller, command).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -140,6 +142,7 @@ pub(super) async fn bins(State(api): State<Api>, access: Access) -> axum::Json<P
     responses((status = 201, body = Bin), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn create_bin(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Json(wanted): Json<BinName>,
 ) -> Result<(StatusCode, axum::Json<Bin>), Error> {
@@ -159,8 +162,7 @@ pub(super) async fn create_bin(
         name,
         parent: Since(wanted.parent),
     });
-    let create = propose(&api, create);
-    caller::in_project(api.catalog.node(), project, create).await?;
+    propose(&api, caller.in_project(api.catalog.node(), project), create).await?;
     shown(&api, bin).map(|bin| (StatusCode::CREATED, axum::Json(bin)))
 }
 
@@ -170,13 +172,19 @@ pub(super) async fn create_bin(
     responses((status = 200, body = Bin), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn rename_bin(
     State(api): State<Api>,
+    caller: Caller,
     Id(bin): Id<BinId>,
     Json(wanted): Json<BinName>,
 ) -> Result<axum::Json<Bin>, Error> {
     let known = shown(&api, bin)?;
     let name = wanted.name.trim().to_owned();
     check_bin_name(&api, &name, Some(bin), Place::of(&known))?;
-    propose(&api, ReviewCommand::RenameBin(RenameBin { bin, name })).await?;
+    propose(
+        &api,
+        caller,
+        ReviewCommand::RenameBin(RenameBin { bin, name }),
+    )
+    .await?;
     shown(&api, bin).map(axum::Json)
 }
 
@@ -188,6 +196,7 @@ pub(super) async fn rename_bin(
     responses((status = 200, body = Bin), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn move_bin(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(bin): Id<BinId>,
     Json(BinParent { parent }): Json<BinParent>,
@@ -202,7 +211,7 @@ pub(super) async fn move_bin(
     };
     check_bin_name(&api, &known.name, Some(bin), place)?;
     let moved = MoveBin { bin, parent };
-    propose(&api, ReviewCommand::MoveBin(Only(moved))).await?;
+    propose(&api, caller, ReviewCommand::MoveBin(Only(moved))).await?;
     shown(&api, bin).map(axum::Json)
 }
 
@@ -214,10 +223,11 @@ pub(super) async fn move_bin(
     responses((status = 204), (status = 404, body = Problem)))]
 pub(super) async fn delete_bin(
     State(api): State<Api>,
+    caller: Caller,
     Id(bin): Id<BinId>,
 ) -> Result<StatusCode, Error> {
     shown(&api, bin)?;
-    propose(&api, ReviewCommand::DeleteBin { bin }).await?;
+    propose(&api, caller, ReviewCommand::DeleteBin { bin }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -227,6 +237,7 @@ pub(super) async fn delete_bin(
     responses((status = 200, body = Page<Clip>), (status = 404, body = Problem)))]
 pub(super) async fn order_clips(
     State(api): State<Api>,
+    caller: Caller,
     Id(video): Id<VideoId>,
     Json(wanted): Json<ClipOrder>,
 ) -> Result<axum::Json<Page<Clip>>, Error> {
@@ -235,7 +246,12 @@ pub(super) async fn order_clips(
         return Err(Error::video_not_found(video));
     }
     let clips = wanted.clips;
-    propose(&api, ReviewCommand::OrderClips(OrderClips { video, clips })).await?;
+    propose(
+        &api,
+        caller,
+        ReviewCommand::OrderClips(OrderClips { video, clips }),
+    )
+    .await?;
     let figures = api.live.look();
     let items: Vec<Clip> = api.catalog.read(|catalog| {
         (catalog.clips_of_video(video))
@@ -304,7 +320,13 @@ fn outer(api: &Api, access: &Access, id: BinId) -> Result<Bin, Error> {
     }
 }
 
-pub(super) async fn propose(api: &Api, command: ReviewCommand) -> Result<(), Error> {
-    api.catalog.propose(Command::Review(command)).await?;
+pub(super) async fn propose(
+    api: &Api,
+    caller: Caller,
+    command: ReviewCommand,
+) -> Result<(), Error> {
+    api.catalog
+        .propose(caller, Command::Review(command))
+        .await?;
     Ok(())
 }

@@ -331,9 +331,10 @@ impl Named {
 #[derive(Debug, Clone)]
 pub(super) struct Access(pub(super) Arc<Rights>);
 
+/// A request that skipped authentication has no permissions.
 impl Default for Access {
     fn default() -> Self {
-        Self(Arc::new(Rights::ALL))
+        Self(Arc::new(Rights::NONE))
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::extract::State;
 use axum::http::StatusCode;
+use catalog::by::Caller;
 use catalog::rule::{Concerned, Made, PutRule, Rule, RuleCommand};
 use catalog::{Catalog, Command};
 use protocol::http::Page;
@@ -79,8 +80,10 @@ fn check_filter(catalog: &Catalog, new: &NewProxyRule) -> Result<(), Error> {
     Ok(())
 }
 
-async fn propose(api: &Api, command: RuleCommand) -> Result<(), Error> {
-    api.catalog.propose(Command::Rule(Only(command))).await?;
+async fn propose(api: &Api, caller: Caller, command: RuleCommand) -> Result<(), Error> {
+    api.catalog
+        .propose(caller, Command::Rule(Only(command)))
+        .await?;
     Ok(())
 }
 
@@ -108,6 +111,7 @@ pub(super) async fn list(State(api): State<Api>, access: Access) -> axum::Json<P
     responses((status = 201, body = ProxyRule), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn create(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Json(new): Json<NewProxyRule>,
 ) -> Result<(StatusCode, axum::Json<ProxyRule>), Error> {
@@ -126,7 +130,7 @@ pub(super) async fn create(
         is_for_past: new.past,
         priority: new.priority,
     };
-    propose(&api, RuleCommand::Put(Box::new(put))).await?;
+    propose(&api, caller, RuleCommand::Put(Box::new(put))).await?;
     Ok((StatusCode::CREATED, one(&api, &access, rule)?))
 }
 
@@ -163,6 +167,7 @@ pub(super) async fn estimate(
     responses((status = 200, body = ProxyRule), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn change(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(id): Id<RuleId>,
     Json(change): Json<ProxyRuleChange>,
@@ -194,7 +199,7 @@ pub(super) async fn change(
             priority: new.priority,
         })
     })?;
-    propose(&api, RuleCommand::Put(Box::new(put))).await?;
+    propose(&api, caller, RuleCommand::Put(Box::new(put))).await?;
     one(&api, &access, id)
 }
 
@@ -206,10 +211,11 @@ pub(super) async fn change(
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(super) async fn remove(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(id): Id<RuleId>,
 ) -> Result<StatusCode, Error> {
     api.catalog.read(|catalog| known(catalog, &access, id))?;
-    propose(&api, RuleCommand::Delete { rule: id }).await?;
+    propose(&api, caller, RuleCommand::Delete { rule: id }).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -3,9 +3,9 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::review::ReviewCommand;
 use catalog::search::SaveSearch;
-use coordinator::raft::caller;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::review::{NewSearch, SavedSearch};
@@ -41,6 +41,7 @@ pub(super) async fn searches(
     responses((status = 201, body = SavedSearch), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn save_search(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Json(wanted): Json<NewSearch>,
 ) -> Result<(StatusCode, axum::Json<SavedSearch>), Error> {
@@ -51,8 +52,8 @@ pub(super) async fn save_search(
         name: wanted.name.trim().to_owned(),
         query: wanted.query.trim_start_matches('?').to_owned(),
     }));
-    let save = api.catalog.propose(Command::Review(save));
-    caller::in_project(api.catalog.node(), project, save).await?;
+    let caller = caller.in_project(api.catalog.node(), project);
+    api.catalog.propose(caller, Command::Review(save)).await?;
     let saved = api
         .catalog
         .read(|catalog| catalog.search(search).map(view::search));
@@ -66,6 +67,7 @@ pub(super) async fn save_search(
     responses((status = 204), (status = 404, body = Problem)))]
 pub(super) async fn delete_search(
     State(api): State<Api>,
+    caller: Caller,
     Id(search): Id<SearchId>,
 ) -> Result<StatusCode, Error> {
     let is_known = api.catalog.read(|catalog| catalog.search(search).is_some());
@@ -74,6 +76,6 @@ pub(super) async fn delete_search(
     }
     let search = Only(search);
     let delete = Command::Review(ReviewCommand::DeleteSearch { search });
-    api.catalog.propose(delete).await?;
+    api.catalog.propose(caller, delete).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -5,6 +5,7 @@ use axum::http::header::{self, HeaderMap};
 use axum::http::{Extensions, StatusCode};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::notify::NotifyCommand;
 use catalog::people::{ChangePerson, PeopleCommand, Person, SetPassword, SignIn as Remember};
 use protocol::access::Secret;
@@ -21,7 +22,7 @@ use super::api::Api;
 use super::cookie::Cookie;
 use super::error::Error;
 use super::extract::Json;
-use super::local::Caller;
+use super::local::Caller as Peer;
 use super::oidc;
 use super::people::shown;
 use super::prerender::escaped;
@@ -108,9 +109,9 @@ async fn check(
         person.filter(|person| !person.is_disabled).cloned()
     });
     let stored = person.as_ref().and_then(|person| person.password.clone());
-    let address = match extensions.get::<Caller>() {
-        Some(Caller::Network(address)) => address.ip().to_canonical().to_string(),
-        Some(Caller::Socket) | None => String::new(),
+    let address = match extensions.get::<Peer>() {
+        Some(Peer::Network(address)) => address.ip().to_canonical().to_string(),
+        Some(Peer::Socket) | None => String::new(),
     };
     let is_right = api
         .passwords
@@ -165,7 +166,9 @@ pub(super) async fn store(
         valid_until,
         is_by_directory: sign_in.is_by_directory,
     });
-    api.catalog.propose(Command::People(Only(sign_in))).await?;
+    api.catalog
+        .propose(Caller::Node, Command::People(Only(sign_in)))
+        .await?;
     Ok(valid_until)
 }
 
@@ -223,7 +226,9 @@ pub(super) async fn sign_out(
 ) -> Result<Response, Error> {
     if let Some(credential) = identity.secret {
         let sign_out = PeopleCommand::SignOut { credential };
-        api.catalog.propose(Command::People(Only(sign_out))).await?;
+        api.catalog
+            .propose(Caller::Node, Command::People(Only(sign_out)))
+            .await?;
     }
     let mut response = StatusCode::NO_CONTENT.into_response();
     cookie(is_tls(&headers), "").set(&mut response);
@@ -311,7 +316,7 @@ pub(super) async fn change_me(
 /// Proposes a change whose right was checked here.
 pub(super) async fn propose_as_node(api: &Api, command: Command) -> Result<(), Error> {
     let catalog = api.catalog.clone();
-    let task = tokio::spawn(async move { catalog.propose(command).await });
+    let task = tokio::spawn(async move { catalog.propose(Caller::Node, command).await });
     let done = task
         .await
         .map_err(|error| Error::internal("store the change", &error))?;
@@ -336,7 +341,9 @@ async fn set_password(
         password,
         invitation,
     });
-    api.catalog.propose(Command::People(Only(set))).await?;
+    api.catalog
+        .propose(Caller::Node, Command::People(Only(set)))
+        .await?;
     Ok(())
 }
 
@@ -387,7 +394,9 @@ pub(super) async fn end_session(
     });
     let credential = found.ok_or_else(|| Error::bad_id("There is no such sign-in."))?;
     let sign_out = PeopleCommand::SignOut { credential };
-    api.catalog.propose(Command::People(Only(sign_out))).await?;
+    api.catalog
+        .propose(Caller::Node, Command::People(Only(sign_out)))
+        .await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

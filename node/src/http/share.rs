@@ -2,11 +2,11 @@
 
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
+use catalog::by::Caller;
 use catalog::review::share::{
     self, ChangeShare, CreateShare, PassphraseHash, ShareCommand, ShareItem, ShareSecret,
 };
 use catalog::{Catalog, Command};
-use coordinator::raft::caller;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::share::{self as body, NewShare, Share, ShareChange};
@@ -57,6 +57,7 @@ pub(super) async fn list(
     responses((status = 201, body = Share), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn create(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     headers: HeaderMap,
     Json(new): Json<NewShare>,
@@ -82,8 +83,10 @@ pub(super) async fn create(
         verdicts: new.verdicts,
         downloads: new.download.into_iter().collect(),
     }));
-    let create = api.catalog.propose(Command::Share(Only(create)));
-    caller::in_project(api.catalog.node(), project, create).await?;
+    let caller = caller.in_project(api.catalog.node(), project);
+    api.catalog
+        .propose(caller, Command::Share(Only(create)))
+        .await?;
     let site = Site::of(&api, &headers);
     site.find(&api, id)
         .map(|share| (StatusCode::CREATED, axum::Json(share)))
@@ -107,6 +110,7 @@ pub(super) async fn one(
     responses((status = 200, body = Share), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn change(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(id): Id<ShareId>,
     headers: HeaderMap,
@@ -134,7 +138,9 @@ pub(super) async fn change(
         verdicts: change.verdicts,
         downloads: change.download.map(|kinds| kinds.into_iter().collect()),
     }));
-    api.catalog.propose(Command::Share(Only(change))).await?;
+    api.catalog
+        .propose(caller, Command::Share(Only(change)))
+        .await?;
     site.find(&api, id).map(axum::Json)
 }
 
@@ -146,13 +152,16 @@ pub(super) async fn change(
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(super) async fn remove(
     State(api): State<Api>,
+    caller: Caller,
     Id(share): Id<ShareId>,
 ) -> Result<StatusCode, Error> {
     if api.catalog.read(|catalog| catalog.share(share).is_none()) {
         return Err(Error::share_not_found(share));
     }
     let delete = ShareCommand::Delete { share };
-    api.catalog.propose(Command::Share(Only(delete))).await?;
+    api.catalog
+        .propose(caller, Command::Share(Only(delete)))
+        .await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -2,6 +2,7 @@
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
+use catalog::by::Caller;
 use catalog::review::ReviewCommand;
 use catalog::review::stroke::Draw;
 use protocol::http::problem::Problem;
@@ -23,11 +24,12 @@ use super::review::propose;
     responses((status = 201, body = Marker), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn draw(
     State(api): State<Api>,
+    caller: Caller,
     Id(marker): Id<MarkerId>,
     Json(new): Json<NewStroke>,
 ) -> Result<(StatusCode, axum::Json<Marker>), Error> {
     shown(&api, marker)?;
-    propose(&api, command(marker, new)).await?;
+    propose(&api, caller, command(marker, new)).await?;
     shown(&api, marker).map(|marker| (StatusCode::CREATED, axum::Json(marker)))
 }
 
@@ -37,11 +39,12 @@ pub(super) async fn draw(
     responses((status = 204), (status = 404, body = Problem)))]
 pub(super) async fn erase(
     State(api): State<Api>,
+    caller: Caller,
     Path((marker, stroke)): Path<(MarkerId, StrokeId)>,
 ) -> Result<StatusCode, Error> {
     shown(&api, marker)?;
     let stroke = Only((marker, stroke));
-    propose(&api, ReviewCommand::DeleteStroke { stroke }).await?;
+    propose(&api, caller, ReviewCommand::DeleteStroke { stroke }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -2,6 +2,7 @@
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
+use catalog::by::Caller;
 use catalog::people::Act;
 use catalog::synced_sound::{self as pairs, Choice, SettleSound, SoundState, SyncedSoundCommand};
 use catalog::{Catalog, Command};
@@ -83,6 +84,7 @@ pub(super) async fn list(
     responses((status = 200, body = SyncedSound), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn choose(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Path((video, recording)): Path<(VideoId, VideoId)>,
     Json(choice): Json<SoundChoice>,
@@ -94,7 +96,7 @@ pub(super) async fn choose(
         start_ns: choice.start_ns,
         choice: if is_used { Choice::Use } else { Choice::Keep },
     };
-    settle(&api, &access, choice).await?;
+    settle(&api, caller, &access, choice).await?;
     let shown = api.catalog.read(|catalog| {
         let pair = catalog.synced_sound(video, recording)?;
         shown_pair(catalog, pair)
@@ -112,6 +114,7 @@ pub(super) async fn choose(
     responses((status = 204), (status = 404, body = Problem)))]
 pub(super) async fn refuse(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Path((video, recording)): Path<(VideoId, VideoId)>,
 ) -> Result<StatusCode, Error> {
@@ -121,11 +124,16 @@ pub(super) async fn refuse(
         start_ns: None,
         choice: Choice::Wrong,
     };
-    settle(&api, &access, choice).await?;
+    settle(&api, caller, &access, choice).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-async fn settle(api: &Api, access: &Access, choice: SettleSound) -> Result<(), Error> {
+async fn settle(
+    api: &Api,
+    caller: Caller,
+    access: &Access,
+    choice: SettleSound,
+) -> Result<(), Error> {
     api.catalog.read(|catalog| {
         for id in [choice.video, choice.recording] {
             access.check(catalog, Act::Edit, id)?;
@@ -137,7 +145,7 @@ async fn settle(api: &Api, access: &Access, choice: SettleSound) -> Result<(), E
     })?;
     let command = SyncedSoundCommand::Settle(choice);
     api.catalog
-        .propose(Command::SyncedSound(Only(command)))
+        .propose(caller, Command::SyncedSound(Only(command)))
         .await?;
     Ok(())
 }

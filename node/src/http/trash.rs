@@ -2,6 +2,7 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
+use catalog::by::Caller;
 use catalog::people::Act;
 use catalog::trash::{TrashCommand, Trashed};
 use catalog::{Catalog, Command};
@@ -56,12 +57,15 @@ pub(super) async fn list(State(api): State<Api>, access: Access) -> axum::Json<P
     responses((status = 200, body = Video), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(super) async fn restore(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(id): Id<VideoId>,
 ) -> Result<axum::Json<Video>, Error> {
     check(&api, &access, Act::Edit, id)?;
     let restore = TrashCommand::Restore { video: id };
-    api.catalog.propose(Command::Trash(Only(restore))).await?;
+    api.catalog
+        .propose(caller, Command::Trash(Only(restore)))
+        .await?;
     video::shown(&api, id).map(axum::Json)
 }
 
@@ -71,12 +75,15 @@ pub(super) async fn restore(
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn remove(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(id): Id<VideoId>,
 ) -> Result<StatusCode, Error> {
     check(&api, &access, Act::Manage, id)?;
     let delete = TrashCommand::Delete { video: id };
-    api.catalog.propose(Command::Trash(Only(delete))).await?;
+    api.catalog
+        .propose(caller, Command::Trash(Only(delete)))
+        .await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -3,6 +3,7 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::Catalog;
+use catalog::by::Caller;
 use catalog::people::Act;
 use catalog::review::ReviewCommand;
 use catalog::review::verdict::SetVerdict;
@@ -47,6 +48,7 @@ pub(super) async fn list(
     responses((status = 200, body = Versions), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn add(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(onto): Id<VideoId>,
     Json(NewVersion { video }): Json<NewVersion>,
@@ -63,7 +65,7 @@ pub(super) async fn add(
         onto,
         stack: StackId::from_uuid(new_id()),
     }));
-    propose(&api, add).await?;
+    propose(&api, caller, add).await?;
     shown(&api, onto).map(axum::Json)
 }
 
@@ -73,11 +75,12 @@ pub(super) async fn add(
     responses((status = 204), (status = 404, body = Problem)))]
 pub(super) async fn remove(
     State(api): State<Api>,
+    caller: Caller,
     Id(video): Id<VideoId>,
 ) -> Result<StatusCode, Error> {
     shown(&api, video)?;
     let remove = ReviewCommand::RemoveVersion { video: Only(video) };
-    propose(&api, remove).await?;
+    propose(&api, caller, remove).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -108,6 +111,7 @@ pub(super) async fn verdicts(
     responses((status = 200, body = Page<Verdict>), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn decide(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(video): Id<VideoId>,
     Json(new): Json<NewVerdict>,
@@ -118,7 +122,7 @@ pub(super) async fn decide(
         name: author(&api, &access, &new.name),
         decision: new.decision,
     }));
-    propose(&api, set).await?;
+    propose(&api, caller, set).await?;
     verdicts(State(api), Id(video)).await
 }
 
@@ -155,6 +159,7 @@ pub(super) async fn reviewers(
     responses((status = 200, body = Page<Awaited>), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn ask(
     State(api): State<Api>,
+    caller: Caller,
     Id(video): Id<VideoId>,
     Json(new): Json<NewReviewer>,
 ) -> Result<axum::Json<Page<Awaited>>, Error> {
@@ -169,7 +174,7 @@ pub(super) async fn ask(
         name: new.name.trim().to_owned(),
         is_asked: new.asked,
     }));
-    propose(&api, ask).await?;
+    propose(&api, caller, ask).await?;
     let items = api.catalog.read(|catalog| view::awaited(catalog, video));
     Ok(axum::Json(Page {
         total: items.len() as u64,

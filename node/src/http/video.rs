@@ -13,6 +13,7 @@ use axum::http::StatusCode;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bincode::{Decode, Encode};
+use catalog::by::Caller;
 use catalog::command::RenameVideo;
 use catalog::labels::TAGS_PER_VIDEO_MAX;
 use catalog::query::{VideoCursor, VideoOrder, VideoQuery};
@@ -273,6 +274,7 @@ pub(super) async fn one(
     responses((status = 200, body = Video), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn change(
     State(api): State<Api>,
+    caller: Caller,
     Id(id): Id<VideoId>,
     Json(change): Json<VideoChange>,
 ) -> Result<axum::Json<Video>, Error> {
@@ -284,10 +286,13 @@ pub(super) async fn change(
         // Checked first, since a missing video has its own error code.
         shown(&api, id)?;
         api.catalog
-            .propose(Command::RenameVideo(RenameVideo {
-                video: id,
-                filename,
-            }))
+            .propose(
+                caller,
+                Command::RenameVideo(RenameVideo {
+                    video: id,
+                    filename,
+                }),
+            )
             .await?;
     }
     shown(&api, id).map(axum::Json)
@@ -301,10 +306,13 @@ pub(super) async fn change(
     responses((status = 204), (status = 404, body = Problem)))]
 pub(super) async fn remove(
     State(api): State<Api>,
+    caller: Caller,
     Id(id): Id<VideoId>,
 ) -> Result<StatusCode, Error> {
     shown(&api, id)?;
-    api.catalog.propose(trash::deletion(&api, id)).await?;
+    api.catalog
+        .propose(caller, trash::deletion(&api, id))
+        .await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

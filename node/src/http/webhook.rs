@@ -2,6 +2,7 @@
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
+use catalog::by::Caller;
 use catalog::delivery::Secret;
 use catalog::notify::NotifyCommand;
 use catalog::notify::webhook::{
@@ -90,8 +91,10 @@ fn look<T>(
     found.ok_or_else(|| Error::webhook_not_found(id))
 }
 
-async fn propose(api: &Api, command: NotifyCommand) -> Result<(), Error> {
-    api.catalog.propose(Command::Notify(Only(command))).await?;
+async fn propose(api: &Api, caller: Caller, command: NotifyCommand) -> Result<(), Error> {
+    api.catalog
+        .propose(caller, Command::Notify(Only(command)))
+        .await?;
     Ok(())
 }
 
@@ -125,6 +128,7 @@ pub(super) async fn list(State(api): State<Api>, access: Access) -> axum::Json<P
     responses((status = 201, body = WebhookSecret), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn create(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Json(new): Json<NewWebhook>,
 ) -> Result<(StatusCode, axum::Json<WebhookSecret>), Error> {
@@ -142,7 +146,7 @@ pub(super) async fn create(
         format: new.format,
         secret,
     }));
-    propose(&api, create).await?;
+    propose(&api, caller, create).await?;
     let made = with_secret(&api, &access, webhook, secret)?;
     Ok((StatusCode::CREATED, made))
 }
@@ -165,6 +169,7 @@ fn with_secret(
     responses((status = 200, body = Webhook), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn change(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(webhook): Id<WebhookId>,
     Json(change): Json<WebhookChange>,
@@ -177,7 +182,7 @@ pub(super) async fn change(
         format: change.format,
         is_on: change.is_on,
     }));
-    propose(&api, change).await?;
+    propose(&api, caller, change).await?;
     look(&api, &access, webhook, shown).map(axum::Json)
 }
 
@@ -187,11 +192,12 @@ pub(super) async fn change(
     responses((status = 204), (status = 404, body = Problem)))]
 pub(super) async fn remove(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(webhook): Id<WebhookId>,
 ) -> Result<StatusCode, Error> {
     look(&api, &access, webhook, |_, _| ())?;
-    propose(&api, NotifyCommand::DeleteWebhook { webhook }).await?;
+    propose(&api, caller, NotifyCommand::DeleteWebhook { webhook }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -203,12 +209,18 @@ pub(super) async fn remove(
     responses((status = 200, body = WebhookSecret), (status = 404, body = Problem)))]
 pub(super) async fn replace_secret(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(webhook): Id<WebhookId>,
 ) -> Result<axum::Json<WebhookSecret>, Error> {
     look(&api, &access, webhook, |_, _| ())?;
     let secret = new_secret()?;
-    propose(&api, NotifyCommand::ReplaceSecret { webhook, secret }).await?;
+    propose(
+        &api,
+        caller,
+        NotifyCommand::ReplaceSecret { webhook, secret },
+    )
+    .await?;
     with_secret(&api, &access, webhook, secret)
 }
 
@@ -220,11 +232,12 @@ pub(super) async fn replace_secret(
     responses((status = 202), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn test(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Id(webhook): Id<WebhookId>,
 ) -> Result<StatusCode, Error> {
     look(&api, &access, webhook, |_, _| ())?;
-    propose(&api, NotifyCommand::Test { webhook }).await?;
+    propose(&api, caller, NotifyCommand::Test { webhook }).await?;
     Ok(StatusCode::ACCEPTED)
 }
 
@@ -256,10 +269,11 @@ pub(super) async fn deliveries(
     responses((status = 202), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn send_again(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Path((webhook, message)): Path<(WebhookId, MessageId)>,
 ) -> Result<StatusCode, Error> {
     look(&api, &access, webhook, |_, _| ())?;
-    propose(&api, NotifyCommand::SendAgain { webhook, message }).await?;
+    propose(&api, caller, NotifyCommand::SendAgain { webhook, message }).await?;
     Ok(StatusCode::ACCEPTED)
 }

@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::in_place::{AT_ONCE, FileState, HashedFile, InPlaceCommand};
 use catalog::job::Phase;
 use catalog::video::Video;
@@ -141,7 +142,7 @@ impl Hasher {
         };
         let files = read.iter().map(hashed).collect();
         let command = Command::InPlace(Only(InPlaceCommand::Hashed { files }));
-        if let Err(error) = self.catalog.propose(command).await {
+        if let Err(error) = self.catalog.propose(Caller::Node, command).await {
             // They are read again later.
             debug!(%error, "cannot record the hashes of files");
             return;

@@ -16,11 +16,12 @@ use std::io;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use catalog::by::Caller;
 use catalog::in_place::{AT_ONCE, FileState, FoundFile, FoundFiles, InPlaceCommand, Mount};
 use catalog::job::Phase;
 use catalog::people::LIBRARY_NAME;
 use catalog::{Catalog, Command};
-use coordinator::raft::{self, Handle, caller};
+use coordinator::raft::{self, Handle};
 use futures::future::BoxFuture;
 use protocol::card::{Clips, check_path, is_video};
 use protocol::id::{ProjectId, VideoId};
@@ -279,7 +280,9 @@ impl Service {
     }
 
     async fn tell(&self, command: InPlaceCommand) -> Result<(), raft::Error> {
-        let told = self.catalog.propose(Command::InPlace(Only(command)));
+        let told = self
+            .catalog
+            .propose(Caller::Node, Command::InPlace(Only(command)));
         told.await.map(drop)
     }
 
@@ -369,7 +372,7 @@ impl Service {
         let moved = moved
             .into_iter()
             .map(|(path, state, video)| FoundFile { video, path, state });
-        self.found(moved.collect()).await?;
+        self.found(Caller::Node, moved.collect()).await?;
         for videos in lost.chunks(AT_ONCE) {
             let (folder, videos) = (folder.clone(), videos.to_vec());
             self.tell(InPlaceCommand::Lost { folder, videos }).await?;
@@ -384,7 +387,8 @@ impl Service {
             let project = self.project()?;
             let node = self.catalog.node();
             let files = new.clone();
-            caller::in_project(node, project, self.found(files)).await?;
+            self.found(Caller::Node.in_project(node, project), files)
+                .await?;
             self.note_refused(&new);
         }
         if count != (0, 0, 0) {
@@ -400,7 +404,7 @@ impl Service {
         Ok(())
     }
 
-    async fn found(&self, mut files: Vec<FoundFile>) -> Result<(), raft::Error> {
+    async fn found(&self, caller: Caller, mut files: Vec<FoundFile>) -> Result<(), raft::Error> {
         while !files.is_empty() {
             let mut bytes = 0;
             let fits = files.iter().take(AT_ONCE).take_while(|file| {
@@ -411,7 +415,8 @@ impl Service {
             let files = files.drain(..count).collect();
             let folder = self.options.name.clone();
             let found = FoundFiles { folder, files };
-            self.tell(InPlaceCommand::Found(found)).await?;
+            let found = Command::InPlace(Only(InPlaceCommand::Found(found)));
+            self.catalog.propose(caller, found).await?;
         }
         Ok(())
     }
@@ -497,7 +502,7 @@ pub async fn forget_others(catalog: &Handle, names: &BTreeSet<String>) -> Result
             is_mounted: false,
         };
         let command = Command::InPlace(Only(InPlaceCommand::Mount(mount)));
-        catalog.propose(command).await?;
+        catalog.propose(Caller::Node, command).await?;
     }
     Ok(())
 }

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use catalog::by::Caller;
 use catalog::cluster::{AddCopy, ClusterCommand, DropCopy};
 use catalog::in_place::{AT_ONCE, FileState, HashedFile, InPlaceCommand};
 use catalog::job::Phase;
@@ -145,7 +146,7 @@ impl Reader {
     }
 
     async fn tell(&self, command: Command) -> Result<(), raft::Error> {
-        match self.catalog.propose(command).await {
+        match self.catalog.propose(Caller::Node, command).await {
             // The video was deleted or replaced meanwhile.
             Err(error @ raft::Error::Rejected(_)) => {
                 debug!(%error, "a video of a bucket has changed");

@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::Path;
 
+use catalog::by::Caller;
 use catalog::in_place::Loss;
 use catalog::video::Video;
 use protocol::id::{BlobHash, NodeId};
@@ -29,7 +30,7 @@ impl Studio {
         fs::create_dir(&san).unwrap();
         let catalog = Handle::in_memory(NodeId(1));
         let announced = crate::blob::fixture::announce(NodeId(1), "");
-        catalog.propose(announced).await.unwrap();
+        catalog.propose(Caller::Node, announced).await.unwrap();
         let blobs = Store::open(dir.path().join("blobs")).unwrap();
         blobs.read_in_place(crate::blob::in_place::InPlace {
             folders: [("san".to_owned(), san.clone())].into(),
@@ -189,7 +190,7 @@ async fn originals_are_read_where_they_lie_and_hashed_later() {
         .read(|all| all.jobs().map(|job| job.id).collect::<Vec<_>>())
     {
         let cancel = Command::CancelJob { job };
-        studio.catalog.propose(cancel).await.unwrap();
+        studio.catalog.propose(Caller::Node, cancel).await.unwrap();
     }
     let (id, found, state) = hasher.next(&mut None).unwrap();
     assert_eq!((id, found.as_str()), (video.id, "a.mov"));
@@ -260,7 +261,7 @@ async fn a_bucket_is_read_once_and_only_as_far_as_it_may_be() {
     let dir = tempfile::tempdir().unwrap();
     let catalog = Handle::in_memory(NodeId(1));
     let announced = crate::blob::fixture::announce(NodeId(1), "");
-    catalog.propose(announced).await.unwrap();
+    catalog.propose(Caller::Node, announced).await.unwrap();
     let store = Arc::new(object_store::memory::InMemory::new());
     for (key, content) in [("Day 1/a.mov", "footage"), ("Day 1/a.xml", "a sidecar")] {
         let key = key.into();
@@ -314,7 +315,10 @@ async fn a_bucket_is_read_once_and_only_as_far_as_it_may_be() {
     assert!(!reader.step().await.unwrap());
     let job = catalog.read(|all| all.jobs_of_video(video.id).next().map(|job| job.id));
     let job = job.expect("it is to be analysed");
-    catalog.propose(Command::CancelJob { job }).await.unwrap();
+    catalog
+        .propose(Caller::Node, Command::CancelJob { job })
+        .await
+        .unwrap();
     reader.step().await.unwrap();
     assert!(listed(&mut service, &told).await.0.copies.is_empty());
 

@@ -9,6 +9,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
+use catalog::by::Caller;
 use catalog::generation::Generation;
 use catalog::review::ReviewCommand;
 use catalog::review::carry::{CarriedNote, Carry, CarryNotes};
@@ -178,7 +179,9 @@ impl Service {
         );
         let (from, to) = (carry.from, carry.to);
         let command = ReviewCommand::CarryNotes(Only(CarryNotes { from, to, notes }));
-        self.catalog.propose(Command::Review(command)).await?;
+        self.catalog
+            .propose(Caller::Node, Command::Review(command))
+            .await?;
         info!(%from, %to, notes = count, gone, "notes carried to the next version");
         Ok(())
     }

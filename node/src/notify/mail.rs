@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use catalog::by::Caller;
 use catalog::delivery::Secret;
 use catalog::notify::NotifyCommand;
 use catalog::{Catalog, Command};
@@ -119,7 +120,9 @@ impl Service {
     }
 
     async fn propose(&self, command: NotifyCommand) -> anyhow::Result<()> {
-        self.catalog.propose(Command::Notify(Only(command))).await?;
+        self.catalog
+            .propose(Caller::Node, Command::Notify(Only(command)))
+            .await?;
         Ok(())
     }
 }

@@ -14,6 +14,7 @@ pub(crate) mod unsubscribe;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use catalog::by::Caller;
 use catalog::notify::NotifyCommand;
 use catalog::notify::event::Event;
 use catalog::notify::webhook::{Answered, Webhook};
@@ -142,7 +143,7 @@ async fn deliver(
     // Otherwise it would be sent again at once.
     for _ in 0..REPORT_TRIES {
         let command = Command::Notify(Only(answered.clone()));
-        match catalog.propose(command).await {
+        match catalog.propose(Caller::Node, command).await {
             Ok(_) => break,
             Err(error) => warn!(%error, "the answer of a webhook is not recorded yet"),
         }

@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex};
 use axum::Router;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
+use catalog::by::Caller;
 use catalog::delivery::Secret;
 use catalog::notify::webhook::{Answer, CreateWebhook, DeliveryState, TargetUrl};
 use futures::future::BoxFuture;
@@ -84,7 +85,7 @@ fn webhook_id() -> WebhookId {
 
 async fn propose(catalog: &Handle, command: NotifyCommand) {
     let command = Command::Notify(Only(command));
-    catalog.propose(command).await.unwrap();
+    catalog.propose(Caller::Node, command).await.unwrap();
 }
 
 /// A catalogue with a webhook at `url`, and a message that waits for it.

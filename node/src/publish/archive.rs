@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use catalog::by::Caller;
 use catalog::by::Who;
 use catalog::history::{Entry, Note};
 use catalog::{Catalog, Command, Effect};
@@ -313,7 +314,7 @@ async fn archive(
 /// Lets the catalogue drop the entries up to `last`.
 async fn forget(catalog: &Handle, last: u64) -> anyhow::Result<()> {
     let note = Command::Note(Only(Note::Archived { last }));
-    catalog.propose(note).await?;
+    catalog.propose(Caller::Node, note).await?;
     Ok(())
 }
 
@@ -321,7 +322,6 @@ async fn forget(catalog: &Handle, last: u64) -> anyhow::Result<()> {
 mod tests {
     use catalog::by::By;
     use catalog::people::{CreatePerson, PeopleCommand};
-    use coordinator::raft::caller;
     use protocol::id::PersonId;
 
     use super::*;
@@ -341,8 +341,8 @@ mod tests {
                 is_admin: true,
                 invitation: None,
             });
-            let create = catalog.propose(Command::People(Only(person)));
-            caller::served(by, create).await.unwrap();
+            let create = catalog.propose(Caller::Client(by), Command::People(Only(person)));
+            create.await.unwrap();
         }
         catalog
     }

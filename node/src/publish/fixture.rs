@@ -1,5 +1,6 @@
 //! Test fixtures: a catalogue with videos, and finished units in an outbox.
 
+use catalog::by::Caller;
 use catalog::command::{AssignJob, CompleteUpload, FinishJob};
 use std::path::{Path, PathBuf};
 
@@ -58,7 +59,7 @@ async fn announced(catalog: Handle) -> Handle {
     };
     let node = Box::new(node);
     catalog
-        .propose(Command::AnnounceNode { node })
+        .propose(Caller::Node, Command::AnnounceNode { node })
         .await
         .unwrap();
     catalog
@@ -80,7 +81,7 @@ pub(crate) async fn open(
         size_bytes,
         node: ME,
     });
-    catalog.propose(command).await.unwrap();
+    catalog.propose(Caller::Node, command).await.unwrap();
     (video, upload)
 }
 
@@ -109,7 +110,7 @@ pub(crate) async fn probed_as(
         blob,
         node: ME,
     });
-    catalog.propose(command).await.unwrap();
+    catalog.propose(Caller::Node, command).await.unwrap();
     for (job, _) in waiting(catalog, video) {
         finish(catalog, job, JobResult::Probe(Box::new(probe.clone()))).await;
     }
@@ -220,7 +221,7 @@ async fn finish(catalog: &Handle, job: JobId, result: JobResult) {
         node: ME,
         lease_until: Timestamp::from_millis(i64::MAX / 2),
     });
-    let Ok(Reply::JobAssigned { epoch, .. }) = catalog.propose(assign).await else {
+    let Ok(Reply::JobAssigned { epoch, .. }) = catalog.propose(Caller::Node, assign).await else {
         panic!("the job waits");
     };
     let command = Command::FinishJob(FinishJob {
@@ -229,7 +230,7 @@ async fn finish(catalog: &Handle, job: JobId, result: JobResult) {
         node: ME,
         result,
     });
-    catalog.propose(command).await.unwrap();
+    catalog.propose(Caller::Node, command).await.unwrap();
 }
 
 struct Files {

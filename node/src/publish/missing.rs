@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::delivery::DeliveryCommand;
 use catalog::generation::{Generation, Stage};
 use coordinator::raft::{self, Handle};
@@ -47,7 +48,7 @@ pub(super) async fn render_missing(catalog: &Handle, origin: &Origin) -> Result<
             continue;
         }
         let lose = DeliveryCommand::LoseGeneration { generation };
-        match catalog.propose(Command::Delivery(lose)).await {
+        match catalog.propose(Caller::Node, Command::Delivery(lose)).await {
             Ok(_) => lost += 1,
             // The generation was deleted or replaced in the meantime.
             Err(raft::Error::Rejected(_)) => {}

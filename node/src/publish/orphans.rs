@@ -116,6 +116,7 @@ pub fn is_needed(needed: &BTreeSet<String>, name: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use catalog::Command;
+    use catalog::by::Caller;
 
     use super::super::fixture;
     use super::*;
@@ -153,7 +154,7 @@ mod tests {
         }
         check("check/0190/once", Verdict::Orphan(Reason::Check));
         handle
-            .propose(Command::DeleteVideo { video })
+            .propose(Caller::Node, Command::DeleteVideo { video })
             .await
             .unwrap();
         // Retired generations are removed elsewhere, playlists first.

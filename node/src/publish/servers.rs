@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::video::Status;
 use object_store::azure::{AzureAccessKey, AzureAuthorizer, AzureCredential};
 use object_store::client::HttpRequestBody;
@@ -271,7 +272,7 @@ async fn killed_in_the_middle(kind: Which) {
     // Everything deleted is gone, and a sweep removes nothing else.
     let deleted = videos[0];
     let delete = Command::DeleteVideo { video: deleted.0 };
-    catalog.propose(delete).await.unwrap();
+    catalog.propose(Caller::Node, delete).await.unwrap();
     while catalog.read(|c| c.generation(deleted.1).is_some()) {
         tokio::time::sleep(Duration::from_millis(50)).await;
     }

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::command::{LoseUnit, PublishUnit};
 use catalog::generation::{Generation, Stage};
 use coordinator::raft::{self, Handle};
@@ -365,7 +366,7 @@ impl Service {
                 };
             }
         };
-        match self.catalog.propose(command).await {
+        match self.catalog.propose(Caller::Node, command).await {
             Ok(_) => {}
             // Another node's result was accepted, or the video was deleted. The folder may already
             // belong to a newer attempt, so it stays until the generation is finished.
@@ -403,7 +404,7 @@ impl Service {
         let objects = retention::sweep(&self.origin, &base).await?;
         match self
             .catalog
-            .propose(Command::ForgetGeneration { generation: id })
+            .propose(Caller::Node, Command::ForgetGeneration { generation: id })
             .await
         {
             Ok(_) | Err(raft::Error::Rejected(_)) => {}

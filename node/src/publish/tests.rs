@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::video::Status;
 use coordinator::raft::Handle;
 use protocol::id::{GenerationId, VideoId};
@@ -183,7 +184,7 @@ async fn units_of_a_lost_or_damaged_outbox_are_rendered_again() {
         let job = again[0].0;
         setup
             .catalog
-            .propose(Command::RetryJob { job })
+            .propose(Caller::Node, Command::RetryJob { job })
             .await
             .unwrap();
         fixture::render(&setup.catalog, setup.video, setup.outbox.path()).await;
@@ -200,7 +201,7 @@ async fn a_deleted_video_leaves_nothing_in_the_origin() {
     service.reconcile().await;
     service.reconcile().await;
     let delete = Command::DeleteVideo { video: setup.video };
-    setup.catalog.propose(delete).await.unwrap();
+    setup.catalog.propose(Caller::Node, delete).await.unwrap();
     service.options.retired_grace = Duration::from_hours(1);
     assert!(service.reconcile().await.fine);
     let keys = setup.keys().await;
@@ -323,7 +324,7 @@ async fn publishing_continues_after_a_kill_at_any_call_and_playlists_stay_valid(
             assert!(live(&catalog, video, outbox.path(), &origin, ready).await);
             // The same while the video is deleted.
             let delete = Command::DeleteVideo { video };
-            catalog.propose(delete).await.unwrap();
+            catalog.propose(Caller::Node, delete).await.unwrap();
             let gone = |c: &catalog::Catalog| c.generation(generation).is_none();
             store.fail_at(at, fault);
             live(&catalog, video, outbox.path(), &origin, gone).await;

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use catalog::by::Caller;
 use catalog::cluster::{AdmitNode, ClusterCommand};
 use catalog::node::Role;
 use catalog::{Command, Rejection, Reply};
@@ -90,7 +91,7 @@ impl Server {
                 Levels::default()
             }),
         }));
-        let (node, role) = match self.catalog.propose(admit).await {
+        let (node, role) = match self.catalog.propose(Caller::Node, admit).await {
             Ok(Reply::NodeAdmitted { node, role }) => (node, role),
             Ok(reply) => return Err(format!("unexpected answer of the catalogue: {reply:?}")),
             Err(error @ RaftError::NotLeader { .. }) => {

@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use catalog::by::Caller;
 use catalog::node::Role;
 use catalog::{Catalog, Command};
 use coordinator::raft::{Change, Error, Handle, Member, Refusal};
@@ -57,7 +58,10 @@ async fn write_after_move(catalog: &Handle, node: NodeId) {
         let known = catalog.read(|catalog| catalog.node(node).cloned());
         let Some(known) = known else { return };
         let node = Box::new((*known).clone());
-        if let Err(error) = catalog.propose(Command::AnnounceNode { node }).await {
+        if let Err(error) = catalog
+            .propose(Caller::Node, Command::AnnounceNode { node })
+            .await
+        {
             warn!(%error, "the node with a new address may lag until the next change");
         }
         let members = catalog.members();

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::upload::{OpenUpload, Upload};
-use coordinator::raft::caller;
 use protocol::card::Place;
 use protocol::id::{BlobHash, UploadId, VideoId};
 use protocol::name;
@@ -62,22 +62,22 @@ impl Handle {
     ///
     /// # Errors
     /// The file cannot be accepted; the error says why.
-    pub async fn begin(&self, mut begin: Begin<'_>) -> Result<Opened, Error> {
+    pub async fn begin(&self, caller: Caller, mut begin: Begin<'_>) -> Result<Opened, Error> {
         let place = begin.place.take();
         if let Some(place) = &place {
             Self::check_place(place)?;
         }
-        let opened = self.begin_file(begin).await?;
+        let opened = self.begin_file(caller, begin).await?;
         // A private upload has no video in the catalogue yet that could be registered on the card.
         if let Some(place) = &place
             && !opened.live.is_private()
         {
-            self.file(Some(opened.live.video()), place).await?;
+            self.file(caller, Some(opened.live.video()), place).await?;
         }
         Ok(opened)
     }
 
-    async fn begin_file(&self, begin: Begin<'_>) -> Result<Opened, Error> {
+    async fn begin_file(&self, caller: Caller, begin: Begin<'_>) -> Result<Opened, Error> {
         let chars_max = self.inner().options.filename_chars as usize;
         let filename = display_name(begin.filename, chars_max)?;
         self.check_begin(&begin)?;
@@ -100,7 +100,8 @@ impl Handle {
         if let Some(open) = begin.key.and_then(|key| self.begun(&key)) {
             if begin.is_fresh {
                 let upload = open.id;
-                self.propose(Command::AbortUpload { upload }).await?;
+                self.propose(Caller::Node, Command::AbortUpload { upload })
+                    .await?;
             } else {
                 return self.bring(&open, begin.is_here).await;
             }
@@ -111,7 +112,7 @@ impl Handle {
             return self.resume(live).await;
         }
         self.check_drained(&begin)?;
-        let live = self.create(begin, filename).await?;
+        let live = self.create(caller, begin, filename).await?;
         self.resume(live).await
     }
 
@@ -199,7 +200,12 @@ impl Handle {
         })
     }
 
-    async fn create(&self, begin: Begin<'_>, filename: String) -> Result<Arc<ActiveUpload>, Error> {
+    async fn create(
+        &self,
+        caller: Caller,
+        begin: Begin<'_>,
+        filename: String,
+    ) -> Result<Arc<ActiveUpload>, Error> {
         let size_bytes = begin.size_bytes;
         let layout = begin.shape.layout(size_bytes).ok_or(Error::Empty)?;
         let meta = Meta {
@@ -221,12 +227,17 @@ impl Handle {
         // In a task of its own: the client may disconnect half-way, and an upload that is on disk
         // by then must still be registered.
         let handle = self.clone();
-        let task = tokio::spawn(caller::kept(async move { handle.make(meta, layout).await }));
+        let task = tokio::spawn(async move { handle.make(caller, meta, layout).await });
         task.await.unwrap_or(Err(Error::ShuttingDown))
     }
 
     /// Reserves disk space, then registers the upload in the catalogue.
-    async fn make(&self, meta: Meta, layout: Layout) -> Result<Arc<ActiveUpload>, Error> {
+    async fn make(
+        &self,
+        caller: Caller,
+        meta: Meta,
+        layout: Layout,
+    ) -> Result<Arc<ActiveUpload>, Error> {
         let (spool, on_disk) = (self.inner().spool.clone(), meta.clone());
         let folder = blocking(move || spool.create(&on_disk)).await?;
         // Disk first, catalogue second: the reconciler gives up catalogue entries that have no data
@@ -236,7 +247,7 @@ impl Handle {
         if meta.shape.is_private() {
             return Ok(live);
         }
-        if let Err(error) = self.announce(&meta).await {
+        if let Err(error) = self.announce(caller, &meta).await {
             if let Err(error) = self.remove(&live).await {
                 warn!(upload = %meta.upload, %error, "refused upload left on disk");
             }
@@ -247,7 +258,7 @@ impl Handle {
     }
 
     /// Registers the upload in the catalogue; doing so again has no effect.
-    pub(super) async fn announce(&self, meta: &Meta) -> Result<(), Error> {
+    pub(super) async fn announce(&self, caller: Caller, meta: &Meta) -> Result<(), Error> {
         let (upload, video, filename) = (meta.upload, meta.video, meta.filename.clone());
         let (size_bytes, node) = (meta.size_bytes, self.inner().catalogue.node());
         let open = OpenUpload {
@@ -257,7 +268,7 @@ impl Handle {
             size_bytes,
             node,
         };
-        self.propose(open.into_command(meta.key, meta.owner))
+        self.propose(caller, open.into_command(meta.key, meta.owner))
             .await?;
         info!(%upload, %video, size_bytes, "upload opened");
         Ok(())

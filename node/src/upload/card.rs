@@ -1,8 +1,8 @@
 //! Files of camera cards: registers the path of each file on its card once the upload exists.
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::card::{AddFile, CardCommand};
-use coordinator::raft::caller;
 use protocol::card::{self, Place};
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::upload::display_name;
@@ -25,22 +25,30 @@ impl Handle {
     ///
     /// # Errors
     /// The place is impossible, the card is full, or the catalogue cannot be reached.
-    pub(super) async fn file(&self, video: Option<VideoId>, place: &Place) -> Result<(), Error> {
+    pub(super) async fn file(
+        &self,
+        caller: Caller,
+        video: Option<VideoId>,
+        place: &Place,
+    ) -> Result<(), Error> {
         Self::check_place(place)?;
         let project = match video {
             Some(video) => self.catalogue().read(|catalogue| {
                 let video = catalogue.video(video);
                 video.map_or(ProjectId::LIBRARY, |video| *video.project)
             }),
-            None => caller::current().map_or(ProjectId::LIBRARY, |by| by.project),
+            None => caller.project(),
         };
         let place = Place {
             name: display_name(&place.name, NAME_CHARS_MAX)?,
             card: place.card.in_project(project),
             ..place.clone()
         };
-        self.propose(Command::Card(CardCommand::File(AddFile { video, place })))
-            .await
+        self.propose(
+            caller,
+            Command::Card(CardCommand::File(AddFile { video, place })),
+        )
+        .await
     }
 
     /// Registers an empty file of a card, which has no upload. Needs the same permission as an
@@ -48,8 +56,13 @@ impl Handle {
     ///
     /// # Errors
     /// As for uploads.
-    pub async fn file_empty(&self, place: &Place, owner: Option<BlobHash>) -> Result<(), Error> {
+    pub async fn file_empty(
+        &self,
+        caller: Caller,
+        place: &Place,
+        owner: Option<BlobHash>,
+    ) -> Result<(), Error> {
         self.check_quota(owner, 0)?;
-        self.file(None, place).await
+        self.file(caller, None, place).await
     }
 }

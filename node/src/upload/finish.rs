@@ -3,6 +3,7 @@
 //!
 //! Every step is idempotent, so after a crash all of them are simply repeated.
 
+use catalog::by::Caller;
 use catalog::command::CompleteUpload;
 use std::sync::Arc;
 
@@ -113,7 +114,7 @@ async fn announce(handle: &Handle, live: &Arc<ActiveUpload>, hash: BlobHash) -> 
         blob: hash,
         node: catalogue.node(),
     });
-    match handle.propose(complete).await {
+    match handle.propose(Caller::Node, complete).await {
         // A completed upload is no longer in the catalogue.
         Err(error) if is_not_found(&error) => {
             let is_known = catalogue.read(|catalogue| {

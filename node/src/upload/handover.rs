@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::ingest::{Gathered, IngestCommand, MoveUpload};
 use catalog::upload::Upload;
 use futures::{StreamExt, stream};
@@ -99,7 +100,7 @@ impl Handle {
             to: me,
             donor: found.as_ref().map(|(donor, _)| donor.node),
         });
-        self.propose(Command::Ingest(claim)).await?;
+        self.propose(Caller::Node, Command::Ingest(claim)).await?;
         info!(upload = %open.id, from = %open.node, "upload moved to this node");
         if let Some((donor, chunks)) = found {
             self.gather(live, donor, chunks);
@@ -206,7 +207,10 @@ impl Handle {
                     info!(%upload, from = %node, chunks = count, "fetched the chunks of an upload from its previous node");
                     let node = handle.inner().catalogue.node();
                     let gathered = IngestCommand::Gathered(Gathered { upload, node });
-                    if let Err(error) = handle.propose(Command::Ingest(gathered)).await {
+                    if let Err(error) = handle
+                        .propose(Caller::Node, Command::Ingest(gathered))
+                        .await
+                    {
                         // The donor keeps its chunks until the upload is finished.
                         debug!(%upload, %error, "cannot record that all chunks were fetched");
                     }

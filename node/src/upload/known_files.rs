@@ -3,6 +3,7 @@
 use std::os::unix::fs::FileExt;
 use std::sync::Arc;
 
+use catalog::by::Caller;
 use catalog::ingest::{AdoptOriginal, IngestCommand};
 use catalog::video::Video;
 use catalog::{Command, Rejection, Reply};
@@ -52,7 +53,7 @@ impl Handle {
             place,
             ..
         } = known;
-        self.adopt(*hash, *size_bytes, filename, place.as_ref())
+        self.adopt(Caller::Node, *hash, *size_bytes, filename, place.as_ref())
             .await
     }
 
@@ -72,6 +73,7 @@ impl Handle {
     /// a new one. `None` if the file has to be stored.
     pub(super) async fn adopt(
         &self,
+        caller: Caller,
         blob: BlobHash,
         size_bytes: u64,
         filename: &str,
@@ -98,12 +100,12 @@ impl Handle {
             blob,
         });
         let Reply::UploadCompleted { video: made } =
-            catalogue.propose(Command::Ingest(adopt)).await?
+            catalogue.propose(caller, Command::Ingest(adopt)).await?
         else {
             return Ok(None);
         };
         if let Some(place) = place {
-            match self.file(Some(made), place).await {
+            match self.file(caller, Some(made), place).await {
                 // Every card of some cameras has the same small files, more than one record may be
                 // on.
                 Err(Error::Catalogue(raft::Error::Rejected(Rejection::Limit { .. })))

@@ -2,7 +2,7 @@
 
 use catalog::Catalog;
 use catalog::access::ApiToken;
-use catalog::by::{By, Who};
+use catalog::by::{By, Caller, Who};
 use catalog::node::{Node, Role};
 use catalog::people::Rights;
 use protocol::access::Secret;
@@ -146,7 +146,7 @@ impl Handle {
         &self,
         owner: Option<BlobHash>,
         project: Option<ProjectId>,
-    ) -> Result<Option<By>, Error> {
+    ) -> Result<Caller, Error> {
         let catalogue = &self.inner().catalogue;
         let machine = Who::Machine(catalogue.node());
         catalogue.read(|catalogue| {
@@ -158,7 +158,10 @@ impl Handle {
                 return Err(Error::Invalid(format!("there is no project {project}")));
             }
             let home = || catalogue.home(&rights).unwrap_or_default();
-            Ok((owner.is_some() || project.is_some()).then(|| By {
+            if owner.is_none() && project.is_none() {
+                return Ok(Caller::Node);
+            }
+            Ok(Caller::Client(By {
                 who: owner.map_or(machine, Who::Account),
                 project: project.unwrap_or_else(home),
             }))

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use catalog::by::Caller;
 use futures::Stream;
 use protocol::id::{BlobHash, UploadId};
 use protocol::upload::CHUNK_SIZE;
@@ -65,15 +66,26 @@ impl Handle {
     ///
     /// # Errors
     /// The length is not possible, or the catalogue refuses the file.
-    pub async fn measure(&self, upload: UploadId, size_bytes: u64) -> Result<Opened, Error> {
+    pub async fn measure(
+        &self,
+        caller: Caller,
+        upload: UploadId,
+        size_bytes: u64,
+    ) -> Result<Opened, Error> {
         let handle = self.clone();
         // In a task of its own: it replaces the upload in memory, and must not be cancelled
         // half-way.
-        let task = tokio::spawn(async move { handle.measure_now(upload, size_bytes).await });
+        let task =
+            tokio::spawn(async move { handle.measure_now(caller, upload, size_bytes).await });
         task.await.unwrap_or(Err(Error::ShuttingDown))
     }
 
-    async fn measure_now(&self, upload: UploadId, size_bytes: u64) -> Result<Opened, Error> {
+    async fn measure_now(
+        &self,
+        caller: Caller,
+        upload: UploadId,
+        size_bytes: u64,
+    ) -> Result<Opened, Error> {
         let opened = self.take_over(upload).await?;
         let live = Arc::clone(&opened.live);
         if let Some(known) = live.length() {
@@ -119,7 +131,7 @@ impl Handle {
         };
         // Catalogue first: the length on disk is still unknown, so a client that gets no answer
         // sends the length again, and the catalogue accepts the repetition.
-        self.announce(&meta).await?;
+        self.announce(caller, &meta).await?;
         live.close().await;
         let spool = self.inner().spool.clone();
         let loaded = blocking(move || {
@@ -144,6 +156,7 @@ impl Handle {
     /// A part is missing, incomplete, or already used by another file.
     pub async fn begin_joined(
         &self,
+        caller: Caller,
         begin: Begin<'_>,
         parts: Vec<UploadId>,
     ) -> Result<Arc<ActiveUpload>, Error> {
@@ -195,7 +208,7 @@ impl Handle {
             },
             ..begin
         };
-        let live = self.begin(begin).await?.live;
+        let live = self.begin(caller, begin).await?.live;
         self.claim_parts(&live, &parts).await?;
         Ok(live)
     }

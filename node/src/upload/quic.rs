@@ -6,7 +6,6 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
-use coordinator::raft::caller;
 use futures::future::BoxFuture;
 use futures::{Stream, TryStreamExt};
 use protocol::id::UploadId;
@@ -113,9 +112,12 @@ impl Peer {
             Ok(Request::Known(known)) => self.known(&known).await,
             Ok(Request::Empty(empty)) => {
                 let owner = empty.secret.map(|secret| self.handle.token_of(&secret));
-                let filed = self.handle.file_empty(&empty.place, owner);
+
                 match self.handle.caller(owner, *empty.project) {
-                    Ok(by) => caller::maybe(by, filed).await.map(|()| Answer::Filed),
+                    Ok(caller) => {
+                        let filed = self.handle.file_empty(caller, &empty.place, owner);
+                        filed.await.map(|()| Answer::Filed)
+                    }
                     Err(error) => Err(error),
                 }
             }
@@ -140,19 +142,22 @@ impl Peer {
 
     async fn open(&self, open: Open) -> Result<Answer, Error> {
         let owner = open.secret.map(|secret| self.handle.token_of(&secret));
-        let by = self.handle.caller(owner, *open.project)?;
-        let opened = self.handle.begin(Begin {
-            key: Some(open.key),
-            filename: &open.filename,
-            size_bytes: open.size_bytes,
-            is_fresh: open.fresh,
-            is_here: open.here,
-            first: open.first,
-            owner,
-            place: open.place,
-            ..Begin::default()
-        });
-        let opened = caller::maybe(by, opened).await?;
+        let caller = self.handle.caller(owner, *open.project)?;
+        let opened = self.handle.begin(
+            caller,
+            Begin {
+                key: Some(open.key),
+                filename: &open.filename,
+                size_bytes: open.size_bytes,
+                is_fresh: open.fresh,
+                is_here: open.here,
+                first: open.first,
+                owner,
+                place: open.place,
+                ..Begin::default()
+            },
+        );
+        let opened = opened.await?;
         let live = opened.live;
         if let Some(ticket) = opened.ticket {
             let mut uploads = self.uploads.lock().expect("no holder panics");

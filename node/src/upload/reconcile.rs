@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::cluster::{AddCopy, ClusterCommand};
 use catalog::upload::Upload;
 use protocol::id::{NodeId, UploadId};
@@ -140,7 +141,11 @@ impl Service {
             // Look again: an upload that was just being opened is registered by now.
             if self.handle.find(upload).is_err() {
                 info!(%upload, "gave up an upload whose data is gone");
-                match self.handle.propose(Command::AbortUpload { upload }).await {
+                match self
+                    .handle
+                    .propose(Caller::Node, Command::AbortUpload { upload })
+                    .await
+                {
                     // It was finished or given up after the catalogue was read.
                     Err(Error::Catalogue(coordinator::raft::Error::Rejected(_))) | Ok(()) => {}
                     Err(error) => return Err(error),
@@ -228,7 +233,9 @@ impl Service {
         });
         if is_whole.await? {
             let add = ClusterCommand::AddCopy(AddCopy { video, blob, node });
-            self.handle.propose(Command::Cluster(add)).await?;
+            self.handle
+                .propose(Caller::Node, Command::Cluster(add))
+                .await?;
             info!(%video, %blob, "kept the replicated chunks of an upload as a copy of the original");
         }
         Ok(())

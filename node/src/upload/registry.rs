@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
+use catalog::by::Caller;
 use catalog::{Command, Rejection};
 use protocol::id::{BlobHash, UploadId, VideoId};
 use protocol::upload::FileKey;
@@ -181,7 +182,10 @@ impl Handle {
             Ok(live) => live,
             // The node that holds the data removes it when its reconciler sees the change.
             Err(error) if self.is_elsewhere(upload) => {
-                return match self.propose(Command::AbortUpload { upload }).await {
+                return match self
+                    .propose(Caller::Node, Command::AbortUpload { upload })
+                    .await
+                {
                     Err(refused) if is_not_found(&refused) => Err(error),
                     result => result,
                 };
@@ -189,7 +193,10 @@ impl Handle {
             Err(error) => return Err(error),
         };
         if !live.is_private() && !matches!(live.meta().stage, Stage::Finished(_)) {
-            match self.propose(Command::AbortUpload { upload }).await {
+            match self
+                .propose(Caller::Node, Command::AbortUpload { upload })
+                .await
+            {
                 Ok(()) | Err(Error::Catalogue(coordinator::raft::Error::Rejected(_))) => {}
                 Err(error) => return Err(error),
             }
@@ -265,8 +272,8 @@ impl Handle {
     }
 
     /// Proposes a command; one that changes nothing counts as success.
-    pub(super) async fn propose(&self, command: Command) -> Result<(), Error> {
-        self.inner.catalogue.propose(command).await?;
+    pub(super) async fn propose(&self, caller: Caller, command: Command) -> Result<(), Error> {
+        self.inner.catalogue.propose(caller, command).await?;
         Ok(())
     }
 

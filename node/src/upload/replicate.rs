@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::ingest::{IngestCommand, Mirror, MirrorUpload};
 use catalog::node::Role;
 use futures::{StreamExt, stream};
@@ -275,7 +276,10 @@ async fn note(
         node: inner.catalogue.node(),
         mirror: mirror.map(|(node, is_complete)| Mirror { node, is_complete }),
     });
-    inner.catalogue.propose(Command::Ingest(command)).await?;
+    inner
+        .catalogue
+        .propose(Caller::Node, Command::Ingest(command))
+        .await?;
     Ok(())
 }
 

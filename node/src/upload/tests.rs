@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use catalog::by::Caller;
 use catalog::video::Status;
 use protocol::code::ErrorCode;
 use protocol::id::{BlobHash, NodeId};
@@ -217,7 +218,7 @@ async fn an_upload_begun_over_http_resumes_over_quic() {
     let sent = usize::try_from(CHUNK + 1000).unwrap();
     let opened = node
         .handle
-        .begin(begin("reel.mov", 3 * CHUNK + 17))
+        .begin(Caller::Node, begin("reel.mov", 3 * CHUNK + 17))
         .await
         .unwrap();
     let piece = futures::stream::iter([Ok::<_, std::io::Error>(bytes.slice(..sent))]);
@@ -227,7 +228,7 @@ async fn an_upload_begun_over_http_resumes_over_quic() {
     // A different file with the same name and length must not resume the upload.
     let other = node
         .handle
-        .begin(begin("reel.mov", 3 * CHUNK + 17))
+        .begin(Caller::Node, begin("reel.mov", 3 * CHUNK + 17))
         .await
         .unwrap();
     let piece = bytes::Bytes::from(vec![7; sent]);
@@ -263,7 +264,7 @@ async fn an_upload_begun_over_quic_resumes_in_order() {
     let bytes = bytes::Bytes::from(std::fs::read(&path).unwrap());
     let opened = node
         .handle
-        .begin(begin("reel.mov", 3 * CHUNK + 17))
+        .begin(Caller::Node, begin("reel.mov", 3 * CHUNK + 17))
         .await
         .unwrap();
     let (live, ticket) = (opened.live, opened.ticket.unwrap());
@@ -290,7 +291,7 @@ async fn a_second_upload_of_the_same_file_sends_nothing() {
     let node = world.start();
     assert!(node.upload(&path).await.unwrap().was_there);
     let delete = catalog::Command::DeleteVideo { video: first.video };
-    world.catalogue.propose(delete).await.unwrap();
+    world.catalogue.propose(Caller::Node, delete).await.unwrap();
     let again = node.upload(&path).await.unwrap();
     assert!(!again.was_there && again.video != first.video);
     node.stop().await;
@@ -363,7 +364,7 @@ async fn chunks_damaged_while_the_node_was_down_are_requested_again() {
     let (path, hash) = world.file("rot.mov", 3 * CHUNK);
     let opened = node
         .handle
-        .begin(begin("rot.mov", 3 * CHUNK))
+        .begin(Caller::Node, begin("rot.mov", 3 * CHUNK))
         .await
         .unwrap();
     let (live, ticket) = (opened.live, opened.ticket.unwrap());
@@ -395,7 +396,7 @@ async fn a_crash_between_adoption_and_registration_is_repaired_at_start() {
     // All chunks were received and the file was moved, but the catalogue has not been updated.
     let opened = node
         .handle
-        .begin(begin("crash.mov", CHUNK + 9))
+        .begin(Caller::Node, begin("crash.mov", CHUNK + 9))
         .await
         .unwrap();
     let bytes = bytes::Bytes::from(std::fs::read(&path).unwrap());
@@ -429,7 +430,7 @@ async fn a_crash_between_adoption_and_registration_is_repaired_at_start() {
 async fn received(node: &Node, path: &std::path::Path) -> Arc<ActiveUpload> {
     let bytes = bytes::Bytes::from(std::fs::read(path).unwrap());
     let begin = begin("all.mov", bytes.len() as u64);
-    let opened = node.handle.begin(begin).await.unwrap();
+    let opened = node.handle.begin(Caller::Node, begin).await.unwrap();
     let stream = futures::stream::iter([Ok::<_, std::io::Error>(bytes)]);
     let ticket = opened.ticket.unwrap();
     writer::append(&opened.live, &ticket, 0, stream)
@@ -475,7 +476,7 @@ async fn an_upload_is_registered_even_if_its_client_disconnects_while_opening() 
     let world = World::new();
     let node = world.start();
     {
-        let opening = node.handle.begin(begin("left.mov", CHUNK));
+        let opening = node.handle.begin(Caller::Node, begin("left.mov", CHUNK));
         let mut opening = std::pin::pin!(opening);
         assert!(futures::poll!(&mut opening).is_pending());
     }
@@ -495,23 +496,28 @@ async fn an_upload_is_registered_even_if_its_client_disconnects_while_opening() 
 async fn spool_and_catalogue_are_reconciled() {
     let world = World::new();
     let node = world.start();
-    let kept = node.handle.begin(begin("kept.mov", 10)).await.unwrap().live;
+    let kept = node
+        .handle
+        .begin(Caller::Node, begin("kept.mov", 10))
+        .await
+        .unwrap()
+        .live;
     let deleted = node
         .handle
-        .begin(begin("deleted.mov", 10))
+        .begin(Caller::Node, begin("deleted.mov", 10))
         .await
         .unwrap()
         .live;
     let wiped = node
         .handle
-        .begin(begin("wiped.mov", 10))
+        .begin(Caller::Node, begin("wiped.mov", 10))
         .await
         .unwrap()
         .live;
     let abort = catalog::Command::AbortUpload {
         upload: deleted.upload(),
     };
-    world.catalogue.propose(abort).await.unwrap();
+    world.catalogue.propose(Caller::Node, abort).await.unwrap();
     node.kill().await;
     let spool = Spool::open(world.dir.path().join("spool")).unwrap();
     spool.remove(wiped.upload()).unwrap();
@@ -537,7 +543,7 @@ async fn an_inactive_upload_expires() {
     let node = world.start();
     let upload = node
         .handle
-        .begin(begin("old.mov", 10))
+        .begin(Caller::Node, begin("old.mov", 10))
         .await
         .unwrap()
         .live
@@ -575,7 +581,13 @@ async fn unacceptable_files_are_refused_with_a_reason() {
     let node = world.start();
     let code = |name: &str, size| {
         let (handle, name) = (node.handle.clone(), name.to_owned());
-        async move { handle.begin(begin(&name, size)).await.unwrap_err().code() }
+        async move {
+            handle
+                .begin(Caller::Node, begin(&name, size))
+                .await
+                .unwrap_err()
+                .code()
+        }
     };
     assert_eq!(code("a.mov", 0).await, ErrorCode::EmptyFile);
     assert_eq!(code("a.mov", u64::MAX).await, ErrorCode::TooLarge);
@@ -583,11 +595,15 @@ async fn unacceptable_files_are_refused_with_a_reason() {
     assert_eq!(code("..", 1).await, ErrorCode::InvalidName);
     assert_eq!(code(&"名".repeat(400), 1).await, ErrorCode::InvalidName);
     let long = format!("{}.mov", "名".repeat(300));
-    let opened = node.handle.begin(begin(&long, 1)).await.unwrap();
+    let opened = node
+        .handle
+        .begin(Caller::Node, begin(&long, 1))
+        .await
+        .unwrap();
     assert_eq!(opened.live.meta().filename.chars().count(), 255);
     let opened = node
         .handle
-        .begin(begin("../../etc/passwd", 1))
+        .begin(Caller::Node, begin("../../etc/passwd", 1))
         .await
         .unwrap();
     assert_eq!(opened.live.meta().filename, "passwd");
@@ -606,7 +622,7 @@ async fn a_new_writer_replaces_a_stalled_one_and_keeps_its_data() {
     let node = world.start();
     let opened = node
         .handle
-        .begin(begin("tus.mov", CHUNK + 100))
+        .begin(Caller::Node, begin("tus.mov", CHUNK + 100))
         .await
         .unwrap();
     let upload = opened.live.upload();

@@ -11,6 +11,7 @@ use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use catalog::by::Caller;
 use catalog::{Command, Rejection, Reply};
 use coordinator::raft::{
     CallError, Change, Durability, Error, Handle, Network, Options, Pace, Peer, Refusal, Service,
@@ -292,7 +293,7 @@ async fn eventually<F: Future<Output = bool>>(what: &str, mut holds: impl FnMut(
 /// Repeats a proposal until it is acknowledged, which is safe because it is idempotent.
 async fn insist(handle: &Handle, id: u64) {
     eventually(&format!("node-{id} is announced"), || async {
-        handle.propose(announce(id)).await.is_ok()
+        handle.propose(Caller::Node, announce(id)).await.is_ok()
     })
     .await;
 }
@@ -327,7 +328,7 @@ async fn a_killed_leader_is_replaced_and_no_acknowledged_write_is_lost() {
                 if stop.is_cancelled() {
                     return;
                 }
-                match handle.propose(announce(id)).await {
+                match handle.propose(Caller::Node, announce(id)).await {
                     Ok(_) => {
                         acknowledged.lock().expect("no panic").insert(id);
                     }
@@ -362,20 +363,25 @@ async fn every_node_accepts_writes_and_knows_the_leader() {
         .map(|id| cluster.at(id))
         .expect("two follow");
     let before = cluster.net.answered(Kind::Propose);
-    let reply = follower.propose(announce(77)).await.expect("passed on");
+    let reply = follower
+        .propose(Caller::Node, announce(77))
+        .await
+        .expect("passed on");
     assert_eq!(reply, Reply::Done);
     assert!(cluster.net.answered(Kind::Propose) > before);
     // A write through this node is visible on it at once.
     assert!(ids(&follower).contains(&77));
     let video = VideoId::derived(Timestamp::from_millis(1), 1, 0);
-    let refused = follower.propose(Command::DeleteVideo { video }).await;
+    let refused = follower
+        .propose(Caller::Node, Command::DeleteVideo { video })
+        .await;
     assert!(
         matches!(refused, Err(Error::Rejected(Rejection::NotFound { .. }))),
         "{refused:?}"
     );
     cluster.members[&leader]
         .handle
-        .propose(announce(78))
+        .propose(Caller::Node, announce(78))
         .await
         .expect("leads");
     follower.linearize().await.expect("up to date");
@@ -392,7 +398,7 @@ async fn an_isolated_leader_acknowledges_nothing_and_catches_up_later() {
     cluster.net.isolate(old);
     let lost = tokio::spawn({
         let cut_off = cut_off.clone();
-        async move { cut_off.propose(announce(666)).await }
+        async move { cut_off.propose(Caller::Node, announce(666)).await }
     });
     let other = cluster
         .members
@@ -447,13 +453,16 @@ async fn a_fresh_learner_gets_a_snapshot_though_chunks_are_lost() {
     // Enough data for several chunks, written in few entries.
     let writes = (1..=900).map(|id| {
         let (first, command) = (first.clone(), long(id));
-        tokio::spawn(async move { first.propose(command).await })
+        tokio::spawn(async move { first.propose(Caller::Node, command).await })
     });
     for write in writes.collect::<Vec<_>>() {
         write.await.expect("no panic").expect("room");
     }
     for id in 1000..1060 {
-        first.propose(announce(id % 900 + 1)).await.expect("leads");
+        first
+            .propose(Caller::Node, announce(id % 900 + 1))
+            .await
+            .expect("leads");
     }
     first.snapshot().await.expect("written");
     cluster.start(2).await;

@@ -1,5 +1,6 @@
 //! What the leader takes from a worker.
 
+use catalog::by::Caller;
 use catalog::node::{Node, Role};
 use catalog::people::{CreatePerson, PeopleCommand};
 use catalog::{Command, Rejection};
@@ -46,7 +47,7 @@ async fn a_worker_hands_in_results_and_nothing_else() {
     let (leader, worker) = (cluster.at(1), cluster.at(2));
     for (id, role) in [(1, Role::Voter), (2, Role::Worker)] {
         leader
-            .propose(announced(id, role))
+            .propose(Caller::Node, announced(id, role))
             .await
             .expect("announced");
     }
@@ -55,21 +56,25 @@ async fn a_worker_hands_in_results_and_nothing_else() {
     })
     .await;
     // Until there are people, whoever reaches a node may do everything.
-    let first = worker.propose(administrator(1)).await;
+    let first = worker.propose(Caller::Node, administrator(1)).await;
     first.expect("the first administrator");
-    let second = worker.propose(administrator(2)).await;
+    let second = worker.propose(Caller::Node, administrator(2)).await;
     assert!(
         matches!(second, Err(Error::Rejected(Rejection::Denied(_)))),
         "{second:?}"
     );
-    let again = worker.propose(announced(2, Role::Worker)).await;
+    let again = worker
+        .propose(Caller::Node, announced(2, Role::Worker))
+        .await;
     again.expect("it announces itself at every start");
-    let other = worker.propose(announced(1, Role::Worker)).await;
+    let other = worker
+        .propose(Caller::Node, announced(1, Role::Worker))
+        .await;
     assert!(other.is_err(), "another node");
     // Also if both are forwarded at once.
     for _ in 0..20 {
-        let own = worker.propose(announced(2, Role::Worker));
-        let (own, other) = tokio::join!(own, worker.propose(administrator(2)));
+        let own = worker.propose(Caller::Node, announced(2, Role::Worker));
+        let (own, other) = tokio::join!(own, worker.propose(Caller::Node, administrator(2)));
         own.expect("results are taken whatever else is asked");
         assert!(other.is_err());
     }

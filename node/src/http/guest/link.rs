@@ -14,9 +14,8 @@ use axum::http::{Extensions, HeaderMap, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use catalog::Command;
-use catalog::by::{By, Who};
+use catalog::by::{By, Caller, Who};
 use catalog::review::share::{PassphraseHash, Share, ShareSecret};
-use coordinator::raft::caller;
 use protocol::http::problem::Problem;
 use protocol::http::share::Passphrase;
 use protocol::id::{BlobHash, GuestId, ShareId, VideoId};
@@ -28,7 +27,7 @@ use crate::http::api::Api;
 use crate::http::cookie::{self, Cookie};
 use crate::http::error::Error;
 use crate::http::extract::Json;
-use crate::http::local::Caller;
+use crate::http::local::Caller as Peer;
 use crate::http::sign_in::is_tls;
 
 const COOKIE: &str = "reelmesh_guest";
@@ -205,7 +204,7 @@ impl Guest {
             },
             project: self.share.project,
         };
-        caller::served(by, api.catalog.propose(command)).await?;
+        api.catalog.propose(Caller::Client(by), command).await?;
         Ok(())
     }
 
@@ -259,9 +258,9 @@ pub(super) async fn unlock(
     let Some(hash) = &share.passphrase else {
         return Ok(response);
     };
-    let address = match extensions.get::<Caller>() {
-        Some(Caller::Network(address)) => address.ip().to_canonical().to_string(),
-        Some(Caller::Socket) | None => String::new(),
+    let address = match extensions.get::<Peer>() {
+        Some(Peer::Network(address)) => address.ip().to_canonical().to_string(),
+        Some(Peer::Socket) | None => String::new(),
     };
     let PassphraseHash(stored) = hash;
     let name = format!("link {}", share.id);

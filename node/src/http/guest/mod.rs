@@ -19,6 +19,7 @@ use axum::http::StatusCode;
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::routing::get;
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::review::ReviewCommand;
 use catalog::review::share::{Lead, ShareCommand};
 use catalog::review::verdict::SetVerdict;
@@ -150,7 +151,9 @@ async fn lead(
     });
     api.guest_changes.check(&guest)?;
     // The link was checked, and the catalogue checks the video again.
-    api.catalog.propose(Command::Share(Only(lead))).await?;
+    api.catalog
+        .propose(Caller::Node, Command::Share(Only(lead)))
+        .await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

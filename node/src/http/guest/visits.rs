@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::review::share::{ShareCommand, Visit};
 use protocol::id::{GuestId, ShareId, VideoId};
 use protocol::level::Only;
@@ -86,7 +87,7 @@ pub(in crate::http) async fn run(api: Api, shutdown: CancellationToken) {
         let visits = api.visits.take();
         if !visits.is_empty() {
             let visited = Command::Share(Only(ShareCommand::Visited { visits }));
-            if let Err(error) = api.catalog.propose(visited).await {
+            if let Err(error) = api.catalog.propose(Caller::Node, visited).await {
                 debug!(%error, "visits were not stored");
             }
         }

@@ -1,6 +1,7 @@
 //! Serves `/api/v1/imports/clips`: makes subclips and markers of confirmed cuts, each once.
 
 use axum::extract::State;
+use catalog::by::Caller;
 use catalog::command::{ChangeClip, CreateClip};
 use catalog::marker::CreateMarker;
 use catalog::people::Act;
@@ -31,6 +32,7 @@ use super::super::{marker, review};
     responses((status = 200, body = ImportedClips), (status = 422, body = Problem)))]
 pub(in crate::http) async fn clips(
     State(api): State<Api>,
+    caller: Caller,
     access: Access,
     Json(wanted): Json<ImportCuts>,
 ) -> Result<axum::Json<ImportedClips>, Error> {
@@ -40,7 +42,7 @@ pub(in crate::http) async fn clips(
         clips: Vec::with_capacity(wanted.cuts.len()),
     };
     for cut in &wanted.cuts {
-        let clip = match one(&api, &access, &wanted, cut).await {
+        let clip = match one(&api, caller, &access, &wanted, cut).await {
             Ok((clip, new_markers)) => {
                 made.new_markers += new_markers;
                 clip
@@ -61,6 +63,7 @@ pub(in crate::http) async fn clips(
 
 async fn one(
     api: &Api,
+    caller: Caller,
     access: &Access,
     wanted: &ImportCuts,
     cut: &ImportCut,
@@ -70,7 +73,7 @@ async fn one(
         .read(|catalog| access.check(catalog, Act::Edit, video))?;
     let source = Source::of(api, video)?;
     let frames = with_handles(&source, cut, wanted.handles)?;
-    let new_markers = mark(api, video, &source, &cut.markers, false).await?;
+    let new_markers = mark(api, caller, video, &source, &cut.markers, false).await?;
     if cut.markers_only {
         let marker = ImportedClip {
             clip_id: None,
@@ -80,9 +83,9 @@ async fn one(
         return Ok((marker, new_markers));
     }
     let name = cut.name.as_deref().map(checked_name).transpose()?;
-    let (clip, outcome) = clip(api, video, &source, frames, name, wanted.mode).await?;
+    let (clip, outcome) = clip(api, caller, video, &source, frames, name, wanted.mode).await?;
     let reason = if wanted.files {
-        render(api, &source, clip, wanted.mode).await?
+        render(api, caller, &source, clip, wanted.mode).await?
     } else {
         None
     };
@@ -126,6 +129,7 @@ pub(in crate::http) fn known(
 /// Creates a subclip unless the video has it.
 pub(in crate::http) async fn clip(
     api: &Api,
+    caller: Caller,
     video: VideoId,
     source: &Source,
     frames: FrameRange,
@@ -146,13 +150,14 @@ pub(in crate::http) async fn clip(
         frames,
         mode,
     });
-    api.catalog.propose(command).await?;
+    api.catalog.propose(caller, command).await?;
     Ok((clip, ImportOutcome::New))
 }
 
 /// Renders a subclip to a file, unless it has one. Returns why that is impossible.
 async fn render(
     api: &Api,
+    caller: Caller,
     source: &Source,
     clip: ClipId,
     mode: Mode,
@@ -174,17 +179,22 @@ async fn render(
                 frames: None,
                 mode: Some(mode),
             };
-            api.catalog.propose(Command::ChangeClip(change)).await?;
+            api.catalog
+                .propose(caller, Command::ChangeClip(change))
+                .await?;
         }
         _ => {}
     }
-    api.catalog.propose(Command::RenderClip { clip }).await?;
+    api.catalog
+        .propose(caller, Command::RenderClip { clip })
+        .await?;
     Ok(None)
 }
 
 /// Creates the markers that the video does not have yet, and returns their number.
 pub(in crate::http) async fn mark(
     api: &Api,
+    caller: Caller,
     video: VideoId,
     source: &Source,
     markers: &[ImportMarker],
@@ -216,7 +226,7 @@ pub(in crate::http) async fn mark(
                 is_shared: Since(false),
                 carried: Since(None),
             });
-            review::propose(api, command).await?;
+            review::propose(api, caller, command).await?;
         }
     }
     Ok(count)

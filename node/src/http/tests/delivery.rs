@@ -1,6 +1,7 @@
 //! Tests of private playback, the address of a CDN, and hints from viewers.
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::delivery::{AddKey, DeliveryCommand, Secret};
 use catalog::settings::Settings;
 use protocol::http::delivery::Grant;
@@ -24,7 +25,7 @@ async fn private_videos_need_a_grant() {
         ..Settings::default()
     };
     node.catalog
-        .propose(Command::SetSettings { settings })
+        .propose(Caller::Node, Command::SetSettings { settings })
         .await
         .unwrap();
     node.call(Method::POST, &ask, &[], "")
@@ -39,7 +40,10 @@ async fn private_videos_need_a_grant() {
             after,
             secret: Secret([u8::try_from(after).unwrap() + 1; 32]),
         });
-        node.catalog.propose(Command::Delivery(add)).await.unwrap();
+        node.catalog
+            .propose(Caller::Node, Command::Delivery(add))
+            .await
+            .unwrap();
     };
     rotate(0).await;
     let grant: Grant = node.call(Method::POST, &ask, &[], "").await.json();
@@ -118,7 +122,7 @@ async fn all_playback_urls_have_the_address_of_the_cdn() {
         ..Settings::default()
     };
     node.catalog
-        .propose(Command::SetSettings { settings })
+        .propose(Caller::Node, Command::SetSettings { settings })
         .await
         .unwrap();
     let video: Video = node.get(&format!("/api/v1/videos/{id}")).await.json();

@@ -1,6 +1,7 @@
 //! Tests of the event stream.
 
 use catalog::Command;
+use catalog::by::Caller;
 use futures::StreamExt;
 
 use super::*;
@@ -46,7 +47,7 @@ async fn events_report_changes() {
         "{told}"
     );
     node.catalog
-        .propose(Command::DeleteVideo { video: id })
+        .propose(Caller::Node, Command::DeleteVideo { video: id })
         .await
         .unwrap();
     let told = loop {
@@ -78,7 +79,7 @@ async fn a_stream_gets_the_topics_that_it_asks_for() {
         let announce = Command::AnnounceNode {
             node: Box::new(other),
         };
-        node.catalog.propose(announce).await.unwrap();
+        node.catalog.propose(Caller::Node, announce).await.unwrap();
         let request = Request::get(format!("/api/v1/events{query}"));
         let request = request.header(header::HOST, "localhost");
         let response = node

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use catalog::Command;
 use catalog::access::{AccessCommand, CreateApiToken};
+use catalog::by::Caller;
 use catalog::people::{
     Act, CreatePerson, CreateProject, Member, MoveVideos, PeopleCommand, SetMember, SignIn,
 };
@@ -55,7 +56,7 @@ pub(super) fn secret(role: &str) -> Secret {
 impl Node {
     pub(super) async fn people(&self, command: PeopleCommand) {
         let command = Command::People(Only(command));
-        self.catalog.propose(command).await.unwrap();
+        self.catalog.propose(Caller::Node, command).await.unwrap();
     }
 
     /// One video in the project "Film", and one person of each role who has signed in.
@@ -338,7 +339,7 @@ async fn names_of_damaged_originals_reach_those_who_see_the_video() {
         scope: Since(None),
     });
     let create = Command::Access(create);
-    node.catalog.propose(create).await.unwrap();
+    node.catalog.propose(Caller::Node, create).await.unwrap();
     let token = format!("Bearer {token}");
     let with = [("authorization", token.as_str())];
     let nodes = node.get_with("/api/v1/nodes", &with).await;
@@ -681,7 +682,7 @@ async fn a_deleted_video_comes_back_and_the_history_says_by_whom() {
     let none: Page<HistoryEntry> = node.by("editor", "GET", "/api/v1/trail", "").await.json();
     assert!(none.items.is_empty());
     let put = Command::Trash(Only(TrashCommand::Put { video }));
-    node.catalog.propose(put).await.unwrap();
+    node.catalog.propose(Caller::Node, put).await.unwrap();
     let gone = node.by("manager", "DELETE", &forever, "").await;
     assert_eq!(gone.status, StatusCode::NO_CONTENT);
     node.by("manager", "POST", &restore, "")

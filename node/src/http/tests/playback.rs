@@ -1,6 +1,7 @@
 //! Tests of playlists, segments, thumbnails, sprite sheets and waveforms.
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::generation::UnitState;
 use protocol::http::video::{Video, VideoStatus};
 use protocol::job::Unit;
@@ -305,7 +306,7 @@ async fn players_and_caches_get_what_they_need() {
         .check_problem(405, "method_not_allowed");
 
     node.catalog
-        .propose(Command::DeleteVideo { video: id })
+        .propose(Caller::Node, Command::DeleteVideo { video: id })
         .await
         .unwrap();
 }

@@ -3,7 +3,7 @@
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use coordinator::raft::caller;
+use catalog::by::Caller;
 use protocol::id::{ProjectId, UploadId};
 
 use super::super::rights::Access;
@@ -23,10 +23,20 @@ pub(super) async fn create(
     request: Request,
 ) -> Result<Response, Error> {
     let metadata = Metadata::parse(request.headers())?;
-    let project = project(handle, &metadata, &request).map_err(Error::Project)?;
-    let node = handle.catalogue().node();
-    let created = create_in(handle, path, metadata, request);
-    caller::in_project(node, project, created).await
+    let caller = caller(handle, &metadata, &request)?;
+    create_in(handle, caller, path, metadata, request).await
+}
+
+/// The caller of the request, in the project that the upload's metadata names.
+pub(super) fn caller(
+    handle: &Handle,
+    metadata: &Metadata,
+    request: &Request,
+) -> Result<Caller, Error> {
+    let project = project(handle, metadata, request).map_err(Error::Project)?;
+    let caller: Option<&Caller> = request.extensions().get();
+    let caller = caller.ok_or_else(|| Error::Project(super::super::Error::forbidden()))?;
+    Ok(caller.in_project(handle.catalogue().node(), project))
 }
 
 /// The project that the metadata names, by its id or its name.
@@ -51,6 +61,7 @@ fn project(
 
 async fn create_in(
     handle: &Handle,
+    caller: Caller,
     path: &str,
     metadata: Metadata,
     request: Request,
@@ -64,7 +75,7 @@ async fn create_in(
         ..Begin::default()
     };
     let (length, is_part) = match creation {
-        Creation::Final(parts) => return join(handle, path, begin, parts).await,
+        Creation::Final(parts) => return join(handle, caller, path, begin, parts).await,
         Creation::Upload { length, is_part } => (length, is_part),
     };
     let is_measured = length.is_some();
@@ -85,7 +96,7 @@ async fn create_in(
     let piece = headers::is_chunk(request.headers())
         .then(|| Piece::read(request.headers(), 0))
         .transpose()?;
-    let opened = handle.begin(begin).await?;
+    let opened = handle.begin(caller, begin).await?;
     let mut response = StatusCode::CREATED.into_response();
     if let Some(piece) = piece {
         transfer::receive(handle, &opened, piece, request, response.headers_mut()).await?;
@@ -99,11 +110,12 @@ async fn create_in(
 /// Answers once the file is complete, since the client needs the id of the video.
 async fn join(
     handle: &Handle,
+    caller: Caller,
     path: &str,
     begin: Begin<'_>,
     parts: Vec<UploadId>,
 ) -> Result<Response, Error> {
-    let live = handle.begin_joined(begin, parts).await?;
+    let live = handle.begin_joined(caller, begin, parts).await?;
     handle.join(&live).await?;
     let mut response = StatusCode::CREATED.into_response();
     let answer = response.headers_mut();

@@ -16,6 +16,7 @@ use protocol::upload::{CHUNK_SIZE, ChunkHash};
 use super::headers::CHECKSUMS;
 use super::tests::{CHUNK, Fixture, bytes};
 use crate::upload::{self, Options, Service};
+use catalog::by::Caller;
 use media::digest::Hasher;
 
 const SIZE: usize = CHUNK_SIZE as usize;
@@ -221,7 +222,11 @@ async fn joining_continues_after_a_crash() {
         filename: "reel.mov",
         ..upload::Begin::default()
     };
-    let live = f.handle.begin_joined(begin, parts).await.unwrap();
+    let live = f
+        .handle
+        .begin_joined(Caller::Node, begin, parts)
+        .await
+        .unwrap();
     // One chunk is already copied when the node fails.
     let ticket = live.take_over().await.unwrap();
     let chunk = Bytes::copy_from_slice(&file[..SIZE]);
@@ -327,7 +332,7 @@ async fn chunks_received_out_of_order_are_compared_and_not_rewritten() {
         size_bytes: file.len() as u64,
         ..upload::Begin::default()
     };
-    let opened = f.handle.begin(begin).await.unwrap();
+    let opened = f.handle.begin(Caller::Node, begin).await.unwrap();
     let (live, ticket) = (opened.live, opened.ticket.unwrap());
     let middle = &file[SIZE..2 * SIZE];
     let hash = ChunkHash::of(live.layout(), 1, middle);

@@ -5,6 +5,7 @@
 //! day.
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::command::CompleteUpload;
 use catalog::ingest::IngestCommand;
 use coordinator::raft::{Error, Handle as Catalogue, keyed};
@@ -33,14 +34,16 @@ pub(super) async fn give_up(catalogue: &Catalogue, upload: UploadId) -> Result<b
         let terminate = IngestCommand::Terminate {
             upload: Only(upload),
         };
-        catalogue.propose(Command::Ingest(terminate)).await?;
+        catalogue
+            .propose(Caller::Node, Command::Ingest(terminate))
+            .await?;
         return Ok(true);
     }
     // Completing it again changes nothing, but the catalogue remembers the request.
     let node = catalogue.node();
     let again = Command::CompleteUpload(CompleteUpload { upload, blob, node });
     let key = key(upload);
-    keyed::served(key, key, catalogue.propose(again)).await?;
+    keyed::served(key, key, catalogue.propose(Caller::Node, again)).await?;
     Ok(true)
 }
 

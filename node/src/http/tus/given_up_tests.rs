@@ -19,7 +19,9 @@ fn second(first: &Fixture, folder: &std::path::Path) -> Router {
         ..Options::default()
     };
     let catalogue = first.handle.catalogue().clone();
-    super::router(Handle::open(options, spool, blobs, catalogue).unwrap())
+    super::tests::as_node(super::router(
+        Handle::open(options, spool, blobs, catalogue).unwrap(),
+    ))
 }
 
 async fn ask(node: &Router, method: &str, path: &str) -> u16 {

@@ -303,7 +303,15 @@ impl Metadata {
         if value.len() > METADATA_BYTES_MAX {
             return Err(Error::MetadataTooLong);
         }
-        let raw = value.to_str().map_err(|_| Error::Metadata)?.trim();
+        Self::stored(Some(value.to_str().map_err(|_| Error::Metadata)?))
+    }
+
+    /// Parses the text of the header, as an upload stores it.
+    ///
+    /// # Errors
+    /// The text violates the specification.
+    pub fn stored(raw: Option<&str>) -> Result<Self, Error> {
+        let raw = raw.unwrap_or_default().trim();
         if raw.is_empty() {
             return Ok(Self::default());
         }

@@ -4,6 +4,7 @@ use axum::Router;
 use axum::body::Body;
 use axum::http::{HeaderMap, Request, Response, StatusCode};
 use bytes::Bytes;
+use catalog::by::Caller;
 use http_body_util::BodyExt;
 use protocol::id::{BlobHash, NodeId};
 use protocol::upload::CHUNK_SIZE;
@@ -19,6 +20,14 @@ pub(super) struct Fixture {
     pub(super) blobs: Store,
     pub(super) handle: Handle,
     router: Router,
+}
+
+/// Stands in for authentication, which the server adds.
+pub(super) fn as_node(router: Router) -> Router {
+    let access = crate::http::rights::Access(std::sync::Arc::new(catalog::people::Rights::ALL));
+    router
+        .layer(axum::Extension(access))
+        .layer(axum::Extension(Caller::Node))
 }
 
 impl Fixture {
@@ -45,6 +54,7 @@ impl Fixture {
         };
         let handle = Handle::open(options, spool, blobs.clone(), catalogue.clone()).unwrap();
         let router = super::router(handle.clone());
+        let router = as_node(router);
         Self {
             dir,
             catalogue,
@@ -203,7 +213,7 @@ async fn an_upload_cut_off_after_the_last_byte_is_completed_by_head() {
         size_bytes: 10,
         ..upload::Begin::default()
     };
-    let opened = f.handle.begin(begin).await.unwrap();
+    let opened = f.handle.begin(Caller::Node, begin).await.unwrap();
     let body = futures::stream::iter([Ok::<_, std::io::Error>(Bytes::from_static(&[1; 10]))]);
     // The data is on disk, but no request has completed the upload.
     upload::writer::append(&opened.live, &opened.ticket.unwrap(), 0, body)

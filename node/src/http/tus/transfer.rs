@@ -151,7 +151,16 @@ pub(super) async fn patch(
         return Err(Error::Final);
     }
     let opened = match length {
-        Some(length) => handle.measure(upload, length).await?,
+        Some(length) => {
+            // The video is created only now, in the project that the first request named.
+            let raw = handle
+                .find(upload)
+                .ok()
+                .and_then(|live| live.meta().metadata);
+            let metadata = headers::Metadata::stored(raw.as_deref())?;
+            let caller = super::create::caller(handle, &metadata, &request)?;
+            handle.measure(caller, upload, length).await?
+        }
         None => handle.take_over(upload).await?,
     };
     let mut response = StatusCode::NO_CONTENT.into_response();

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use catalog::by::Caller;
 use catalog::command::{FailJob, FinishJob, JobResult};
 use catalog::job::Work;
 use catalog::limits::fit_into_command;
@@ -136,7 +137,7 @@ impl Assignment {
 async fn report(catalogue: &raft::Handle, mut command: Command) {
     let mut wait = Duration::from_millis(100);
     loop {
-        match catalogue.propose(command.clone()).await {
+        match catalogue.propose(Caller::Node, command.clone()).await {
             Ok(_) => return,
             Err(raft::Error::Rejected(rejection)) => {
                 // A lost attempt is repeated at once, up to a hundred times, so report this one as
@@ -186,7 +187,10 @@ mod tests {
         let catalogue = raft::Handle::in_memory(node);
         let (_, uploaded) = fixture::upload(1, BlobHash::of(b"a"), 1, node);
         for command in [fixture::announce(node, "")].into_iter().chain(uploaded) {
-            catalogue.propose(command).await.expect("accepted");
+            catalogue
+                .propose(Caller::Node, command)
+                .await
+                .expect("accepted");
         }
         let job = catalogue.read(|c| c.jobs().next().expect("a probe").id);
         let assign = Command::AssignJob(AssignJob {
@@ -194,7 +198,10 @@ mod tests {
             node,
             lease_until: Timestamp::from_millis(10_000),
         });
-        catalogue.propose(assign).await.expect("accepted");
+        catalogue
+            .propose(Caller::Node, assign)
+            .await
+            .expect("accepted");
         // The catalogue refuses the result of a render for a probe.
         let totals = UnitTotals {
             objects: 0,

@@ -20,6 +20,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::command::RenewLease;
 use coordinator::raft;
 use protocol::id::JobId;
@@ -396,7 +397,7 @@ impl Service {
         });
         let catalogue = self.catalogue.clone();
         self.renewals.spawn(async move {
-            let reply = catalogue.propose(command).await;
+            let reply = catalogue.propose(Caller::Node, command).await;
             if let Err(error) = &reply {
                 warn!(%job, epoch, %error, "lease not renewed");
             }

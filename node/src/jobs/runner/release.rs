@@ -4,6 +4,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::command::ReleaseJob;
 use coordinator::raft;
 use protocol::id::{JobId, NodeId};
@@ -79,7 +80,7 @@ pub(super) async fn release(catalogue: raft::Handle, jobs: Vec<(JobId, u32)>, re
         }
         let reason = reason.to_owned();
         let command = Command::ReleaseJob(ReleaseJob { job, epoch, reason });
-        if let Err(error) = catalogue.propose(command).await {
+        if let Err(error) = catalogue.propose(Caller::Node, command).await {
             warn!(%job, %error, "job not given back");
         }
     }

@@ -8,6 +8,7 @@ mod sounds;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use catalog::by::Caller;
 use catalog::synced_sound::search::Search;
 use catalog::synced_sound::{
     AT_ONCE, FoundBy, FoundSound, SoundPlace, SyncedSoundCommand, timecode,
@@ -179,7 +180,7 @@ impl Service {
                 places,
             });
             self.catalog
-                .propose(Command::SyncedSound(Only(found)))
+                .propose(Caller::Node, Command::SyncedSound(Only(found)))
                 .await?;
             if is_last {
                 return Ok(());

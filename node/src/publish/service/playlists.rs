@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::delivery::DeliveryCommand;
 use catalog::generation::{Generation, Stage};
 use coordinator::raft;
@@ -39,7 +40,7 @@ impl Service {
         let command = Command::PublishGeneration {
             generation: generation.id,
         };
-        match self.catalog.propose(command).await {
+        match self.catalog.propose(Caller::Node, command).await {
             Ok(_) => {
                 info!(video = %generation.video, generation = %generation.id, "video plays");
                 let may_be_overwritten = self.options.growing && !self.origin.has_conditional_put();
@@ -70,7 +71,7 @@ impl Service {
             Command::PublishGeneration { generation: id },
             Command::Delivery(lose),
         ] {
-            match self.catalog.propose(command).await {
+            match self.catalog.propose(Caller::Node, command).await {
                 Ok(_) => {}
                 Err(raft::Error::Rejected(rejection)) => {
                     debug!(generation = %id, %rejection, "the generation is no longer needed");

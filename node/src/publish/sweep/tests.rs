@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::video::Status;
 
 use super::super::{OnWritten, Options as PublishOptions, Service, fixture};
@@ -107,7 +108,7 @@ async fn nothing_is_removed_if_manifests_cannot_be_read() {
     );
     // Retired generations are left to the code that removes them in order.
     catalog
-        .propose(Command::DeleteVideo { video })
+        .propose(Caller::Node, Command::DeleteVideo { video })
         .await
         .unwrap();
     run(&origin, &catalog, ALL_OLD).await.unwrap();

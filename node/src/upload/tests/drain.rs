@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::cluster::{ClusterCommand, DrainNode};
 use protocol::id::UploadId;
 use protocol::upload::FileKey;
@@ -40,20 +41,40 @@ async fn a_draining_node_refuses_new_uploads_and_finishes_current_ones() {
     };
     for id in [NodeId(1), OTHER] {
         let command = announce(id, "127.0.0.1:1");
-        world.catalogue.propose(command).await.unwrap();
+        world
+            .catalogue
+            .propose(Caller::Node, command)
+            .await
+            .unwrap();
     }
     let begin = |filename| Begin {
         filename,
         size_bytes: 5,
         ..Begin::default()
     };
-    let under_way = node.handle.begin(begin("before.mov")).await.unwrap();
-    world.catalogue.propose(drain(true)).await.unwrap();
+    let under_way = node
+        .handle
+        .begin(Caller::Node, begin("before.mov"))
+        .await
+        .unwrap();
+    world
+        .catalogue
+        .propose(Caller::Node, drain(true))
+        .await
+        .unwrap();
 
-    let alone = node.handle.begin(begin("after.mov")).await.unwrap_err();
+    let alone = node
+        .handle
+        .begin(Caller::Node, begin("after.mov"))
+        .await
+        .unwrap_err();
     assert!(matches!(alone, Error::Draining { elsewhere: None }));
     fleet.send_replace(Arc::new(BTreeMap::from([(OTHER, report(OTHER))])));
-    let refused = node.handle.begin(begin("after.mov")).await.unwrap_err();
+    let refused = node
+        .handle
+        .begin(Caller::Node, begin("after.mov"))
+        .await
+        .unwrap_err();
     let sentence = refused.sentence();
     assert!(
         sentence.contains("send the file to node \"n2\""),
@@ -66,9 +87,17 @@ async fn a_draining_node_refuses_new_uploads_and_finishes_current_ones() {
         is_here,
         ..begin("after.mov")
     };
-    let sent_on = node.handle.begin(by_key(false)).await.unwrap_err();
+    let sent_on = node
+        .handle
+        .begin(Caller::Node, by_key(false))
+        .await
+        .unwrap_err();
     assert!(matches!(sent_on, Error::Elsewhere { node, .. } if node == "n2"));
-    let refused = node.handle.begin(by_key(true)).await.unwrap_err();
+    let refused = node
+        .handle
+        .begin(Caller::Node, by_key(true))
+        .await
+        .unwrap_err();
     assert!(matches!(refused, Error::Draining { .. }));
 
     let ticket = under_way.ticket.expect("it is to be written");
@@ -81,7 +110,14 @@ async fn a_draining_node_refuses_new_uploads_and_finishes_current_ones() {
     let id: UploadId = live.upload();
     assert!(world.catalogue.read(|all| all.upload(id).is_none()));
 
-    world.catalogue.propose(drain(false)).await.unwrap();
-    node.handle.begin(begin("after.mov")).await.unwrap();
+    world
+        .catalogue
+        .propose(Caller::Node, drain(false))
+        .await
+        .unwrap();
+    node.handle
+        .begin(Caller::Node, begin("after.mov"))
+        .await
+        .unwrap();
     node.stop().await;
 }

@@ -1,6 +1,7 @@
 //! Tests of uploads over QUIC once there are people.
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::people::{CreatePerson, CreateProject, Member, PeopleCommand, SetMember, SignIn};
 use protocol::access::Secret;
 use protocol::id::{PersonId, ProjectId};
@@ -13,7 +14,7 @@ use super::*;
 impl World {
     async fn people(&self, command: PeopleCommand) {
         let command = Command::People(Only(command));
-        self.catalogue.propose(command).await.unwrap();
+        self.catalogue.propose(Caller::Node, command).await.unwrap();
     }
 
     /// Adds an editor of a project of their own, who is signed in.

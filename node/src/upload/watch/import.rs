@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bytes::Bytes;
+
 use catalog::Command;
 use catalog::labels::SetLabels;
 use catalog::review::ReviewCommand;
@@ -116,9 +117,9 @@ impl Service {
                 });
             }
             let name = path.file_name().unwrap_or_default().to_string_lossy();
-            let adopted = self
-                .handle
-                .adopt(content, look.size_bytes, &name, place.as_ref());
+            let adopted =
+                self.handle
+                    .adopt(self.caller, content, look.size_bytes, &name, place.as_ref());
             if let Some((video, was_there)) = adopted.await? {
                 return Ok(Taken {
                     content,
@@ -159,7 +160,9 @@ impl Service {
                 remove_bins: Vec::new(),
             });
             let catalogue = self.handle.catalogue();
-            catalogue.propose(Command::Review(labels)).await?;
+            catalogue
+                .propose(self.caller, Command::Review(labels))
+                .await?;
         }
         Ok(taken)
     }
@@ -206,7 +209,7 @@ impl Service {
             place,
             ..Begin::default()
         };
-        let opened = self.handle.begin(begin).await?;
+        let opened = self.handle.begin(self.caller, begin).await?;
         let live = opened.live;
         if let Some(ticket) = opened.ticket {
             let offset = live.session().offset();
@@ -269,7 +272,10 @@ impl Service {
             ));
             return;
         }
-        match catalogue.propose(Command::DeleteVideo { video }).await {
+        match catalogue
+            .propose(self.caller, Command::DeleteVideo { video })
+            .await
+        {
             Ok(_) => info!(%path, %video, "deleted the video of an unfinished copy"),
             Err(error) => {
                 warn!(%path, %video, %error, "cannot delete the video of an unfinished copy");

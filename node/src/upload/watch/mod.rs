@@ -14,8 +14,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use catalog::by::Caller;
 use catalog::people::LIBRARY_NAME;
-use coordinator::raft::caller;
 use globset::GlobMatcher;
 use protocol::card::{self, Place};
 use protocol::id::{CardId, ProjectId};
@@ -96,6 +96,8 @@ pub struct Service {
     /// Files that failed: their attributes at that time, number of attempts, and time of the next
     /// one.
     failed: BTreeMap<PathBuf, (Look, u32, Timestamp)>,
+    /// The node, in the project of the folder; set before each poll.
+    caller: Caller,
 }
 
 impl Service {
@@ -111,6 +113,7 @@ impl Service {
             steady: Steady::default(),
             lists: Lists::default(),
             deliveries: Deliveries::default(),
+            caller: Caller::Node,
             cards: BTreeMap::new(),
             failed: BTreeMap::new(),
         };
@@ -164,8 +167,8 @@ impl Service {
             return;
         };
         let node = self.handle.catalogue().node();
-        let poll = Box::pin(self.poll(journal, now));
-        caller::in_project(node, project, poll).await;
+        self.caller = Caller::Node.in_project(node, project);
+        Box::pin(self.poll(journal, now)).await;
     }
 
     async fn poll(&mut self, journal: &mut Journal, now: Timestamp) {
@@ -322,7 +325,7 @@ impl Service {
             look.size_bytes == 0 && steady::card(path).is_some_and(|card| cards.contains(card))
         });
         for place in empty.filter_map(|(path, _)| self.place(path)) {
-            if let Err(error) = self.handle.file(None, &place).await {
+            if let Err(error) = self.handle.file(self.caller, None, &place).await {
                 warn!(path = place.path, %error, "cannot register an empty file on its card");
             }
         }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use catalog::Command;
+use catalog::by::Caller;
 use catalog::labels::SetLabels;
 use catalog::people::{CreatePerson, CreateProject, PeopleCommand};
 use catalog::review::ReviewCommand;
@@ -113,7 +114,7 @@ impl World {
             videos.find(|video| video.filename == name).unwrap().id
         });
         let delete = Command::DeleteVideo { video };
-        self.catalogue.propose(delete).await.unwrap();
+        self.catalogue.propose(Caller::Node, delete).await.unwrap();
     }
 
     fn videos(&self) -> Vec<String> {
@@ -201,7 +202,10 @@ async fn videos_get_the_tags_of_their_folder_once() {
         add_bins: Vec::new(),
         remove_bins: Vec::new(),
     });
-    let done = world.catalogue.propose(Command::Review(untag)).await;
+    let done = world
+        .catalogue
+        .propose(Caller::Node, Command::Review(untag))
+        .await;
     done.expect("there is a tag");
     drop(node);
     let mut node = world.start(tagged);
@@ -232,7 +236,7 @@ async fn a_folder_waits_for_its_project_and_imports_into_it() {
         }),
     ] {
         let create = Command::People(Only(create));
-        world.catalogue.propose(create).await.unwrap();
+        world.catalogue.propose(Caller::Node, create).await.unwrap();
     }
     node.settle(100).await;
     let projects = world.catalogue.read(|all| {
