@@ -10,7 +10,7 @@ use protocol::time::Timestamp;
 use protocol::upload::FileKey;
 
 use super::Catalog;
-use super::by::Writer;
+use super::by::{By, Who, Writer};
 use super::context::Context;
 use super::limits::{self, count};
 use super::outcome::{Rejection, Reply};
@@ -347,7 +347,7 @@ impl Catalog {
         }
     }
 
-    fn named_token(&self, name: &str) -> Result<&ApiToken, Rejection> {
+    pub(super) fn named_token(&self, name: &str) -> Result<&ApiToken, Rejection> {
         self.api_tokens()
             .find(|token| token.name == name && token.person.is_none())
             .ok_or_else(|| Rejection::NotFound {
@@ -387,10 +387,28 @@ impl Catalog {
         *self.api_tokens.get(&account)?.person
     }
 
-    /// The person or guest who asked for a command; `None` in a cluster without people.
+    /// The author of what a command writes; `None` in a cluster without users.
     pub(super) fn writer_behind(&self, context: &Context) -> Option<Writer> {
-        let guest = Self::guest_behind(context).map(Writer::Guest);
-        guest.or_else(|| self.person_behind(context).map(Writer::Person))
+        self.writer_of(context.by)
+    }
+
+    pub(super) fn writer_of(&self, by: Option<By>) -> Option<Writer> {
+        match by?.who {
+            Who::Account(account) => self.writer_with(&account),
+            Who::Guest { guest, .. } => Some(Writer::Guest(guest)),
+            Who::Machine(_) => None,
+        }
+    }
+
+    pub(super) fn writer_with(&self, account: &BlobHash) -> Option<Writer> {
+        let token = self.api_tokens.get(account)?;
+        if let Some(person) = *token.person {
+            return Some(Writer::Person(person));
+        }
+        // A revoked token's name can be used again.
+        let id = format!("{} {}", token.created_at.as_millis(), token.name);
+        let writer = Writer::Token(Only(BlobHash::of(id.as_bytes())));
+        (self.level >= protocol::level::Level::THIRD).then_some(writer)
     }
 
     pub fn api_tokens(&self) -> impl Iterator<Item = &ApiToken> {

@@ -2,6 +2,7 @@
 
 use bincode::{Decode, Encode};
 use protocol::id::{BlobHash, GuestId, NodeId, PersonId, ProjectId, ShareId};
+use protocol::level::Only;
 
 /// On whose behalf a command is proposed. There is no default: the node has every permission, so it
 /// has to be named.
@@ -67,10 +68,17 @@ pub enum Who {
     Guest { share: ShareId, guest: GuestId } = 2,
 }
 
+impl Who {
+    /// The cluster itself, in entries of the audit log that no caller asked for. No node has this id.
+    pub const CLUSTER: Self = Self::Machine(NodeId(0));
+}
+
 /// Who wrote something. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 #[repr(u8)]
 pub enum Writer {
     Person(PersonId) = 0,
     Guest(GuestId) = 1,
+    /// An API token, by an id that survives a new secret.
+    Token(Only<3, BlobHash>) = 2,
 }

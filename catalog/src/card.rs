@@ -50,13 +50,22 @@ pub struct Slot {
     pub path: String,
 }
 
+impl Slot {
+    pub(super) fn of(place: &Place) -> Self {
+        Self {
+            card: place.card,
+            path: place.path.clone(),
+        }
+    }
+}
+
 /// Changes to cards. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum CardCommand {
     /// Adds a file to a card.
     File(AddFile) = 0,
-    /// Deletes a card and the files stored only for it; videos stay.
+    /// Removes a card. Its videos stay, and the files stored only for it go to the trash.
     Delete { card: CardId } = 1,
 }
 
@@ -104,6 +113,33 @@ impl Catalog {
             .filter_map(|(slot, id)| Some((slot.path.as_str(), self.videos.get(id)?)))
     }
 
+    /// The file at a path of a card.
+    pub(super) fn file_at(&self, slot: &Slot) -> Option<VideoId> {
+        self.index.videos.by_slot.get(slot).copied()
+    }
+
+    /// The files that `command` leaves without a card, and whether the card is then empty and removed.
+    pub(super) fn displaced_by(&self, command: &CardCommand) -> (BTreeSet<VideoId>, bool) {
+        match command {
+            CardCommand::File(file) => {
+                let before = self.file_at(&Slot::of(&file.place));
+                let before = before
+                    .filter(|id| Some(*id) != file.video)
+                    .and_then(|id| self.video(id));
+                let before = before.filter(|video| video.is_kept && video.slots.len() == 1);
+                (before.map(|video| video.id).into_iter().collect(), false)
+            }
+            CardCommand::Delete { card } => {
+                let files = self.files_of_card(*card).map(|(_, file)| file);
+                let (own, others): (Vec<&Arc<Video>>, Vec<_>) = files.partition(|file| {
+                    file.is_kept && file.slots.iter().all(|slot| slot.card == *card)
+                });
+                let is_gone = !own.is_empty() && others.is_empty();
+                (own.iter().map(|file| file.id).collect(), is_gone)
+            }
+        }
+    }
+
     pub(super) fn change_cards(
         &mut self,
         context: &mut Context,
@@ -125,7 +161,7 @@ impl Catalog {
         })?;
         let slot = Slot { card, path };
         let video = id.map(|id| self.video_or_refuse(id)).transpose()?;
-        let before = self.index.videos.by_slot.get(&slot).copied();
+        let before = self.file_at(&slot);
         let is_there = match id {
             Some(_) => before == id,
             None => (self.card(card)).is_some_and(|card| card.empty.contains(&slot.path)),
@@ -271,14 +307,27 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Removes a file from a card, and deletes it if it was stored for this card only.
+    /// Removes a file from a card. If it was stored for this card only, it goes to the trash.
     fn leave_card(&mut self, context: &mut Context, id: VideoId, slot: &Slot) {
         let Some(video) = self.videos.get(&id) else {
             return;
         };
         let mut video = (**video).clone();
         video.slots.remove(slot);
-        if video.is_kept && video.slots.is_empty() {
+        let is_orphan = video.is_kept && video.slots.is_empty();
+        if is_orphan
+            && self.level() >= Level::THIRD
+            && let Some(card) = self.card(slot.card)
+        {
+            let card = Card {
+                id: card.id,
+                name: card.name.clone(),
+                created_at: card.created_at,
+                empty: BTreeSet::new(),
+            };
+            self.trash_card_file(context, id, &card);
+        } else if is_orphan {
+            // The released rule, for old logs. `proposal` trashes such files first.
             if let Some(upload) = video.upload {
                 self.remove_upload(context, upload);
             }

@@ -14,6 +14,7 @@ use protocol::probe::Probe;
 use protocol::time::Timestamp;
 
 use super::access::AccessCommand;
+use super::addition::Addition;
 use super::card::CardCommand;
 use super::cluster::ClusterCommand;
 use super::delivery::DeliveryCommand;
@@ -86,8 +87,7 @@ pub enum Command {
     } = 14,
 
     RenameVideo(RenameVideo) = 15,
-    /// Deletes a video with its jobs and retires its generations, which are then swept from the
-    /// origin.
+    /// Deletes a video permanently. Its generations are retired, and then swept from the origin.
     DeleteVideo {
         video: VideoId,
     } = 16,
@@ -144,6 +144,8 @@ pub enum Command {
     SyncedSound(Only<2, SyncedSoundCommand>) = 38,
     /// Chooses how log footage is shown.
     SetLook(Only<2, SetLook>) = 39,
+    /// Adds subclips and comments, all or none.
+    Add(Only<3, Vec<Addition>>) = 40,
 }
 
 /// The whole file is verified and stored in the blob store of `node`.

@@ -1,6 +1,8 @@
 //! Pure: what a command means when a person or a program asks for it: the right that it needs, and
 //! its entry in the history.
 
+mod access;
+
 use std::collections::BTreeSet;
 
 use protocol::id::{
@@ -10,8 +12,9 @@ use protocol::share::Download;
 
 use super::Catalog;
 use super::access::AccessCommand;
+use super::audit::Action;
 use super::by::{By, Who, Writer};
-use super::card::CardCommand;
+use super::card::{AddFile, CardCommand, Slot};
 use super::command::Command;
 use super::delivery::DeliveryCommand;
 use super::history::Note;
@@ -20,7 +23,7 @@ use super::labels::SetLabels;
 use super::look::{LookOf, SetLook};
 use super::notify::NotifyCommand;
 use super::outcome::Rejection;
-use super::people::{Act, PeopleCommand, Rights};
+use super::people::{Act, Rights};
 use super::priority::PriorityCommand;
 use super::proxy::ProxyCommand;
 use super::review::ReviewCommand;
@@ -28,26 +31,34 @@ use super::review::share::ShareCommand;
 use super::rule::RuleCommand;
 use super::synced_sound::{Choice, SettleSound, SyncedSoundCommand};
 use super::trash::TrashCommand;
-use protocol::level::Only;
-
-/// The action of a verdict in the history.
-const VERDICT: &str = "verdict.set";
+use super::video::Video;
+use protocol::level::{Level, Only};
 
 /// The right that a command needs, and its entry in the history.
 #[derive(Debug)]
 pub(super) struct Deed {
     needs: Needs,
     /// `None` for a command without an entry.
-    pub(super) action: Option<&'static str>,
+    pub(super) action: Option<Action>,
     pub(super) subject: String,
     pub(super) project: ProjectId,
     pub(super) video: Option<VideoId>,
+    /// Whether a webhook or rule belongs to `project`, rather than to the whole cluster.
+    pub(super) is_of_project: bool,
+    /// Further entries, for other projects that the command affects.
+    pub(super) also: Vec<(ProjectId, Action)>,
 }
 
 #[derive(Debug)]
 enum Needs {
     /// Nodes propose such commands while they serve a request, and check the rights themselves.
     Nothing,
+    /// Only nodes propose it. Below format level 3 that was left to them to ensure.
+    Node,
+    /// Each part of the command is authorised separately.
+    Parts,
+    /// This user, or an administrator.
+    Own(PersonId),
     In(Act, BTreeSet<ProjectId>),
     /// Two rights in one project.
     InEach([Act; 2], ProjectId),
@@ -66,10 +77,30 @@ impl Deed {
             subject: String::new(),
             project: ProjectId::LIBRARY,
             video: None,
+            is_of_project: false,
+            also: Vec::new(),
         }
     }
 
-    fn admin(action: &'static str, subject: impl Into<String>) -> Self {
+    fn needing(needs: Needs) -> Self {
+        Self {
+            needs,
+            ..Self::nothing()
+        }
+    }
+
+    pub(super) fn on(video: &Video, act: Act, action: Action) -> Self {
+        Self {
+            needs: Needs::In(act, [*video.project].into()),
+            action: Some(action),
+            subject: video.filename.clone(),
+            project: *video.project,
+            video: Some(video.id),
+            ..Self::nothing()
+        }
+    }
+
+    fn admin(action: Action, subject: impl Into<String>) -> Self {
         Self {
             needs: Needs::Admin,
             action: Some(action),
@@ -87,12 +118,31 @@ impl Deed {
 }
 
 impl Catalog {
+    /// Refuses a command that `by` has no permission for under the rules of format level `rules`.
+    /// Returns its entry in the audit log, unless the caller is the node.
+    pub(super) fn authorize(
+        &self,
+        by: Option<By>,
+        command: &Command,
+        rules: Level,
+    ) -> Result<Option<Deed>, Rejection> {
+        let deed = by.map(|by| self.deed(&by, command));
+        if let Some((by, deed)) = by.zip(deed.as_ref()) {
+            self.check_rights(&by, deed, rules)?;
+        }
+        if rules >= Level::THIRD {
+            self.check_safeguards(by, command)?;
+        }
+        Ok(deed)
+    }
+
     /// Refuses what the account behind `by` may not do. Rights are those of this very moment, also if
     /// the node that was asked does not know the newest ones yet.
-    pub(super) fn check_rights(&self, by: &By, deed: &Deed) -> Result<(), Rejection> {
+    fn check_rights(&self, by: &By, deed: &Deed, rules: Level) -> Result<(), Rejection> {
         let account = match by.who {
             Who::Account(account) => account,
             Who::Machine(_) => return Ok(()),
+            Who::Guest { .. } if matches!(deed.needs, Needs::Parts) => return Ok(()),
             Who::Guest { share, guest } => return self.check_deed_of_guest(share, guest, deed),
         };
         if !self.has_people() {
@@ -100,7 +150,9 @@ impl Catalog {
         }
         let rights = self.rights(&account);
         let may = match &deed.needs {
-            Needs::Nothing => true,
+            Needs::Nothing | Needs::Parts => true,
+            Needs::Node => rules < Level::THIRD,
+            Needs::Own(person) => rights.is_admin || rights.person == Some(*person),
             Needs::In(act, projects) => {
                 (projects.iter()).all(|project| self.permits(&rights, *act, *project))
             }
@@ -108,7 +160,12 @@ impl Catalog {
                 (acts.iter()).all(|act| self.permits(&rights, *act, *project))
             }
             Needs::Author(project, author) => self.may_edit_note(&rights, *project, *author),
-            Needs::ManagerOf(project) => self.manages(&rights, *project),
+            Needs::ManagerOf(project) => {
+                // Below level 3, closing a sealed project opened it to administrators.
+                let is_closed = self.project(*project).is_some_and(|found| found.is_closed);
+                self.manages(&rights, *project)
+                    || (rules < Level::THIRD && is_closed && rights.is_admin)
+            }
             Needs::Admin => rights.is_admin,
         };
         if may {
@@ -129,7 +186,7 @@ impl Catalog {
     ) -> Result<(), Rejection> {
         self.check_guest(self.at, share, deed.video, |share| match &deed.needs {
             Needs::In(Act::Comment, _) => {
-                if deed.action == Some(VERDICT) {
+                if deed.action == Some(Action::VerdictSet) {
                     share.verdicts
                 } else {
                     share.comments
@@ -139,6 +196,9 @@ impl Catalog {
             Needs::In(Act::DownloadOriginal, _) => share.downloads.contains(&Download::Original),
             Needs::Author(_, author) => share.comments && *author == Some(Writer::Guest(guest)),
             Needs::Nothing
+            | Needs::Node
+            | Needs::Parts
+            | Needs::Own(_)
             | Needs::In(..)
             | Needs::InEach(..)
             | Needs::ManagerOf(_)
@@ -153,46 +213,63 @@ impl Catalog {
         project: ProjectId,
         author: Option<Writer>,
     ) -> bool {
-        let is_own = author.is_some() && author == rights.person.map(Writer::Person);
+        let own = rights
+            .account
+            .and_then(|account| self.writer_with(&account));
+        let is_own = author.is_some() && author == own;
         let act = if is_own { Act::Comment } else { Act::Moderate };
         self.permits(rights, act, project)
     }
 
     /// What `command` means if `by` asks for it.
-    pub(super) fn deed(&self, by: &By, command: &Command) -> Deed {
+    fn deed(&self, by: &By, command: &Command) -> Deed {
         match command {
-            Command::RetryJob { job } | Command::CancelJob { job } => self.on_job(*job).silent(),
-            Command::Priority(PriorityCommand::Set(set)) => self.on_job(set.job).silent(),
+            Command::RetryJob { job } => self.on_job(*job, Action::JobRetry),
+            Command::CancelJob { job } => self.on_job(*job, Action::JobCancel),
+            Command::Priority(PriorityCommand::Set(set)) => {
+                self.on_job(set.job, Action::JobPriority)
+            }
             Command::OpenUpload(open) => new_video(by, &open.filename),
             Command::Access(AccessCommand::OpenUpload(open)) => new_video(by, &open.open.filename),
             Command::Ingest(IngestCommand::Open(open)) => new_video(by, &open.open.filename),
             Command::Ingest(IngestCommand::Adopt(adopt)) => new_video(by, &adopt.filename),
             Command::RenameVideo(rename) => Deed {
                 subject: format!("{} → {}", self.name_of(rename.video), rename.filename),
-                ..self.on_video(rename.video, Act::Edit, "video.rename")
+                ..self.on_video(rename.video, Act::Edit, Action::VideoRename)
             },
-            Command::DeleteVideo { video } => self.on_video(*video, Act::Edit, "video.delete"),
+            Command::DeleteVideo { video } => {
+                let deed = self.on_video(*video, Act::Edit, Action::VideoDelete);
+                let is_stored = self.video(*video).is_some_and(|video| video.blob.is_some());
+                // `purge` writes the entry.
+                if is_stored && self.level >= Level::THIRD {
+                    deed.silent()
+                } else {
+                    deed
+                }
+            }
+            Command::Add(_) => Deed::needing(Needs::Parts),
+            Command::Card(CardCommand::File(file)) => self.on_card_file(by, file),
             Command::Trash(Only(command)) => self.on_trash(*command),
             Command::CreateClip(clip) => Deed {
                 subject: format!("{} ({})", clip.name, self.name_of(clip.video)),
-                ..self.on_video(clip.video, Act::Edit, "clip.create")
+                ..self.on_video(clip.video, Act::Edit, Action::ClipCreate)
             },
-            Command::ChangeClip(clip) => self.on_clip(clip.clip, "clip.change"),
-            Command::DeleteClip { clip } => self.on_clip(*clip, "clip.delete"),
-            Command::RenderClip { clip } => self.on_clip(*clip, "clip.render"),
+            Command::ChangeClip(clip) => self.on_clip(clip.clip, Action::ClipChange),
+            Command::DeleteClip { clip } => self.on_clip(*clip, Action::ClipDelete),
+            Command::RenderClip { clip } => self.on_clip(*clip, Action::ClipRender),
             Command::Proxy(command) => self.on_proxy(command),
             Command::Review(command) => self.on_review(by, command),
             Command::Card(CardCommand::Delete { card }) => self.on_card(*card),
             Command::Delivery(DeliveryCommand::LoseGeneration { generation }) => {
                 let video = self.generation(*generation).map(|found| found.video);
                 video.map_or_else(Deed::nothing, |video| {
-                    self.on_video(video, Act::Edit, "video.render")
+                    self.on_video(video, Act::Edit, Action::VideoRender)
                 })
             }
             Command::Delivery(DeliveryCommand::AddKey(_)) => {
-                Deed::admin("keys.rotate", String::new())
+                Deed::admin(Action::KeysRotate, String::new())
             }
-            Command::Access(command) => on_access(command),
+            Command::Access(command) => self.on_access(command),
             Command::People(Only(command)) => self.on_people(command),
             Command::Note(Only(note)) => self.on_note(*note),
             Command::Share(Only(command)) => self.on_share(by, command),
@@ -202,8 +279,8 @@ impl Catalog {
             Command::SyncedSound(Only(SyncedSoundCommand::Settle(settle))) => {
                 self.on_settled_sound(settle)
             }
-            Command::SetSettings { .. } => Deed::admin("settings.change", String::new()),
-            Command::Cluster(_) => Deed::admin("nodes.change", String::new()),
+            Command::SetSettings { .. } => Deed::admin(Action::SettingsChange, String::new()),
+            Command::Cluster(_) => Deed::admin(Action::NodesChange, String::new()),
             Command::AnnounceNode { .. }
             | Command::CompleteUpload(_)
             | Command::AbortUpload { .. }
@@ -218,10 +295,9 @@ impl Catalog {
             | Command::ForgetGeneration { .. }
             | Command::Ingest(_)
             | Command::Delivery(DeliveryCommand::WantUnit(_))
-            | Command::Card(CardCommand::File(_))
             | Command::InPlace(_)
             | Command::SyncedSound(Only(SyncedSoundCommand::Found(_)))
-            | Command::RaiseLevel(_) => Deed::nothing(),
+            | Command::RaiseLevel(_) => Deed::needing(Needs::Node),
         }
     }
 
@@ -230,21 +306,13 @@ impl Catalog {
     }
 
     /// A missing video needs no right: the command then fails by itself.
-    fn on_video(&self, id: VideoId, act: Act, action: &'static str) -> Deed {
-        let Some(video) = self.video(id) else {
-            return Deed::nothing();
-        };
-        Deed {
-            needs: Needs::In(act, [*video.project].into()),
-            action: Some(action),
-            subject: video.filename.clone(),
-            project: *video.project,
-            video: Some(id),
-        }
+    fn on_video(&self, id: VideoId, act: Act, action: Action) -> Deed {
+        self.video(id)
+            .map_or_else(Deed::nothing, |video| Deed::on(video, act, action))
     }
 
     fn on_look(&self, set: &SetLook) -> Deed {
-        const ACTION: &str = "look.set";
+        const ACTION: Action = Action::LookSet;
         let (project, subject) = match &set.of {
             LookOf::Video(video) => return self.on_video(*video, Act::Edit, ACTION),
             LookOf::Camera(camera) => (camera.project, camera.name.clone()),
@@ -259,15 +327,15 @@ impl Catalog {
             action: Some(ACTION),
             subject,
             project,
-            video: None,
+            ..Deed::nothing()
         }
     }
 
     /// The recording is heard by all who see the video, so it needs a right as well.
     fn on_settled_sound(&self, settle: &SettleSound) -> Deed {
         let action = match settle.choice {
-            Choice::Use => "sound.use",
-            Choice::Keep | Choice::Wrong => "sound.leave",
+            Choice::Use => Action::SoundUse,
+            Choice::Keep | Choice::Wrong => Action::SoundLeave,
         };
         let deed = self.on_video(settle.video, Act::Edit, action);
         let recording = self.video(settle.recording);
@@ -289,14 +357,14 @@ impl Catalog {
         }
     }
 
-    fn on_job(&self, id: JobId) -> Deed {
+    fn on_job(&self, id: JobId, action: Action) -> Deed {
         let job = self.job(id);
         job.map_or_else(Deed::nothing, |job| {
-            self.on_video(job.video, Act::Edit, "job.change")
+            self.on_video(job.video, Act::Edit, action)
         })
     }
 
-    fn on_clip(&self, id: ClipId, action: &'static str) -> Deed {
+    fn on_clip(&self, id: ClipId, action: Action) -> Deed {
         let Some(clip) = self.clip(id) else {
             return Deed::nothing();
         };
@@ -307,21 +375,24 @@ impl Catalog {
     }
 
     fn on_trash(&self, command: TrashCommand) -> Deed {
-        let (video, act, action) = match command {
-            TrashCommand::Put { video } => return self.on_video(video, Act::Edit, "video.delete"),
-            TrashCommand::Restore { video } => (video, Act::Edit, "video.restore"),
-            TrashCommand::Delete { video } => (video, Act::Manage, "video.delete_for_good"),
+        let of_trashed = |id, act, action| {
+            let trashed = self.trashed(id);
+            trashed.map_or_else(Deed::nothing, |one| Deed::on(&one.video, act, action))
         };
-        let Some(trashed) = self.trashed(video) else {
-            return Deed::nothing();
-        };
-        let project = *trashed.video.project;
-        Deed {
-            needs: Needs::In(act, [project].into()),
-            action: Some(action),
-            subject: trashed.video.filename.clone(),
-            project,
-            video: Some(video),
+        match command {
+            TrashCommand::Put { video } => self.on_video(video, Act::Edit, Action::VideoDelete),
+            TrashCommand::Restore { video } => of_trashed(video, Act::Edit, Action::VideoRestore),
+            // `purge` writes the entries.
+            TrashCommand::Delete { video } => {
+                of_trashed(video, Act::Manage, Action::VideoPurge).silent()
+            }
+            TrashCommand::DeleteThread(_) => Deed::nothing(),
+            TrashCommand::RestoreThread(Only((video, marker))) => {
+                let author = self
+                    .trashed_thread(video, marker)
+                    .and_then(|one| *one.marker.by);
+                self.by_author(video, author, Action::CommentRestore)
+            }
         }
     }
 
@@ -332,28 +403,62 @@ impl Catalog {
         let files = self.files_of_card(id);
         let projects: BTreeSet<ProjectId> = files.map(|(_, video)| *video.project).collect();
         Deed {
+            also: others(&projects, Action::CardDelete),
             project: projects.first().copied().unwrap_or_default(),
             needs: Needs::In(Act::Edit, projects),
-            action: Some("card.delete"),
+            action: Some(Action::CardDelete),
             subject: card.name.clone(),
-            video: None,
+            ..Deed::nothing()
+        }
+    }
+
+    /// `safeguard` checks the permission. A file that is being uploaded has the entry of its upload.
+    fn on_card_file(&self, by: &By, file: &AddFile) -> Deed {
+        let video = file.video.and_then(|id| self.video(id));
+        let replaced = self
+            .file_at(&Slot::of(&file.place))
+            .and_then(|id| self.video(id));
+        let action = if replaced.is_some() {
+            Some(Action::CardReplace)
+        } else {
+            video
+                .is_none_or(|video| video.blob.is_some())
+                .then_some(Action::CardFile)
+        };
+        Deed {
+            action,
+            subject: format!("{}/{}", file.place.name, file.place.path),
+            project: replaced
+                .or(video)
+                .map_or(by.project, |video| *video.project),
+            video: replaced.or(video).map(|video| video.id),
+            ..Deed::nothing()
         }
     }
 
     fn on_proxy(&self, command: &ProxyCommand) -> Deed {
         match command {
-            ProxyCommand::Create(create) => self.on_video(create.video, Act::Edit, "proxy.create"),
+            ProxyCommand::Create(create) => {
+                self.on_video(create.video, Act::Edit, Action::ProxyCreate)
+            }
             ProxyCommand::Delete { proxy } => {
                 let proxy = self.proxy(*proxy);
                 proxy.map_or_else(Deed::nothing, |proxy| {
-                    self.on_video(proxy.video, Act::Edit, "proxy.delete")
+                    self.on_video(proxy.video, Act::Edit, Action::ProxyDelete)
                 })
             }
-            ProxyCommand::SavePreset { preset } => Deed::admin("preset.save", &preset.name),
-            ProxyCommand::DeletePreset { name } => Deed::admin("preset.delete", name),
-            ProxyCommand::SaveLut { lut } => Deed::admin("lut.save", &lut.name),
-            ProxyCommand::SaveLutPart(_) => Deed::admin("lut.save", "").silent(),
-            ProxyCommand::DeleteLut { .. } => Deed::admin("lut.delete", ""),
+            ProxyCommand::SavePreset { preset } => Deed::admin(Action::PresetSave, &preset.name),
+            ProxyCommand::DeletePreset { name } => Deed::admin(Action::PresetDelete, name),
+            ProxyCommand::SaveLut { lut } => Deed::admin(Action::LutSave, &lut.name),
+            ProxyCommand::SaveLutPart(Only(part)) => {
+                let deed = Deed::admin(Action::LutSave, &part.name);
+                if self.level >= Level::THIRD && self.completes_lut(part) {
+                    deed
+                } else {
+                    deed.silent()
+                }
+            }
+            ProxyCommand::DeleteLut { .. } => Deed::admin(Action::LutDelete, ""),
         }
     }
 
@@ -363,7 +468,7 @@ impl Catalog {
             action: Some(action),
             subject: subject.to_owned(),
             project,
-            video: None,
+            ..Deed::nothing()
         };
         let of_bin = |bin, action| {
             self.bin(bin).map_or_else(Deed::nothing, |bin| {
@@ -372,23 +477,23 @@ impl Catalog {
         };
         match command {
             ReviewCommand::Label(labels) => self.on_labels(labels),
-            ReviewCommand::CreateBin(bin) => in_project(by.project, "bin.create", &bin.name),
-            ReviewCommand::RenameBin(bin) => of_bin(bin.bin, "bin.rename"),
-            ReviewCommand::MoveBin(Only(moved)) => of_bin(moved.bin, "bin.move"),
-            ReviewCommand::DeleteBin { bin } => of_bin(*bin, "bin.delete"),
+            ReviewCommand::CreateBin(bin) => in_project(by.project, Action::BinCreate, &bin.name),
+            ReviewCommand::RenameBin(bin) => of_bin(bin.bin, Action::BinRename),
+            ReviewCommand::MoveBin(Only(moved)) => of_bin(moved.bin, Action::BinMove),
+            ReviewCommand::DeleteBin { bin } => of_bin(*bin, Action::BinDelete),
             ReviewCommand::SaveSearch(Only(search)) => {
-                in_project(by.project, "search.save", &search.name)
+                in_project(by.project, Action::SearchSave, &search.name)
             }
             ReviewCommand::DeleteSearch {
                 search: Only(search),
             } => self.search(*search).map_or_else(Deed::nothing, |search| {
-                in_project(search.project, "search.delete", &search.name)
+                in_project(search.project, Action::SearchDelete, &search.name)
             }),
             ReviewCommand::OrderClips(order) => {
-                self.on_video(order.video, Act::Edit, "clip.order").silent()
+                self.on_video(order.video, Act::Edit, Action::ClipOrder)
             }
             ReviewCommand::CreateMarker(marker) => {
-                self.on_video(marker.video, Act::Comment, "comment.create")
+                self.on_video(marker.video, Act::Comment, Action::CommentCreate)
             }
             ReviewCommand::ChangeMarker(change) => {
                 let only_resolves = change.frames.is_none()
@@ -398,26 +503,30 @@ impl Catalog {
                 if only_resolves {
                     let video = self.marker(change.marker).map(|marker| marker.video);
                     return video.map_or_else(Deed::nothing, |video| {
-                        self.on_video(video, Act::Comment, "comment.resolve")
+                        self.on_video(video, Act::Comment, Action::CommentResolve)
                     });
                 }
-                self.on_marker(change.marker, "comment.change")
+                self.on_marker(change.marker, Action::CommentChange)
             }
-            ReviewCommand::DeleteMarker { marker } => self.on_marker(*marker, "comment.delete"),
+            ReviewCommand::DeleteMarker { marker } => {
+                self.on_marker(*marker, Action::CommentDelete)
+            }
             ReviewCommand::CreateComment(comment) => {
                 let video = self.marker(comment.marker).map(|marker| marker.video);
                 video.map_or_else(Deed::nothing, |video| {
-                    self.on_video(video, Act::Comment, "comment.reply")
+                    self.on_video(video, Act::Comment, Action::CommentReply)
                 })
             }
             ReviewCommand::ChangeComment(change) => {
-                self.on_comment(change.comment, "comment.change")
+                self.on_comment(change.comment, Action::CommentChange)
             }
-            ReviewCommand::DeleteComment { comment } => self.on_comment(*comment, "comment.delete"),
+            ReviewCommand::DeleteComment { comment } => {
+                self.on_comment(*comment, Action::CommentDelete)
+            }
             ReviewCommand::Draw(Only(draw)) => {
                 let marker = self.marker(draw.marker);
                 marker.map_or_else(Deed::nothing, |marker| {
-                    self.on_video(marker.video, Act::Comment, "comment.draw")
+                    self.on_video(marker.video, Act::Comment, Action::CommentDraw)
                 })
             }
             ReviewCommand::DeleteStroke {
@@ -426,20 +535,22 @@ impl Catalog {
                 let stroke = self.stroke(*marker, *stroke);
                 let author = stroke.and_then(|stroke| stroke.by);
                 self.marker(*marker).map_or_else(Deed::nothing, |marker| {
-                    self.by_author(marker.video, author, "comment.draw")
+                    self.by_author(marker.video, author, Action::CommentDraw)
                 })
             }
             ReviewCommand::AddVersion(Only(add)) => {
-                self.on_video(add.video, Act::Edit, "video.version")
+                self.on_video(add.video, Act::Edit, Action::VideoVersion)
             }
             ReviewCommand::RemoveVersion { video: Only(video) } => {
-                self.on_video(*video, Act::Edit, "video.version")
+                self.on_video(*video, Act::Edit, Action::VideoVersion)
             }
-            ReviewCommand::SetVerdict(Only(set)) => self.on_video(set.video, Act::Comment, VERDICT),
+            ReviewCommand::SetVerdict(Only(set)) => {
+                self.on_video(set.video, Act::Comment, Action::VerdictSet)
+            }
             ReviewCommand::AskForVerdict(Only(ask)) => {
-                self.on_video(ask.video, Act::Edit, "verdict.ask")
+                self.on_video(ask.video, Act::Edit, Action::VerdictAsk)
             }
-            ReviewCommand::CarryNotes(_) => Deed::nothing(),
+            ReviewCommand::CarryNotes(_) => Deed::needing(Needs::Node),
         }
     }
 
@@ -451,15 +562,17 @@ impl Catalog {
             many => format!("{} videos", many.len()),
         };
         Deed {
+            also: others(&projects, Action::VideoLabel),
             project: projects.first().copied().unwrap_or_default(),
             needs: Needs::In(Act::Edit, projects),
-            action: Some("video.label"),
+            action: Some(Action::VideoLabel),
             subject,
             video: labels
                 .videos
                 .first()
                 .copied()
                 .filter(|_| labels.videos.len() == 1),
+            ..Deed::nothing()
         }
     }
 
@@ -473,7 +586,7 @@ impl Catalog {
             action: Some(action),
             subject: subject.to_owned(),
             project,
-            video: None,
+            ..Deed::nothing()
         };
         let of_share = |id: ShareId, originals, action| {
             self.share(id).map_or_else(Deed::nothing, |share| {
@@ -486,19 +599,19 @@ impl Catalog {
             ShareCommand::Create(new) => of(
                 by.project,
                 has_originals(&new.downloads),
-                "share.create",
+                Action::ShareCreate,
                 &new.title,
             ),
             ShareCommand::Change(change) => {
                 let originals = change.downloads.as_ref().is_some_and(has_originals);
                 let action = match change.is_ended {
-                    Some(true) => "share.end",
-                    _ => "share.change",
+                    Some(true) => Action::ShareEnd,
+                    _ => Action::ShareChange,
                 };
                 of_share(change.share, originals, action)
             }
-            ShareCommand::Delete { share } => of_share(*share, false, "share.delete"),
-            ShareCommand::Visited { .. } | ShareCommand::Lead(_) => Deed::nothing(),
+            ShareCommand::Delete { share } => of_share(*share, false, Action::ShareDelete),
+            ShareCommand::Visited { .. } | ShareCommand::Lead(_) => Deed::needing(Needs::Node),
         }
     }
 
@@ -508,7 +621,8 @@ impl Catalog {
             action: Some(action),
             subject: host.to_owned(),
             project: project.unwrap_or_default(),
-            video: None,
+            is_of_project: project.is_some(),
+            ..Deed::nothing()
         };
         let of_webhook = |id, action| {
             self.webhook(id).map_or_else(Deed::nothing, |webhook| {
@@ -516,18 +630,24 @@ impl Catalog {
             })
         };
         match command {
-            NotifyCommand::CreateWebhook(new) => of(new.project, "webhook.create", new.url.host()),
-            NotifyCommand::ChangeWebhook(change) => of_webhook(change.webhook, "webhook.change"),
-            NotifyCommand::DeleteWebhook { webhook } => of_webhook(*webhook, "webhook.delete"),
-            NotifyCommand::ReplaceSecret { webhook, .. } => of_webhook(*webhook, "webhook.secret"),
+            NotifyCommand::CreateWebhook(new) => {
+                of(new.project, Action::WebhookCreate, new.url.host())
+            }
+            NotifyCommand::ChangeWebhook(change) => {
+                of_webhook(change.webhook, Action::WebhookChange)
+            }
+            NotifyCommand::DeleteWebhook { webhook } => of_webhook(*webhook, Action::WebhookDelete),
+            NotifyCommand::ReplaceSecret { webhook, .. } => {
+                of_webhook(*webhook, Action::WebhookSecret)
+            }
             NotifyCommand::Test { webhook } | NotifyCommand::SendAgain { webhook, .. } => {
-                of_webhook(*webhook, "webhook.send").silent()
+                of_webhook(*webhook, Action::WebhookSend)
             }
             // Only nodes propose these.
             NotifyCommand::Answered(_)
             | NotifyCommand::SetMail { .. }
             | NotifyCommand::ChooseMail { .. }
-            | NotifyCommand::Mailed { .. } => Deed::admin("webhook.send", "").silent(),
+            | NotifyCommand::Mailed { .. } => Deed::needing(Needs::Admin),
         }
     }
 
@@ -536,41 +656,42 @@ impl Catalog {
             let named: Option<BTreeSet<ProjectId>> = projects.iter().copied().collect();
             Deed {
                 project: projects.first().copied().flatten().unwrap_or_default(),
+                is_of_project: named.is_some(),
                 // One without a project concerns all of them.
                 needs: named.map_or(Needs::Admin, |named| Needs::In(Act::Edit, named)),
                 action: Some(action),
                 subject: name.to_owned(),
-                video: None,
+                ..Deed::nothing()
             }
         };
         match command {
             RuleCommand::Put(put) => match self.rule(put.rule) {
-                Some(known) => of(&[put.project, known.project], "rule.change", &put.name),
-                None => of(&[put.project], "rule.create", &put.name),
+                Some(known) => of(&[put.project, known.project], Action::RuleChange, &put.name),
+                None => of(&[put.project], Action::RuleCreate, &put.name),
             },
             RuleCommand::Delete { rule } => self.rule(*rule).map_or_else(Deed::nothing, |known| {
-                of(&[known.project], "rule.delete", &known.name)
+                of(&[known.project], Action::RuleDelete, &known.name)
             }),
             // Only the leader proposes it.
-            RuleCommand::Apply(_) => Deed::admin("rule.apply", "").silent(),
+            RuleCommand::Apply(_) => Deed::needing(Needs::Admin),
         }
     }
 
-    fn on_marker(&self, id: MarkerId, action: &'static str) -> Deed {
+    fn on_marker(&self, id: MarkerId, action: Action) -> Deed {
         let Some(marker) = self.marker(id) else {
             return Deed::nothing();
         };
         self.by_author(marker.video, *marker.by, action)
     }
 
-    fn on_comment(&self, id: protocol::id::CommentId, action: &'static str) -> Deed {
+    fn on_comment(&self, id: protocol::id::CommentId, action: Action) -> Deed {
         let Some(comment) = self.comment(id) else {
             return Deed::nothing();
         };
         self.by_author(comment.video, *comment.by, action)
     }
 
-    fn by_author(&self, video: VideoId, author: Option<Writer>, action: &'static str) -> Deed {
+    fn by_author(&self, video: VideoId, author: Option<Writer>, action: Action) -> Deed {
         let deed = self.on_video(video, Act::Comment, action);
         Deed {
             needs: Needs::Author(deed.project, author),
@@ -578,70 +699,14 @@ impl Catalog {
         }
     }
 
-    fn on_people(&self, command: &PeopleCommand) -> Deed {
-        let person = |id: PersonId| self.person(id).map_or("", |person| &person.name);
-        let project = |id: ProjectId, action| Deed {
-            needs: Needs::ManagerOf(id),
-            action: Some(action),
-            subject: (self.project(id)).map_or_else(String::new, |project| project.name.clone()),
-            project: id,
-            video: None,
-        };
-        match command {
-            PeopleCommand::CreatePerson(new) => Deed::admin("person.create", &new.name),
-            PeopleCommand::ChangePerson(change) => {
-                Deed::admin("person.change", person(change.person))
-            }
-            PeopleCommand::RemovePerson { person: id } => Deed::admin("person.remove", person(*id)),
-            PeopleCommand::Invite(invite) => Deed::admin("person.invite", person(invite.person)),
-            PeopleCommand::PutGroup { group } => Deed::admin("group.change", &group.name),
-            PeopleCommand::RemoveGroup { group } => {
-                let group = self.group(*group);
-                Deed::admin("group.remove", group.map_or("", |group| &group.name))
-            }
-            PeopleCommand::SetPassword(_)
-            | PeopleCommand::SignIn(_)
-            | PeopleCommand::SignOut { .. }
-            | PeopleCommand::LeaveByDirectory { .. } => Deed::nothing(),
-            PeopleCommand::EnterByDirectory(enter) => Deed {
-                action: (self.person_with(&enter.identity).is_none()).then_some("person.directory"),
-                subject: enter.join.map_or(&*enter.name, person).to_owned(),
-                ..Deed::nothing()
-            },
-            PeopleCommand::CreateProject(new) => Deed {
-                project: new.project,
-                ..Deed::admin("project.create", &new.name)
-            },
-            PeopleCommand::ChangeProject(change) => project(change.project, "project.change"),
-            PeopleCommand::RemoveProject { project: id } => project(*id, "project.remove"),
-            PeopleCommand::SetMember(set) => project(set.project, "project.member"),
-            PeopleCommand::MoveVideos(moved) => {
-                let videos = moved.videos.iter().filter_map(|id| self.video(*id));
-                let mut projects: BTreeSet<_> = videos.map(|video| *video.project).collect();
-                projects.insert(moved.to);
-                let subject = match &moved.videos[..] {
-                    [one] => self.name_of(*one).to_owned(),
-                    many => format!("{} videos", many.len()),
-                };
-                Deed {
-                    needs: Needs::In(Act::Manage, projects),
-                    action: Some("video.move"),
-                    subject,
-                    project: moved.to,
-                    video: None,
-                }
-            }
-        }
-    }
-
     fn on_note(&self, note: Note) -> Deed {
         match note {
             Note::Original { video } => {
-                self.on_video(video, Act::DownloadOriginal, "original.download")
+                self.on_video(video, Act::DownloadOriginal, Action::OriginalDownload)
             }
-            Note::Backup => Deed::admin("backup.download", ""),
-            Note::Keys => Deed::admin("keys.show", ""),
-            Note::Archived { .. } => Deed::nothing(),
+            Note::Backup => Deed::admin(Action::BackupDownload, ""),
+            Note::Keys => Deed::admin(Action::KeysShow, ""),
+            Note::Archived { .. } => Deed::needing(Needs::Node),
         }
     }
 }
@@ -649,22 +714,16 @@ impl Catalog {
 fn new_video(by: &By, filename: &str) -> Deed {
     Deed {
         needs: Needs::In(Act::Edit, [by.project].into()),
-        action: Some("video.upload"),
+        action: Some(Action::VideoUpload),
         subject: filename.to_owned(),
         project: by.project,
-        video: None,
+        ..Deed::nothing()
     }
 }
 
-fn on_access(command: &AccessCommand) -> Deed {
-    match command {
-        AccessCommand::CreateToken(create) => Deed::admin("token.create", &create.name),
-        AccessCommand::RevokeToken { name } => Deed::admin("token.revoke", name),
-        AccessCommand::SetQuota(set) => Deed::admin("token.quota", &set.name),
-        AccessCommand::ReplaceSecret(Only(replace)) => Deed::admin("token.renew", &replace.name),
-        AccessCommand::SetScope(Only(scope)) => Deed::admin("token.scope", &scope.name),
-        AccessCommand::OpenUpload(_) => Deed::nothing(),
-    }
+/// Entries for all of `projects` but the first, which has the main entry.
+fn others(projects: &BTreeSet<ProjectId>, action: Action) -> Vec<(ProjectId, Action)> {
+    projects.iter().skip(1).map(|id| (*id, action)).collect()
 }
 
 /// The account behind a change, if it was a person or a program.

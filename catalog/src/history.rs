@@ -8,9 +8,11 @@ use std::sync::Arc;
 
 use bincode::{Decode, Encode};
 use protocol::id::{BlobHash, ProjectId, VideoId};
+use protocol::level::{Level, Since};
 use protocol::time::Timestamp;
 
 use super::Catalog;
+use super::audit::Action;
 use super::by::Who;
 use super::context::Context;
 use super::deed::Deed;
@@ -36,6 +38,8 @@ pub struct Entry {
     pub video: Option<VideoId>,
     /// Hash of the entry and of the seal of the previous one.
     pub seal: BlobHash,
+    /// Tells a webhook or rule of the library from one of the whole cluster.
+    pub is_of_project: Since<3, bool>,
 }
 
 /// Records that something was read that one has to account for.
@@ -117,26 +121,43 @@ impl Catalog {
         broken
     }
 
-    pub(super) fn write_history(&mut self, context: &mut Context, who: Who, deed: Deed) {
-        let Some(action) = deed.action else {
+    pub(super) fn write_history(&mut self, context: &mut Context, who: Who, mut deed: Deed) {
+        let Some(action) = deed.action.filter(|action| action.since() <= self.level) else {
             return;
         };
+        super::limits::cut(&mut deed.subject, SUBJECT_MAX_BYTES);
+        self.write_entry(context, who, &deed, deed.project, action);
+        if self.level >= Level::THIRD {
+            for (project, action) in &deed.also {
+                self.write_entry(context, who, &deed, *project, *action);
+            }
+        }
+    }
+
+    fn write_entry(
+        &mut self,
+        context: &mut Context,
+        who: Who,
+        deed: &Deed,
+        project: ProjectId,
+        action: Action,
+    ) {
         let last = self.history.last_key_value();
         let (number, previous) = last
             .map_or((1, BlobHash::from_bytes([0; 32])), |(last, entry)| {
                 (last + 1, entry.seal)
             });
-        let mut subject = deed.subject;
-        super::limits::cut(&mut subject, SUBJECT_MAX_BYTES);
+
         let mut entry = Entry {
             number,
             at: context.at,
             who,
-            action: action.to_owned(),
-            subject,
-            project: deed.project,
+            action: action.name().to_owned(),
+            subject: deed.subject.clone(),
+            project,
             video: deed.video,
             seal: previous,
+            is_of_project: Since(deed.is_of_project && self.level >= Level::THIRD),
         };
         entry.seal = entry.sealed(&previous);
         self.history.insert(number, Arc::new(entry));

@@ -14,6 +14,8 @@ pub mod command;
 pub mod outcome;
 
 pub mod access;
+pub mod addition;
+pub mod audit;
 pub mod bins;
 pub mod by;
 pub mod card;
@@ -64,8 +66,10 @@ mod lookup;
 pub mod own_work;
 mod passthrough;
 mod plan;
+mod proposal;
 pub mod quarantine;
 mod republish;
+mod safeguard;
 mod tables;
 mod worker;
 
@@ -105,7 +109,7 @@ use marker::{Comment, Marker};
 use node::Node;
 use notify::NotifyTables;
 use once::StoredReplies;
-use people::PeopleTables;
+use people::{Moved, PeopleTables};
 use proxy::ProxyTables;
 use quarantine::Strikes;
 use review::ReviewTables;
@@ -114,7 +118,7 @@ use search::SavedSearch;
 use session::{Session, SessionId};
 use settings::Settings;
 use synced_sound::SyncedSoundTables;
-use trash::Bundle;
+use trash::{Bundle, TrashedThread};
 use upload::Upload;
 use video::Video;
 
@@ -167,6 +171,9 @@ pub struct Catalog {
     /// Webhooks and their messages.
     notify: NotifyTables,
     trash: OrdMap<VideoId, Arc<Bundle>>,
+    trashed_threads: OrdMap<(VideoId, MarkerId), Arc<TrashedThread>>,
+    /// Only videos that left a lock or a bin behind.
+    moved: OrdMap<VideoId, Moved>,
     /// By number.
     history: BTreeMap<u64, Arc<Entry>>,
     /// Derived from the records; only `tables` changes it.
@@ -195,23 +202,22 @@ impl Catalog {
         self.at = self.at.max(stamp.at);
         self.shelf.luts.forget_unfinished(self.at);
         let mut context = Context::new(self.at, stamp, by);
-        let deed = by.map(|by| (by, self.deed(&by, &command)));
-        if let Some((by, deed)) = &deed
-            && let Err(rejection) = self.check_rights(by, deed)
-        {
-            return Outcome::refused(rejection);
-        }
-        match self.dispatch(&mut context, command) {
-            Ok(reply) => {
-                if let Some((by, deed)) = deed
-                    && reply != Reply::Already
-                {
-                    self.write_history(&mut context, by.who, deed);
-                }
-                Outcome::done(reply, context.into_effects())
-            }
+        match self.carry_out(&mut context, command) {
+            Ok(reply) => Outcome::done(reply, context.into_effects()),
             Err(rejection) => Outcome::refused(rejection),
         }
+    }
+
+    /// Authorises a command, applies it, and writes its entries in the audit log.
+    fn carry_out(&mut self, context: &mut Context, command: Command) -> Result<Reply, Rejection> {
+        let deed = self.authorize(context.by, &command, self.level)?;
+        let reply = self.dispatch(context, command)?;
+        if let Some((by, deed)) = context.by.zip(deed)
+            && reply != Reply::Already
+        {
+            self.write_history(context, by.who, deed);
+        }
+        Ok(reply)
     }
 
     /// Every handler validates before it changes anything: a refused command has no effect.
@@ -261,6 +267,7 @@ impl Catalog {
             Command::InPlace(Only(command)) => self.change_in_place(context, command),
             Command::SyncedSound(Only(command)) => self.change_synced_sound(context, command),
             Command::SetLook(Only(command)) => self.set_look(context, command),
+            Command::Add(Only(additions)) => self.add_all(context, additions),
         }
     }
 

@@ -133,6 +133,13 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
+    /// Whether `part` is the only one that its LUT still lacks.
+    pub(super) fn completes_lut(&self, part: &LutPart) -> bool {
+        let unfinished = self.shelf.luts.unfinished.get(&part.lut);
+        let numbers = unfinished.into_iter().flat_map(|lut| lut.parts.keys());
+        numbers.filter(|number| **number != part.number).count() + 1 == part.count()
+    }
+
     pub(super) fn delete_lut(&mut self, hash: BlobHash) -> Result<Reply, Rejection> {
         if let Some(preset) = self.preset_with_lut(hash) {
             return Err(Rejection::WrongState {

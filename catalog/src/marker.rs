@@ -2,19 +2,20 @@
 
 use bincode::{Decode, Encode};
 use protocol::id::{CommentId, MarkerId, VideoId};
-use protocol::level::Since;
+use protocol::level::{Level, Since};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::time::Timestamp;
 
 use super::Catalog;
-use super::by::Writer;
+use super::by::{By, Writer};
 use super::context::Context;
 use super::index::TextSource;
 use super::limits::{self, count};
 use super::notify::event::What;
 use super::notify::mail::Remark;
 use super::outcome::{Effect, Rejection, Reply};
+use super::people::Act;
 
 /// Maximum number of markers per video.
 pub const MARKERS_PER_VIDEO_MAX: usize = 2_000;
@@ -26,6 +27,9 @@ pub const TEXTS_PER_VIDEO_MAX_BYTES: u64 = 4 << 20;
 pub const TEXT_MAX_CHARS: usize = 4_000;
 /// Maximum length of an author name in characters.
 pub const AUTHOR_MAX_CHARS: usize = 80;
+
+/// Replaces the text of a comment that its author deleted, while the replies of others stay.
+pub const WITHDRAWN_TEXT: &str = "[deleted]";
 
 /// A note on one frame or a range of frames.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -130,6 +134,7 @@ pub struct ChangeComment {
     pub text: String,
     /// As for a marker.
     pub previous: Since<2, Option<String>>,
+    pub is_shared: Since<3, Option<bool>>,
 }
 
 impl Catalog {
@@ -201,11 +206,7 @@ impl Catalog {
         self.check_frames("the marker", marker.video, marker.frames)?;
         limits::check_text("the marker's text", &marker.text, TEXT_MAX_CHARS)?;
         check_author(&marker.author)?;
-        limits::at_most(
-            "the video's number of markers",
-            count(self.markers_of_video(marker.video).count() + 1),
-            room(context, count(MARKERS_PER_VIDEO_MAX)),
-        )?;
+        self.check_number_of_markers(context, marker.video)?;
         self.check_room(context, marker.video, &marker.text)?;
         let written = marker.clone();
         self.put_marker(context, marker);
@@ -285,9 +286,55 @@ impl Catalog {
         context: &mut Context,
         id: MarkerId,
     ) -> Result<Reply, Rejection> {
-        self.marker_or_refuse(id)?;
-        self.remove_marker(context, id);
+        let marker = self.marker_or_refuse(id)?;
+        if self.level() < Level::THIRD {
+            self.remove_marker(context, id);
+        } else if self.must_keep_thread(context.by, id) {
+            self.withdraw(context, marker);
+        } else {
+            self.trash_thread(context, marker)?;
+        }
         Ok(Reply::Done)
+    }
+
+    /// Whether a thread has replies or drawings that `by` has no permission to delete.
+    pub(super) fn must_keep_thread(&self, by: Option<By>, id: MarkerId) -> bool {
+        let video = self.marker(id).and_then(|marker| self.video(marker.video));
+        let moderates = |project| self.permits(&self.rights_of(by), Act::Moderate, project);
+        let own = self.writer_of(by);
+        let replies = self.comments_of_marker(id).map(|reply| *reply.by);
+        let mut authors = replies.chain(self.strokes(id).map(|stroke| stroke.by));
+        video.is_some_and(|video| !moderates(*video.project)) && authors.any(|author| author != own)
+    }
+
+    pub(super) fn has_shared_replies(&self, id: MarkerId) -> bool {
+        self.comments_of_marker(id).any(|reply| *reply.is_shared)
+    }
+
+    /// Removes the text and the drawings of a comment's author, and keeps the thread.
+    fn withdraw(&mut self, context: &mut Context, mut marker: Marker) {
+        for stroke in self.take_strokes(marker.id) {
+            if stroke.by != *marker.by {
+                self.put_stroke(stroke);
+            }
+        }
+        WITHDRAWN_TEXT.clone_into(&mut marker.text);
+        marker.edited_at = Some(context.at);
+        // Otherwise guests could tell that it has internal replies.
+        *marker.is_shared &= self.has_shared_replies(marker.id);
+        self.put_marker(context, marker);
+    }
+
+    pub(super) fn check_number_of_markers(
+        &self,
+        context: &Context,
+        video: VideoId,
+    ) -> Result<(), Rejection> {
+        limits::at_most(
+            "the video's number of markers",
+            count(self.markers_of_video(video).count() + 1),
+            room(context, count(MARKERS_PER_VIDEO_MAX)),
+        )
     }
 
     pub(super) fn create_comment(
@@ -360,16 +407,21 @@ impl Catalog {
             comment: id,
             text,
             previous: Since(previous),
+            is_shared: Since(is_shared),
         } = command;
         let mut comment = self.comment_or_refuse(id)?;
-        if comment.text == text {
+        let is_shared = is_shared.unwrap_or(*comment.is_shared);
+        if comment.text == text && *comment.is_shared == is_shared {
             return Ok(Reply::Already);
         }
-        check_previous(previous.as_deref(), &comment.text)?;
-        check_comment(&text)?;
-        self.check_room(context, comment.video, &text)?;
-        comment.text = text;
-        comment.edited_at = Some(context.at);
+        if comment.text != text {
+            check_previous(previous.as_deref(), &comment.text)?;
+            check_comment(&text)?;
+            self.check_room(context, comment.video, &text)?;
+            comment.text = text;
+            comment.edited_at = Some(context.at);
+        }
+        comment.is_shared = Since(is_shared);
         self.put_comment(context, comment);
         Ok(Reply::Done)
     }

@@ -47,7 +47,8 @@ pub enum ReviewCommand {
     OrderClips(OrderClips) = 4,
     CreateMarker(CreateMarker) = 5,
     ChangeMarker(ChangeMarker) = 6,
-    /// Removes a marker with its comments.
+    /// Moves a comment thread to the trash. Without the permission to delete the replies of others,
+    /// it removes only the text.
     DeleteMarker {
         marker: MarkerId,
     } = 7,

@@ -27,7 +27,7 @@ use super::marker::{Comment, Marker};
 use super::node::Node;
 use super::notify::NotifyRecord;
 use super::once::StoredReplies;
-use super::people::PeopleRecord;
+use super::people::{Moved, PeopleRecord};
 use super::proxy::ProxyRecord;
 use super::quarantine::Strikes;
 use super::review::ReviewRecord;
@@ -36,7 +36,7 @@ use super::search::SavedSearch;
 use super::session::Session;
 use super::settings::Settings;
 use super::synced_sound::SyncedSoundRecord;
-use super::trash::TrashRecord;
+use super::trash::{ThreadRecord, TrashRecord};
 use super::upload::Upload;
 use super::video::Video;
 
@@ -83,6 +83,8 @@ pub enum Record {
     InPlace(Only<2, InPlaceRecord>) = 28,
     SyncedSound(Only<2, SyncedSoundRecord>) = 29,
     Look(Only<2, (LookOf, Look)>) = 30,
+    Moved(Only<3, Moved>) = 31,
+    TrashedThread(Only<3, ThreadRecord>) = 32,
 }
 
 impl Catalog {
@@ -130,6 +132,11 @@ impl Catalog {
         .chain(self.in_place.records().map(|r| Record::InPlace(Only(r))))
         .chain((self.synced_sound.records()).map(|r| Record::SyncedSound(Only(r))))
         .chain((self.looks.iter()).map(|(of, look)| Record::Look(Only((of.clone(), look.clone())))))
+        .chain(self.moved.values().map(|m| Record::Moved(Only(m.clone()))))
+        .chain(
+            self.thread_records()
+                .map(|t| Record::TrashedThread(Only(t))),
+        )
     }
 
     /// Builds a catalogue from `records`, with new indexes.
@@ -220,6 +227,10 @@ impl Catalog {
             Record::Look(Only((of, look))) => {
                 self.looks.insert(of, look);
             }
+            Record::Moved(Only(moved)) => {
+                self.moved.insert(moved.video, moved);
+            }
+            Record::TrashedThread(Only(record)) => self.load_thread(record),
             Record::Card(card) => {
                 self.cards.insert(card.id, Arc::new(card));
             }

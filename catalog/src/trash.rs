@@ -4,10 +4,14 @@
 //! all other parts of the catalogue it does not exist meanwhile. Only its original and its
 //! generations are still referenced, so that no sweep removes them.
 
+mod purge;
+mod thread;
+
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::id::{GenerationId, VideoId};
+use protocol::id::{GenerationId, MarkerId, VideoId};
+use protocol::level::{Level, Only};
 use protocol::time::{Span, Timestamp};
 
 use super::Catalog;
@@ -15,6 +19,7 @@ use super::access::Charge;
 use super::by::Who;
 use super::card::Card;
 use super::clip::Clip;
+use super::command::Command;
 use super::context::Context;
 use super::generation::{Generation, Stage};
 use super::job::{Job, Kind};
@@ -23,6 +28,9 @@ use super::outcome::{Effect, Rejection, Reply};
 use super::proxy::Proxy;
 use super::review::stroke::Stroke;
 use super::video::Video;
+use purge::Item;
+
+pub use thread::{ThreadRecord, TrashedThread};
 
 /// How long deleted videos are kept, unless the settings say otherwise.
 pub const KEPT_FOR: Span = Span::from_secs(30 * 24 * 3600);
@@ -37,6 +45,10 @@ pub enum TrashCommand {
     Restore { video: VideoId } = 1,
     /// Deletes a video of the trash for good.
     Delete { video: VideoId } = 2,
+    /// Brings a comment back with its replies and drawings.
+    RestoreThread(Only<3, (VideoId, MarkerId)>) = 3,
+    /// Deletes a comment thread in the trash permanently.
+    DeleteThread(Only<3, (VideoId, MarkerId)>) = 4,
 }
 
 /// A video in the trash.
@@ -97,6 +109,15 @@ impl Catalog {
         self.trash.get(&video).map(|bundle| &bundle.trashed)
     }
 
+    /// The command that deletes a video: into the trash, from the format level on that has one.
+    pub fn deletion(&self, video: VideoId) -> Command {
+        if self.level > Level::FIRST {
+            Command::Trash(Only(TrashCommand::Put { video }))
+        } else {
+            Command::DeleteVideo { video }
+        }
+    }
+
     /// Whether a generation belongs to a video in the trash, so that its objects must stay.
     pub fn is_in_trash(&self, video: VideoId, generation: GenerationId) -> bool {
         self.trash.get(&video).is_some_and(|bundle| {
@@ -119,12 +140,27 @@ impl Catalog {
                 Ok(Reply::Done)
             }
             TrashCommand::Delete { video } => {
-                let trashed = self.trashed_or_refuse(video)?;
-                self.check_lock(trashed.video.project.0, context.at)?;
-                // Deleted as any other video, which retires its generations.
-                self.restore_from_trash(context, video);
-                self.delete_video(context, video)
+                self.trashed_or_refuse(video)?;
+                self.purge(context, context.by, Item::Video(video))
             }
+            TrashCommand::RestoreThread(Only((video, marker))) => {
+                self.restore_thread(context, video, marker)
+            }
+            TrashCommand::DeleteThread(Only((video, marker))) => {
+                self.thread_or_refuse(video, marker)?;
+                self.purge(context, context.by, Item::Thread(video, marker))
+            }
+        }
+    }
+
+    /// Moves a file that is stored only for `card` to the trash. Restoring it brings the card back too.
+    pub(super) fn trash_card_file(&mut self, context: &mut Context, id: VideoId, card: &Card) {
+        // Refuses only a video that doesn't exist.
+        drop(self.put_into_trash(context, id));
+        if let Some(bundle) = self.trash.get_mut(&id)
+            && bundle.trashed.cards.is_empty()
+        {
+            Arc::make_mut(bundle).trashed.cards.push(card.clone());
         }
     }
 

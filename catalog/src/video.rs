@@ -134,37 +134,6 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    pub(super) fn delete_video(
-        &mut self,
-        context: &mut Context,
-        id: VideoId,
-    ) -> Result<Reply, Rejection> {
-        let video = self.video_or_refuse(id)?;
-        if let Some(upload) = video.upload {
-            self.remove_upload(context, upload);
-        }
-        for marker in self.marker_ids_of_video(id) {
-            self.remove_marker(context, marker);
-        }
-        for clip in self.clip_ids_of_video(id) {
-            self.remove_clip(context, clip);
-        }
-        self.remove_proxies_of_video(context, id);
-        self.forget_version(id);
-        self.forget_verdicts(id);
-        self.forget_awaited(id);
-        self.forget_synced_sound(id);
-        self.forget_look(id);
-        for job in self.job_ids_of_video(id) {
-            self.remove_job(context, job);
-        }
-        for generation in self.generation_ids_of_video(id) {
-            self.retire_generation(context, generation);
-        }
-        self.remove_video(context, id);
-        Ok(Reply::Done)
-    }
-
     pub(super) fn video_or_refuse(&self, id: VideoId) -> Result<Video, Rejection> {
         self.videos
             .get(&id)

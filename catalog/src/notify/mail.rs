@@ -245,7 +245,7 @@ impl Catalog {
             let writers = replies.filter_map(|reply| *reply.by).chain(note);
             let people = writers.filter_map(|writer| match writer {
                 Writer::Person(person) => Some((person, Concern::Replied)),
-                Writer::Guest(_) => None,
+                Writer::Guest(_) | Writer::Token(_) => None,
             });
             told.extend(people);
         }

@@ -6,6 +6,7 @@
 
 mod command;
 mod directory;
+mod moves;
 mod person;
 mod project;
 mod rights;
@@ -14,6 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bincode::{Decode, Encode};
 use protocol::id::{BlobHash, GroupId, PersonId, ProjectId};
+use protocol::level::Only;
 use protocol::people::AccessLevel;
 
 pub use command::{
@@ -21,6 +23,7 @@ pub use command::{
     SetMember, SetPassword, SignIn,
 };
 pub use directory::{EnterByDirectory, Identity};
+pub use moves::{MOVED_MAX, MovePlan, Moved};
 pub use person::{Credential, Group, Invitation, Person, account_of};
 pub use project::{LIBRARY_NAME, Member, Project, SHARE_DEFAULT};
 pub use rights::{Act, Rights};
@@ -39,6 +42,8 @@ pub(crate) struct PeopleTables {
     levels: BTreeMap<PersonId, BTreeMap<ProjectId, AccessLevel>>,
     /// Derived: projects that not every administrator sees.
     restricted: BTreeSet<ProjectId>,
+    /// Projects that were removed while sealed.
+    were_sealed: BTreeSet<ProjectId>,
 }
 
 /// One record of a snapshot. Append only.
@@ -49,6 +54,8 @@ pub enum PeopleRecord {
     Group(Group) = 1,
     Project(Project) = 2,
     Credential(Credential) = 3,
+    /// A project that was removed while sealed.
+    WasSealed(Only<3, ProjectId>) = 4,
 }
 
 impl PeopleTables {
@@ -61,6 +68,11 @@ impl PeopleTables {
             .chain(groups)
             .chain(projects)
             .chain(credentials.map(PeopleRecord::Credential))
+            .chain(
+                self.were_sealed
+                    .iter()
+                    .map(|id| PeopleRecord::WasSealed(Only(*id))),
+            )
     }
 
     pub(crate) fn load(&mut self, record: PeopleRecord) {
@@ -72,6 +84,9 @@ impl PeopleTables {
                 self.groups.insert(group.id, group);
             }
             PeopleRecord::Project(project) => self.put_project(project),
+            PeopleRecord::WasSealed(Only(project)) => {
+                self.were_sealed.insert(project);
+            }
             PeopleRecord::Credential(credential) => {
                 self.credentials.insert(credential.hash, credential);
             }

@@ -1,15 +1,15 @@
 //! Pure: projects: videos with the people who may use them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use bincode::{Decode, Encode};
-use protocol::id::{GroupId, PersonId, ProjectId, VideoId};
-use protocol::level::Since;
+use protocol::id::{GroupId, PersonId, ProjectId};
+use protocol::level::Level;
 use protocol::name::folded;
 use protocol::people::AccessLevel;
 use protocol::time::Timestamp;
 
-use super::command::{ChangeProject, CreateProject, MoveVideos, SetMember};
+use super::command::{ChangeProject, CreateProject, SetMember};
 use crate::Catalog;
 use crate::by::Who;
 use crate::context::Context;
@@ -23,8 +23,6 @@ const PROJECTS_MAX: usize = 5_000;
 const MEMBERS_MAX: usize = 500;
 /// Maximum length of a name in characters.
 const NAME_MAX_CHARS: usize = 100;
-/// Maximum number of videos that one command can move.
-const MOVED_MAX: usize = 200;
 
 /// Share of a project in the renders, and its bounds.
 pub const SHARE_DEFAULT: u32 = 10;
@@ -240,6 +238,9 @@ impl Catalog {
         self.searches.retain(|_, search| search.project != id);
         self.forget_shares_of(id);
         self.forget_webhooks_of(id);
+        if project.is_sealed && self.level() >= Level::THIRD {
+            self.people.were_sealed.insert(id);
+        }
         self.people.remove_project(id);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
@@ -282,44 +283,15 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Moves videos into another project. They leave the bins of the old one.
-    pub(super) fn move_videos(
-        &mut self,
-        context: &mut Context,
-        command: MoveVideos,
-    ) -> Result<Reply, Rejection> {
-        let MoveVideos { videos, to } = command;
-        self.project_or_refuse(to)?;
-        limits::at_most(
-            "the list's number of videos",
-            count(videos.len()),
-            count(MOVED_MAX),
-        )?;
-        let videos: BTreeSet<VideoId> = videos.into_iter().collect();
-        let coming = videos.iter().filter_map(|id| self.videos.get(id));
-        let coming = coming.filter(|video| *video.project != to);
-        self.check_project_quota(to, coming.map(|video| video.size_bytes).sum())?;
-        let mut reply = Reply::Already;
-        let is_elsewhere =
-            |id: &&VideoId| (self.videos.get(*id)).is_some_and(|video| *video.project != to);
-        let moved = videos.iter().filter(is_elsewhere).copied().collect();
-        self.part_versions(context, &moved);
-        for id in videos {
-            let Some(video) = self.videos.get(&id).filter(|video| *video.project != to) else {
-                continue;
-            };
-            let mut video = (**video).clone();
-            video.project = Since(to);
-            video.labels.bins.clear();
-            video.labels.tags = self.spelled(to, &video.labels.tags);
-            self.put_video(context, video);
-            reply = Reply::Done;
-        }
-        if reply == Reply::Done {
-            context.wake(Effect::AccessChanged);
-            context.wake(Effect::BinsChanged);
-        }
-        Ok(reply)
+    /// Whether a project was sealed when it was removed. Its audit log then stays hidden.
+    pub(crate) fn was_sealed(&self, id: ProjectId) -> bool {
+        self.people.were_sealed.contains(&id)
+    }
+
+    /// Whether a user is a member of a project, directly or through a group.
+    pub(crate) fn is_member(&self, person: PersonId, project: ProjectId) -> bool {
+        let roles = self.people.levels.get(&person);
+        roles.is_some_and(|roles| roles.contains_key(&project))
     }
 
     /// Removes a member from all projects.
@@ -329,19 +301,6 @@ impl Catalog {
         for mut project in affected {
             project.members.remove(&member);
             self.people.put_project(project);
-        }
-    }
-
-    /// Refuses to delete an original of a locked project.
-    pub(crate) fn check_lock(&self, project: ProjectId, at: Timestamp) -> Result<(), Rejection> {
-        match self.project(project) {
-            Some(project) if project.locked_until.is_some_and(|until| at < until) => {
-                Err(Rejection::WrongState {
-                    what: format!("project {:?}", project.name),
-                    state: "locked, so that no original of it can be deleted for good".to_owned(),
-                })
-            }
-            _ => Ok(()),
         }
     }
 

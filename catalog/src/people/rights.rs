@@ -69,6 +69,11 @@ impl Rights {
         self.level(project).is_some()
     }
 
+    /// Whether the account has a role in every project that is neither sealed nor closed.
+    pub const fn is_cluster_wide(&self) -> bool {
+        self.elsewhere.is_some()
+    }
+
     /// Whether the account sees every project, so that no list needs a filter.
     pub fn sees_all(&self) -> bool {
         self.elsewhere.is_some() && self.projects.values().all(Option::is_some)
@@ -192,10 +197,13 @@ impl Catalog {
         if self.permits(rights, Act::Manage, project) {
             return true;
         }
-        let is_closed = self.project(project).is_some_and(|found| found.is_closed);
+        let Some(closed) = self.project(project).filter(|found| found.is_closed) else {
+            return false;
+        };
         let own = rights.person.and_then(|id| self.people.levels.get(&id));
         let own = own.and_then(|levels| levels.get(&project));
-        is_closed && (rights.is_admin || own == Some(&AccessLevel::Manager))
+        own == Some(&AccessLevel::Manager)
+            || (rights.is_admin && (own.is_some() || !closed.is_sealed))
     }
 
     /// The project in which an account creates things if it names none: the library, or else the

@@ -6,12 +6,12 @@
 use std::collections::BTreeMap;
 
 use bincode::{Decode, Encode};
-use protocol::id::{MarkerId, StrokeId};
+use protocol::id::{MarkerId, StrokeId, VideoId};
 use protocol::marker::Colour;
 use protocol::share::{Point, Shape};
 
 use crate::Catalog;
-use crate::by::Writer;
+use crate::by::{By, Who, Writer};
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
@@ -19,6 +19,8 @@ use crate::outcome::{Effect, Rejection, Reply};
 /// Maximum number of drawings on one marker, and of points in all of them: together about 32 KiB.
 const STROKES_PER_MARKER_MAX: usize = 200;
 const POINTS_PER_MARKER_MAX: usize = 8_000;
+/// A request for the comments of a video returns all of its drawings.
+pub const POINTS_PER_VIDEO_MAX: usize = 200_000;
 
 /// One line, arrow or box.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -107,6 +109,37 @@ impl Catalog {
         self.reviews.strokes.insert((marker, id), stroke);
         context.wake(Effect::MarkerChanged(marker));
         Ok(Reply::Done)
+    }
+
+    /// Refuses a drawing for which its video has no room.
+    pub(crate) fn check_points(&self, by: Option<By>, draw: &Draw) -> Result<(), Rejection> {
+        let is_new = self.stroke(draw.marker, draw.stroke).is_none();
+        match self.marker(draw.marker).filter(|_| is_new) {
+            Some(marker) => self.check_points_of_video(by, marker.video, draw.points.len()),
+            None => Ok(()),
+        }
+    }
+
+    /// Guests get half of the room, as for comments.
+    pub(crate) fn check_points_of_video(
+        &self,
+        by: Option<By>,
+        video: VideoId,
+        more: usize,
+    ) -> Result<(), Rejection> {
+        if more == 0 {
+            return Ok(());
+        }
+        let strokes = self
+            .markers_of_video(video)
+            .flat_map(|marker| self.strokes(marker.id));
+        let points: usize = strokes.map(|stroke| stroke.points.len()).sum();
+        let is_guest = by.is_some_and(|by| matches!(by.who, Who::Guest { .. }));
+        limits::at_most(
+            "the number of points in the video's drawings",
+            count(points + more),
+            count(POINTS_PER_VIDEO_MAX / if is_guest { 2 } else { 1 }),
+        )
     }
 
     pub(super) fn delete_stroke(

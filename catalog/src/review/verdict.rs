@@ -77,7 +77,7 @@ impl Catalog {
         let reviewer = match self.writer_behind(context) {
             Some(Writer::Person(person)) => Reviewer::Person(person),
             Some(Writer::Guest(guest)) => Reviewer::Guest(guest),
-            None => Reviewer::Named(folded(&name)),
+            Some(Writer::Token(_)) | None => Reviewer::Named(folded(&name)),
         };
         limits::check_line("the name", &name, AUTHOR_MAX_CHARS)?;
         let key = (video, reviewer.clone());

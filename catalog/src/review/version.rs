@@ -85,6 +85,12 @@ impl Catalog {
         videos.filter(|id| self.video(*id).is_some()).collect()
     }
 
+    /// As [`Self::versions`], with those in the trash.
+    pub(crate) fn versions_with_trashed(&self, video: VideoId) -> Vec<VideoId> {
+        let stack = self.reviews.stacks.of(video);
+        stack.map_or_else(|| vec![video], |stack| stack.videos.clone())
+    }
+
     /// Whether a film has other versions, deleted ones included.
     pub(crate) fn has_versions(&self, video: VideoId) -> bool {
         self.reviews.stacks.of(video).is_some()

@@ -75,6 +75,7 @@ mod in_place;
 mod looks;
 mod reviews;
 mod rules;
+mod safety;
 mod synced_sound;
 mod webhooks;
 
@@ -157,10 +158,11 @@ fn full_probe() -> protocol::probe::Probe {
 }
 
 /// Exhaustive match, so that a new variant cannot be forgotten here.
-fn name_of_command(command: &Command) -> &'static str {
+pub(crate) fn name_of_command(command: &Command) -> &'static str {
     match command {
         Command::AnnounceNode { .. } => "announce_node",
         Command::SetSettings { .. } => "set_settings",
+        Command::Add(_) => "add",
         Command::OpenUpload(_) => "open_upload",
         Command::CompleteUpload(_) => "complete_upload",
         Command::AbortUpload { .. } => "abort_upload",
@@ -231,6 +233,8 @@ fn name_of_command(command: &Command) -> &'static str {
             TrashCommand::Put { .. } => "trash_put",
             TrashCommand::Restore { .. } => "trash_restore",
             TrashCommand::Delete { .. } => "trash_delete",
+            TrashCommand::RestoreThread(_) => "trash_restore_thread",
+            TrashCommand::DeleteThread(_) => "trash_delete_thread",
         },
         Command::Note(Only(note)) => name_of_note(*note),
         Command::Share(Only(command)) => match command {
@@ -327,7 +331,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 126;
+const COMMANDS: usize = 129;
 
 fn person_id() -> PersonId {
     PersonId::derived(at_ms(0), 1, 11)
@@ -883,6 +887,7 @@ fn review_commands() -> [ReviewCommand; 14] {
             is_shared: Since::default(),
         }),
         ReviewCommand::ChangeComment(ChangeComment {
+            is_shared: Since(None),
             comment,
             text,
             previous: Since(None),
@@ -1235,9 +1240,8 @@ fn notes() -> [(&'static str, Record); 4] {
     ]
 }
 
-#[test]
-fn stored_bytes_never_change() {
-    let mut golden = Golden::read(FOLDER);
+/// One of every command.
+pub(crate) fn samples() -> Vec<Command> {
     let mut commands = commands();
     commands.extend(clip_commands());
     commands.extend(review_commands().map(Command::Review));
@@ -1247,6 +1251,14 @@ fn stored_bytes_never_change() {
     commands.extend(in_place::commands());
     commands.extend(synced_sound::commands());
     commands.push(looks::command());
+    commands.extend(safety::commands());
+    commands
+}
+
+#[test]
+fn stored_bytes_never_change() {
+    let mut golden = Golden::read(FOLDER);
+    let commands = samples();
     let names: std::collections::BTreeSet<_> = commands.iter().map(name_of_command).collect();
     assert_eq!(names.len(), COMMANDS, "one sample of every command");
     for command in commands {
@@ -1279,7 +1291,7 @@ fn stored_bytes_never_change() {
     let records = records.chain(webhooks::records()).chain(rules::records());
     let records = records.chain(in_place::records());
     let records = records.chain(synced_sound::records());
-    let records = records.chain(looks::records());
+    let records = records.chain(looks::records()).chain(safety::records());
     for (name, record) in records.chain(notes()) {
         golden.check(&format!("record_{name}"), &record);
     }

@@ -529,6 +529,7 @@ fn note_of(verb: &str, words: &[&str]) -> ReviewCommand {
             is_shared: Since::default(),
         }),
         "correct" => ReviewCommand::ChangeComment(ChangeComment {
+            is_shared: Since(None),
             comment: comment_id(number(words[0])),
             text: text(1),
             previous: Since(None),

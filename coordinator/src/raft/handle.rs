@@ -228,6 +228,17 @@ impl Handle {
     /// [`Error::Timeout`] leaves open whether it took effect.
     pub fn propose(&self, caller: Caller, command: Command) -> BoxFuture<'_, Result<Reply, Error>> {
         Box::pin(async move {
+            let mut reply = Reply::Already;
+            for command in self.read(|catalog| catalog.proposals(caller, command))? {
+                reply = self.commit(caller, command).await?;
+                keyed::note_commit();
+            }
+            Ok(reply)
+        })
+    }
+
+    fn commit(&self, caller: Caller, command: Command) -> BoxFuture<'_, Result<Reply, Error>> {
+        Box::pin(async move {
             // Kept until the reply arrives or the caller is dropped.
             let asking = match &self.inner.backend {
                 Backend::Memory(_) => None,

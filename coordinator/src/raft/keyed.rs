@@ -20,6 +20,7 @@ struct Served {
 
 tokio::task_local! {
     static SERVED: Served;
+static HAS_COMMITTED: Cell<bool>;
 }
 
 /// Runs `work`; its commands are carried out only once for this `key`, which is valid for this
@@ -32,6 +33,19 @@ pub async fn served<T>(key: BlobHash, request: BlobHash, work: impl Future<Outpu
         ids: Cell::new(0),
     };
     SERVED.scope(served, work).await
+}
+
+/// Runs `work`, and also returns whether a command that it proposed was accepted.
+pub async fn noting_commits<T>(work: impl Future<Output = T>) -> (T, bool) {
+    let noted = async { (work.await, HAS_COMMITTED.with(Cell::get)) };
+    HAS_COMMITTED.scope(Cell::new(false), noted).await
+}
+
+pub(super) fn note_commit() {
+    // Outside of a request there is no flag to set.
+    HAS_COMMITTED
+        .try_with(|flag| flag.set(true))
+        .unwrap_or_default();
 }
 
 /// Bytes for a new id, the same each time the request is repeated; `None` without a key.

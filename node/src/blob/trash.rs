@@ -42,7 +42,7 @@ pub(crate) async fn run(
         let frees = freed_at.is_none_or(|at| at.elapsed() >= SWEPT_WITHIN);
         let (over, early) = catalog.read(|catalog| {
             let early = if frees {
-                for_space(catalog, &table)
+                for_space(catalog, &table, now)
             } else {
                 BTreeSet::new()
             };
@@ -55,27 +55,54 @@ pub(crate) async fn run(
                 "a disk is almost full, so the oldest videos in the trash are deleted early"
             );
         }
-        for video in over.into_iter().chain(early) {
-            let delete = Command::Trash(Only(TrashCommand::Delete { video }));
+        let early = early
+            .into_iter()
+            .map(|video| TrashCommand::Delete { video });
+        for item in over.into_iter().chain(early) {
+            let delete = Command::Trash(Only(item));
             match catalog.propose(Caller::Node, delete).await {
-                Ok(_) => info!(%video, "a video in the trash is deleted for good"),
+                Ok(_) => info!(?item, "permanently deleted from the trash"),
                 // Restored meanwhile, or its project is locked.
                 Err(raft::Error::Rejected(_)) => {}
-                Err(error) => warn!(%video, %error, "a video stays in the trash for now"),
+                Err(error) => warn!(?item, %error, "cannot delete from the trash now"),
             }
         }
     }
 }
 
-/// The videos whose time is over.
-fn over(catalog: &Catalog, now: Timestamp) -> Vec<VideoId> {
-    let trash = catalog.trash().filter(|one| one.kept_until <= now);
-    trash.map(|one| one.video.id).collect()
+/// The commands that delete the videos and comments whose time is over.
+fn over(catalog: &Catalog, now: Timestamp) -> Vec<TrashCommand> {
+    let is_over = |kept_until, video| kept_until <= now && !is_locked(catalog, video, now);
+    let videos = catalog
+        .trash()
+        .filter(|one| is_over(one.kept_until, one.video.id));
+    let threads = catalog
+        .trashed_threads()
+        .filter(|one| is_over(one.kept_until, one.marker.video));
+    let threads =
+        threads.map(|one| TrashCommand::DeleteThread(Only((one.marker.video, one.marker.id))));
+    threads
+        .chain(videos.map(|one| TrashCommand::Delete {
+            video: one.video.id,
+        }))
+        .collect()
+}
+
+fn is_locked(catalog: &Catalog, video: VideoId, now: Timestamp) -> bool {
+    let until = catalog
+        .original(video)
+        .and_then(|video| catalog.locked_until(video));
+    until.is_some_and(|until| now < until)
 }
 
 /// The oldest videos in the trash whose originals take up the space that full disks lack.
-fn for_space(catalog: &Catalog, fleet: &BTreeMap<NodeId, Vitals>) -> BTreeSet<VideoId> {
+fn for_space(
+    catalog: &Catalog,
+    fleet: &BTreeMap<NodeId, Vitals>,
+    now: Timestamp,
+) -> BTreeSet<VideoId> {
     let mut oldest: Vec<&Trashed> = catalog.trash().collect();
+    oldest.retain(|one| !is_locked(catalog, one.video.id, now));
     oldest.sort_by_key(|one| one.deleted_at);
     let mut chosen = BTreeSet::new();
     for vitals in fleet.values() {
@@ -131,7 +158,7 @@ mod tests {
         }
         let chosen = |free_bytes| {
             let fleet = BTreeMap::from([vitals(1, free_bytes), vitals(2, 0)]);
-            catalog.read(|catalog| for_space(catalog, &fleet).len())
+            catalog.read(|catalog| for_space(catalog, &fleet, Timestamp::default()).len())
         };
         assert_eq!(chosen(200), 0);
         assert_eq!(chosen(150), 1);

@@ -2,7 +2,9 @@
 
 use clap::Subcommand;
 use protocol::http::Page;
-use protocol::http::people::{Member, MemberLevel, Moved, NewProject, Project, ProjectChange};
+use protocol::http::people::{
+    Member, MemberLevel, MovePreview, Moved, NewProject, Project, ProjectChange,
+};
 use protocol::name::is_same;
 use protocol::people::AccessLevel;
 use reqwest::Method;
@@ -36,13 +38,23 @@ pub(crate) enum Projects {
         #[command(flatten)]
         settings: Settings,
     },
-    /// Move videos into a project.
+    /// Move videos, with all their versions, into a project.
+    ///
+    /// They leave the bins and review links of their old project, which are listed first, and rejoin
+    /// them if you move them back. A deletion lock moves with them.
     Move {
         project: String,
         /// Ids or file names of the videos.
         #[arg(required = true)]
         videos: Vec<String>,
+        /// Only list what would change.
+        #[arg(long)]
+        dry_run: bool,
     },
+    /// Hide a project from administrators who are not members.
+    Seal { project: String },
+    /// Let all administrators see a sealed project again.
+    Unseal { project: String },
     /// Put a project away: nobody sees its videos until `open`.
     Close { project: String },
     /// Open a closed project.
@@ -97,10 +109,24 @@ pub(crate) async fn run(shared: &Shared, action: Projects) -> Result<(), Error> 
             let member = |member: &Member| format!("{} ({})", member.name, member.level.as_str());
             let row = |one: &Project| {
                 let members: Vec<String> = one.members.iter().map(member).collect();
-                [one.name.clone(), one.videos.to_string(), members.join(", ")]
+                let states = [
+                    (one.is_sealed, "sealed"),
+                    (one.is_closed, "closed"),
+                    (one.locked_until > Some(now()), "locked"),
+                ];
+                let states: Vec<&str> = states
+                    .into_iter()
+                    .filter_map(|(is, state)| is.then_some(state))
+                    .collect();
+                [
+                    one.name.clone(),
+                    one.videos.to_string(),
+                    members.join(", "),
+                    states.join(", "),
+                ]
             };
-            let rows: Vec<[String; 3]> = page.items.iter().map(row).collect();
-            table::print(["NAME", "VIDEOS", "MEMBERS"], &rows);
+            let rows: Vec<[String; 4]> = page.items.iter().map(row).collect();
+            table::print(["NAME", "VIDEOS", "MEMBERS", "STATE"], &rows);
             Ok(())
         }
         Projects::Add { name } => {
@@ -134,25 +160,30 @@ pub(crate) async fn run(shared: &Shared, action: Projects) -> Result<(), Error> 
             let change = change(settings)?;
             set(shared, &client, &project, &change, "changed {}").await
         }
-        Projects::Move { project, videos } => {
-            let project = find_project(&client, &project).await?;
-            let mut ids = Vec::new();
-            for name in &videos {
-                ids.push(client.video(name).await?.id);
-            }
-            let path = format!("/projects/{}/videos", project.id);
-            client
-                .change(Method::POST, &path, &Moved { videos: ids })
-                .await?;
-            print(
+        Projects::Move {
+            project,
+            videos,
+            dry_run,
+        } => move_videos(shared, &client, &project, &videos, dry_run).await,
+        Projects::Seal { project } => {
+            set(
                 shared,
-                &serde_json::json!({ "moved": videos.len() }),
-                || {
-                    let count = table::count(videos.len() as u64, "video");
-                    format!("moved {count} to {}", project.name)
-                },
-            );
-            Ok(())
+                &client,
+                &project,
+                &sealed(true),
+                "{} is sealed: administrators see it only if they are members",
+            )
+            .await
+        }
+        Projects::Unseal { project } => {
+            set(
+                shared,
+                &client,
+                &project,
+                &sealed(false),
+                "{} is no longer sealed",
+            )
+            .await
         }
         Projects::Close { project } => {
             set(shared, &client, &project, &closed(true), "{} is closed").await
@@ -197,6 +228,64 @@ fn change(settings: Settings) -> Result<ProjectChange, Error> {
         locked_until: lock.map(|span| now() + protocol::time::Span::from(span)),
         ..ProjectChange::default()
     })
+}
+
+#[expect(clippy::print_stderr, reason = "a warning beside the output")]
+async fn move_videos(
+    shared: &Shared,
+    client: &Client,
+    project: &str,
+    names: &[String],
+    is_dry_run: bool,
+) -> Result<(), Error> {
+    let project = find_project(client, project).await?;
+    let mut moved = Moved { videos: Vec::new() };
+    for name in names {
+        moved.videos.push(client.video(name).await?.id);
+    }
+    let path = format!("/projects/{}/videos", project.id);
+    let preview = match client
+        .post_json::<MovePreview>(&format!("{path}/preview"), &moved)
+        .await
+    {
+        // Older nodes have no preview.
+        Err(error) if error.kind() == Kind::NotFound && !is_dry_run => None,
+        preview => Some(preview?),
+    };
+    if let Some(preview) = preview.as_ref().filter(|_| !shared.json) {
+        for bin in &preview.bins {
+            eprintln!("The bin {:?} will lose a video.", bin.name);
+        }
+        for link in &preview.links {
+            eprintln!("The review link {:?} will lose a video.", link.name);
+        }
+        if let Some(until) = preview.locked_until {
+            eprintln!("The deletion lock until {until} moves along.");
+        }
+    }
+    let count = preview
+        .as_ref()
+        .map_or(names.len(), |preview| preview.videos.len());
+    let videos = table::count(count as u64, "video");
+    if is_dry_run {
+        print(shared, &preview, || {
+            format!("would move {videos} to {}", project.name)
+        });
+        return Ok(());
+    }
+    client.change(Method::POST, &path, &moved).await?;
+    let done = serde_json::json!({ "moved": count, "preview": preview });
+    print(shared, &done, || {
+        format!("moved {videos} to {}", project.name)
+    });
+    Ok(())
+}
+
+fn sealed(is_sealed: bool) -> ProjectChange {
+    ProjectChange {
+        is_sealed: Some(is_sealed),
+        ..ProjectChange::default()
+    }
 }
 
 fn closed(is_closed: bool) -> ProjectChange {

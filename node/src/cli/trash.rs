@@ -2,8 +2,10 @@
 
 use clap::Subcommand;
 use protocol::http::Page;
-use protocol::http::trash::{HistoryEntry, TrashedVideo};
+use protocol::http::review::Marker;
+use protocol::http::trash::{HistoryEntry, TrashedComment, TrashedVideo};
 use protocol::http::video::Video;
+use protocol::id::MarkerId;
 use protocol::name::is_same;
 
 use super::client::Client;
@@ -31,8 +33,14 @@ enum Action {
         #[arg(required = true)]
         videos: Vec<String>,
     },
-    /// Delete everything in the trash for good.
+    /// Permanently delete all videos and card files in the trash.
     Empty,
+    /// List deleted comments, or restore them.
+    Comments {
+        /// Id of a comment to restore with its replies and drawings.
+        #[arg(long, value_name = "ID")]
+        restore: Option<MarkerId>,
+    },
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
@@ -78,6 +86,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                 remove(shared, &client, find(&trash.items, name)?).await?;
             }
         }
+        Action::Comments { restore } => comments(shared, &client, restore).await?,
         Action::Empty => {
             for one in &trash.items {
                 remove(shared, &client, one).await?;
@@ -94,6 +103,47 @@ async fn remove(shared: &Shared, client: &Client, video: &TrashedVideo) -> Resul
         println!("{}", serde_json::json!({ "deleted": video.id }));
     } else {
         println!("deleted {} for good", video.filename);
+    }
+    Ok(())
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+async fn comments(
+    shared: &Shared,
+    client: &Client,
+    restore: Option<MarkerId>,
+) -> Result<(), Error> {
+    if let Some(id) = restore {
+        let comment: Marker = client
+            .post_json(&format!("/trash/comments/{id}/restore"), &())
+            .await?;
+        super::people::print(shared, &comment, || format!("restored the comment {id}"));
+        return Ok(());
+    }
+    let trash: Page<TrashedComment> = client.fetch("/trash/comments", &[]).await?;
+    if shared.json {
+        trash
+            .items
+            .iter()
+            .for_each(|one| println!("{}", serde_json::json!(one)));
+    } else if trash.items.is_empty() {
+        println!("There are no comments in the trash.");
+    } else {
+        let row = |one: &TrashedComment| {
+            [
+                one.id.to_string(),
+                one.filename.clone(),
+                one.author.clone(),
+                one.replies.to_string(),
+                one.text
+                    .chars()
+                    .take_while(|letter| !letter.is_control())
+                    .take(60)
+                    .collect(),
+            ]
+        };
+        let rows: Vec<_> = trash.items.iter().map(row).collect();
+        table::print(["ID", "VIDEO", "AUTHOR", "REPLIES", "TEXT"], &rows);
     }
     Ok(())
 }

@@ -100,7 +100,7 @@ pub(super) async fn of_videos(
         .into_response());
     }
     let name = wanted.name.as_deref().unwrap_or("videos");
-    answer(&api, caller, &access, name, files).await
+    answer(&api, caller, name, files).await
 }
 
 /// Download all files of a card as a ZIP archive
@@ -137,7 +137,7 @@ pub(super) async fn of_card(
     let files = stream::iter(files).map(|(video, file)| sized(&api, video, file));
     let mut files: Vec<File> = files.buffered(PARALLEL).try_collect().await?;
     files.sort_by(|one, other| one.path.cmp(&other.path));
-    answer(&api, caller, &access, &name, files).await
+    answer(&api, caller, &name, files).await
 }
 
 /// Adds the size of a file of a card, after checking that it can be read.
@@ -230,11 +230,10 @@ impl Content {
 async fn answer(
     api: &Api,
     caller: Caller,
-    access: &Access,
     name: &str,
     files: Vec<File>,
 ) -> Result<Response, Error> {
-    if access.0.account.is_some() {
+    if caller.by().is_some() {
         let originals = files.iter().filter_map(|file| match file.content {
             Content::Original(video) => Some(Note::Original { video }),
             Content::Empty | Content::Proxy(_) => None,

@@ -10,7 +10,7 @@ use protocol::card::{Place, check_path};
 use protocol::http::Page;
 use protocol::http::card::{Card, CardContents, CardFiling};
 use protocol::http::problem::Problem;
-use protocol::id::{CardId, ProjectId};
+use protocol::id::CardId;
 use serde::Deserialize;
 
 use super::api::Api;
@@ -96,14 +96,17 @@ pub(super) async fn file(
             "The card's key is empty or longer than {KEY_MAX} bytes."
         )));
     }
-    let mut project = ProjectId::LIBRARY;
-    if let Some(id) = wanted.video {
-        video::shown(&api, id)?;
-        project = api.catalog.read(|catalog| {
+    let project = match wanted.video {
+        Some(id) => api.catalog.read(|catalog| {
             access.check(catalog, Act::Edit, id)?;
-            Ok::<_, Error>(catalog.video(id).map_or(project, |video| *video.project))
-        })?;
-    }
+            let video = catalog
+                .video(id)
+                .ok_or_else(|| Error::video_not_found(id))?;
+            Ok::<_, Error>(*video.project)
+        })?,
+        None => access.project(&api.catalog, None)?,
+    };
+    let caller = caller.in_project(api.catalog.node(), project);
     let card = CardId::of_key(&wanted.key).in_project(project);
     let place = Place {
         card,
@@ -123,7 +126,7 @@ pub(super) async fn file(
 
 /// Delete a card
 ///
-/// Its videos stay; its other files are deleted.
+/// Its videos stay. Its other files, such as camera raw and sidecar files, go to the trash.
 #[utoipa::path(delete, path = "/api/v1/cards/{id}", tag = "cards",
     params(("id" = CardId, Path)),
     responses((status = 204), (status = 404, body = Problem)))]

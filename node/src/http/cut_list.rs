@@ -13,7 +13,7 @@ use super::api::Api;
 use super::clip::{Source, checked_name};
 use super::error::Error;
 use super::extract::Query;
-use super::import::{self, Found, make};
+use super::import::{self, Found, plan::Plan};
 use super::rights::Access;
 use media::interchange::read::{self, Offer};
 
@@ -33,7 +33,7 @@ pub(super) struct How {
 ///
 /// The body is an EDL, an OTIO timeline, or a table as `csv` exports it. Each cut becomes a subclip
 /// of the video that has its reel or file name, and its timecodes. What a video has already is not
-/// created again.
+/// created again. If one cut exceeds a limit, nothing is created.
 #[utoipa::path(post, path = "/api/v1/clips/import", tag = "clips", params(How),
     request_body(content = String, content_type = "application/octet-stream"),
     responses(
@@ -59,9 +59,10 @@ pub(super) async fn import(
         new_markers: 0,
         cuts: Vec::with_capacity(found.list.cuts.len()),
     };
+    let mut plan = Plan::default();
     for (cut, matched) in found.list.cuts.iter().zip(&found.matches) {
         let one = match (&matched.reason, matched.offers.first()) {
-            (None, Some(offer)) => made(&api, caller, &found, cut, offer, how.dry_run).await?,
+            (None, Some(offer)) => planned(&api, &mut plan, &found, cut, offer)?,
             (reason, _) => {
                 let reason = reason.as_ref().map(ToString::to_string);
                 missed(cut, reason.unwrap_or_default())
@@ -70,6 +71,9 @@ pub(super) async fn import(
         list.new_clips += u64::from(one.outcome == CutOutcome::New);
         list.new_markers += one.new_markers;
         list.cuts.push(one);
+    }
+    if !how.dry_run {
+        plan.carry_out(&api, caller).await?;
     }
     Ok(axum::Json(list))
 }
@@ -88,14 +92,13 @@ fn missed(cut: &read::Cut, reason: String) -> Cut {
     }
 }
 
-/// Creates what the video does not have yet.
-async fn made(
+/// Adds what the video does not have yet to `plan`.
+fn planned(
     api: &Api,
-    caller: Caller,
+    plan: &mut Plan,
     found: &Found,
     cut: &read::Cut,
     offer: &Offer,
-    is_dry: bool,
 ) -> Result<Cut, Error> {
     let (video, _) = found.videos.ids[offer.index];
     let candidate = found.videos.library.candidate(offer.index);
@@ -109,15 +112,8 @@ async fn made(
         .unwrap_or_else(|| source.name_at(frames.start));
     let outcome = if cut.is_marker {
         CutOutcome::Marker
-    } else if is_dry {
-        let known =
-            |catalog: &catalog::Catalog| make::known(catalog, video, frames, given.as_deref());
-        match api.catalog.read(known) {
-            Some(_) => CutOutcome::Known,
-            None => CutOutcome::New,
-        }
     } else {
-        match make::clip(api, caller, video, &source, frames, given, Mode::default()).await? {
+        match plan.add_clip(api, video, &source, frames, given, Mode::default()) {
             (_, ImportOutcome::New) => CutOutcome::New,
             _ => CutOutcome::Known,
         }
@@ -132,6 +128,6 @@ async fn made(
         name: (!cut.is_marker).then_some(name),
         in_frame: Some(frames.start),
         out_frame: Some(frames.end),
-        new_markers: make::mark(api, caller, video, &source, &markers, is_dry).await?,
+        new_markers: plan.add_markers(api, video, &source, &markers)?,
     })
 }

@@ -1,10 +1,11 @@
 //! Serves `/api/v1/trail`: who changed what.
 
 use axum::extract::State;
+use catalog::audit::{Action, REMOVED_USER};
 use catalog::by::Caller;
 use catalog::by::Who;
 use catalog::history::{Entry, Note};
-use catalog::people::Act;
+
 use catalog::{Catalog, Command};
 use protocol::http::Page;
 use protocol::http::problem::Problem;
@@ -22,16 +23,41 @@ use crate::publish::archive;
 
 /// Files of old entries that one request reads.
 const ARCHIVES_MAX: usize = 5;
+/// For this long, range requests belong to the download that has an entry.
+const DOWNLOAD_LASTS: protocol::time::Span = protocol::time::Span::from_secs(3600);
 
 /// Records that something was read that one has to account for. Before there are people, nobody asks
 /// who did.
 pub(super) async fn record(api: &Api, caller: Caller, note: Note) -> Result<(), Error> {
-    if api.catalog.read(Catalog::has_people) {
-        api.catalog
-            .propose(caller, Command::Note(Only(note)))
-            .await?;
+    if !api.catalog.read(Catalog::has_people) {
+        return Ok(());
+    }
+    let noted = api.catalog.propose(caller, Command::Note(Only(note))).await;
+    let is_machine = caller
+        .by()
+        .is_some_and(|by| matches!(by.who, Who::Machine(_)));
+    match noted {
+        // An administrator on the machine must be able to rescue originals without a quorum.
+        Err(error) if is_machine && matches!(note, Note::Original { .. }) => {
+            tracing::warn!(%error, "a download is missing from the audit log")
+        }
+        noted => drop(noted?),
     }
     Ok(())
+}
+
+/// Whether the audit log has a recent entry for this caller's download of an original.
+pub(super) fn has_download(api: &Api, who: Who, video: VideoId) -> bool {
+    let now = api.catalog.now();
+    api.catalog.read(|catalog| {
+        let entries = catalog.history_before(None);
+        let mut recent = entries.take_while(|entry| now < entry.at + DOWNLOAD_LASTS);
+        recent.any(|entry| {
+            entry.video == Some(video)
+                && entry.who == who
+                && entry.action == Action::OriginalDownload.name()
+        })
+    })
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
@@ -56,7 +82,9 @@ pub(super) struct List {
 ///
 /// A page may be empty although another one follows: only a `next_cursor` of `null` is the end.
 ///
-/// Managers see the history of their projects, administrators all of it.
+/// Managers see the entries of their projects. Administrators also see those about the cluster, but not
+/// those of a sealed project that they are not a member of. `total` counts the entries that the caller
+/// can see; if that is not all of them, it leaves out those that were archived to the origin.
 #[utoipa::path(get, path = "/api/v1/trail", tag = "history", params(List),
     responses((status = 200, body = Page<HistoryEntry>), (status = 400, body = Problem)))]
 pub(super) async fn list(
@@ -91,13 +119,10 @@ pub(super) async fn list(
     items.truncate(limit);
     let last = items.last().filter(|_| has_more);
     let next = last.map(|entry| entry.number).or(found.unread);
-    let newest = api.catalog.read(|catalog| {
-        let newest = catalog.history_after(0).next_back();
-        newest.map_or(0, |entry| entry.number)
-    });
+    let total = api.catalog.read(|catalog| filter.count(catalog));
     Ok(axum::Json(Page {
         next_cursor: next.map(|number| number.to_string()),
-        total: newest,
+        total,
         items,
     }))
 }
@@ -111,16 +136,21 @@ struct Filter {
 
 impl Filter {
     fn is_wanted(&self, catalog: &Catalog, entry: &Entry) -> bool {
-        let rights = &self.access.0;
         let is_about = self.project.is_none_or(|project| project == entry.project)
             && self.video.is_none_or(|video| Some(video) == entry.video);
-        // What concerns the whole cluster is for administrators.
-        let of_cluster = ["person.", "group.", "token.", "nodes."]
-            .iter()
-            .any(|kind| entry.action.starts_with(kind));
-        is_about
-            && (rights.is_admin
-                || !of_cluster && catalog.permits(rights, Act::Manage, entry.project))
+        is_about && catalog.sees_entry(&self.access.0, entry)
+    }
+
+    fn count(&self, catalog: &Catalog) -> u64 {
+        let wanted = catalog
+            .history_after(0)
+            .filter(|entry| self.is_wanted(catalog, entry))
+            .count();
+        let newest = catalog.history_after(0).next_back();
+        match newest.filter(|_| self.access.0.is_admin && wanted == catalog.history_len()) {
+            Some(newest) => newest.number,
+            None => wanted as u64,
+        }
     }
 
     fn pick<'a>(
@@ -226,6 +256,7 @@ async fn newest_first(
 /// The name of who made a change.
 pub(super) fn name_of(catalog: &Catalog, who: &Who) -> String {
     match who {
+        &Who::CLUSTER => "Reelmesh".to_owned(),
         Who::Machine(node) => {
             let name = catalog.node(*node).map(|node| node.name.clone());
             format!(
@@ -246,98 +277,27 @@ pub(super) fn name_of(catalog: &Catalog, who: &Who) -> String {
                 Some(person) => person.shown().to_owned(),
                 None => token.name.clone(),
             },
-            None => "somebody who was removed".to_owned(),
+            None => REMOVED_USER.to_owned(),
         },
     }
 }
 
 fn shown(catalog: &Catalog, entry: &Entry) -> HistoryEntry {
     let who = name_of(catalog, &entry.who);
+    let subject = catalog.subject_of(entry).to_owned();
+    let text = match Action::named(&entry.action) {
+        Some(action) => action.sentence(&who, &subject),
+        None => format!("{who} {} {subject}", entry.action),
+    };
     HistoryEntry {
         number: entry.number,
         at: entry.at,
-        text: sentence(&who, &entry.action, &entry.subject),
+        text,
         who,
         action: entry.action.clone(),
-        subject: entry.subject.clone(),
+        subject,
         project: entry.project,
         video: entry.video,
         seal: entry.seal.to_string(),
     }
-}
-
-/// What happened, in words.
-fn sentence(who: &str, action: &str, subject: &str) -> String {
-    if action == "person.directory" {
-        return format!("{subject} signed in with the company's directory for the first time");
-    }
-    let done = match action {
-        "backup.download" => "downloaded a backup of the catalogue",
-        "bin.create" => "created the bin",
-        "search.save" => "saved the search",
-        "search.delete" => "deleted the search",
-        "bin.delete" => "deleted the bin",
-        "bin.move" => "moved the bin",
-        "bin.rename" => "renamed the bin",
-        "card.delete" => "removed the card",
-        "clip.change" => "changed the subclip",
-        "clip.create" => "created the subclip",
-        "clip.delete" => "deleted the subclip",
-        "clip.render" => "rendered the subclip",
-        "comment.change" => "edited a comment on",
-        "comment.create" => "commented on",
-        "comment.delete" => "deleted a comment on",
-        "comment.draw" => "drew on a frame of",
-        "comment.reply" => "replied to a comment on",
-        "comment.resolve" => "resolved or reopened a comment on",
-        "group.change" => "changed the group",
-        "group.remove" => "removed the group",
-        "keys.rotate" => "replaced the key of private playback",
-        "keys.show" => "looked at the keys of private playback",
-        "lut.delete" => "deleted a LUT",
-        "lut.save" => "saved the LUT",
-        "nodes.change" => "changed the nodes of the cluster",
-        "original.download" => "downloaded the original of",
-        "person.change" => "changed the account of",
-        "person.create" => "added",
-        "look.set" => "chose the look of",
-        "person.invite" => "made a sign-in link for",
-        "person.remove" => "removed",
-        "preset.delete" => "deleted the preset",
-        "preset.save" => "saved the preset",
-        "project.change" => "changed the project",
-        "project.create" => "created the project",
-        "project.member" => "changed the members of",
-        "project.remove" => "removed the project",
-        "proxy.create" => "made an edit proxy of",
-        "proxy.delete" => "deleted an edit proxy of",
-        "share.change" => "changed the link",
-        "share.create" => "made the link",
-        "share.delete" => "deleted the link",
-        "share.end" => "ended the link",
-        "settings.change" => "changed the settings of the cluster",
-        "sound.leave" => "took the recorded sound from",
-        "sound.use" => "chose the recorded sound for",
-        "token.create" => "created the API token",
-        "token.quota" => "changed the quota of the API token",
-        "token.renew" => "renewed the API token",
-        "token.revoke" => "revoked the API token",
-        "token.scope" => "limited the API token",
-        "video.delete" => "moved to the trash:",
-        "video.delete_for_good" => "deleted for good:",
-        "video.label" => "changed tags or bins of",
-        "video.move" => "moved to another project:",
-        "video.rename" => "renamed",
-        "video.render" => "rendered again:",
-        "video.restore" => "restored from the trash:",
-        "verdict.set" => "gave or took back a verdict on",
-        "video.version" => "changed the versions of",
-        "video.upload" => "uploaded",
-        "webhook.change" => "changed the webhook of",
-        "webhook.create" => "created a webhook for",
-        "webhook.delete" => "deleted the webhook of",
-        "webhook.secret" => "replaced the secret of the webhook of",
-        other => other,
-    };
-    format!("{who} {done} {subject}").trim_end().to_owned()
 }

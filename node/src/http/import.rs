@@ -4,6 +4,7 @@ mod delivered;
 pub(super) mod find;
 pub(super) mod list;
 pub(super) mod make;
+pub(super) mod plan;
 
 use axum::extract::State;
 use catalog::Catalog;
@@ -159,7 +160,7 @@ fn candidate(catalog: &Catalog, videos: &Videos, cut: &Cut, offer: &Offer) -> Im
         start: candidate.clock.at(offer.frames.start).to_string(),
         end: candidate.clock.at(offer.frames.end).to_string(),
         reason: offer.doubt.as_ref().map(|doubt| sentence(doubt)),
-        clip_id: make::known(catalog, video_id, offer.frames, name),
+        clip_id: plan::known(catalog, video_id, offer.frames, name),
     }
 }
 

@@ -13,7 +13,6 @@ use serde::Deserialize;
 use super::api::Api;
 use super::error::Error;
 use super::prerender::escaped;
-use super::session::propose_as_node;
 use crate::notify::unsubscribe;
 
 /// The signed name of a person, in the link.
@@ -45,7 +44,9 @@ pub(super) async fn stop(
     };
     let choice = MailChoice::Never;
     let choose = NotifyCommand::ChooseMail { person, choice };
-    propose_as_node(&api, Command::Notify(Only(choose))).await?;
+    api.catalog
+        .propose(catalog::by::Caller::Node, Command::Notify(Only(choose)))
+        .await?;
     let text = "<p>If you want it back, choose so in <a href=\"/account\">your account</a>.</p>";
     Ok(page("You get no more mail about comments", text).into_response())
 }

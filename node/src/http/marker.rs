@@ -79,7 +79,7 @@ pub(super) async fn pin(
         end: end.unwrap_or_else(|| start.saturating_add(1)),
     })?;
     let marker = MarkerId::from_uuid(new_id());
-    let command = ReviewCommand::CreateMarker(CreateMarker {
+    let create = CreateMarker {
         marker,
         video,
         frames,
@@ -88,11 +88,9 @@ pub(super) async fn pin(
         author: author(&api, &access, &new.author),
         is_shared: Since(new.shared),
         carried: Since(None),
-    });
-    propose(&api, caller, command).await?;
-    for drawing in new.strokes {
-        propose(&api, caller, stroke::command(marker, drawing)).await?;
-    }
+    };
+    let command = stroke::with_drawings(create, new.strokes);
+    api.catalog.propose(caller, command).await?;
     shown(&api, marker).map(|marker| (StatusCode::CREATED, axum::Json(marker)))
 }
 
@@ -151,6 +149,9 @@ pub(super) async fn change(
 }
 
 /// Delete a marker and its comments
+///
+/// They go to the trash. If its author deletes a marker that others have replied to, and is not a
+/// manager, the thread stays and the marker's text becomes `[deleted]`.
 #[utoipa::path(delete, path = "/api/v1/markers/{id}", tag = "review",
     params(("id" = MarkerId, Path)),
     responses((status = 204), (status = 404, body = Problem)))]
@@ -197,10 +198,11 @@ pub(super) async fn reword(
     Id(comment): Id<CommentId>,
     Json(change): Json<CommentChange>,
 ) -> Result<axum::Json<Marker>, Error> {
-    let marker = marker_of(&api, comment)?;
+    let (marker, old) = reply(&api, comment)?;
     let command = ReviewCommand::ChangeComment(ChangeComment {
         comment,
-        text: text(&change.text),
+        text: change.text.as_deref().map_or(old, text),
+        is_shared: Since(change.shared),
         previous: Since(change.previous_text.clone()),
     });
     let changed = propose(&api, caller, command).await;
@@ -234,15 +236,18 @@ pub(super) async fn retract(
     caller: Caller,
     Id(comment): Id<CommentId>,
 ) -> Result<StatusCode, Error> {
-    marker_of(&api, comment)?;
+    reply(&api, comment)?;
     propose(&api, caller, ReviewCommand::DeleteComment { comment }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-fn marker_of(api: &Api, id: CommentId) -> Result<MarkerId, Error> {
-    let found = api
-        .catalog
-        .read(|catalog| catalog.comment(id).map(|comment| comment.marker));
+/// The marker and the text of a reply.
+fn reply(api: &Api, id: CommentId) -> Result<(MarkerId, String), Error> {
+    let found = api.catalog.read(|catalog| {
+        catalog
+            .comment(id)
+            .map(|comment| (comment.marker, comment.text.clone()))
+    });
     found.ok_or_else(|| Error::comment_not_found(id))
 }
 

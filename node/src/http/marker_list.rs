@@ -1,13 +1,14 @@
 //! Serves `/api/v1/videos/{id}/markers/import`: puts markers from edit software onto a video.
 
 use axum::extract::State;
+use catalog::Command;
+use catalog::addition::Addition;
 use catalog::by::Caller;
 use catalog::marker::{AUTHOR_MAX_CHARS, CreateMarker, MARKERS_PER_VIDEO_MAX, TEXT_MAX_CHARS};
-use catalog::review::ReviewCommand;
 use protocol::http::marker_list::{ListedMarker, MarkerList, MarkerOutcome};
 use protocol::http::problem::Problem;
 use protocol::id::{MarkerId, VideoId};
-use protocol::level::Since;
+use protocol::level::{Only, Since};
 use protocol::media::FrameRange;
 use serde::Deserialize;
 
@@ -15,7 +16,7 @@ use super::api::Api;
 use super::error::Error;
 use super::extract::{Id, Query};
 use super::idempotency::new_id;
-use super::{export, marker, review};
+use super::{export, marker};
 use crate::runtime::blocking;
 use media::interchange;
 use media::interchange::read::markers::{self, Video};
@@ -118,7 +119,7 @@ pub(super) async fn import(
         }
     });
     let listed: Vec<ListedMarker> = listed.collect();
-    // All or none: the catalogue would refuse those after the last that fits.
+    // Checked here too, so that a dry run reports it.
     let all = source.markers.len() + commands.len();
     if all > MARKERS_PER_VIDEO_MAX {
         let detail =
@@ -127,9 +128,9 @@ pub(super) async fn import(
     }
     let new_markers = commands.len() as u64;
     if !how.dry_run {
-        for command in commands {
-            review::propose(&api, caller, command).await?;
-        }
+        api.catalog
+            .propose(caller, Command::Add(Only(commands)))
+            .await?;
     }
     Ok(axum::Json(MarkerList {
         new_markers,
@@ -139,8 +140,8 @@ pub(super) async fn import(
     }))
 }
 
-fn create(video: VideoId, new: interchange::Marker) -> ReviewCommand {
-    ReviewCommand::CreateMarker(CreateMarker {
+fn create(video: VideoId, new: interchange::Marker) -> Addition {
+    let create = CreateMarker {
         marker: MarkerId::from_uuid(new_id()),
         video,
         frames: new.frames,
@@ -149,5 +150,6 @@ fn create(video: VideoId, new: interchange::Marker) -> ReviewCommand {
         author: new.author,
         is_shared: Since(false),
         carried: Since(None),
-    })
+    };
+    Addition::Marker(create, Vec::new())
 }

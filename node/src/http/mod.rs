@@ -78,6 +78,7 @@ pub(crate) mod terminal;
 mod thumbnail;
 mod tls_buffer;
 mod trash;
+mod trash_comments;
 pub mod tus;
 mod ui;
 mod version;

@@ -9,7 +9,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::Response;
 use bytes::Bytes;
-use catalog::by::Caller;
+use catalog::by::{Caller, Who};
 use catalog::history::Note;
 use futures::stream::BoxStream;
 use media::digest::Algorithm;
@@ -21,7 +21,7 @@ use super::error::Error;
 use super::extract::{Id, text};
 use super::history;
 use super::immutable::{self, Answer, Meta};
-use super::rights::Access;
+
 use crate::blob;
 
 /// Download the original
@@ -35,22 +35,26 @@ use crate::blob;
 pub(super) async fn original(
     State(api): State<Api>,
     caller: Caller,
-    access: Access,
+
     Id(id): Id<VideoId>,
     headers: HeaderMap,
 ) -> Result<Response, Error> {
-    if access.0.account.is_some() && begins(&headers) {
+    if caller
+        .by()
+        .is_some_and(|by| needs_entry(&api, by.who, id, &headers))
+    {
         find(&api, id).await?;
         history::record(&api, caller, Note::Original { video: id }).await?;
     }
     send(&api, id, &headers).await
 }
 
-/// Whether a download begins. It gets one entry in the history: what follows the first range belongs
-/// to it.
-pub(super) fn begins(headers: &HeaderMap) -> bool {
+/// Whether a request begins a download, which gets one entry in the audit log however many ranges it
+/// fetches.
+pub(super) fn needs_entry(api: &Api, who: Who, video: VideoId, headers: &HeaderMap) -> bool {
     let range = text(headers, &header::RANGE);
     range.is_none_or(|range| range.starts_with("bytes=0-"))
+        || !history::has_download(api, who, video)
 }
 
 /// The original, or the range of it that `headers` ask for.

@@ -3,14 +3,17 @@
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use catalog::by::Caller;
-use catalog::people::{ChangeProject, CreateProject, Member, MoveVideos, PeopleCommand, SetMember};
+use catalog::people::{
+    Act, ChangeProject, CreateProject, Member, MoveVideos, PeopleCommand, SetMember,
+};
 use catalog::{Catalog, Command};
 use protocol::http::Page;
 use protocol::http::people::{
-    Member as MemberBody, MemberLevel, Moved, NewProject, Project, ProjectChange,
+    LosingVideo, Member as MemberBody, MemberLevel, MovePreview, Moved, MovingVideo, NewProject,
+    Project, ProjectChange,
 };
 use protocol::http::problem::Problem;
-use protocol::id::{GroupId, PersonId, ProjectId};
+use protocol::id::{GroupId, PersonId, ProjectId, VideoId};
 use protocol::level::Only;
 use protocol::name::folded;
 use protocol::people::AccessLevel;
@@ -28,9 +31,15 @@ fn shown(
     project: &catalog::people::Project,
 ) -> Option<Project> {
     let level = access.0.level(project.id);
-    if level.is_none() && !catalog.manages(&access.0, project.id) {
-        return None;
-    }
+    (level.is_some() || catalog.manages(&access.0, project.id))
+        .then(|| described(catalog, project, level))
+}
+
+fn described(
+    catalog: &Catalog,
+    project: &catalog::people::Project,
+    level: Option<AccessLevel>,
+) -> Project {
     let member = |(member, level): (&Member, &AccessLevel)| {
         let (id, name, is_group) = match member {
             Member::Person(id) => {
@@ -48,7 +57,7 @@ fn shown(
     };
     let mut members: Vec<MemberBody> = project.members.iter().filter_map(member).collect();
     members.sort_by_cached_key(|member| folded(&member.name));
-    Some(Project {
+    Project {
         id: project.id,
         name: project.name.clone(),
         created_at: project.created_at,
@@ -66,7 +75,7 @@ fn shown(
         copies: project.copies,
         share: project.share,
         preset: project.preset.clone(),
-    })
+    }
 }
 
 fn found(api: &Api, access: &Access, id: ProjectId) -> Result<Project, Error> {
@@ -75,6 +84,19 @@ fn found(api: &Api, access: &Access, id: ProjectId) -> Result<Project, Error> {
         shown(catalog, access, project)
     });
     found.ok_or_else(|| Error::project_not_found(id))
+}
+
+/// The answer to a change, with the caller's role after it. The change may have ended that role, as
+/// when an administrator seals a project.
+fn changed(api: &Api, access: &Access, id: ProjectId) -> Result<axum::Json<Project>, Error> {
+    let found = api.catalog.read(|catalog| {
+        let now = access.0.account.map(|account| catalog.rights(&account));
+        let level = now.as_ref().unwrap_or(&access.0).level(id);
+        Some(described(catalog, catalog.project(id)?, level))
+    });
+    found
+        .map(axum::Json)
+        .ok_or_else(|| Error::project_not_found(id))
 }
 
 async fn propose(api: &Api, caller: Caller, command: PeopleCommand) -> Result<(), Error> {
@@ -158,7 +180,7 @@ pub(super) async fn change(
         preset: change.preset,
     });
     propose(&api, caller, change).await?;
-    found(&api, &access, project).map(axum::Json)
+    changed(&api, &access, project)
 }
 
 /// Remove an empty project
@@ -207,7 +229,7 @@ pub(super) async fn add_member(
     Json(MemberLevel { level }): Json<MemberLevel>,
 ) -> Result<axum::Json<Project>, Error> {
     set_member(&api, caller, &access, project, &name, Some(level)).await?;
-    found(&api, &access, project).map(axum::Json)
+    changed(&api, &access, project)
 }
 
 /// Remove a member from a project
@@ -244,7 +266,8 @@ async fn set_member(
 
 /// Move videos into a project
 ///
-/// They leave the bins of their old one.
+/// All versions of a video move with it, and so does its deletion lock. The videos leave the bins and
+/// review links of their old project, and rejoin them if they are moved back.
 #[utoipa::path(post, path = "/api/v1/projects/{id}/videos", tag = "projects",
     params(("id" = ProjectId, Path)), request_body = Moved,
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
@@ -255,11 +278,7 @@ pub(super) async fn take_videos(
     Id(to): Id<ProjectId>,
     Json(Moved { videos }): Json<Moved>,
 ) -> Result<StatusCode, Error> {
-    found(&api, &access, to)?;
-    api.catalog.read(|catalog| {
-        let mut videos = videos.iter();
-        videos.try_for_each(|id| access.check(catalog, catalog::people::Act::Manage, *id))
-    })?;
+    check_move(&api, &access, &videos, to)?;
     propose(
         &api,
         caller,
@@ -267,4 +286,60 @@ pub(super) async fn take_videos(
     )
     .await?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+/// Preview a move of videos into a project
+///
+/// Lists the videos that would move, and the bins and review links that would lose one. Changes nothing.
+#[utoipa::path(post, path = "/api/v1/projects/{id}/videos/preview", tag = "projects",
+    params(("id" = ProjectId, Path)), request_body = Moved,
+    responses((status = 200, body = MovePreview), (status = 403, body = Problem), (status = 404, body = Problem)))]
+pub(super) async fn preview_move(
+    State(api): State<Api>,
+    access: Access,
+    Id(to): Id<ProjectId>,
+    Json(Moved { videos }): Json<Moved>,
+) -> Result<axum::Json<MovePreview>, Error> {
+    check_move(&api, &access, &videos, to)?;
+    let now = api.catalog.now();
+    Ok(axum::Json(api.catalog.read(|catalog| {
+        let plan = catalog.plan_move(&videos, to);
+        let (bins, links) = catalog.left_by(&plan, now);
+        let videos = plan.videos.iter().filter_map(|id| catalog.video(*id));
+        let bins = bins.into_iter().filter_map(|id| catalog.bin(id));
+        let links = links.into_iter().filter_map(|id| catalog.share(id));
+        let losing = |id: String, name: &str| LosingVideo {
+            id,
+            name: name.to_owned(),
+        };
+        MovePreview {
+            videos: videos
+                .map(|video| MovingVideo {
+                    id: video.id,
+                    filename: video.filename.clone(),
+                    project: *video.project,
+                })
+                .collect(),
+            bins: bins
+                .map(|bin| losing(bin.id.to_string(), &bin.name))
+                .collect(),
+            links: links
+                .map(|link| losing(link.id.to_string(), &link.title))
+                .collect(),
+            locked_until: plan.locked_until,
+        }
+    })))
+}
+
+fn check_move(api: &Api, access: &Access, videos: &[VideoId], to: ProjectId) -> Result<(), Error> {
+    found(api, access, to)?;
+    api.catalog.read(|catalog| {
+        videos
+            .iter()
+            .try_for_each(|id| access.check(catalog, Act::Manage, *id))?;
+        catalog
+            .permits(&access.0, Act::Manage, to)
+            .then_some(())
+            .ok_or_else(Error::forbidden)
+    })
 }

@@ -44,7 +44,10 @@ fn shown(catalog: &Catalog, rule: &Rule, made: &BTreeMap<RuleId, Made>) -> Proxy
 
 /// Whether the account sees a rule of `project`; without one, it concerns all projects.
 fn sees(access: &Access, project: Option<ProjectId>) -> bool {
-    project.map_or_else(|| access.0.sees_all(), |project| access.0.sees(project))
+    project.map_or_else(
+        || access.0.is_cluster_wide(),
+        |project| access.0.sees(project),
+    )
 }
 
 fn known(catalog: &Catalog, access: &Access, id: RuleId) -> Result<Rule, Error> {
@@ -63,7 +66,7 @@ fn one(api: &Api, access: &Access, id: RuleId) -> Result<axum::Json<ProxyRule>, 
 fn preset_of(catalog: &Catalog, access: &Access, new: &NewProxyRule) -> Result<Preset, Error> {
     match new.project {
         Some(project) if !access.0.sees(project) => return Err(Error::project_not_found(project)),
-        None if !access.0.sees_all() => return Err(Error::forbidden()),
+        None if !access.0.is_cluster_wide() => return Err(Error::forbidden()),
         _ => {}
     }
     proxy::preset(catalog, new.preset.as_deref(), new.project)

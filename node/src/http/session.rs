@@ -5,7 +5,7 @@ use axum::http::header::{self, HeaderMap};
 use axum::http::{Extensions, StatusCode};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use catalog::Command;
-use catalog::by::Caller;
+use catalog::by::{By, Caller, Who};
 use catalog::notify::NotifyCommand;
 use catalog::people::{ChangePerson, PeopleCommand, Person, SetPassword, SignIn as Remember};
 use protocol::access::Secret;
@@ -281,15 +281,14 @@ pub(super) async fn change_me(
     let Some(id) = access.person() else {
         return Err(Error::forbidden());
     };
-    let mut cookie = None;
-    if let Some(password) = change.password {
+    // The password is checked first, so that a refused request changes nothing.
+    if let Some(password) = &change.password {
         let name = api
             .catalog
             .read(|catalog| catalog.person(id).map(|one| one.name.clone()));
         let old = change.old_password.unwrap_or_default();
         check(&api, &extensions, &name.unwrap_or_default(), old).await?;
-        set_password(&api, id, password, None).await?;
-        cookie = Some(remember(&api, NewSignIn::browser(id, &headers)).await?.0);
+        check_length(password)?;
     }
     if let Some(full_name) = change.full_name {
         let change = PeopleCommand::ChangePerson(ChangePerson {
@@ -299,12 +298,20 @@ pub(super) async fn change_me(
             is_admin: None,
             is_disabled: None,
         });
-        // Everybody may change their own name, so the node asks on its own behalf.
-        propose_as_node(&api, Command::People(Only(change))).await?;
+        api.catalog
+            .propose(as_user(&api, id), Command::People(Only(change)))
+            .await?;
     }
     if let Some(choice) = change.mail {
         let choose = NotifyCommand::ChooseMail { person: id, choice };
-        propose_as_node(&api, Command::Notify(Only(choose))).await?;
+        api.catalog
+            .propose(Caller::Node, Command::Notify(Only(choose)))
+            .await?;
+    }
+    let mut cookie = None;
+    if let Some(password) = change.password {
+        set_password(&api, id, password, None).await?;
+        cookie = Some(remember(&api, NewSignIn::browser(id, &headers)).await?.0);
     }
     let mut response = axum::Json(describe(&api, &access)).into_response();
     if let Some(secret) = cookie {
@@ -313,15 +320,25 @@ pub(super) async fn change_me(
     Ok(response)
 }
 
-/// Proposes a change whose right was checked here.
-pub(super) async fn propose_as_node(api: &Api, command: Command) -> Result<(), Error> {
-    let catalog = api.catalog.clone();
-    let task = tokio::spawn(async move { catalog.propose(Caller::Node, command).await });
-    let done = task
-        .await
-        .map_err(|error| Error::internal("store the change", &error))?;
-    done?;
-    Ok(())
+/// The caller for a user's change to their own account. Below format level 3 only administrators can
+/// change accounts, so the node asks instead.
+fn as_user(api: &Api, person: PersonId) -> Caller {
+    if api.catalog.level() < protocol::level::Level::THIRD {
+        return Caller::Node;
+    }
+    Caller::Client(By {
+        who: Who::Account(catalog::people::account_of(person)),
+        project: protocol::id::ProjectId::LIBRARY,
+    })
+}
+
+fn check_length(password: &str) -> Result<(), Error> {
+    if LENGTH.contains(&password.chars().count()) {
+        return Ok(());
+    }
+    let (least, most) = (LENGTH.start(), LENGTH.end());
+    let detail = format!("A password has {least} to {most} characters.");
+    Err(Error::bad_request("bad_password", detail))
 }
 
 async fn set_password(
@@ -330,11 +347,7 @@ async fn set_password(
     password: String,
     invitation: Option<BlobHash>,
 ) -> Result<(), Error> {
-    if !LENGTH.contains(&password.chars().count()) {
-        let (least, most) = (LENGTH.start(), LENGTH.end());
-        let detail = format!("A password has {least} to {most} characters.");
-        return Err(Error::bad_request("bad_password", detail));
-    }
+    check_length(&password)?;
     let password = api.passwords.hash(password).await?;
     let set = PeopleCommand::SetPassword(SetPassword {
         person,
@@ -342,7 +355,7 @@ async fn set_password(
         invitation,
     });
     api.catalog
-        .propose(Caller::Node, Command::People(Only(set)))
+        .propose(as_user(api, person), Command::People(Only(set)))
         .await?;
     Ok(())
 }

@@ -35,7 +35,7 @@ pub(super) async fn list(
     access: Access,
     headers: HeaderMap,
 ) -> axum::Json<Page<Share>> {
-    let site = Site::of(&api, &headers);
+    let site = Site::of(&api, &access, &headers);
     let mut items: Vec<Share> = api.catalog.read(|catalog| {
         let shares = catalog.shares();
         let own = shares
@@ -87,7 +87,7 @@ pub(super) async fn create(
     api.catalog
         .propose(caller, Command::Share(Only(create)))
         .await?;
-    let site = Site::of(&api, &headers);
+    let site = Site::of(&api, &access, &headers);
     site.find(&api, id)
         .map(|share| (StatusCode::CREATED, axum::Json(share)))
 }
@@ -98,10 +98,13 @@ pub(super) async fn create(
     responses((status = 200, body = Share), (status = 404, body = Problem)))]
 pub(super) async fn one(
     State(api): State<Api>,
+    access: Access,
     Id(id): Id<ShareId>,
     headers: HeaderMap,
 ) -> Result<axum::Json<Share>, Error> {
-    Site::of(&api, &headers).find(&api, id).map(axum::Json)
+    Site::of(&api, &access, &headers)
+        .find(&api, id)
+        .map(axum::Json)
 }
 
 /// Change, end or reopen a link
@@ -116,7 +119,7 @@ pub(super) async fn change(
     headers: HeaderMap,
     Json(change): Json<ShareChange>,
 ) -> Result<axum::Json<Share>, Error> {
-    let site = Site::of(&api, &headers);
+    let site = Site::of(&api, &access, &headers);
     site.find(&api, id)?;
     let items = change.items.as_deref().map(items).transpose()?;
     if let Some(items) = &items {
@@ -252,13 +255,14 @@ fn secret() -> Result<ShareSecret, Error> {
 
 /// Where people reach the page, for the addresses of links.
 struct Site {
+    access: Access,
     origin: String,
     now: Timestamp,
 }
 
 impl Site {
     /// The public address, or else the one under which the node was asked.
-    fn of(api: &Api, headers: &HeaderMap) -> Self {
+    fn of(api: &Api, access: &Access, headers: &HeaderMap) -> Self {
         let asked = || {
             let host = text(headers, &header::HOST)?;
             let scheme = if is_tls(headers) { "https" } else { "http" };
@@ -266,6 +270,7 @@ impl Site {
         };
         let public = api.pages.public().map(ToString::to_string);
         Self {
+            access: access.clone(),
             origin: public.or_else(asked).unwrap_or_default(),
             now: api.catalog.now(),
         }
@@ -285,9 +290,19 @@ impl Site {
             .collect();
         visits.sort_by_key(|visit| std::cmp::Reverse(visit.last_at));
         let created_by = share.created_by.and_then(|id| catalog.person(id));
+        // With the address, an editor could put any video into a shared bin and download its original.
+        let can_use = !share
+            .downloads
+            .contains(&protocol::share::Download::Original)
+            || catalog.permits(
+                &self.access.0,
+                catalog::people::Act::DownloadOriginal,
+                share.project,
+            );
+        let url = can_use.then(|| format!("{}{}", self.origin, link::path(share)));
         Share {
             id: share.id,
-            url: format!("{}{}", self.origin, link::path(share)),
+            url: url.unwrap_or_default(),
             title: share.title.clone(),
             welcome: share.welcome.clone(),
             project: share.project,

@@ -2,7 +2,10 @@
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
+use catalog::Command;
+use catalog::addition::Addition;
 use catalog::by::Caller;
+use catalog::marker::CreateMarker;
 use catalog::review::ReviewCommand;
 use catalog::review::stroke::Draw;
 use protocol::http::problem::Problem;
@@ -48,13 +51,29 @@ pub(super) async fn erase(
     Ok(StatusCode::NO_CONTENT)
 }
 
+/// Creates a comment with its drawings, or nothing if one of them is refused.
+pub(super) fn with_drawings(create: CreateMarker, strokes: Vec<NewStroke>) -> Command {
+    if strokes.is_empty() {
+        return Command::Review(ReviewCommand::CreateMarker(create));
+    }
+    let drawings = strokes
+        .into_iter()
+        .map(|new| drawing(create.marker, new))
+        .collect();
+    Command::Add(Only(vec![Addition::Marker(create, drawings)]))
+}
+
 pub(super) fn command(marker: MarkerId, new: NewStroke) -> ReviewCommand {
-    ReviewCommand::Draw(Only(Draw {
+    ReviewCommand::Draw(Only(drawing(marker, new)))
+}
+
+fn drawing(marker: MarkerId, new: NewStroke) -> Draw {
+    Draw {
         stroke: StrokeId::from_uuid(new_id()),
         marker,
         shape: new.shape,
         colour: new.colour,
         width: new.width,
         points: new.points,
-    }))
+    }
 }

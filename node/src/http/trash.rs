@@ -11,7 +11,7 @@ use protocol::http::problem::Problem;
 use protocol::http::trash::TrashedVideo;
 use protocol::http::video::Video;
 use protocol::id::VideoId;
-use protocol::level::{Level, Only};
+use protocol::level::Only;
 
 use super::api::Api;
 use super::error::Error;
@@ -28,7 +28,9 @@ fn shown(catalog: &Catalog, trashed: &Trashed) -> TrashedVideo {
         deleted_by: trashed
             .deleted_by
             .map(|who| history::name_of(catalog, &who)),
-        kept_until: trashed.kept_until,
+        kept_until: trashed
+            .kept_until
+            .max(catalog.locked_until(&trashed.video).unwrap_or_default()),
         project: *trashed.video.project,
     }
 }
@@ -97,13 +99,4 @@ fn check(api: &Api, access: &Access, act: Act, id: VideoId) -> Result<(), Error>
             Some(_) => Err(Error::forbidden()),
         }
     })
-}
-
-/// The command that deletes a video: into the trash, from the level on that has one.
-pub(super) fn deletion(api: &Api, video: VideoId) -> Command {
-    if api.catalog.level() > Level::FIRST {
-        Command::Trash(Only(TrashCommand::Put { video }))
-    } else {
-        Command::DeleteVideo { video }
-    }
 }

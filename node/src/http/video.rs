@@ -35,7 +35,7 @@ use super::api::Api;
 use super::error::Error;
 use super::extract::{Id, Json, Query};
 use super::rights::Access;
-use super::{trash, view};
+use super::view;
 
 /// Default page size.
 const LIMIT_DEFAULT: usize = 50;
@@ -311,7 +311,7 @@ pub(super) async fn remove(
 ) -> Result<StatusCode, Error> {
     shown(&api, id)?;
     api.catalog
-        .propose(caller, trash::deletion(&api, id))
+        .propose(caller, api.catalog.read(|catalog| catalog.deletion(id)))
         .await?;
     Ok(StatusCode::NO_CONTENT)
 }

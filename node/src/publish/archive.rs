@@ -10,7 +10,7 @@ use catalog::history::{Entry, Note};
 use catalog::{Catalog, Command, Effect};
 use coordinator::raft::Handle;
 use protocol::id::{BlobHash, GuestId, NodeId, ProjectId, ShareId, VideoId};
-use protocol::level::Only;
+use protocol::level::{Only, Since};
 use protocol::time::{Span, Timestamp};
 use serde::{Deserialize, Serialize};
 use tokio::sync::broadcast;
@@ -48,6 +48,8 @@ struct Line {
     project: ProjectId,
     video: Option<VideoId>,
     seal: BlobHash,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_of_project: bool,
 }
 
 impl From<&Entry> for Line {
@@ -68,6 +70,7 @@ impl From<&Entry> for Line {
             project: entry.project,
             video: entry.video,
             seal: entry.seal,
+            is_of_project: *entry.is_of_project,
         }
     }
 }
@@ -86,6 +89,7 @@ impl From<Line> for Entry {
             project: line.project,
             video: line.video,
             seal: line.seal,
+            is_of_project: Since(line.is_of_project),
         }
     }
 }

@@ -332,3 +332,35 @@ pub struct Moved {
     /// At most 200.
     pub videos: Vec<VideoId>,
 }
+
+/// What moving videos to another project would change.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct MovePreview {
+    /// The videos that would move: the named ones and their other versions.
+    pub videos: Vec<MovingVideo>,
+    /// The bins that would lose a video.
+    pub bins: Vec<LosingVideo>,
+    /// The open review links that would lose a video.
+    pub links: Vec<LosingVideo>,
+    /// The deletion lock that the videos would take along; `null` if there is none.
+    pub locked_until: Option<Timestamp>,
+}
+
+/// A video that a move affects.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct MovingVideo {
+    pub id: VideoId,
+    pub filename: String,
+    /// The project that it would leave.
+    pub project: ProjectId,
+}
+
+/// A bin or review link that a move affects.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct LosingVideo {
+    pub id: String,
+    pub name: String,
+}

@@ -330,7 +330,12 @@ pub struct NewComment {
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct CommentChange {
-    pub text: String,
+    /// Only the author can change it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub text: Option<String>,
+    /// Whether guests see the reply, if they see its comment.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shared: Option<bool>,
     /// The text that is replaced: refused with `changed_meanwhile` if somebody has changed it since.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub previous_text: Option<String>,

@@ -36,7 +36,7 @@ pub struct ShareItem {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Share {
     pub id: ShareId,
-    /// The address to send.
+    /// The address to send. Empty if the link offers originals that this account can't download.
     pub url: String,
     pub title: String,
     /// A few words above the videos; may be empty.

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::id::{ProjectId, VideoId};
+use crate::id::{MarkerId, ProjectId, VideoId};
 use crate::time::Timestamp;
 
 /// A deleted video that can be restored.
@@ -19,6 +19,26 @@ pub struct TrashedVideo {
     /// earlier.
     pub kept_until: Timestamp,
     pub project: ProjectId,
+}
+
+/// A deleted comment that can be restored with its replies and drawings.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct TrashedComment {
+    pub id: MarkerId,
+    pub video_id: VideoId,
+    /// Name of the video.
+    pub filename: String,
+    pub project: ProjectId,
+    pub text: String,
+    pub author: String,
+    /// Number of replies.
+    pub replies: u64,
+    pub deleted_at: Timestamp,
+    /// Name of the user, guest or API token; `null` if it is not known.
+    pub deleted_by: Option<String>,
+    /// When it is deleted permanently.
+    pub kept_until: Timestamp,
 }
 
 /// A change that a person or a program made.

@@ -335,6 +335,7 @@ pub fn some_note(pick: u16, twist: u8) -> ReviewCommand {
             is_shared: Since::default(),
         }),
         9 => ReviewCommand::ChangeComment(ChangeComment {
+            is_shared: Since(None),
             comment,
             text,
             previous: Since(None),

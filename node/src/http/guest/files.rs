@@ -58,7 +58,7 @@ pub(super) async fn original(
 ) -> Result<Response, Error> {
     let video = guest.video(&api)?;
     guest.check_download(&api, Download::Original, video)?;
-    if original::begins(&headers) {
+    if original::needs_entry(&api, guest.who(), video, &headers) {
         let note = Command::Note(Only(Note::Original { video }));
         guest.propose(&api, note).await?;
     }

@@ -194,14 +194,18 @@ impl Guest {
             .ok_or_else(|| Error::video_not_found(id))
     }
 
+    pub(super) const fn who(&self) -> Who {
+        Who::Guest {
+            share: self.share.id,
+            guest: self.id,
+        }
+    }
+
     /// Changes something on behalf of the guest: the catalogue checks the link again.
     pub(super) async fn propose(&self, api: &Api, command: Command) -> Result<(), Error> {
         api.guest_changes.check(self)?;
         let by = By {
-            who: Who::Guest {
-                share: self.share.id,
-                guest: self.id,
-            },
+            who: self.who(),
             project: self.share.project,
         };
         api.catalog.propose(Caller::Client(by), command).await?;

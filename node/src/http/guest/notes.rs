@@ -43,7 +43,7 @@ pub(super) async fn create(
         return Err(Error::bad_request("note_is_empty", detail));
     }
     let marker = MarkerId::from_uuid(new_id());
-    let create = ReviewCommand::CreateMarker(CreateMarker {
+    let create = CreateMarker {
         marker,
         video,
         frames,
@@ -52,12 +52,10 @@ pub(super) async fn create(
         author: guest.called(&api, &new.name)?,
         is_shared: Since(true),
         carried: Since(None),
-    });
-    guest.propose(&api, Command::Review(create)).await?;
-    for drawing in new.strokes {
-        let draw = Command::Review(stroke::command(marker, drawing));
-        guest.propose(&api, draw).await?;
-    }
+    };
+    guest
+        .propose(&api, stroke::with_drawings(create, new.strokes))
+        .await?;
     shown(&api, &guest, marker).map(|note| (StatusCode::CREATED, axum::Json(note)))
 }
 
@@ -130,6 +128,7 @@ pub(super) async fn reword(
     let change = ReviewCommand::ChangeComment(ChangeComment {
         comment,
         text: text(&change.text),
+        is_shared: Since(None),
         previous: Since(None),
     });
     guest.propose(&api, Command::Review(change)).await?;

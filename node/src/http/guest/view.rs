@@ -158,8 +158,8 @@ pub(super) fn note(catalog: &Catalog, guest: &Guest, marker: &Marker) -> body::R
         in_timecode: timecode(marker.frames.start),
         out_timecode: timecode(marker.frames.end),
         colour: marker.colour,
-        text: marker.text.clone(),
-        author: marker.author.clone(),
+        text: public_text(catalog, &marker.text),
+        author: public_name(&marker.author, is_guest(*marker.by)),
         is_guest: is_guest(*marker.by),
         is_mine: is_mine(*marker.by),
         created_at: marker.created_at,
@@ -169,8 +169,8 @@ pub(super) fn note(catalog: &Catalog, guest: &Guest, marker: &Marker) -> body::R
         comments: comments
             .map(|comment| body::ReviewComment {
                 id: comment.id,
-                text: comment.text.clone(),
-                author: comment.author.clone(),
+                text: public_text(catalog, &comment.text),
+                author: public_name(&comment.author, is_guest(*comment.by)),
                 is_guest: is_guest(*comment.by),
                 is_mine: is_mine(*comment.by),
                 created_at: comment.created_at,
@@ -188,12 +188,36 @@ pub(super) fn verdicts(
     let verdicts = catalog.verdicts(video).into_iter();
     verdicts
         .map(|verdict| body::ReviewVerdict {
-            name: verdict.name.clone(),
+            name: public_name(
+                &verdict.name,
+                matches!(verdict.reviewer, Reviewer::Guest(_)),
+            ),
             decision: verdict.decision,
             at: verdict.at,
             is_mine: verdict.reviewer == Reviewer::Guest(guest.id),
         })
         .collect()
+}
+
+/// A user without a full name is shown by their sign-in name, which is usually an email address.
+/// Guests get only the part before the `@`.
+fn public_name(name: &str, is_guest: bool) -> String {
+    let local_part = name.split_once('@').filter(|_| !is_guest);
+    local_part.map_or(name, |(local, _)| local).to_owned()
+}
+
+/// Shortens mentions such as `@ana@studio.example` in the same way.
+fn public_text(catalog: &Catalog, text: &str) -> String {
+    let mut text = text.to_owned();
+    if text.matches('@').count() > 1 {
+        for user in catalog.people().filter(|user| user.name.contains('@')) {
+            let mention = format!("@{}", user.name);
+            if text.contains(&mention) {
+                text = text.replace(&mention, &format!("@{}", public_name(&user.name, false)));
+            }
+        }
+    }
+    text
 }
 
 /// The files that the link allows to download, and that are there.

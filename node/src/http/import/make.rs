@@ -2,27 +2,25 @@
 
 use axum::extract::State;
 use catalog::by::Caller;
-use catalog::command::{ChangeClip, CreateClip};
-use catalog::marker::CreateMarker;
+use catalog::command::ChangeClip;
+
 use catalog::people::Act;
-use catalog::review::ReviewCommand;
-use catalog::{Catalog, Command};
+
+use catalog::Command;
 use protocol::clip::Mode;
-use protocol::http::import::{
-    ImportCut, ImportCuts, ImportMarker, ImportOutcome, ImportedClip, ImportedClips,
-};
+use protocol::http::import::{ImportCut, ImportCuts, ImportOutcome, ImportedClip, ImportedClips};
 use protocol::http::problem::Problem;
-use protocol::id::{ClipId, MarkerId, VideoId};
-use protocol::level::Since;
+use protocol::id::ClipId;
+
 use protocol::media::FrameRange;
 
 use super::super::api::Api;
 use super::super::clip::{Source, checked_name};
 use super::super::error::Error;
 use super::super::extract::Json;
-use super::super::idempotency::new_id;
+
 use super::super::rights::Access;
-use super::super::{marker, review};
+use super::plan::Plan;
 
 /// Make subclips of the confirmed cuts of a list
 ///
@@ -73,8 +71,10 @@ async fn one(
         .read(|catalog| access.check(catalog, Act::Edit, video))?;
     let source = Source::of(api, video)?;
     let frames = with_handles(&source, cut, wanted.handles)?;
-    let new_markers = mark(api, caller, video, &source, &cut.markers, false).await?;
+    let mut plan = Plan::default();
+    let new_markers = plan.add_markers(api, video, &source, &cut.markers)?;
     if cut.markers_only {
+        plan.carry_out(api, caller).await?;
         let marker = ImportedClip {
             clip_id: None,
             outcome: ImportOutcome::Marker,
@@ -83,7 +83,8 @@ async fn one(
         return Ok((marker, new_markers));
     }
     let name = cut.name.as_deref().map(checked_name).transpose()?;
-    let (clip, outcome) = clip(api, caller, video, &source, frames, name, wanted.mode).await?;
+    let (clip, outcome) = plan.add_clip(api, video, &source, frames, name, wanted.mode);
+    plan.carry_out(api, caller).await?;
     let reason = if wanted.files {
         render(api, caller, &source, clip, wanted.mode).await?
     } else {
@@ -111,47 +112,6 @@ pub(super) fn with_handles(
         start: frames.start.saturating_sub(handles),
         end: frames.end.saturating_add(handles).min(source.frames()),
     })
-}
-
-/// The subclip that a video has already: that with these frames, and with the name if there is one.
-pub(in crate::http) fn known(
-    catalog: &Catalog,
-    video: VideoId,
-    frames: FrameRange,
-    name: Option<&str>,
-) -> Option<ClipId> {
-    let mut clips = catalog.clips_of_video(video);
-    let known = clips
-        .find(|clip| clip.frames == frames && name.is_none_or(|name| clip.name == name.trim()));
-    known.map(|clip| clip.id)
-}
-
-/// Creates a subclip unless the video has it.
-pub(in crate::http) async fn clip(
-    api: &Api,
-    caller: Caller,
-    video: VideoId,
-    source: &Source,
-    frames: FrameRange,
-    name: Option<String>,
-    mode: Mode,
-) -> Result<(ClipId, ImportOutcome), Error> {
-    let known = api
-        .catalog
-        .read(|catalog| known(catalog, video, frames, name.as_deref()));
-    if let Some(clip) = known {
-        return Ok((clip, ImportOutcome::Known));
-    }
-    let clip = ClipId::from_uuid(new_id());
-    let command = Command::CreateClip(CreateClip {
-        clip,
-        video,
-        name: name.unwrap_or_else(|| source.name_at(frames.start)),
-        frames,
-        mode,
-    });
-    api.catalog.propose(caller, command).await?;
-    Ok((clip, ImportOutcome::New))
 }
 
 /// Renders a subclip to a file, unless it has one. Returns why that is impossible.
@@ -189,45 +149,4 @@ async fn render(
         .propose(caller, Command::RenderClip { clip })
         .await?;
     Ok(None)
-}
-
-/// Creates the markers that the video does not have yet, and returns their number.
-pub(in crate::http) async fn mark(
-    api: &Api,
-    caller: Caller,
-    video: VideoId,
-    source: &Source,
-    markers: &[ImportMarker],
-    is_dry: bool,
-) -> Result<u64, Error> {
-    let mut count = 0;
-    for new in markers {
-        let frames = source.checked(FrameRange {
-            start: new.in_frame,
-            end: new.out_frame,
-        })?;
-        let text = marker::text(&new.text);
-        let is_known = api.catalog.read(|catalog| {
-            let mut markers = catalog.markers_of_video(video);
-            markers.any(|marker| marker.frames.start == frames.start && marker.text == text)
-        });
-        if is_known {
-            continue;
-        }
-        count += 1;
-        if !is_dry {
-            let command = ReviewCommand::CreateMarker(CreateMarker {
-                marker: MarkerId::from_uuid(new_id()),
-                video,
-                frames,
-                colour: new.colour,
-                text,
-                author: new.author.trim().to_owned(),
-                is_shared: Since(false),
-                carried: Since(None),
-            });
-            review::propose(api, caller, command).await?;
-        }
-    }
-    Ok(count)
 }

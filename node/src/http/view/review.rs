@@ -57,7 +57,7 @@ pub(in crate::http) fn marker(catalog: &Catalog, marker: &Marker) -> body::revie
 fn person(by: Option<Writer>) -> Option<PersonId> {
     match by {
         Some(Writer::Person(person)) => Some(person),
-        Some(Writer::Guest(_)) | None => None,
+        Some(Writer::Guest(_) | Writer::Token(_)) | None => None,
     }
 }
 

@@ -273,10 +273,10 @@ impl Service {
             return;
         }
         match catalogue
-            .propose(self.caller, Command::DeleteVideo { video })
+            .propose(self.caller, catalogue.read(|all| all.deletion(video)))
             .await
         {
-            Ok(_) => info!(%path, %video, "deleted the video of an unfinished copy"),
+            Ok(_) => info!(%path, %video, "moved the video of an unfinished copy to the trash"),
             Err(error) => {
                 warn!(%path, %video, %error, "cannot delete the video of an unfinished copy");
             }
