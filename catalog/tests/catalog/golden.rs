@@ -82,7 +82,10 @@ mod webhooks;
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/catalog/golden");
 
 /// Hashes of the files of released levels, the first level first.
-const RELEASED: [&str; 1] = ["4194304f3654592b37cc7f47074527b3a6165d48d70377d2259e8961d796e57d"];
+const RELEASED: [&str; 2] = [
+    "4194304f3654592b37cc7f47074527b3a6165d48d70377d2259e8961d796e57d",
+    "ee48a94cc582bdc01589d8c06ca4f98e14bc7735228233af420410c8c30f3b0e",
+];
 
 fn job_id() -> JobId {
     JobId::derived(at_ms(0), 5, 6)

@@ -80,6 +80,10 @@ impl Golden {
     /// are the hashes of those files, the first level first.
     #[track_caller]
     pub(crate) fn finish(self, released: &[&str]) {
+        assert!(
+            released.len() + 1 >= usize::from(Level::NEWEST.number()),
+            "every level below the newest is released: add the hash of its file"
+        );
         let newest = path(self.folder, Level::NEWEST.number());
         if std::env::var_os("REELMESH_BLESS").is_some() {
             let text = std::fs::read_to_string(&newest).unwrap_or_default();

@@ -16,7 +16,10 @@ use protocol::{card, join, raft, spool};
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/messages/golden");
 
 /// Hashes of the files of released levels, the first level first.
-const RELEASED: [&str; 1] = ["a97d13f527530d5cd16aba7fe86a6d01c85c2526048dac059653b4acce04ceb4"];
+const RELEASED: [&str; 2] = [
+    "a97d13f527530d5cd16aba7fe86a6d01c85c2526048dac059653b4acce04ceb4",
+    "3b25bfbe345d9655253959ef787d4e3c2275a6a64a0e7e9ee0974b82127ef2e9",
+];
 
 fn at(millis: i64) -> Timestamp {
     Timestamp::from_millis(1_795_377_600_000 + millis)
