@@ -28,6 +28,7 @@ pub mod gop;
 mod hardware;
 mod input;
 mod input_check;
+mod input_guard;
 pub mod ladder;
 mod matroska_time;
 pub mod moved_sound;
@@ -185,6 +186,10 @@ fn init_gstreamer() -> Result<(), Failure> {
 /// # Errors
 /// The failure that the parent stores and shows.
 pub fn render(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Output, Failure> {
+    input_guard::run(request.input.as_ref(), || run_task(request, progress))
+}
+
+fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Output, Failure> {
     let output = output::Output::new(&request.output);
     let mut progress = |done, total| progress(Progress { done, total });
     let manifest = match &request.task {

@@ -17,7 +17,6 @@ mod timestamps;
 mod typefind;
 mod web;
 
-use std::fs::File;
 use std::path::Path;
 
 use protocol::failure::Failure;
@@ -116,7 +115,7 @@ fn of_pictures(
     let feed = access.as_ref();
     let feed = feed.map(|access| first_feed(&request.input, access, stream, &timing));
     let first_frame = first_frame(path, container, codec, feed.transpose()?)?;
-    let first_frame = first_frame.map_err(|why| undecodable(path, codec.name, &mxf, why))?;
+    let first_frame = first_frame.map_err(|why| undecodable(codec.name, &mxf, why))?;
     check_dimensions(first_frame.width, first_frame.height)?;
     let lost = access.and_then(|access| lost_frame(path, &access, codec, &stream.caps));
     if let Some(frame) = lost {
@@ -308,11 +307,7 @@ fn first_feed(
 }
 
 /// The failure if no frame can be decoded.
-fn undecodable(path: &Path, codec: &str, mxf: &mxf::Facts, why: String) -> Failure {
-    // The node may have replaced the file by another copy, which this process must not read.
-    if let Err(error) = File::open(path) {
-        return Refusal::Unreadable.with_detail(error.to_string());
-    }
+fn undecodable(codec: &str, mxf: &mxf::Facts, why: String) -> Failure {
     if mxf.is_atom {
         let name = "MXF OP-Atom, in which Avid keeps each track".to_owned();
         return Refusal::UnsupportedContainer { name }.with_detail(why);

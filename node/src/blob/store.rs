@@ -115,8 +115,9 @@ impl Store {
     /// Moves the file at `from`, whose verified hash is `hash`, into the store: synced, made
     /// read-only, renamed. `from` must be on the same file system.
     ///
-    /// Idempotent: if the blob exists, `from` replaces it, since the old file may have been damaged
-    /// since it was last read. Its age for the garbage collector starts again.
+    /// Idempotent: if the blob exists, it is verified, and `from` replaces it only if it is damaged.
+    /// An intact file stays, because a sandboxed worker may open only the inode that it started with.
+    /// Its age for the garbage collector starts again.
     ///
     /// # Errors
     /// The disk fails, or the existing file under this name has a different size and a different
@@ -137,7 +138,7 @@ impl Store {
             fs::create_dir_all(folder).map_err(Error::io("cannot make", folder))?;
             sync_dir(&self.root)?;
         }
-        let entrance = self.entrance();
+        let mut entrance = self.entrance();
         match rename_new(from, &to) {
             Ok(()) => {}
             Err(Errno::EXIST) => {
@@ -151,7 +152,16 @@ impl Store {
                         expected_bytes: size_bytes,
                     });
                 }
-                fs::rename(from, &to).map_err(Error::io("cannot adopt", from))?;
+                // Reading a large file must not hold up other blobs.
+                drop(entrance);
+                let is_intact = self.verify(hash).unwrap_or(false);
+                entrance = self.entrance();
+                // Renewing fails if the garbage collector has removed the blob meanwhile.
+                if is_intact && self.renew(hash).is_ok() {
+                    fs::remove_file(from).map_err(Error::io("cannot remove", from))?;
+                } else {
+                    fs::rename(from, &to).map_err(Error::io("cannot adopt", from))?;
+                }
             }
             Err(errno) => return Err(Error::io("cannot adopt", from)(errno.into())),
         }

@@ -175,6 +175,7 @@ pub(super) fn scan(
         match message.as_deref().map(gst::MessageRef::view) {
             Some(gst::MessageView::Eos(_)) => break,
             Some(gst::MessageView::Error(error)) => {
+                check_readable(error)?;
                 let text = format!("{}: {}", error.error(), error.debug().unwrap_or_default());
                 lock(&shared).error = Some(text);
                 break;
@@ -213,6 +214,20 @@ pub(super) fn scan(
         scan.streams.sort_by_key(|stream| stream.number);
     }
     Ok(scan)
+}
+
+/// Fails if `error` is an I/O error of the source, which says nothing about the file's contents.
+pub(super) fn check_readable(error: &gst::message::Error) -> Result<(), Failure> {
+    let element = error
+        .src()
+        .and_then(|src| src.downcast_ref::<gst::Element>());
+    let is_source =
+        element.is_some_and(|element| element.element_flags().contains(gst::ElementFlags::SOURCE));
+    if is_source && error.error().is::<gst::ResourceError>() {
+        let detail = format!("{}: {}", error.error(), error.debug().unwrap_or_default());
+        return Err(Refusal::Unreadable.with_detail(detail));
+    }
+    Ok(())
 }
 
 /// Pipeline that is stopped when dropped.

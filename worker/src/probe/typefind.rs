@@ -8,7 +8,7 @@ use gst::prelude::*;
 use protocol::failure::Failure;
 
 use super::codec::Container;
-use super::scan::make;
+use super::scan::{check_readable, make};
 use crate::input_check::{Magic, Refusal};
 use crate::original::{Original, set_location};
 
@@ -132,16 +132,30 @@ fn typefind(path: &Path) -> Result<Option<gst::Caps>, Failure> {
     let deadline = Instant::now() + TIMEOUT;
     let bus = pipeline.bus();
     let kinds = [gst::MessageType::AsyncDone, gst::MessageType::Error];
-    while Instant::now() < deadline {
+    let mut message = None;
+    while message.is_none() && Instant::now() < deadline {
         let wait = gst::ClockTime::from_mseconds(100);
-        let message = bus
+        message = bus
             .as_ref()
             .and_then(|bus| bus.timed_pop_filtered(wait, &kinds));
-        if message.is_some() {
-            break;
-        }
     }
     let caps = typefind.property::<Option<gst::Caps>>("caps");
     let _stopped = pipeline.set_state(gst::State::Null);
+    if let Some(gst::MessageView::Error(error)) = message.as_deref().map(gst::MessageRef::view) {
+        check_readable(error)?;
+    }
     Ok(caps)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_that_cannot_be_opened_is_not_reported_as_an_unknown_type() {
+        gst::init().unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let failure = typefind(&dir.path().join("missing")).unwrap_err();
+        assert_eq!(failure.code, "source_unreadable");
+    }
 }

@@ -54,6 +54,22 @@ fn adopting_twice_is_adopting_once() {
 }
 
 #[test]
+fn a_second_copy_replaces_only_a_damaged_blob() {
+    let f = Fixture::new();
+    let adopt = || {
+        let (from, hash) = f.file("copy", b"same");
+        f.store.adopt(&from, &hash).unwrap()
+    };
+    let path = adopt();
+    let in_use = File::open(&path).unwrap();
+    adopt();
+    assert_eq!(in_use.metadata().unwrap().nlink(), 1, "the inode stays");
+    fs::set_permissions(&path, Permissions::from_mode(0o644)).unwrap();
+    fs::write(&path, b"sane").unwrap();
+    assert_eq!(fs::read(adopt()).unwrap(), b"same");
+}
+
+#[test]
 fn a_blob_is_never_overwritten() {
     let f = Fixture::new();
     let (one, hash) = f.file("one", b"first");
