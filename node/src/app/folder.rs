@@ -1,7 +1,8 @@
 //! The data folder: locks it, and keeps programs out that do not know what is written in it.
 
-use std::fs::{self, File, TryLockError};
+use std::fs::{self, DirBuilder, File, Permissions, TryLockError};
 use std::io::{self, Write as _};
+use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -10,6 +11,7 @@ use anyhow::Context;
 use protocol::level::Level;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use serde::{Deserialize, Serialize};
+use tracing::warn;
 
 /// Names the newest level whose records may be in the folder. Missing at the first level.
 const FORMAT: &str = "format.json";
@@ -19,6 +21,11 @@ const FORMAT: &str = "format.json";
 const LOCK: &str = "lock";
 /// The locked file in that folder.
 const HELD: &str = "held";
+
+/// Mode of a folder that only the node's user can enter.
+const PRIVATE: u32 = 0o700;
+/// Subfolders with the catalogue, which contains review links and signing keys.
+const CATALOGUE: [&str; 3] = ["raft", "snap", "replaced"];
 
 /// How long a lock that is held is waited for.
 const FREE_WITHIN: Duration = Duration::from_millis(500);
@@ -57,7 +64,7 @@ impl DataFolder {
     /// [`TooNew`]; the folder is in use, or cannot be written.
     pub(super) fn open(path: &Path) -> anyhow::Result<Self> {
         let unusable = || format!("cannot use the data folder {}", path.display());
-        let path = fs::create_dir_all(path)
+        let path = create(path)
             .and_then(|()| fs::canonicalize(path))
             .with_context(unusable)?;
         let format = read(&path).with_context(unusable)?;
@@ -76,6 +83,7 @@ impl DataFolder {
                     .with_context(|| format!("cannot lock the data folder {}", path.display()));
             }
         }
+        protect(&path);
         Ok(Self {
             path,
             locks: Arc::new(Mutex::new(vec![lock])),
@@ -97,6 +105,32 @@ impl DataFolder {
             locks.push(lock_out_first_level(&self.path)?);
         }
         Ok(())
+    }
+}
+
+/// Creates the folder with mode 0700 unless it exists. Missing parents get the default mode.
+fn create(path: &Path) -> io::Result<()> {
+    if let Some(parent) = path.parent() {
+        fs::create_dir_all(parent)?;
+    }
+    DirBuilder::new().recursive(true).mode(PRIVATE).create(path)
+}
+
+/// Makes the catalogue private in a folder that existed before. The mode of the folder itself stays,
+/// because a web server or a backup job may read `origin` or `blobs` as another user.
+fn protect(path: &Path) {
+    let allows = |path: &Path, bits: u32| {
+        fs::metadata(path).is_ok_and(|found| found.permissions().mode() & bits != 0)
+    };
+    for folder in CATALOGUE.map(|name| path.join(name)) {
+        if allows(&folder, 0o077)
+            && let Err(error) = fs::set_permissions(&folder, Permissions::from_mode(PRIVATE))
+        {
+            warn!(folder = %folder.display(), %error, "cannot hide the catalogue from other users");
+        }
+    }
+    if allows(path, 0o007) {
+        warn!(folder = %path.display(), "all users of this machine can read the media in the data folder; run chmod o-rwx on it to prevent that");
     }
 }
 
@@ -190,6 +224,30 @@ mod tests {
         folder.support(Level::new(2)).unwrap();
         drop(folder);
         assert!(DataFolder::open(dir.path()).is_ok());
+    }
+
+    fn mode(path: &Path) -> u32 {
+        fs::metadata(path).unwrap().permissions().mode() & 0o777
+    }
+
+    #[test]
+    fn a_new_folder_is_private() {
+        let dir = tempfile::tempdir().unwrap();
+        let folder = DataFolder::open(&dir.path().join("missing/data")).unwrap();
+        assert_eq!(mode(folder.path()), 0o700);
+    }
+
+    #[test]
+    fn an_existing_folder_keeps_its_mode_but_its_catalogue_becomes_private() {
+        let dir = tempfile::tempdir().unwrap();
+        let folders = ["", "origin", "raft", "snap", "replaced"].map(|name| dir.path().join(name));
+        for folder in &folders {
+            fs::create_dir_all(folder).unwrap();
+            fs::set_permissions(folder, Permissions::from_mode(0o755)).unwrap();
+        }
+        DataFolder::open(dir.path()).unwrap();
+        let modes = folders.map(|folder| mode(&folder));
+        assert_eq!(modes, [0o755, 0o755, 0o700, 0o700, 0o700]);
     }
 
     #[test]
