@@ -35,7 +35,7 @@ const ENTRY_MAX_COMMANDS: usize = 512;
 /// Commands that wait for an entry; further proposers block until the queue has space.
 pub(super) const QUEUE: usize = 4096;
 /// Time for the local replica to apply an entry; normally it is one heartbeat behind the leader.
-const APPLIED_WITHIN: Duration = Duration::from_secs(2);
+pub(super) const APPLIED_WITHIN: Duration = Duration::from_secs(5);
 /// Longest delay between two attempts while no leader is known.
 const RETRY_MAX: Duration = Duration::from_millis(20);
 /// How long a proposal waits for a leader. A new leader cannot propose before its lease is
@@ -152,6 +152,13 @@ fn share_out(shares: Shares, committed: Committed) {
     }
 }
 
+/// Sends `error` to all proposers.
+fn fail(shares: Shares, error: &Error) {
+    for (_, reply) in shares {
+        drop(reply.send(Err(error.for_another())));
+    }
+}
+
 pub(super) struct Batcher {
     pub(super) raft: Raft,
     pub(super) replica: Arc<Replica>,
@@ -191,17 +198,13 @@ impl Batcher {
             expected = asked + waiting.len() + queue.len();
             match committed {
                 Ok(committed) => self.send_replies(shares, committed),
-                Err(error) => {
-                    for (_, reply) in shares {
-                        drop(reply.send(Err(error.for_another())));
-                    }
-                }
+                Err(error) => fail(shares, &error),
             }
         }
     }
 
     /// Sends the replies once the local replica has applied the entry, because the proposer usually
-    /// reads the result next. If the replica lags far behind, the replies are sent anyway.
+    /// reads the result next. If the replica lags far behind, the outcome is reported as unknown.
     fn send_replies(&self, shares: Shares, committed: Committed) {
         let mut changes = self.replica.changes();
         let index = committed.index;
@@ -211,8 +214,11 @@ impl Batcher {
         // In a task of its own, so that the next entry need not wait.
         tokio::spawn(async move {
             let seen = changes.wait_for(|applied| *applied >= index);
-            drop(timeout(APPLIED_WITHIN, seen).await);
-            share_out(shares, committed);
+            if matches!(timeout(APPLIED_WITHIN, seen).await, Ok(Ok(_))) {
+                share_out(shares, committed);
+            } else {
+                fail(shares, &Error::Timeout);
+            }
         });
     }
 

@@ -19,7 +19,7 @@ use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::debug;
 
-use super::batcher::{self, Committed, LEADER_WITHIN};
+use super::batcher::{self, APPLIED_WITHIN, Committed, LEADER_WITHIN};
 use super::clock::Clocks;
 use super::error::Error;
 use super::machine::Replica;
@@ -34,8 +34,6 @@ use super::{COMMIT_WITHIN, Clock};
 const LATE_MAX: Duration = Duration::from_secs(1);
 /// Time until another node is asked.
 const RETRY: Duration = Duration::from_millis(100);
-/// Time until this worker sees a change of its own.
-const SEEN_WITHIN: Duration = Duration::from_secs(2);
 /// Shortest and longest pause between attempts to reach the leader.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(200));
 
@@ -247,7 +245,7 @@ impl Remote {
             })
         };
         let Committed { index, replies } = self.lead(replica, forward).await?;
-        self.see(replica, index).await;
+        self.see(replica, index).await?;
         Ok(replies)
     }
 
@@ -266,11 +264,7 @@ impl Remote {
             })
         };
         let index = self.lead(replica, read).await?;
-        if self.see(replica, index).await {
-            Ok(())
-        } else {
-            Err(Error::Timeout)
-        }
+        self.see(replica, index).await
     }
 
     /// Asks the leader, and the next one if it has changed.
@@ -319,11 +313,11 @@ impl Remote {
         }
     }
 
-    /// Waits until this worker has seen the entry `index`; `false` if that takes too long.
-    async fn see(&self, replica: &Replica, index: u64) -> bool {
+    /// Waits until this worker has seen the entry `index`; [`Error::Timeout`] if that takes too long.
+    async fn see(&self, replica: &Replica, index: u64) -> Result<(), Error> {
         let mut changes = replica.changes();
         if *changes.borrow_and_update() >= index {
-            return true;
+            return Ok(());
         }
         {
             let mut state = self.state();
@@ -331,7 +325,10 @@ impl Remote {
         }
         self.hurry.notify_one();
         let seen = changes.wait_for(|seen| *seen >= index);
-        matches!(timeout(SEEN_WITHIN, seen).await, Ok(Ok(_)))
+        match timeout(APPLIED_WITHIN, seen).await {
+            Ok(Ok(_)) => Ok(()),
+            _ => Err(Error::Timeout),
+        }
     }
 }
 

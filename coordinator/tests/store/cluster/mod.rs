@@ -35,6 +35,8 @@ struct Net {
     nodes: Mutex<BTreeMap<NodeId, Handle>>,
     /// Blocked links, as sender and receiver.
     cut: Mutex<BTreeSet<(NodeId, NodeId)>>,
+    /// A node that receives no requests, and so no log entries; its own requests are answered.
+    deaf: Mutex<Option<NodeId>>,
     /// Every n-th request and every n-th answer is lost; 0: none.
     lose_every: AtomicU64,
     sent: AtomicU64,
@@ -104,7 +106,8 @@ impl Network for Wire {
             let Some(target) = target else {
                 return Err(CallError::Unreachable("nobody there".to_owned()));
             };
-            if net.is_cut(from, peer.node) || net.loses() {
+            let is_deaf = *net.deaf.lock().expect("no panic") == Some(peer.node);
+            if is_deaf || net.is_cut(from, peer.node) || net.loses() {
                 return Err(lost());
             }
             let kind = request.kind;
@@ -416,6 +419,19 @@ async fn an_isolated_leader_acknowledges_nothing_and_catches_up_later() {
     if outcome.is_ok() {
         has_all(&other, &BTreeSet::from([666])).await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_write_that_the_local_replica_does_not_show_has_an_unknown_outcome() {
+    let mut cluster = Cluster::new(10_000, PATIENT).await;
+    cluster.start(2).await;
+    cluster.add_learner(2).await;
+    let (leader, learner) = (cluster.at(1), cluster.at(2));
+    insist(&learner, 10).await;
+    *cluster.net.deaf.lock().expect("no panic") = Some(NodeId(2));
+    let outcome = learner.propose(announce(20)).await;
+    assert!(ids(&leader).contains(&20) && !ids(&learner).contains(&20));
+    assert!(matches!(outcome, Err(Error::Timeout)), "{outcome:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
