@@ -36,10 +36,10 @@ export const mustWaitFor = async (node, older) => {
   return said.trim();
 };
 
-/** Raises the level while a random node is killed. Returns the new level. */
+/** Raises the format level to the newest while a random node is killed. Returns the new level. */
 export const raiseAndKill = async (cluster, restarts) => {
   const [first] = cluster.nodes;
-  const { next } = await until("the next level is possible", async () => {
+  await until("the next level is possible", async () => {
     const said = await levelAt(first);
     return said.next !== null && said.waits_for.length === 0 && said;
   });
@@ -48,13 +48,13 @@ export const raiseAndKill = async (cluster, restarts) => {
   let last;
   const isRaised = async () => {
     const levels = await Promise.all(cluster.nodes.map((node) => levelAt(node).catch(() => null)));
-    if (levels.every((said) => said?.level === next)) return true;
+    if (levels.every((said) => said?.next === null)) return true;
     // The killed node may have been the one that was asked, or the one that the raise waits for.
-    if (!levels.some((said) => said?.level === next)) last = await raise(cluster.nodes.find((node) => node !== victim));
+    if (!levels.some((said) => said?.next === null)) last = await raise(cluster.nodes.find((node) => node !== victim));
     return false;
   };
-  await Promise.all([killed, until(() => `level ${next} begins at all nodes: ${last?.said}`, isRaised, 60, 100)]);
-  return next;
+  await Promise.all([killed, until(() => `the newest level begins at all nodes: ${last?.said}`, isRaised, 60, 100)]);
+  return (await levelAt(first)).level;
 };
 
 /** Hashes of all files of a stopped node, but for `lock`. */

@@ -1,7 +1,7 @@
-// One whole upgrade: forth, back, forth again with kills, and to the next level.
+// One whole upgrade: forth, back, forth again with kills, and to the newest format level.
 
 import assert from "node:assert/strict";
-import { copyFile, readdir, readFile, writeFile } from "node:fs/promises";
+import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { seeded } from "../common/chance.mjs";
 import { freeBox, sha256 } from "../common/files.mjs";
@@ -65,6 +65,7 @@ export class Round {
     const gapMs = this.player.longest;
     const level = await this.#forthWithKills();
     const levels = level === undefined ? undefined : await this.#raise();
+    if (levels && this.asksByOlder) await this.#olderCommands();
     await this.#restore(this.program, this.older);
     await this.#restore(this.older, this.program);
     this.say("each program restores the older one's backup, and sends the other a snapshot");
@@ -173,9 +174,13 @@ export class Round {
   /** All that the older command line offers, at nodes of the newer program. */
   async #olderCommands() {
     const { folder, config, nodes } = this.cluster;
-    const name = "older commands.mp4";
-    await copyFile(this.clip, join(folder, name));
-    for (const { url } of nodes) {
+    const { level } = await levelAt(nodes[0]);
+    const help = (await run(this.older, ["--help"])).stdout;
+    for (const { url, name: node } of nodes) {
+      // Unique names and contents, because deleted videos stay in the trash.
+      const label = `${node} level ${level}`;
+      const name = `older commands ${label}.mp4`;
+      await writeFile(join(folder, name), Buffer.concat([await readFile(this.clip), freeBox(Buffer.from(name))]));
       const command = (...words) => run(this.older, [...words, "--to", url], { timeout: 180_000 });
       await command("upload", "--wait", join(folder, name));
       for (const words of [
@@ -197,8 +202,23 @@ export class Round {
       ]) {
         await command(...words);
       }
+      // Commands that the first release does not have.
+      const later = [
+        ["trash"],
+        ["trash", "restore", name],
+        ["download", name, "-o", join(folder, `${label}.zip`)],
+        ["proxy", "presets"],
+        ["projects", "ls"],
+        ["people", "ls"],
+        ["rules", "ls"],
+        ["webhooks", "ls"],
+        ["share", "ls"],
+        ["trail"],
+        ["rm", "--forever", name],
+      ];
+      if (help.includes("  trash ")) for (const words of later) await command(...words);
     }
-    this.say("the older command line gets all it asks for, from each node");
+    this.say(`the older CLI works with each node at format level ${level}`);
   }
 
   /** Notes what is acknowledged, and backs it up with the older program. */

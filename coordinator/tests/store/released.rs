@@ -11,9 +11,18 @@ use super::options;
 
 #[tokio::test]
 async fn the_log_of_464a10b_gives_the_same_catalogue() {
+    replay("464a10b").await;
+}
+
+#[tokio::test]
+async fn the_log_of_f5b1a520_gives_the_same_catalogue() {
+    replay("f5b1a520").await;
+}
+
+async fn replay(commit: &str) {
     let dir = TempDir::new().expect("a folder");
-    let archive =
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/released/464a10b/log.tar.xz");
+    let releases = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/released");
+    let archive = releases.join(commit).join("log.tar.xz");
     let unpacked = Command::new("tar")
         .arg("-xJf")
         .arg(archive)

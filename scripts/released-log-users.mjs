@@ -1,0 +1,101 @@
+// Records the Raft log of a release whose data folder has users and projects. The log of that folder is extended with
+// requests whose rules are likely to change: moves, locks, sealed projects, the trash, cards and comments.
+//
+//     node scripts/released-log-users.mjs PROGRAM FOLDER
+//
+// Reads FOLDER/data.tar.xz, and writes FOLDER/log.tar.xz with `raft/`, `snap/` and `backup`.
+
+import assert from "node:assert/strict";
+import { readFile, readdir, stat } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { readArguments } from "./common/arguments.mjs";
+import { run } from "./common/process.mjs";
+import { until } from "./common/wait.mjs";
+import { bearer, nodeOver, send, signIn, unpack } from "./released/fixture.mjs";
+import { indexOfBackup } from "./upgrade/catalogues.mjs";
+import { lastEntry } from "./upgrade/journal.mjs";
+
+const [, program, folder] = readArguments("released-log-users.mjs PROGRAM FOLDER");
+const { work, json } = await unpack(folder);
+const [notes, { admin }, hidden] = [await json("notes.json"), await json("snapshot.json"), await json("hidden.json")];
+const node = await nodeOver(program, folder, work, join(work, "data"));
+await node.start();
+
+/** Returns a function that sends requests with `headers`. Refusals are printed, since the log should have some too. */
+const as = (headers) => async (method, path, body) => {
+  const answer = await send(node, headers, method, path, body);
+  const text = await answer.text();
+  if (!answer.ok) console.log(`refused: ${method} ${path}: ${answer.status} ${text}`);
+  return text && JSON.parse(text);
+};
+const user = async (name) => as(await signIn(node, notes, name));
+const [ana, max, eve] = [await user("ana"), await user("max"), await user("eve")];
+const [guest, token] = [as({ cookie: notes.link.guest_cookie }), as(bearer(notes.tokens["coast editor"]))];
+const video = (name) => admin.videos.find(({ filename }) => filename === name).id;
+const project = (name) => admin.projects.items.find((each) => each.name === name).id;
+const person = (name) => admin.people.items.find((each) => each.name === `${name}@studio.example`).id;
+const [library, coast, sealed] = [project("Library"), project("Coast"), hidden.video.sealed.video.project];
+const [older, newer] = [video("cut_v1.mov"), video("cut_v2.mov")];
+
+// Comments of guests and API tokens, and large drawings.
+const note = await guest("POST", `${notes.link.path}/videos/${newer}/notes`, {
+  in_frame: 1,
+  name: "Gus",
+  text: "Dark",
+});
+await eve("POST", `markers/${note.id}/comments`, { text: "Internal reply" });
+await guest("DELETE", `${notes.link.path}/notes/${note.id}`);
+await max("PATCH", `markers/${notes.link.guest_note}`, { text: "Rewritten by the team" });
+const own = await token("POST", `videos/${newer}/markers`, { in_frame: 2, text: "By a token" });
+await token("PATCH", `markers/${own.id}`, { text: "Edited by the token" });
+await token("DELETE", `markers/${own.id}`);
+const points = Array.from({ length: 1000 }, (_, at) => [at, at]);
+for (let frame = 0; frame < 10; frame += 1) {
+  const { id } = await eve("POST", `videos/${older}/markers`, { in_frame: frame, text: "Drawn" });
+  for (let count = 0; count < 8; count += 1) await eve("POST", `markers/${id}/strokes`, { shape: "pen", points });
+}
+
+// Moves of a stacked video that is in a bin and a review link, and of a locked one.
+const bin = await ana("POST", "bins", { name: "Selects for the move", project: coast });
+await ana("POST", "labels", { videos: [older, newer], add_bins: [bin.id] });
+await ana("POST", `projects/${library}/videos`, { videos: [newer] });
+await ana("POST", `projects/${coast}/videos`, { videos: [newer] });
+await ana("DELETE", `videos/${video("12A-003.wav")}`);
+await ana("POST", `projects/${library}/videos`, { videos: [video("C0007.mov")] });
+await ana("DELETE", `videos/${video("C0007.mov")}`);
+await ana("DELETE", `trash/${video("C0007.mov")}`);
+
+// The trash, and a card in a locked project.
+await ana("DELETE", `videos/${video("interview.mov")}`);
+await ana("POST", `videos/${video("interview.mov")}/restore`);
+await ana("POST", `videos/${hidden.video.deleted.video.id}/restore`);
+await ana("PATCH", `projects/${library}`, { locked_until: "2040-01-01T00:00:00Z" });
+await ana("DELETE", `cards/${admin.cards[0].id}`);
+
+// Closed and sealed projects, and settings for all projects.
+await ana("POST", "rules", { name: "For all", filter: { tags: "unused" }, preset: "dailies" });
+await max("PATCH", `projects/${sealed}`, { is_closed: true });
+await ana("PATCH", `projects/${sealed}`, { is_closed: false, is_sealed: false });
+await ana("PATCH", `projects/${project("Archive")}`, { is_closed: false });
+await ana("DELETE", `projects/${(await ana("POST", "projects", { name: "Empty" })).id}`);
+await ana("PUT", "presets/unused", { codec: "prores_proxy" });
+
+// Users who have comments and review links leave.
+await ana("PATCH", `people/${person("rita")}`, { is_disabled: true });
+await ana("DELETE", `people/${person("eve")}`);
+await ana("DELETE", `groups/${admin.groups.items[0].id}`);
+
+const journal = join(node.data, "raft", "journal");
+const backup = join(node.folder, "backup");
+await until("no job is running", async () => (await ana("GET", "jobs?state=running")).items.length === 0, 120);
+node.command(["backup", backup]);
+await node.kill();
+assert.deepEqual(await readdir(join(node.data, "snap")), await readdir(join(work, "data", "snap")), "no new snapshot");
+const index = await lastEntry(journal);
+assert.equal(indexOfBackup(await readFile(backup)), index, "the backup is at the log's last entry");
+
+const packed = resolve(folder, "log.tar.xz");
+const parts = ["-C", node.data, "raft", "snap", "-C", node.folder, "backup"];
+await run("tar", ["--owner=0", "--group=0", "--sort=name", "-cJf", packed, ...parts]);
+console.log(`released-log-users: ${index} entries, ${(await stat(packed)).size} bytes`);
+await node.remove();

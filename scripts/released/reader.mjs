@@ -1,0 +1,222 @@
+// Reads a node's API in the structure of a release's snapshot, and compares the two.
+
+import assert from "node:assert/strict";
+import { sha256 } from "../common/files.mjs";
+import { pause } from "../common/wait.mjs";
+
+/** Texts for users, and values that depend on the time or the machine. */
+const MAY_DIFFER = new Set(["made_by", "how", "at_work", "load", "sole_originals", "free_bytes", "last_at"]);
+
+/** The path of an item by the name of its collection in a snapshot. */
+const ITEM_PATHS = {
+  card: (id) => `cards/${id}`,
+  project: (id) => `projects/${id}`,
+  share: (id) => `shares/${id}`,
+  webhook: (id) => `webhooks/${id}/deliveries`,
+};
+
+/** Snapshots have URLs without their playback grants. */
+export const withoutGrants = (text) => text.replaceAll(/\/hls\/s\/[^/]+\//g, "/hls/");
+
+/** Lists what is missing or different in `now` compared with `then`; additional fields are allowed. */
+function* differences(then, now, path = "") {
+  if (Array.isArray(then) && Array.isArray(now)) {
+    if (then.length !== now.length) yield `${path}: ${then.length} entries were ${now.length}`;
+    for (const [at, entry] of then.entries()) yield* differences(entry, now[at], `${path}[${at}]`);
+  } else if (then !== null && typeof then === "object" && now !== null && typeof now === "object") {
+    for (const [key, value] of Object.entries(then)) {
+      if (!MAY_DIFFER.has(key)) yield* differences(value, now[key], `${path}.${key}`);
+    }
+  } else if (then !== (typeof now === "string" ? withoutGrants(now) : now)) {
+    yield `${path}: ${JSON.stringify(then)} has become ${JSON.stringify(now)}`;
+  }
+}
+
+/** Parses CSV into objects, with the names in its first line. */
+function rows(text) {
+  const cells = [...text.replace(/^\uFEFF/, "").matchAll(/("(?:[^"]|"")*"|[^,\r\n]*)(,|\r?\n|$)/g)];
+  const lines = [[]];
+  for (const [, cell, end] of cells) {
+    lines.at(-1).push(cell.startsWith('"') ? cell.slice(1, -1).replaceAll('""', '"') : cell);
+    if (end !== ",") lines.push([]);
+  }
+  const [names, ...values] = lines.filter((line) => line.length > 1);
+  return values.map((line) => Object.fromEntries(names.map((name, at) => [name, line[at]])));
+}
+
+/** Reads everything from a node that the snapshot of a release has, in the same structure. */
+export class Reader {
+  /** The prefix with the playback grant, by video. */
+  #grants = new Map();
+
+  /** `headers` authenticate the requests. */
+  constructor(url, headers = {}) {
+    this.url = url;
+    this.headers = headers;
+  }
+
+  async bytes(path) {
+    const url = new URL(path, this.url);
+    const grant = this.#grants.get(/^\/hls\/([^/]+)/.exec(url.pathname)?.[1]);
+    if (grant) url.pathname = url.pathname.replace("/hls/", grant);
+    const answer = await fetch(url, { headers: this.headers });
+    const bytes = Buffer.from(await answer.arrayBuffer());
+    if (answer.ok) return bytes;
+    return { refused: answer.status, code: JSON.parse(bytes.toString()).code };
+  }
+
+  async json(path) {
+    const bytes = await this.bytes(path);
+    if (!Buffer.isBuffer(bytes)) return bytes;
+    const text = bytes.toString();
+    for (const [, grant, video] of text.matchAll(/(\/hls\/s\/[^/]+\/)([0-9a-f-]{36})/g)) this.#grants.set(video, grant);
+    // Snapshots have review links without the address of the node.
+    return JSON.parse(text.replaceAll(`${this.url}/r/`, "/r/"));
+  }
+
+  async hash(path) {
+    const bytes = await this.bytes(path);
+    return Buffer.isBuffer(bytes) ? sha256(bytes) : bytes;
+  }
+
+  /** The files in a playlist, by their hashes. */
+  async playlist(path, then) {
+    const text = (await this.bytes(path)).toString();
+    const files = {};
+    for (const name of Object.keys(then.files)) {
+      const found = text.includes(name) ? await this.hash(new URL(name, new URL(path, this.url))) : "not in the list";
+      files[name] = found;
+    }
+    return { ended: text.includes("#EXT-X-ENDLIST") || !text.includes("#EXTINF"), files };
+  }
+
+  async playlists(then) {
+    const found = {};
+    for (const [path, list] of Object.entries(then)) found[path] = await this.playlist(path, list);
+    return found;
+  }
+
+  /** Reels made up from long file names were not unique before, so they are not compared. */
+  async exports(id, then) {
+    const found = {};
+    for (const format of Object.keys(then)) {
+      const text = await this.bytes(`/api/v1/videos/${id}/export?format=${format}`);
+      if (!Buffer.isBuffer(text)) found[format] = text.code;
+      else if (format === "csv") {
+        found.csv = rows(text.toString()).map((row, at) => ({ ...row, reel: then.csv[at]?.reel }));
+      } else if (format === "edl") {
+        const events = text
+          .toString()
+          .split(/\r?\n/)
+          .filter((line) => /^\d{3} /.test(line));
+        found.edl = events.map((line, at) => line.trim().split(/\s+/).with(1, then.edl[at]?.[1]));
+      } else found[format] = "there";
+    }
+    return found;
+  }
+
+  async video(id, then) {
+    const at = `/api/v1/videos/${id}`;
+    const video = await this.json(at);
+    const found = { video };
+    if (this.headers.cookie) {
+      const grant = await fetch(new URL(`${at}/grant`, this.url), { method: "POST", headers: this.headers });
+      this.#grants.set(id, (await grant.json()).prefix);
+    }
+    const parts = [
+      "markers",
+      "probe",
+      "probe/raw",
+      "probe/frames",
+      "proxies",
+      "people",
+      "reviewers",
+      "verdicts",
+      "versions",
+    ];
+    for (const part of parts) {
+      if (part in then) found[part] = await this.json(`${at}/${part}`);
+    }
+    if (then.original) found.original = await this.hash(`${at}/original`);
+    if (String(then.original).startsWith("status ")) found.original = `status ${found.original.refused}`;
+    if (then.exports) found.exports = await this.exports(id, then.exports);
+    if (then.hls) found.hls = await this.playlists(then.hls);
+    if (then.mhl) {
+      const text = (await this.bytes(`${at}/original.mhl?hash=md5`)).toString();
+      found.mhl = then.mhl.map((hash) => (text.includes(hash) ? hash : text));
+    }
+    for (const index of ["sprites_url", "peaks_url"]) {
+      if (then[index]) found[index] = await this.json(video[index]);
+    }
+    if (then.sheets) {
+      const urls = found.sprites_url.sheets.map((sheet) => new URL(sheet.url, new URL(video.sprites_url, this.url)));
+      found.sheets = await Promise.all(urls.map((url) => this.hash(url)));
+    }
+    if (then.stills) {
+      found.stills = {};
+      for (const still of video.thumbnails) {
+        found.stills[still.size] = [await this.hash(still.url), await this.hash(still.webp_url)];
+      }
+    }
+    if (then.clips) {
+      found.clips = {};
+      for (const [clip, was] of Object.entries(then.clips)) {
+        const one = { clip: await this.json(`/api/v1/clips/${clip}`) };
+        if (was.hls) one.hls = await this.playlists(was.hls);
+        if (was.file) one.file = await this.hash(`/api/v1/clips/${clip}/download`);
+        found.clips[clip] = one;
+      }
+    }
+    if (then.proxy) {
+      found.proxy = {};
+      for (const [proxy, was] of Object.entries(then.proxy)) {
+        const one = { proxy: await this.json(`/api/v1/proxies/${proxy}`) };
+        if (was.file) one.file = await this.hash(`/api/v1/proxies/${proxy}/download`);
+        if (was.report) one.report = await this.json(`/api/v1/proxies/${proxy}/report`);
+        found.proxy[proxy] = one;
+      }
+    }
+    return found;
+  }
+
+  async #names(query) {
+    return (await this.json(`/api/v1/videos?limit=200&${query}`)).items.map(({ filename }) => filename);
+  }
+
+  async everything(then) {
+    const found = {};
+    for (const [part, was] of Object.entries(then)) {
+      if (part === "video") found.video = await mapEntries(was, (id, one) => this.video(id, one));
+      else if (part === "lut") found.lut = await mapEntries(was, (hash) => this.hash(`/api/v1/luts/${hash}`));
+      else if (part === "found") found.found = await mapEntries(was, (query) => this.#names(query));
+      else if (part === "newest") {
+        found.newest = (await this.json("/api/v1/videos?limit=200&versions=newest")).items.map(({ id }) => id);
+      } else if (part in ITEM_PATHS) {
+        found[part] = await mapEntries(was, (id) => this.json(`/api/v1/${ITEM_PATHS[part](id)}`));
+      } else {
+        const list = await this.json(`/api/v1/${part}${["videos", "jobs"].includes(part) ? "?limit=200" : ""}`);
+        // Lists in the snapshot are without the page around them.
+        found[part] = Array.isArray(was) && !Array.isArray(list) ? (list.items ?? list.keys) : list;
+      }
+    }
+    return found;
+  }
+}
+
+/** Replaces each value of `object` by the result of `read`. */
+export async function mapEntries(object, read) {
+  const found = {};
+  for (const [key, value] of Object.entries(object)) found[key] = await read(key, value);
+  return found;
+}
+
+/** Waits until the result of `read` matches `then`; fails with all differences. */
+export async function holds(what, then, read) {
+  let left;
+  for (let attempt = 0, end = Date.now() + 10_000; attempt < 2 || Date.now() < end; attempt += 1) {
+    left = [...differences(then, await read(then))];
+    if (left.length === 0) return;
+    await pause(500);
+  }
+  assert.fail(`${what}:\n${left.slice(0, 40).join("\n")}\n${left.length} differences`);
+}
