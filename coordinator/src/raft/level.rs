@@ -36,6 +36,15 @@ const APPLIED_WITHIN: Duration = Duration::from_secs(2);
 /// Time in which a new cluster begins the newest level by itself.
 const NEW_WITHIN: Duration = Duration::from_secs(8);
 
+/// Whether the cluster has no videos, uploads or users yet. It then has no reason to roll back, and
+/// raises its format level without a delay.
+pub fn is_unused(catalog: &Catalog) -> bool {
+    catalog.videos().next().is_none()
+        && catalog.trash().next().is_none()
+        && catalog.uploads().next().is_none()
+        && !catalog.has_people()
+}
+
 impl Handle {
     /// The level of the cluster, as far as this node has applied the log.
     pub fn level(&self) -> Level {
@@ -75,7 +84,9 @@ impl Handle {
             if self.is_leader() {
                 return lead(self, consensus, to).await;
             }
-            self.ask_leader(consensus, Kind::RaiseLevel, &to).await
+            self.ask_leader(consensus, Kind::RaiseLevel, &to).await?;
+            // The caller may go on to the next level, which it reads from this replica.
+            self.linearize().await
         })
     }
 
@@ -88,10 +99,9 @@ impl Handle {
     /// refused. `false` if it does not begin.
     pub(super) async fn begins_soon(&self, needed: Level) -> bool {
         let is_new = self.read(|catalog| {
-            let has_data = catalog.videos().next().is_some() || catalog.uploads().next().is_some();
             // The first node may propose its settings before it has announced itself.
             let is_unannounced = catalog.members().next().is_none();
-            !has_data && (is_unannounced || catalog.supports_since(needed).is_some())
+            is_unused(catalog) && (is_unannounced || catalog.supports_since(needed).is_some())
         });
         let mut changes = self.changes();
         let begun = changes.wait_for(|_| self.level() >= needed);

@@ -77,7 +77,7 @@ pub use clock::ClockOff;
 pub use disk::{Disk, Durability};
 pub use error::{Error, OpenError};
 pub use handle::Handle;
-pub use level::Promise;
+pub use level::{Promise, is_unused};
 pub use log_store::LogStore;
 pub use machine::Machine;
 pub use membership::{Change, Member, Refusal};

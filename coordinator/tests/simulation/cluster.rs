@@ -187,7 +187,7 @@ impl Cluster {
         address.clone_into(&mut machine.address);
     }
 
-    /// Whether machines may start with the program of the first level from now on.
+    /// Whether machines may start with a released version from now on.
     pub fn mix_programs(&self, is_mixed: bool) {
         self.state().has_old_programs = is_mixed;
     }
@@ -247,7 +247,12 @@ impl Cluster {
             copy_files(&before.join("snap"), &dir.join("snap"));
             let clock = self.clock(&machine.off_ms);
             let is_old = has_old_programs && self.shared.chance(|c| c.happens(500));
-            let own = if is_old { Level::FIRST } else { Level::NEWEST };
+            let own = if is_old {
+                self.shared
+                    .chance(|c| *c.one_of(&[Level::FIRST, Level::SECOND]))
+            } else {
+                Level::NEWEST
+            };
             machine.newest = own.max(Level::new(machine.promised.load(Ordering::Relaxed)));
             let promised = Arc::clone(&machine.promised);
             let options = Options {
@@ -256,7 +261,7 @@ impl Cluster {
                     newest: machine.newest,
                 },
                 promise: Arc::new(move |level| {
-                    promised.store(level.number(), Ordering::Relaxed);
+                    promised.fetch_max(level.number(), Ordering::Relaxed);
                     Ok(())
                 }),
                 address: machine.address.clone(),

@@ -272,7 +272,6 @@ async fn anything(cluster: &Cluster, history: &History) {
 
 /// Tries all the time to raise the level, which must succeed in the end and stop no node.
 async fn upgrade(cluster: &Cluster, history: &History, asks: bool) {
-    let next = Level::FIRST.next();
     cluster.mix_programs(true);
     for id in cluster.ids() {
         cluster.kill(id);
@@ -291,6 +290,7 @@ async fn upgrade(cluster: &Cluster, history: &History, asks: bool) {
             let Some(contact) = raising.contact(node) else {
                 continue;
             };
+            let next = contact.handle.level().next().min(Level::NEWEST);
             let nodes = raising.ids().into_iter().collect();
             let raise = async {
                 if asks {
@@ -308,7 +308,7 @@ async fn upgrade(cluster: &Cluster, history: &History, asks: bool) {
     cluster.upgrade().await;
     let is_raised = || {
         let mut contacts = cluster.ids().into_iter().map(|id| cluster.contact(id));
-        contacts.all(|contact| contact.is_some_and(|c| c.handle.level() == next))
+        contacts.all(|contact| contact.is_some_and(|c| c.handle.level() == Level::NEWEST))
     };
     let raised = async {
         while !is_raised() {
@@ -323,16 +323,16 @@ async fn upgrade(cluster: &Cluster, history: &History, asks: bool) {
     write(cluster, &leader_of(cluster).await, 0, 7, history).await;
 }
 
+/// Raises the format level to the newest.
 async fn raise_level(cluster: &Cluster) {
-    let next = Level::FIRST.next();
-    while leader_of(cluster)
-        .await
-        .handle
-        .raise_level(next)
-        .await
-        .is_err()
-    {
-        sleep(Duration::from_millis(100)).await;
+    loop {
+        let leader = leader_of(cluster).await.handle;
+        if leader.level() == Level::NEWEST {
+            return;
+        }
+        if leader.raise_level(leader.level().next()).await.is_err() {
+            sleep(Duration::from_millis(100)).await;
+        }
     }
 }
 

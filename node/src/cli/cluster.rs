@@ -24,7 +24,7 @@ pub(crate) enum Cluster {
     /// Recover from the permanent loss of most nodes. This node becomes the first of a new cluster
     /// and keeps all its data. Stop it first.
     Recover(recover::Args),
-    /// Begin the next level after an upgrade: from then on, nodes cannot go back to an older
+    /// Raise the format level to the newest that all nodes support: from then on, nodes cannot go back to an older
     /// version. Happens by itself an hour after the last node was upgraded.
     Raise,
 }
@@ -78,11 +78,23 @@ pub(crate) fn init(shared: &Shared, args: &machine::Args) -> Result<(), Error> {
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) async fn raise(shared: &Shared) -> Result<(), Error> {
     let client = Client::new(shared)?;
-    let before: ClusterLevel = client.fetch("/cluster/level", &[]).await?;
-    let after = match before.next {
-        Some(_) => client.post_json("/cluster/level", &()).await?,
-        None => before,
-    };
+    let mut after: ClusterLevel = client.fetch("/cluster/level", &[]).await?;
+    // Each request raises the format level by one. Only the first fails if a node is in the way.
+    let mut is_first = true;
+    while after.next.is_some() && (is_first || after.waits_for.is_empty()) {
+        is_first = false;
+        after = match client.post_json("/cluster/level", &()).await {
+            Ok(raised) => raised,
+            Err(error) => {
+                // The leader may have raised it at the same time.
+                let now: ClusterLevel = client.fetch("/cluster/level", &[]).await?;
+                if now.level <= after.level {
+                    return Err(error);
+                }
+                now
+            }
+        };
+    }
     if shared.json {
         println!("{}", serde_json::json!(after));
     } else {

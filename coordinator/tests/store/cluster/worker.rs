@@ -52,7 +52,8 @@ async fn a_worker_hands_in_results_and_nothing_else() {
             .expect("announced");
     }
     eventually("the newest level", || async {
-        leader.raise_level(Level::NEWEST).await.is_ok() && worker.level() == Level::NEWEST
+        let next = leader.level().next().min(Level::NEWEST);
+        leader.raise_level(next).await.is_ok() && worker.level() == Level::NEWEST
     })
     .await;
     // Until there are people, whoever reaches a node may do everything.
