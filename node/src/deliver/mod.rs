@@ -291,8 +291,15 @@ impl Service {
             return;
         };
         self.troubles.end(Cause::Project);
+        let sealed = self.catalog.read(|all| {
+            let sealed = all
+                .projects()
+                .filter(|one| one.is_sealed && project.is_none());
+            sealed.map(|one| one.id).collect()
+        });
         let rules = Rules {
             project,
+            sealed,
             preset: self.options.preset.clone(),
             files: self.options.files.clone(),
         };
@@ -405,6 +412,14 @@ impl Service {
             }
             _ => return self.write_list(folder, write, now).await,
         };
+        // The project may have been sealed since the plan was made.
+        let is_excluded = self.catalog.read(|all| {
+            let found = all.video(video).zip(self.rules.as_ref());
+            found.is_some_and(|(video, rules)| !rules.includes(video))
+        });
+        if is_excluded {
+            return Ok(true);
+        }
         let made = Made::find(&self.origin, video, generation, unit).await?;
         let path = format!("{}.{}", write.place, made.ending());
         let (size_bytes, blake3) = (made.object.size_bytes, made.object.blake3);

@@ -7,9 +7,11 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use catalog::Command;
+use catalog::people::{ChangeProject, CreateProject, MoveVideos, PeopleCommand};
 use catalog::proxy::ProxyCommand;
 use catalog::trash::TrashCommand;
-use protocol::id::{BlobHash, CardId, ClusterId, GenerationId, ProxyId, VideoId};
+use protocol::id::{BlobHash, CardId, ClusterId, GenerationId, ProjectId, ProxyId, VideoId};
+use protocol::level::Only;
 use protocol::time::Timestamp;
 use tokio::sync::watch;
 
@@ -466,6 +468,47 @@ async fn what_a_crash_left_is_removed_or_recognised() {
     world.cluster.propose(Command::DeleteVideo { video }).await;
     node.run(600).await;
     assert!(!world.path("A001").exists(), "{:?}", world.tree());
+}
+
+#[tokio::test]
+async fn a_sealed_project_is_delivered_only_by_name_and_keeps_its_files() {
+    let world = World::new().await;
+    let people = async |command| world.cluster.propose(Command::People(Only(command))).await;
+    let project = ProjectId::from_uuid(uuid::Uuid::from_u128(7));
+    let name = "Secret".to_owned();
+    people(PeopleCommand::CreateProject(CreateProject {
+        project,
+        name,
+    }))
+    .await;
+    let a = world.cluster.video(None, "a.mov").await;
+    let b = world.cluster.video(None, "b.mov").await;
+    let (videos, to) = (vec![a, b], project);
+    people(PeopleCommand::MoveVideos(MoveVideos { videos, to })).await;
+    let seal = |is_sealed| {
+        PeopleCommand::ChangeProject(ChangeProject {
+            project,
+            is_sealed: Some(is_sealed),
+            ..ChangeProject::default()
+        })
+    };
+    world.cluster.proxy(a, "prores-proxy", "a").await;
+    let mut node = world.start(|_| {});
+    node.run(0).await;
+    people(seal(true)).await;
+    world.cluster.proxy(b, "prores-proxy", "b").await;
+    node.run(100).await;
+    world.check(&[("Proxy/a.mov", "a")]);
+
+    people(seal(false)).await;
+    node.run(200).await;
+    world.check(&[("Proxy/a.mov", "a"), ("Proxy/b.mov", "b")]);
+
+    people(seal(true)).await;
+    world.cluster.proxy(b, "prores-lt", "newer").await;
+    let mut node = world.start(|options| options.project = Some("Secret".to_owned()));
+    node.run(300).await;
+    world.check(&[("Proxy/a.mov", "a"), ("Proxy/b.mov", "newer")]);
 }
 
 #[tokio::test]

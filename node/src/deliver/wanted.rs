@@ -29,6 +29,8 @@ const HASH_LISTS: &str = "ascmhl/";
 pub struct Rules {
     /// Only videos of this project.
     pub project: Option<ProjectId>,
+    /// Sealed projects, which are delivered only if `project` names them.
+    pub sealed: BTreeSet<ProjectId>,
     /// Only edit proxies of this preset.
     pub preset: Option<String>,
     pub files: BTreeSet<FileKind>,
@@ -129,8 +131,11 @@ impl Wanted {
 }
 
 impl Rules {
-    fn includes(&self, video: &Video) -> bool {
-        self.project.is_none_or(|project| *video.project == project)
+    pub(super) fn includes(&self, video: &Video) -> bool {
+        match self.project {
+            Some(project) => *video.project == project,
+            None => !self.sealed.contains(&*video.project),
+        }
     }
 }
 
