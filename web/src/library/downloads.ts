@@ -68,7 +68,7 @@ export function originalsOf(videos: readonly Video[]): Download[] {
   }));
 }
 
-/** Returns the number of written files; `null` if no folder was chosen. */
+/** Returns the number of files; `null` if no folder was chosen. Writes nothing if a different file has one of the names. */
 export async function downloadInto(
   files: readonly Download[],
   onProgress: (done: number) => void,
@@ -77,20 +77,67 @@ export async function downloadInto(
   const folder = await picker.showDirectoryPicker?.({ mode: "readwrite" }).catch(() => null);
   if (!folder) return null;
   const taken: Record<string, true> = {};
-  for (const [index, { url, path, size_bytes }] of files.entries()) {
-    onProgress(index);
-    const response = await fetch(url);
-    const given = attachedName(response.headers.get("content-disposition"));
-    const place = path ?? uniqueName(safePath(given ?? "") || "video", taken);
+  const missing: { url: string; place: string }[] = [];
+  const conflicts: string[] = [];
+  for (const { url, path, size_bytes } of files) {
+    const place = path ?? uniqueName(safePath((await nameAt(url)) ?? "") || "video", taken);
     taken[place] = true;
-    if (!response.ok || !response.body) throw new Error(`${place}: ${response.status}`);
-    const parts = place.split("/");
-    let into = folder;
-    for (const part of parts.slice(0, -1)) into = await into.getDirectoryHandle(part, { create: true });
-    const file = await into.getFileHandle(parts.at(-1) ?? place, { create: true });
-    // From an earlier attempt.
-    if ((await file.getFile()).size === size_bytes) await response.body.cancel();
-    else await response.body.pipeTo(await file.createWritable());
+    const existing = await fileAt(folder, place);
+    // The browser leaves an empty file if a download is interrupted.
+    if (!existing?.size) missing.push({ url, place });
+    else if (existing.size !== size_bytes || !(await hasContent(existing, await open(url, place))))
+      conflicts.push(place);
+  }
+  if (conflicts.length > 0) throw new Error(SELECTION.conflicts(conflicts));
+  for (const [index, { url, place }] of missing.entries()) {
+    onProgress(files.length - missing.length + index);
+    const body = await open(url, place);
+    const file = await handleAt(folder, place, true);
+    // Checked again: on a disk that ignores case, an earlier file of this download can have the name.
+    if ((await file.getFile()).size > 0) throw new Error(SELECTION.exists(place));
+    await body.pipeTo(await file.createWritable());
   }
   return files.length;
+}
+
+async function nameAt(url: string) {
+  const response = await fetch(url);
+  await response.body?.cancel();
+  return attachedName(response.headers.get("content-disposition"));
+}
+
+async function open(url: string, place: string): Promise<ReadableStream<Uint8Array>> {
+  const response = await fetch(url);
+  if (!response.ok || !response.body) throw new Error(`${place}: ${response.status}`);
+  return response.body;
+}
+
+async function handleAt(folder: FileSystemDirectoryHandle, place: string, create: boolean) {
+  const parts = place.split("/");
+  let into = folder;
+  for (const part of parts.slice(0, -1)) into = await into.getDirectoryHandle(part, { create });
+  return into.getFileHandle(parts.at(-1) ?? place, { create });
+}
+
+async function fileAt(folder: FileSystemDirectoryHandle, place: string): Promise<File | null> {
+  try {
+    return await (await handleAt(folder, place, false)).getFile();
+  } catch (error) {
+    if (error instanceof DOMException && error.name === "NotFoundError") return null;
+    throw error;
+  }
+}
+
+async function hasContent(file: Blob, content: ReadableStream<Uint8Array>): Promise<boolean> {
+  const reader = content.getReader();
+  for (let offset = 0; ;) {
+    const { value } = await reader.read();
+    if (!value) return offset === file.size;
+    const own = new Uint8Array(await file.slice(offset, offset + value.length).arrayBuffer());
+    if (!value.every((byte, index) => byte === own[index])) {
+      await reader.cancel();
+      return false;
+    }
+    offset += value.length;
+  }
 }

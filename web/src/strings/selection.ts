@@ -19,6 +19,9 @@ export const SELECTION = texts("SELECTION", {
   progress: (number: number, all: number) => `${grouped(number)} of ${grouped(all)}`,
   downloading: (number: number) =>
     `Downloading ${count(number, "file")}. Your browser may ask for permission.`,
+  conflicts: (paths: readonly string[]) =>
+    `Nothing was downloaded, because the folder has different files with these names: ${paths.join(", ")}. Choose another folder.`,
+  exists: (path: string) => `The download stopped, because ${path} already exists. Choose another folder.`,
   downloaded: (number: number) => `${count(number, "file")} downloaded.`,
   proxies: "Edit proxies",
   create: (preset: string) => `Create ${preset}`,
