@@ -37,5 +37,6 @@ A film is watched while a page uploads it|node scripts/early-test.mjs $program -
 Three nodes render a film that one of them has|node scripts/parts-test.mjs $program --seconds 24
 Alerts: every rule fires when it must, and a node has all its metrics|node scripts/monitoring-test.mjs $program --quick
 Strangers: every route refuses them behind nginx, where tokens are required|node scripts/stranger-test.mjs $program --tls
+Output files: the CLI overwrites nothing, and a failed command leaves nothing behind|node scripts/output-test.mjs $program
 Released data: folders and backups of released programs open whole|node scripts/released-test.mjs $program
 LINES

@@ -3,6 +3,7 @@
 mod headers;
 mod layers;
 mod numbers;
+mod output;
 mod tree;
 
 use std::process::ExitCode;
@@ -22,6 +23,7 @@ fn check(tree: &Tree) -> Vec<Complaint> {
     let mut complaints = headers::check(tree);
     complaints.extend(layers::check(tree));
     complaints.extend(numbers::check(tree));
+    complaints.extend(output::check(tree));
     complaints.sort();
     complaints
 }

@@ -4,9 +4,9 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use coordinator::raft::Backup;
-use protocol::name;
 
 use super::client::Client;
+use super::output::Part;
 use super::{Error, Kind, Shared, machine};
 use crate::app;
 use crate::app::restore::{Holds, Restored};
@@ -37,20 +37,24 @@ pub(crate) struct RestoreArgs {
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) async fn backup(shared: &Shared, args: BackupArgs) -> Result<(), Error> {
     let client = Client::new(shared)?;
-    let beside = name::beside(&args.file, ".new");
+    let mut part = Part::private(&args.file)?;
+    let temporary = part.temporary().map(Path::to_owned).ok_or_else(|| {
+        Error::new(
+            Kind::Usage,
+            "a backup cannot be verified in a pipe or device",
+        )
+        .hint("name a regular file")
+    })?;
     let path = if args.without_leader {
         "/cluster/backup?without_leader=true"
     } else {
         "/cluster/backup"
     };
-    client.download_secret(path, &beside).await?;
+    client.download(path, &mut part).await?;
     // Check the new backup before it replaces an older one.
-    let backup = read(&beside)?;
-    std::fs::rename(&beside, &args.file).map_err(|error| {
-        let message = format!("cannot write {}: {error}", args.file.display());
-        Error::new(Kind::Failed, message)
-    })?;
-    let size_bytes = std::fs::metadata(&args.file).map_or(0, |found| found.len());
+    let backup = read(&temporary)?;
+    let size_bytes = part.size_bytes();
+    part.commit()?;
     let holds = Holds::of(&backup.catalog);
     if shared.json {
         let file = &args.file;

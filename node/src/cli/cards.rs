@@ -1,40 +1,45 @@
 //! `reelmesh cards`: lists, shows and downloads cards, which are folders uploaded as a whole.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{self, File};
-use std::io::{self, Read};
+use std::fs;
+use std::io;
 use std::path::{Path, PathBuf};
 
-use protocol::card::check_path;
 use protocol::http::Page;
 use protocol::http::card::{Card, CardContents, CardFile, Recording};
+use protocol::http::trash::TrashedVideo;
 use protocol::id::CardId;
 use protocol::name::{called, composed, fitted};
+use serde::de::DeserializeOwned;
 
 use super::client::Client;
+use super::output::{self, Folder, Part};
 use super::progress::{Bars, Progress};
 use super::{Error, Kind, Shared, table};
-use crate::runtime::blocking;
 use media::digest::mhl::{self, Listed, Written, WrittenFile};
 use media::digest::{Algorithm, Hasher};
 use media::text::decode_xml;
 
-/// Bytes per read.
-const READ_BYTES: usize = 1 << 20;
-
 /// Folder in which ASC MHL keeps its hash lists.
 const LISTS: &str = "ascmhl";
+
+/// The ASC MHL chain file, to which every download appends its checksum file.
+const CHAIN: &str = "ascmhl/ascmhl_chain.xml";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// Id or name of a card, to list its files grouped by recording.
     card: Option<String>,
     /// Download all files of the card into this folder under their original paths, with a media
-    /// hash list (ASC MHL). Files that are already there are not downloaded again. A name that ends
-    /// with `.zip` gets one archive instead.
+    /// hash list (ASC MHL). Identical files are not downloaded again. If a different file has one of
+    /// the paths, nothing is written. A name that ends with `.zip` gets one archive instead.
     #[arg(short, long, value_name = "FOLDER", requires = "card")]
     output: Option<PathBuf>,
-    /// Remove the card. Its videos stay in the library; its other files are deleted.
+    /// Replace different files that have the same paths in the folder.
+    #[arg(long, requires = "output")]
+    force: bool,
+    /// Remove the card. Its videos stay in the library. Files that were stored only for this card, such
+    /// as camera raw and sidecars, go to the trash.
     #[arg(long, requires = "card", conflicts_with = "output")]
     forget: bool,
 }
@@ -45,37 +50,57 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         return list(shared, &client).await;
     };
     let id = find(&client, name).await?;
-    if args.forget {
-        client.delete(&format!("/cards/{id}")).await?;
-        say(
-            shared,
-            &serde_json::json!({ "forgotten": id }),
-            &format!("forgot card {id}"),
-        );
-        return Ok(());
-    }
     let card: CardContents = client.fetch(&format!("/cards/{id}"), &[]).await?;
+    if args.forget {
+        return forget(shared, &client, &card).await;
+    }
     if let Some(file) = args.output.as_ref().filter(|path| is_archive(path)) {
         return archive(shared, &client, &card.card, file).await;
     }
     if let Some(folder) = &args.output {
-        return fetch(shared, &client, &card, folder).await;
+        return fetch(shared, &client, &card, folder, args.force).await;
     }
     show(shared, &card);
     Ok(())
 }
 
-async fn all(client: &Client) -> Result<Vec<Card>, Error> {
-    let mut cards = Vec::new();
+async fn forget(shared: &Shared, client: &Client, card: &CardContents) -> Result<(), Error> {
+    let id = card.card.id;
+    client.delete(&format!("/cards/{id}")).await?;
+    // Files that are also on another card stay, so only the trash has the exact number.
+    let ids: BTreeSet<_> = files(card).filter_map(|file| file.id).collect();
+    let trash: Vec<TrashedVideo> = all(client, "/trash")
+        .await
+        .map_err(|error| error.hint("the card was removed"))?;
+    let trashed = trash.iter().filter(|one| ids.contains(&one.id)).count() as u64;
+    say(
+        shared,
+        &serde_json::json!({ "forgotten": id, "trashed_files": trashed }),
+        &format!(
+            "forgot card {id} and moved {} to the trash; its videos stay in the library",
+            table::count(trashed, "file")
+        ),
+    );
+    Ok(())
+}
+
+fn files(card: &CardContents) -> impl Iterator<Item = &CardFile> {
+    let recordings = card.recordings.iter();
+    let files = recordings.flat_map(|one| one.parts.iter().chain(&one.sidecars));
+    files.chain(&card.others)
+}
+
+async fn all<T: DeserializeOwned>(client: &Client, path: &str) -> Result<Vec<T>, Error> {
+    let mut items = Vec::new();
     let mut cursor: Option<String> = None;
     loop {
         let mut query = vec![("limit", "200".to_owned())];
         query.extend(cursor.take().map(|cursor| ("cursor", cursor)));
-        let page: Page<Card> = client.fetch("/cards", &query).await?;
-        cards.extend(page.items);
+        let page: Page<T> = client.fetch(path, &query).await?;
+        items.extend(page.items);
         cursor = page.next_cursor;
         if cursor.is_none() {
-            return Ok(cards);
+            return Ok(items);
         }
     }
 }
@@ -84,7 +109,7 @@ async fn find(client: &Client, name: &str) -> Result<CardId, Error> {
     if let Ok(id) = name.parse() {
         return Ok(id);
     }
-    let cards = all(client).await?;
+    let cards: Vec<Card> = all(client, "/cards").await?;
     let mut named = called(cards, name, |card| &card.name).into_iter();
     match (named.next(), named.next()) {
         (Some(card), None) => Ok(card.id),
@@ -102,7 +127,7 @@ async fn find(client: &Client, name: &str) -> Result<CardId, Error> {
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
-    let cards = all(client).await?;
+    let cards: Vec<Card> = all(client, "/cards").await?;
     if shared.json {
         for card in &cards {
             println!("{}", serde_json::json!(card));
@@ -173,18 +198,20 @@ fn say(shared: &Shared, line: &serde_json::Value, text: &str) {
 /// An existing folder stays one, whatever its name.
 fn is_archive(path: &Path) -> bool {
     let ending = path.extension();
-    ending.is_some_and(|ending| ending.eq_ignore_ascii_case("zip")) && !path.is_dir()
+    ending.is_some_and(|ending| ending.eq_ignore_ascii_case("zip")) && !output::is_folder(path)
 }
 
 async fn archive(shared: &Shared, client: &Client, card: &Card, file: &Path) -> Result<(), Error> {
     let bars = Bars::new(shared);
     let progress = Progress::new(&bars, file, &card.name, card.size_bytes);
     let from = format!("/cards/{}/archive", card.id);
+    let mut part = Part::replacing(file)?;
     client
-        .download_seen(&from, file, &mut |bytes| {
+        .download_seen(&from, &mut part, &mut |bytes| {
             progress.advance(bytes.len() as u64);
         })
         .await?;
+    part.commit()?;
     progress.clear();
     let files = card.videos + card.other_files;
     say(
@@ -199,70 +226,65 @@ async fn archive(shared: &Shared, client: &Client, card: &Card, file: &Path) -> 
     Ok(())
 }
 
+/// Downloads a card into `folder`. Verified files stay after a failure, so that the next run resumes.
 async fn fetch(
     shared: &Shared,
     client: &Client,
     card: &CardContents,
     folder: &Path,
+    force: bool,
 ) -> Result<(), Error> {
     let bars = Bars::new(shared);
     let lists = folder.join(LISTS);
-    let earlier = Earlier::read(&lists).map_err(cannot_write(&lists))?;
-    let recordings = card.recordings.iter();
-    let files = recordings.flat_map(|one| one.parts.iter().chain(&one.sidecars));
+    let earlier = Earlier::read(&lists)?;
+    let mut target = Folder::new(folder, force);
+    let mut inspected = Vec::new();
+    for file in files(card) {
+        let blake3 = blake3_of(file)?;
+        if file.path == CHAIN && is_chain_continued(client, file, folder).await? {
+            continue;
+        }
+        let progress = Progress::new(&bars, &folder.join(&file.path), &file.path, file.size_bytes);
+        let mut hashes = Hashes::new(&earlier.kinds(&file.path));
+        let mut see = |bytes: &[u8]| {
+            hashes.update(bytes);
+            progress.advance(bytes.len() as u64);
+        };
+        let is_same = target
+            .inspect(&file.path, file.size_bytes, &blake3, &mut see)
+            .await?;
+        progress.clear();
+        inspected.push((file, blake3, is_same.then(|| hashes.listed())));
+    }
+    target.check()?;
     let mut listed = Vec::new();
-    for file in files.chain(&card.others) {
-        // Paths from a node are untrusted: one could point outside the folder.
-        check_path(&file.path).map_err(|error| {
-            Error::new(
-                Kind::Refused,
-                format!("{:?} was not downloaded: {error}", file.path),
-            )
-        })?;
-        let path = folder.join(&file.path);
-        let cannot = cannot_write(&path);
-        fs::create_dir_all(path.parent().unwrap_or(folder)).map_err(&cannot)?;
-        let kinds = earlier.kinds(&file.path);
-        let hashes = match (&file.id, &file.blake3) {
-            (None, _) => {
-                File::create(&path).map_err(&cannot)?;
-                None
-            }
-            (Some(id), Some(blake3)) => {
-                let progress = Progress::new(&bars, &path, &file.path, file.size_bytes);
-                let known = same(&path, file.size_bytes, blake3, kinds.clone()).await;
-                let hashes = if let Some(known) = known {
-                    known
-                } else {
-                    let from = format!("/videos/{id}/original");
-                    let mut hashes = Hashes::new(&kinds);
-                    client
-                        .download_seen(&from, &path, &mut |bytes| {
-                            hashes.update(bytes);
-                            progress.advance(bytes.len() as u64);
-                        })
-                        .await?;
-                    hashes
+    for (file, blake3, known) in inspected {
+        let hashes = if let Some(known) = known {
+            known
+        } else {
+            let progress =
+                Progress::new(&bars, &folder.join(&file.path), &file.path, file.size_bytes);
+            let mut hashes = Hashes::new(&earlier.kinds(&file.path));
+            let mut part = target.stage(&file.path)?;
+            if let Some(id) = file.id {
+                let mut see = |bytes: &[u8]| {
+                    hashes.update(bytes);
+                    progress.advance(bytes.len() as u64);
                 };
-                progress.clear();
-                if hashes.blake3.text() != *blake3 {
-                    let message = format!("checksum mismatch after downloading {}", path.display());
-                    return Err(Error::new(Kind::Failed, message).hint("run the command again"));
-                }
-                Some(hashes)
+                let source = format!("/videos/{id}/original");
+                client.download_seen(&source, &mut part, &mut see).await?;
             }
-            (Some(_), None) => {
-                let message = format!("{} has not been uploaded completely", file.path);
-                return Err(Error::new(Kind::Failed, message)
-                    .hint("upload the card again; it resumes where it stopped"));
-            }
+            progress.clear();
+            part.verify(&blake3)?;
+            target.place(part)?;
+            hashes.listed()
         };
         // A hash list does not cover the folder of hash lists.
         if !file.path.starts_with(LISTS) {
             listed.push(WrittenFile {
                 path: file.path.clone(),
                 size_bytes: file.size_bytes,
-                hashes: hashes.unwrap_or_else(|| Hashes::new(&kinds)).listed(),
+                hashes,
             });
         }
     }
@@ -289,9 +311,42 @@ async fn fetch(
     Ok(())
 }
 
-/// BLAKE3 identifies the file on the node; the other hashes go into the hash list.
+fn blake3_of(file: &CardFile) -> Result<String, Error> {
+    match (&file.id, &file.blake3) {
+        (None, _) => Ok(blake3::hash(b"").to_hex().to_string()),
+        (Some(_), Some(blake3)) => Ok(blake3.clone()),
+        (Some(_), None) => {
+            let message = format!("{} has not been uploaded completely", file.path);
+            Err(Error::new(Kind::Failed, message)
+                .hint("upload the card again; it resumes where it stopped"))
+        }
+    }
+}
+
+/// Whether the chain in `folder` has every entry of the card's own chain. An earlier download has
+/// appended to it, so it is different without being a conflict.
+async fn is_chain_continued(
+    client: &Client,
+    file: &CardFile,
+    folder: &Path,
+) -> Result<bool, Error> {
+    let (Some(id), Ok(local)) = (file.id, fs::read(folder.join(CHAIN))) else {
+        return Ok(false);
+    };
+    let own = client.bytes(&format!("/videos/{id}/original"), &[]).await?;
+    let entries = |chain: &[u8]| -> Vec<String> {
+        let text = decode_xml(chain).unwrap_or_default();
+        let hashes = text.split("<c4>").skip(1);
+        hashes
+            .filter_map(|rest| Some(rest.split_once('<')?.0.to_owned()))
+            .collect()
+    };
+    let own = entries(&own);
+    Ok(!own.is_empty() && entries(&local).starts_with(&own))
+}
+
+/// The hashes of a file for the checksum file.
 struct Hashes {
-    blake3: Hasher,
     listed: Vec<(Algorithm, Hasher)>,
 }
 
@@ -299,13 +354,11 @@ impl Hashes {
     fn new(kinds: &BTreeSet<Algorithm>) -> Self {
         let hasher = |kind: &Algorithm| (*kind, Hasher::new(*kind));
         Self {
-            blake3: Hasher::new(Algorithm::Blake3),
             listed: kinds.iter().map(hasher).collect(),
         }
     }
 
     fn update(&mut self, bytes: &[u8]) {
-        self.blake3.update(bytes);
         for (_, hasher) in &mut self.listed {
             hasher.update(bytes);
         }
@@ -315,31 +368,6 @@ impl Hashes {
         let text = |(kind, hasher): &(Algorithm, Hasher)| (*kind, hasher.text());
         self.listed.iter().map(text).collect()
     }
-}
-
-/// Hashes of a local file, if it is already the file to download.
-async fn same(
-    path: &Path,
-    size_bytes: u64,
-    blake3: &str,
-    kinds: BTreeSet<Algorithm>,
-) -> Option<Hashes> {
-    let (path, blake3) = (path.to_owned(), blake3.to_owned());
-    blocking(move || {
-        let mut file = File::open(path).ok()?;
-        if file.metadata().ok()?.len() != size_bytes {
-            return None;
-        }
-        let (mut hashes, mut buffer) = (Hashes::new(&kinds), vec![0; READ_BYTES]);
-        loop {
-            match file.read(&mut buffer).ok()? {
-                0 => break,
-                read => hashes.update(&buffer[..read]),
-            }
-        }
-        (hashes.blake3.text() == blake3).then_some(hashes)
-    })
-    .await
 }
 
 /// The hash lists that a folder has already.
@@ -355,10 +383,14 @@ struct Earlier {
 
 impl Earlier {
     /// A list that cannot be read contributes no hashes and is left unchanged.
-    fn read(lists: &Path) -> io::Result<Self> {
-        fs::create_dir_all(lists)?;
+    fn read(lists: &Path) -> Result<Self, Error> {
         let mut earlier = Self::default();
-        let mut paths: Vec<PathBuf> = (fs::read_dir(lists)?.flatten())
+        let entries = match fs::read_dir(lists) {
+            Ok(entries) => entries,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(earlier),
+            Err(error) => return Err(cannot_read(lists, &error)),
+        };
+        let mut paths: Vec<PathBuf> = (entries.flatten())
             .map(|entry| entry.path())
             .filter(|path| path.extension().is_some_and(|ending| ending == "mhl"))
             .collect();
@@ -413,8 +445,8 @@ impl Earlier {
         name: &str,
         files: &[WrittenFile],
     ) -> Result<PathBuf, Error> {
-        let cannot = cannot_write(lists);
-        let number = self.number + 1;
+        // The download may have added the card's own lists.
+        let number = Self::read(lists)?.number + 1;
         let now = jiff::Timestamp::now();
         // The host name is optional in a hash list.
         let host = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
@@ -426,32 +458,36 @@ impl Earlier {
             version: env!("CARGO_PKG_VERSION"),
         });
         let title = fitted(
-            &format!("{number:04}_{}", name.replace('/', "_")),
+            &format!("{number:04}_{}", output::plain_name(name)),
             &now.strftime("_%Y-%m-%d_%H%M%SZ.mhl").to_string(),
         );
-        fs::write(lists.join(&title), &text).map_err(&cannot)?;
+        let mut list = Folder::new(lists, false).stage(&title)?;
+        list.write(text.as_bytes())?;
         let mut c4 = Hasher::new(Algorithm::C4);
         c4.update(text.as_bytes());
         let chain = lists.join("ascmhl_chain.xml");
         let known = match fs::read(&chain) {
             Ok(known) => Some(known),
             Err(error) if error.kind() == io::ErrorKind::NotFound => None,
-            Err(error) => return Err(cannot(error)),
+            Err(error) => return Err(cannot_read(&chain, &error)),
         };
         let known = known
             .as_deref()
             .map(|known| decode_xml(known).unwrap_or_default());
+        list.commit()?;
         // An unreadable chain is left unchanged; the new list is valid without it.
         if let Some(longer) = mhl::chain(known.as_deref(), number, &title, &c4.text()) {
-            fs::write(&chain, longer).map_err(&cannot)?;
+            output::write(&chain, longer.as_bytes())?;
         }
         Ok(lists.join(title))
     }
 }
 
-fn cannot_write(path: &Path) -> impl Fn(io::Error) -> Error {
-    let path = path.display().to_string();
-    move |error| Error::new(Kind::Failed, format!("cannot write {path}: {error}"))
+fn cannot_read(path: &Path, error: &io::Error) -> Error {
+    Error::new(
+        Kind::Failed,
+        format!("cannot read {}: {error}", path.display()),
+    )
 }
 
 #[cfg(test)]
@@ -488,6 +524,6 @@ mod tests {
         let (list, changed) = written(b"abd");
         assert_eq!(list.matches("action=\"failed\"").count(), 2, "{list}");
         assert_eq!(changed, ["Café.mov"]);
-        assert_eq!(Earlier::read(&lists).unwrap().number, 4);
+        assert_eq!(Earlier::read(&lists).unwrap().number, 5);
     }
 }

@@ -2,10 +2,7 @@
 
 mod endpoint;
 
-use std::io::Write as _;
 use std::net::SocketAddr;
-use std::os::unix::fs::OpenOptionsExt as _;
-use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
@@ -20,6 +17,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use uuid::Uuid;
 
+use super::output::{Interrupt, Part};
 use super::{Error, Kind, Shared, login};
 use endpoint::{Endpoint, Failure, Request};
 
@@ -273,10 +271,47 @@ impl Client {
         self.exchange(&request).await.map(drop)
     }
 
-    /// Downloads `path` to `file`, which appears only once it is complete.
-    pub(crate) async fn download(&self, path: &str, file: &Path) -> Result<(), Error> {
-        let request = Request::get(path, &[]);
-        self.download_as(request, file, 0o666, &mut |_| ()).await
+    /// Posts `body`, and returns the response and whether the node created a new object.
+    pub(crate) async fn create<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: &impl Serialize,
+    ) -> Result<(T, bool), Error> {
+        let request = self.changing(Method::POST, path, Some(json(body)));
+        let attempt = async |node: &Endpoint| {
+            let response = node.send(&request, self.token).await?;
+            let is_new = response.status() == StatusCode::CREATED;
+            Ok((node.body(response).await?, is_new))
+        };
+        let (body, is_new) = self.at_any(&request, attempt).await?;
+        Ok((self.parse(&body)?, is_new))
+    }
+
+    /// Deletes the objects that a command created before it failed with `error`. The returned error
+    /// names those that remain.
+    pub(crate) async fn roll_back(
+        &self,
+        interrupt: &mut Interrupt,
+        paths: &[String],
+        error: Error,
+    ) -> Error {
+        for (done, path) in paths.iter().enumerate() {
+            match interrupt.guard(self.delete(path)).await {
+                Err(cause) if cause.kind() != Kind::NotFound => {
+                    let rest = paths[done..].join(", ");
+                    return error.hint(format!(
+                        "the command created {rest}, and could not remove it again: {cause}"
+                    ));
+                }
+                _ => {}
+            }
+        }
+        error
+    }
+
+    /// Downloads `path` into `part` and closes it.
+    pub(crate) async fn download(&self, path: &str, part: &mut Part) -> Result<(), Error> {
+        self.download_seen(path, part, &mut |_| ()).await
     }
 
     /// Like [`Self::download`], of what the node answers to a form; passes every chunk to `see`.
@@ -284,56 +319,37 @@ impl Client {
         &self,
         path: &str,
         form: &str,
-        file: &Path,
+        part: &mut Part,
         see: &mut (dyn FnMut(&[u8]) + Send),
     ) -> Result<(), Error> {
-        let request = Request::form(path, form);
-        self.download_as(request, file, 0o666, see).await
+        self.download_as(Request::form(path, form), part, see).await
     }
 
     /// Like [`Self::download`], and passes every chunk to `see`.
     pub(crate) async fn download_seen(
         &self,
         path: &str,
-        file: &Path,
+        part: &mut Part,
         see: &mut (dyn FnMut(&[u8]) + Send),
     ) -> Result<(), Error> {
-        let request = Request::get(path, &[]);
-        self.download_as(request, file, 0o666, see).await
-    }
-
-    /// Like [`Self::download`], to a file that only this user may read.
-    pub(crate) async fn download_secret(&self, path: &str, file: &Path) -> Result<(), Error> {
-        let request = Request::get(path, &[]);
-        self.download_as(request, file, 0o600, &mut |_| ()).await
+        self.download_as(Request::get(path, &[]), part, see).await
     }
 
     async fn download_as(
         &self,
         mut request: Request<'_>,
-        file: &Path,
-        mode: u32,
+        part: &mut Part,
         see: &mut (dyn FnMut(&[u8]) + Send),
     ) -> Result<(), Error> {
-        let cannot = |error: std::io::Error| {
-            let message = format!("cannot write {}: {error}", file.display());
-            Error::new(Kind::Failed, message)
-        };
         request.timeout = Some(DOWNLOAD_MAX);
         let mut response = self.open(&request).await?;
-        let part = name::beside(file, ".part");
-        let mut options = std::fs::File::options();
-        options.write(true).create(true).truncate(true).mode(mode);
-        let mut writer = options.open(&part).map_err(cannot)?;
-        let mut written_bytes = 0;
         // Each other node gets one chance: a damaged file breaks off at the same place everywhere.
         let mut others = self.nodes.len() - 1;
         loop {
             match response.chunk().await {
                 Ok(Some(chunk)) => {
                     see(&chunk);
-                    writer.write_all(&chunk).map_err(cannot)?;
-                    written_bytes += chunk.len() as u64;
+                    part.write(&chunk)?;
                 }
                 Ok(None) => break,
                 Err(error) => {
@@ -343,13 +359,12 @@ impl Client {
                         return Err(error);
                     };
                     others -= 1;
-                    request.rest = Some((written_bytes, tag.clone()));
+                    request.rest = Some((part.size_bytes(), tag.clone()));
                     response = self.rest(&request).await?.ok_or(error)?;
                 }
             }
         }
-        writer.sync_all().map_err(cannot)?;
-        std::fs::rename(&part, file).map_err(cannot)
+        part.close()
     }
 
     /// Continues a download at the next node; `None` if that one does not have the same file.
@@ -659,16 +674,22 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("reel");
         let client = client(&[&first, &second]);
-        client.download("/clips/1/download", &file).await.unwrap();
+        let mut part = Part::replacing(&file).unwrap();
+        client
+            .download("/clips/1/download", &mut part)
+            .await
+            .unwrap();
+        part.commit().unwrap();
         assert_eq!(std::fs::read(&file).unwrap(), b"reeler");
         assert!(second.requests()[0].contains("range: bytes=3-\r\n"));
         // Another file under the same name does not continue this one.
         let (first, other) = (Node::new(half).await, Node::new(FINE).await);
         let client = self::client(&[&first, &other]);
         let error = client
-            .download("/clips/1/download", &file)
+            .download("/clips/1/download", &mut Part::replacing(&file).unwrap())
             .await
             .unwrap_err();
         assert_eq!(error.kind(), Kind::Unreachable);
+        assert_eq!(std::fs::read_dir(&folder).unwrap().count(), 1);
     }
 }

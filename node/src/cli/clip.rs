@@ -1,14 +1,16 @@
 //! `reelmesh clip`: marks a subclip, and renders and downloads it on request.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::ValueEnum;
 use protocol::clip::Mode;
 use protocol::http::clip::{Clip, ClipStatus, NewClip};
+use protocol::id::VideoId;
 use reqwest::Method;
 
 use super::client::Client;
+use super::output::{self, Interrupt, Part};
 use super::{Error, Kind, Shared, table};
 
 /// Time between two polls while a subclip renders.
@@ -56,29 +58,46 @@ impl From<ModeArg> for Mode {
     }
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let video = client.video(&args.video).await?;
-    let mut clip = client.mark(video.id, &new(&args)).await?;
-    if let Some(path) = &args.output {
-        clip = client.rendered(clip).await?;
-        client
-            .download(&format!("/clips/{}/download", clip.id), path)
-            .await?;
-    }
+    let file = args.output.as_deref();
+    let clip = match file {
+        Some(file) => save(&client, video.id, &new(&args), file).await?,
+        None => client.mark(video.id, &new(&args)).await?,
+    };
     if shared.json {
-        println!("{}", serde_json::json!(clip));
+        output::report(file, serde_json::json!(clip));
     } else {
-        println!("{}", line(&clip));
-        if let Some(path) = &args.output {
-            println!("{}", clip.made_by);
-            println!("wrote {}", path.display());
+        output::report(file, line(&clip));
+        if let Some(path) = file {
+            output::report(file, format!("{}\nwrote {}", clip.made_by, path.display()));
         } else if let Some(url) = &clip.hls_url {
-            println!("{}{url}", client.shown());
+            output::report(file, format!("{}{url}", client.shown()));
         }
     }
     Ok(())
+}
+
+/// Creates, renders and downloads a subclip. If that fails, the subclip is deleted again.
+async fn save(client: &Client, video: VideoId, new: &NewClip, file: &Path) -> Result<Clip, Error> {
+    let mut interrupt = Interrupt::listen();
+    let mut part = Part::replacing(file)?;
+    // Not interruptible: the rollback needs the id in the response.
+    let clip = client.mark(video, new).await?;
+    let path = format!("/clips/{}", clip.id);
+    let work = async {
+        let clip = client.rendered(clip).await?;
+        client
+            .download(&format!("{path}/download"), &mut part)
+            .await?;
+        part.commit()?;
+        Ok(clip)
+    };
+    match interrupt.guard(Box::pin(work)).await {
+        Ok(clip) => Ok(clip),
+        Err(error) => Err(client.roll_back(&mut interrupt, &[path], error).await),
+    }
 }
 
 fn new(args: &Args) -> NewClip {
@@ -130,7 +149,7 @@ pub(crate) fn line(clip: &Clip) -> String {
 }
 
 impl Client {
-    async fn mark(&self, video: protocol::id::VideoId, new: &NewClip) -> Result<Clip, Error> {
+    async fn mark(&self, video: VideoId, new: &NewClip) -> Result<Clip, Error> {
         let path = format!("/videos/{video}/clips");
         self.send_json(Method::POST, &path, new).await
     }
@@ -157,7 +176,7 @@ impl Client {
 
 #[cfg(test)]
 mod tests {
-    use protocol::id::{ClipId, VideoId};
+    use protocol::id::ClipId;
     use protocol::time::Timestamp;
     use uuid::Uuid;
 

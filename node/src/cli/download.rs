@@ -1,11 +1,13 @@
-//! `reelmesh download`: saves the files of many videos as one ZIP archive.
+//! `reelmesh download`: saves the files of many videos as one ZIP archive, or the file of one video.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use protocol::http::video::ArchiveSummary;
+use protocol::http::proxy::{Proxies, ProxyStatus};
+use protocol::http::video::{ArchiveSummary, Video};
 
 use super::client::Client;
 use super::filter::Filter;
+use super::output::{self, Part};
 use super::progress::{Bars, Progress};
 use super::{Error, Kind, Shared, ls, table};
 
@@ -18,12 +20,12 @@ pub(crate) struct Args {
     /// Download the newest edit proxy of each video instead of its original.
     #[arg(long)]
     proxies: bool,
-    /// File to write.
+    /// File to write: a ZIP archive, or the video itself if the name has the video's extension
+    /// (`.mov` with --proxies).
     #[arg(short, long, value_name = "FILE", default_value = "videos.zip")]
     output: PathBuf,
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let mut filter = args.filter.parameters(&client).await?;
@@ -39,6 +41,23 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     if videos.is_empty() {
         return Err(Error::new(Kind::NotFound, "no videos match"));
     }
+    let is_plain = videos.iter().any(|video| {
+        let name = if args.proxies {
+            "proxy.mov"
+        } else {
+            &video.filename
+        };
+        has_extension_of(&args.output, name)
+    });
+    if is_plain && videos.len() > 1 {
+        let message = format!(
+            "{} videos match, but {} can hold only one",
+            videos.len(),
+            args.output.display()
+        );
+        return Err(Error::new(Kind::Usage, message).hint("narrow the search, or name a .zip file"));
+    }
+    let mut part = Part::replacing(&args.output)?;
     let ids: Vec<String> = videos.iter().map(|video| video.id.to_string()).collect();
     let media = if args.proxies { "proxies" } else { "originals" };
     let form = format!("media={media}&videos={}", ids.join(","));
@@ -57,19 +76,52 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     }
     let name = args.output.display().to_string();
     let progress = Progress::new(&bars, &args.output, &name, summary.size_bytes);
-    client
-        .download_form("/archive", &form, &args.output, &mut |bytes| {
-            progress.advance(bytes.len() as u64);
-        })
-        .await?;
+    let mut see = |bytes: &[u8]| {
+        progress.advance(bytes.len() as u64);
+    };
+    if is_plain {
+        let source = source(&client, &videos[0], args.proxies).await?;
+        client.download_seen(&source, &mut part, &mut see).await?;
+    } else {
+        client
+            .download_form("/archive", &form, &mut part, &mut see)
+            .await?;
+    }
+    part.commit()?;
     progress.clear();
     if shared.json {
         let line = serde_json::json!({
             "file": args.output, "files": summary.files, "size_bytes": summary.size_bytes, "left_out": left_out
         });
-        println!("{line}");
+        output::report(Some(&args.output), line);
     } else {
-        println!("wrote {} to {name}", table::count(summary.files, "file"));
+        let files = table::count(summary.files, "file");
+        output::report(Some(&args.output), format!("wrote {files} to {name}"));
     }
     Ok(())
+}
+
+fn has_extension_of(path: &Path, filename: &str) -> bool {
+    let extensions = path.extension().zip(Path::new(filename).extension());
+    extensions.is_some_and(|(one, other)| {
+        one.eq_ignore_ascii_case(other) && !one.eq_ignore_ascii_case("zip")
+    })
+}
+
+/// The API path of a video's original, or of its newest finished proxy.
+async fn source(client: &Client, video: &Video, is_proxy: bool) -> Result<String, Error> {
+    if !is_proxy {
+        return Ok(format!("/videos/{}/original", video.id));
+    }
+    let proxies: Proxies = client
+        .fetch(&format!("/videos/{}/proxies", video.id), &[])
+        .await?;
+    let ready = (proxies.items.iter()).filter(|proxy| proxy.status == ProxyStatus::Ready);
+    let newest = ready.max_by_key(|proxy| proxy.created_at).ok_or_else(|| {
+        Error::new(
+            Kind::NotFound,
+            format!("{} has no finished edit proxy", video.filename),
+        )
+    })?;
+    Ok(format!("/proxies/{}/download", newest.id))
 }

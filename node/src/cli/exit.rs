@@ -17,6 +17,8 @@ pub enum Kind {
     NotFound = 3,
     Unreachable = 4,
     Refused = 5,
+    /// What shells report for Ctrl-C.
+    Interrupted = 130,
 }
 
 impl Kind {
@@ -27,6 +29,7 @@ impl Kind {
             Self::NotFound => "not_found",
             Self::Unreachable => "unreachable",
             Self::Refused => "refused",
+            Self::Interrupted => "interrupted",
         }
     }
 }
@@ -75,13 +78,17 @@ impl Error {
     }
 
     /// Prints the error as text or JSON and returns the exit code.
+    pub fn report(&self, shared: &Shared) -> ExitCode {
+        self.report_as(shared.json)
+    }
+
     #[expect(
         clippy::print_stderr,
         clippy::print_stdout,
         reason = "this is the command line"
     )]
-    pub fn report(&self, shared: &Shared) -> ExitCode {
-        if shared.json {
+    pub(super) fn report_as(&self, is_json: bool) -> ExitCode {
+        if is_json {
             let error = serde_json::json!({
                 "error": { "kind": self.kind.as_str(), "message": self.message, "hints": self.hints }
             });
@@ -103,6 +110,20 @@ impl fmt::Display for Error {
 }
 
 impl std::error::Error for Error {}
+
+impl From<clap::Error> for Error {
+    fn from(error: clap::Error) -> Self {
+        let text = error.to_string();
+        let Some(text) = text.strip_prefix("error: ") else {
+            // Clap answers a missing subcommand with the whole help text.
+            return Self::new(Kind::Usage, "a command or argument is missing").hint(text);
+        };
+        let mut paragraphs = (text.split("\n\n"))
+            .map(|paragraph| paragraph.split_whitespace().collect::<Vec<_>>().join(" "));
+        let error = Self::new(Kind::Usage, paragraphs.next().unwrap_or_default());
+        paragraphs.fold(error, Self::hint)
+    }
+}
 
 impl From<anyhow::Error> for Error {
     fn from(error: anyhow::Error) -> Self {

@@ -7,7 +7,7 @@ use percent_encoding::percent_decode_str;
 
 use super::client::Client;
 use super::progress::print_note;
-use super::{Error, Kind, Shared};
+use super::{Error, Kind, Shared, output};
 use media::interchange::Format;
 
 /// Header with what a format could not hold.
@@ -94,15 +94,12 @@ fn write(
             .write_all(document)
             .map_err(|error| Error::new(Kind::Failed, format!("cannot write: {error}")));
     };
-    std::fs::write(path, document).map_err(|error| {
-        let message = format!("cannot write {}: {error}", path.display());
-        Error::new(Kind::Failed, message)
-    })?;
+    output::write(path, document)?;
     if shared.json {
         let value = serde_json::json!({ "format": args.format, "file": path, "remarks": remarks });
-        println!("{value}");
+        output::report(Some(path), value);
     } else {
-        println!("wrote {}", path.display());
+        output::report(Some(path), format!("wrote {}", path.display()));
     }
     Ok(())
 }

@@ -11,8 +11,9 @@ use serde_json::json;
 
 use super::client::Client;
 use super::clip::ModeArg;
+use super::output::{self, Folder, Interrupt};
 use super::progress::print_note;
-use super::{Error, Kind, Shared, clips, export, table};
+use super::{Error, Shared, clips, export, table};
 use media::interchange::Format;
 
 /// Cuts in one request, so that none takes long.
@@ -38,6 +39,9 @@ pub(crate) struct Args {
     /// Render each cut, wait for it, and write the file into this folder.
     #[arg(long, value_name = "FOLDER", conflicts_with_all = ["dry_run", "format"])]
     files: Option<PathBuf>,
+    /// Replace different files that have the same names in the folder.
+    #[arg(long, requires = "files")]
+    force: bool,
     /// How the files are made.
     #[arg(long, value_enum, default_value_t = ModeArg::Smart)]
     mode: ModeArg,
@@ -65,7 +69,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         query.push(("video", client.video(video).await?.id.to_string()));
     }
     let import: Import = client.post_file("/imports", &query, list).await?;
-    if !shared.json {
+    if !shared.json && !args.output.as_deref().is_some_and(output::is_stdout) {
         show(&args, &import);
     }
     let cuts = import.lines.iter().filter_map(sure).collect();
@@ -82,10 +86,8 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         write(&client, &args, format, output, &wanted).await?;
         files.push(output.clone());
     } else if !args.dry_run {
-        let clips = make(&client, wanted).await?;
-        if let Some(folder) = &args.files {
-            files = files::write(shared, &client, &clips, folder).await?;
-        }
+        let (clips, paths) = apply(shared, &client, &args, &wanted).await?;
+        files = paths;
         made = Some(clips);
     }
     tell(shared, &args, &import, made.as_ref(), &files);
@@ -116,24 +118,94 @@ fn sure(line: &ImportLine) -> Option<ImportCut> {
     })
 }
 
-async fn make(client: &Client, wanted: ImportCuts) -> Result<ImportedClips, Error> {
-    let mut all = ImportedClips {
+/// Creates the subclips, files and markers. If that fails, the new subclips are deleted again.
+async fn apply(
+    shared: &Shared,
+    client: &Client,
+    args: &Args,
+    wanted: &ImportCuts,
+) -> Result<(ImportedClips, Vec<PathBuf>), Error> {
+    let mut interrupt = Interrupt::listen();
+    let mut made = ImportedClips {
         new_clips: 0,
         new_markers: 0,
         clips: Vec::new(),
     };
-    for cuts in wanted.cuts.chunks(AT_ONCE) {
-        let some = ImportCuts {
-            cuts: cuts.to_vec(),
-            title: None,
-            ..wanted
+    let work = async {
+        for cuts in wanted.cuts.chunks(AT_ONCE) {
+            let cuts = cuts.iter().map(|cut| ImportCut {
+                markers: Vec::new(),
+                ..cut.clone()
+            });
+            // Interruptible only between requests: the rollback needs the ids in the response.
+            let some = post(client, wanted, cuts.collect()).await?;
+            made.new_clips += some.new_clips;
+            made.clips.extend(some.clips);
+            interrupt.guard(async { Ok(()) }).await?;
+        }
+        let rest = async {
+            let Some(root) = &args.files else {
+                return add_markers(client, wanted, &mut made)
+                    .await
+                    .map(|()| Vec::new());
+            };
+            let mut folder = Folder::new(root, args.force);
+            let mut parts = files::download(shared, client, &made, &folder).await?;
+            folder.prepare(&mut parts).await?;
+            add_markers(client, wanted, &mut made).await?;
+            folder.commit(parts).await
         };
-        let made: ImportedClips = client.post_json("/imports/clips", &some).await?;
-        all.new_clips += made.new_clips;
-        all.new_markers += made.new_markers;
-        all.clips.extend(made.clips);
+        interrupt.guard(Box::pin(rest)).await
+    };
+    match work.await {
+        Ok(paths) => Ok((made, paths)),
+        Err(error) => {
+            let new = (made.clips.iter()).filter(|clip| clip.outcome == ImportOutcome::New);
+            let paths: Vec<String> = new
+                .filter_map(|clip| Some(format!("/clips/{}", clip.clip_id?)))
+                .collect();
+            Err(client.roll_back(&mut interrupt, &paths, error).await)
+        }
     }
-    Ok(all)
+}
+
+/// Creates the markers of the cuts. This is the last request, because it cannot be rolled back.
+async fn add_markers(
+    client: &Client,
+    wanted: &ImportCuts,
+    made: &mut ImportedClips,
+) -> Result<(), Error> {
+    let cuts = wanted.cuts.iter().zip(&mut made.clips);
+    let mut cuts: Vec<_> = cuts.filter(|(cut, _)| !cut.markers.is_empty()).collect();
+    for cuts in cuts.chunks_mut(AT_ONCE) {
+        let markers = cuts.iter().map(|(cut, _)| ImportCut {
+            markers_only: true,
+            ..(*cut).clone()
+        });
+        let some = post(client, wanted, markers.collect()).await?;
+        made.new_markers += some.new_markers;
+        for ((cut, clip), result) in cuts.iter_mut().zip(some.clips) {
+            if cut.markers_only {
+                **clip = result;
+            } else if clip.reason.is_none() {
+                clip.reason = result.reason;
+            }
+        }
+    }
+    Ok(())
+}
+
+async fn post(
+    client: &Client,
+    wanted: &ImportCuts,
+    cuts: Vec<ImportCut>,
+) -> Result<ImportedClips, Error> {
+    let some = ImportCuts {
+        cuts,
+        title: None,
+        ..*wanted
+    };
+    client.post_json("/imports/clips", &some).await
 }
 
 /// Writes the cuts as a new list.
@@ -141,7 +213,7 @@ async fn write(
     client: &Client,
     args: &Args,
     format: &str,
-    output: &Path,
+    file: &Path,
     wanted: &ImportCuts,
 ) -> Result<(), Error> {
     let mut query = vec![("format", format.to_owned()), ("media", args.media.clone())];
@@ -152,10 +224,7 @@ async fn write(
     if let Some(remarks) = remarks {
         print_note(&export::decoded(&remarks));
     }
-    std::fs::write(output, document).map_err(|error| {
-        let message = format!("cannot write {}: {error}", output.display());
-        Error::new(Kind::Failed, message)
-    })
+    output::write(file, &document)
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
@@ -203,7 +272,6 @@ fn show(args: &Args, import: &Import) {
 }
 
 /// Says what was made, and counts what was left out.
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 fn tell(
     shared: &Shared,
     args: &Args,
@@ -212,10 +280,8 @@ fn tell(
     files: &[PathBuf],
 ) {
     if shared.json {
-        println!(
-            "{}",
-            json!({ "import": import, "made": made, "files": files })
-        );
+        let result = json!({ "import": import, "made": made, "files": files });
+        output::report(args.output.as_deref(), result);
         return;
     }
     for (clip, line) in made
@@ -262,7 +328,8 @@ fn tell(
         lines.count()
     };
     let (doubtful, missing) = (count(ImportMatch::Doubtful), count(ImportMatch::Missing));
-    println!("{done}; left out: {doubtful} doubtful, {missing} missing");
+    let summary = format!("{done}; left out: {doubtful} doubtful, {missing} missing");
+    output::report(args.output.as_deref(), summary);
 }
 
 #[cfg(test)]

@@ -2,8 +2,6 @@
 //! user can read.
 
 use std::collections::BTreeMap;
-use std::io::Write as _;
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
@@ -11,7 +9,8 @@ use protocol::access::Secret;
 use protocol::http::people::{Me, Person, SignIn, SignedIn};
 
 use super::client::{Client, addresses};
-use super::{Error, Kind, Shared, environment};
+use super::output::Part;
+use super::{Error, Kind, Shared, environment, prompt};
 use crate::auth::authority;
 use crate::http::terminal;
 
@@ -20,7 +19,8 @@ const BROWSER_WITHIN: Duration = Duration::from_mins(10);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Name to sign in with, by a password. Without it, a browser signs this terminal in.
+    /// Name to sign in with, by a password, which can be piped to standard input. Without a name, a
+    /// browser signs this terminal in.
     name: Option<String>,
 }
 
@@ -50,9 +50,6 @@ fn key(address: &str) -> String {
 }
 
 fn write(tokens: &BTreeMap<String, String>) -> Result<(), Error> {
-    let cannot = |error: std::io::Error| {
-        Error::new(Kind::Failed, format!("cannot store the sign-in: {error}"))
-    };
     let file = file().ok_or_else(|| {
         Error::new(
             Kind::Failed,
@@ -60,22 +57,9 @@ fn write(tokens: &BTreeMap<String, String>) -> Result<(), Error> {
         )
         .hint("use --api-token or REELMESH_TOKEN")
     })?;
-    if let Some(folder) = file.parent() {
-        std::fs::create_dir_all(folder).map_err(cannot)?;
-    }
-    let part = protocol::name::beside(&file, ".part");
-    drop(std::fs::remove_file(&part));
-    let mut options = std::fs::File::options();
-    let mut writer = options
-        .write(true)
-        .create_new(true)
-        .mode(0o600)
-        .open(&part)
-        .map_err(cannot)?;
-    writer
-        .write_all(serde_json::json!(tokens).to_string().as_bytes())
-        .map_err(cannot)?;
-    std::fs::rename(&part, &file).map_err(cannot)
+    let mut part = Part::private(&file)?;
+    part.write(serde_json::json!(tokens).to_string().as_bytes())?;
+    part.commit()
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
@@ -169,13 +153,7 @@ async fn by_browser(shared: &Shared) -> Result<Done, Error> {
 }
 
 async fn by_password(shared: &Shared, name: String) -> Result<Done, Error> {
-    let asked = |error: std::io::Error| {
-        Error::new(Kind::Usage, format!("cannot ask for the password: {error}"))
-            .hint("run it in a terminal, or use a token with --api-token")
-    };
-    let terminal = console::Term::stderr();
-    terminal.write_str("Password: ").map_err(asked)?;
-    let password = terminal.read_secure_line().map_err(asked)?;
+    let password = prompt::password()?;
     let machine = sysinfo::System::host_name().unwrap_or_default();
     let sign_in = SignIn {
         name,

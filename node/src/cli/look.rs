@@ -8,6 +8,7 @@ use protocol::http::proxy::Lut;
 use reqwest::Method;
 
 use super::client::Client;
+use super::output::{self, Part};
 use super::{Error, Kind, Shared, table};
 
 #[derive(Debug, clap::Args)]
@@ -28,7 +29,6 @@ pub(crate) struct Args {
     output: Option<PathBuf>,
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let luts: Vec<Lut> = client.fetch("/luts", &[]).await?;
@@ -37,6 +37,15 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         return Ok(());
     };
     let video = client.video(name).await?;
+    let file = args.output.as_deref();
+    let part = file.map(Part::replacing).transpose()?;
+    let no_look = || {
+        Error::new(Kind::NotFound, format!("{} has no look", video.filename))
+            .hint("`reelmesh look` lists those to choose from")
+    };
+    if part.is_some() && args.look.as_deref() == Some("off") {
+        return Err(no_look());
+    }
     let mut look = video.look;
     if args.look.is_some() || args.reset {
         let change = LookChange {
@@ -50,20 +59,19 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         let path = format!("/videos/{}/look", video.id);
         look = client.send_json(Method::PUT, &path, &change).await?;
     }
-    if let Some(file) = &args.output {
+    if let Some(mut part) = part {
         let shown = look.as_ref().filter(|look| look.look != "off");
-        let shown = shown.ok_or_else(|| {
-            Error::new(Kind::NotFound, format!("{} has no look", video.filename))
-                .hint("`reelmesh look` lists those to choose from")
-        })?;
-        client
-            .download(&format!("/luts/{}", shown.look), file)
-            .await?;
+        let source = format!("/luts/{}", shown.ok_or_else(no_look)?.look);
+        client.download(&source, &mut part).await?;
+        part.commit()?;
     }
     if shared.json {
-        println!("{}", serde_json::json!(look));
+        output::report(file, serde_json::json!(look));
     } else {
-        println!("{}: {}", video.filename, told(&luts, look.as_ref()));
+        output::report(
+            file,
+            format!("{}: {}", video.filename, told(&luts, look.as_ref())),
+        );
     }
     Ok(())
 }

@@ -23,9 +23,11 @@ mod machine;
 mod markers;
 mod nodes;
 mod origin;
+mod output;
 mod people;
 mod progress;
 mod projects;
+mod prompt;
 mod proxy;
 mod recover;
 mod render;
@@ -50,6 +52,7 @@ use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use protocol::access::Secret;
 
 pub use exit::{Error, Kind};
+use output::interruptible;
 
 /// Turns a handful of machines into one video proxy and subclip platform.
 #[derive(Debug, Parser)]
@@ -212,15 +215,27 @@ enum Command {
 /// Parses the command line, runs the command and returns its exit code.
 pub fn main() -> ExitCode {
     end_quietly_without_reader();
-    let matches = secret::without_empty_variables(definition(), is_empty).get_matches();
-    let Cli { shared, command } =
-        Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    let matches = secret::without_empty_variables(definition(), is_empty).try_get_matches();
+    let Cli { shared, command } = match matches.and_then(|matches| Cli::from_arg_matches(&matches))
+    {
+        Ok(cli) => cli,
+        Err(error) if error.use_stderr() && has_json_flag() => {
+            return Error::from(error).report_as(true);
+        }
+        Err(error) => error.exit(),
+    };
     // One TLS provider for every library that does not bring its own.
     drop(rustls::crypto::ring::default_provider().install_default());
     match run(&shared, command) {
         Ok(code) => code,
         Err(error) => error.report(&shared),
     }
+}
+
+/// Whether `--json` is among arguments that could not be parsed.
+fn has_json_flag() -> bool {
+    let mut options = std::env::args_os().take_while(|argument| argument != "--");
+    options.any(|argument| argument == "--json")
 }
 
 /// The command line. Commands that work on this machine alone do not offer the options for a connection.
@@ -253,7 +268,7 @@ fn run(shared: &Shared, command: Command) -> Result<ExitCode, Error> {
         Command::Upload(args) => block_on(upload::run(shared, args)),
         Command::Ls(args) => block_on(ls::run(shared, args)),
         Command::Show(args) => block_on(show::run(shared, args)),
-        Command::Download(args) => block_on(download::run(shared, args)),
+        Command::Download(args) => block_on(interruptible(download::run(shared, args))),
         Command::Rm(args) => block_on(rm::run(shared, args)),
         Command::Trash(args) => block_on(trash::run(shared, args)),
         Command::People(action) => block_on(people::run(shared, action)),
@@ -263,9 +278,9 @@ fn run(shared: &Shared, command: Command) -> Result<ExitCode, Error> {
         Command::Login(args) => block_on(login::run(shared, args)),
         Command::Logout => block_on(login::logout(shared)),
         Command::Trail(args) => block_on(trash::trail(shared, args)),
-        Command::Cards(args) => block_on(cards::run(shared, args)),
+        Command::Cards(args) => block_on(interruptible(cards::run(shared, args))),
         Command::Sound(args) => block_on(sound::run(shared, args)),
-        Command::Look(args) => block_on(look::run(shared, args)),
+        Command::Look(args) => block_on(interruptible(look::run(shared, args))),
         Command::Clip(args) => block_on(clip::run(shared, args)),
         Command::Clips(action) => block_on(clips::run(shared, action)),
         Command::Import(args) => block_on(import::run(shared, args)),
@@ -286,7 +301,7 @@ fn run(shared: &Shared, command: Command) -> Result<ExitCode, Error> {
         Command::Join(args) => block_on(cluster::join(shared, args)),
         Command::Apply(args) => block_on(cluster::apply(shared, args)),
         Command::Address(args) => address::run(shared, &args).map(|()| ExitCode::SUCCESS),
-        Command::Backup(args) => block_on(backup::backup(shared, args)),
+        Command::Backup(args) => block_on(interruptible(backup::backup(shared, args))),
         Command::Restore(args) => block_on(backup::restore(shared, args)),
         Command::Doctor(args) => block_on(doctor::run(shared, &args)),
         Command::Origin(action) => block_on(origin::run(shared, action)),

@@ -1,13 +1,13 @@
 //! `reelmesh proxy`: makes edit proxies, and reports whether edit software accepts them.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use protocol::http::proxy::{NewProxy, Presets, Proxies, Proxy, ProxyStatus, Report};
 use protocol::id::{ProxyId, VideoId};
-use reqwest::Method;
 
 use super::client::Client;
+use super::output::{self, Folder, Interrupt, Part};
 use super::{Error, Kind, Shared, table};
 
 /// Time between two polls while a proxy renders.
@@ -18,7 +18,7 @@ const POLL: Duration = Duration::from_millis(200);
     args_conflicts_with_subcommands = true,
     subcommand_negates_reqs = true,
     subcommand_value_name = "COMMAND",
-    override_usage = "reelmesh proxy VIDEO --preset NAME [-o FILE]\n       reelmesh proxy report PROXY\n       reelmesh proxy list VIDEO\n       reelmesh proxy presets"
+    override_usage = "reelmesh proxy VIDEO --preset NAME [-o PATH [--force]]\n       reelmesh proxy report PROXY\n       reelmesh proxy list VIDEO\n       reelmesh proxy presets"
 )]
 pub(crate) struct Args {
     #[command(subcommand)]
@@ -30,10 +30,13 @@ pub(crate) struct Args {
     /// else prores-proxy.
     #[arg(long, value_name = "NAME")]
     preset: Option<String>,
-    /// Wait for the proxy and download it to this file, or to this folder under the name that edit
-    /// software looks for.
-    #[arg(short, long, value_name = "FILE")]
+    /// Wait for the proxy and download it to this file. If the path is a folder or ends with `/`, the
+    /// file gets the name that NLEs expect.
+    #[arg(short, long, value_name = "PATH")]
     output: Option<PathBuf>,
+    /// Replace a different file that has the proxy's name in the folder.
+    #[arg(long, requires = "output")]
+    force: bool,
 }
 
 #[derive(Debug, clap::Subcommand)]
@@ -92,50 +95,63 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         }
         None => {
             let name = args.video.unwrap_or_default();
-            make(shared, &client, &name, args.preset, args.output).await
+            let video = client.video(&name).await?.id;
+            let new = NewProxy {
+                preset: args.preset,
+            };
+            let Some(path) = &args.output else {
+                let (proxy, _) = client.make_proxy(video, &new).await?;
+                println!("{}", told(shared, &proxy));
+                return Ok(());
+            };
+            let (proxy, file) = save(&client, video, &new, path, args.force).await?;
+            output::report(Some(&file), told(shared, &proxy));
+            if !shared.json {
+                output::report(Some(&file), format!("wrote {}", file.display()));
+            }
+            Ok(())
         }
     }
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
-async fn make(
-    shared: &Shared,
+/// Renders and downloads a proxy. If that fails, a proxy that this call created is deleted again.
+async fn save(
     client: &Client,
-    video: &str,
-    preset: Option<String>,
-    output: Option<PathBuf>,
-) -> Result<(), Error> {
-    let video = client.video(video).await?;
-    let mut proxy = client.make_proxy(video.id, &NewProxy { preset }).await?;
-    let Some(mut path) = output else {
-        println!("{}", told(shared, &proxy));
-        return Ok(());
+    video: VideoId,
+    new: &NewProxy,
+    path: &Path,
+    force: bool,
+) -> Result<(Proxy, PathBuf), Error> {
+    let mut interrupt = Interrupt::listen();
+    let named = (!output::is_folder(path))
+        .then(|| Part::replacing(path))
+        .transpose()?;
+    // Not interruptible: the rollback needs the id in the response.
+    let (proxy, is_new) = client.make_proxy(video, new).await?;
+    let created = is_new.then(|| format!("/proxies/{}", proxy.id));
+    let work = async {
+        let source = format!("/proxies/{}/download", proxy.id);
+        if let Some(mut part) = named {
+            let proxy = client.made(proxy).await?;
+            client.download(&source, &mut part).await?;
+            part.commit()?;
+            return Ok((proxy, path.to_owned()));
+        }
+        let (folder, name) = (
+            Folder::new(path, force),
+            output::plain_name(&proxy.filename),
+        );
+        let mut part = folder.stage(&name)?;
+        let proxy = client.made(proxy).await?;
+        client.download(&source, &mut part).await?;
+        folder.commit(vec![part]).await?;
+        Ok((proxy, path.join(name)))
     };
-    proxy = client.made(proxy).await?;
-    if path.is_dir() {
-        path.push(plain(&proxy.filename));
-    }
-    let source = format!("/proxies/{}/download", proxy.id);
-    client.download(&source, &path).await?;
-    println!("{}", told(shared, &proxy));
-    if !shared.json {
-        println!("wrote {}", path.display());
-    }
-    Ok(())
-}
-
-/// Makes a file name from a node safe: it cannot leave its folder.
-fn plain(name: &str) -> String {
-    let plain: String = name
-        .chars()
-        .map(|letter| match letter {
-            '/' | '\\' | '\0' => '_',
-            letter => letter,
-        })
-        .collect();
-    match plain.as_str() {
-        "" | "." | ".." => "proxy.mov".to_owned(),
-        _ => plain,
+    match interrupt.guard(Box::pin(work)).await {
+        Ok(saved) => Ok(saved),
+        Err(error) => Err(client
+            .roll_back(&mut interrupt, created.as_slice(), error)
+            .await),
     }
 }
 
@@ -205,9 +221,10 @@ pub(super) fn line(proxy: &Proxy) -> String {
 }
 
 impl Client {
-    async fn make_proxy(&self, video: VideoId, new: &NewProxy) -> Result<Proxy, Error> {
+    /// Also returns whether the proxy is new.
+    async fn make_proxy(&self, video: VideoId, new: &NewProxy) -> Result<(Proxy, bool), Error> {
         let path = format!("/videos/{video}/proxies");
-        self.send_json(Method::POST, &path, new).await
+        self.create(&path, new).await
     }
 
     /// Waits until the proxy is rendered.
@@ -225,23 +242,6 @@ impl Client {
             }
             tokio::time::sleep(POLL).await;
             proxy = self.fetch(&format!("/proxies/{}", proxy.id), &[]).await?;
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_file_name_from_a_node_cannot_leave_its_folder() {
-        for (name, expected) in [
-            ("A001.mov", "A001.mov"),
-            ("../../etc/passwd", ".._.._etc_passwd"),
-            ("..", "proxy.mov"),
-            ("", "proxy.mov"),
-        ] {
-            assert_eq!(plain(name), expected);
         }
     }
 }

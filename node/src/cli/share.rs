@@ -11,7 +11,7 @@ use reqwest::Method;
 
 use super::client::Client;
 use super::people::print;
-use super::{Error, Kind, Shared, table};
+use super::{Error, Kind, Shared, prompt, table};
 use crate::config::Span;
 use crate::runtime::now;
 
@@ -151,18 +151,12 @@ async fn create(shared: &Shared, client: &Client, args: Args) -> Result<(), Erro
 }
 
 fn passphrase() -> Result<String, Error> {
-    let failed = |error: std::io::Error| {
-        Error::new(Kind::Usage, format!("cannot read the passphrase: {error}"))
-    };
-    let stdin = std::io::stdin();
-    if !stdin.is_terminal() {
-        let mut line = String::new();
-        stdin.read_line(&mut line).map_err(failed)?;
-        return Ok(line.trim().to_owned());
-    }
-    let terminal = console::Term::stderr();
-    terminal.write_str("Passphrase: ").map_err(failed)?;
-    terminal.read_secure_line().map_err(failed)
+    let password = prompt::password()?;
+    Ok(if std::io::stdin().is_terminal() {
+        password
+    } else {
+        password.trim().to_owned()
+    })
 }
 
 async fn set_ended(

@@ -34,6 +34,11 @@ pub(super) const LIST_MAX_BYTES: usize = 8 << 20;
 /// Files that are looked up, or noted in the history, at the same time.
 const PARALLEL: usize = 32;
 
+/// Top-level folder of edit proxies. A proxy can have the same name as its original, which it would
+/// replace when the archive is extracted beside the card. `Proxy` folders beside the originals are no
+/// safer, because cameras record their own proxies there.
+const PROXIES: &str = "Proxies";
+
 #[derive(Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct WantedArchive {
@@ -249,6 +254,10 @@ async fn answer(
     }));
     let (entries, contents): (Vec<Entry>, Vec<Content>) = (files.into_iter().zip(paths))
         .map(|(file, path)| {
+            let path = match file.content {
+                Content::Proxy(_) => format!("{PROXIES}/{path}"),
+                Content::Empty | Content::Original(_) => path,
+            };
             let entry = Entry {
                 path,
                 size_bytes: file.size_bytes,

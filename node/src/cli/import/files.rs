@@ -1,7 +1,6 @@
-//! Waits for the files of subclips, and writes them into a folder.
+//! Waits for the files of subclips, and downloads them into a folder.
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
 
 use protocol::http::clip::Clip;
 use protocol::http::import::ImportedClips;
@@ -9,21 +8,17 @@ use protocol::id::ClipId;
 use protocol::name;
 
 use super::super::client::Client;
+use super::super::output::{Folder, Part};
 use super::super::progress::{Bars, print_note};
 use super::super::{Error, Kind, Shared};
 
-/// Downloads the file of each subclip once it is rendered, and returns the paths. A file that is there
-/// with the same size is not written again.
-pub(super) async fn write(
+/// Downloads the file of each subclip once it is rendered. The caller commits the files.
+pub(super) async fn download(
     shared: &Shared,
     client: &Client,
     made: &ImportedClips,
-    folder: &Path,
-) -> Result<Vec<PathBuf>, Error> {
-    std::fs::create_dir_all(folder).map_err(|error| {
-        let message = format!("cannot create {}: {error}", folder.display());
-        Error::new(Kind::Failed, message)
-    })?;
+    folder: &Folder,
+) -> Result<Vec<Part>, Error> {
     let mut known = BTreeSet::new();
     let clips = made.clips.iter().filter(|clip| clip.reason.is_none());
     let ids: Vec<ClipId> = clips
@@ -31,33 +26,33 @@ pub(super) async fn write(
         .filter(|id| known.insert(*id))
         .collect();
     let bars = Bars::new(shared);
-    let (mut paths, mut failed) = (Vec::new(), 0);
+    let (mut parts, mut taken, mut failed) = (Vec::new(), BTreeSet::new(), 0);
     for (id, number) in ids.iter().zip(1..) {
         let clip: Clip = client.fetch(&format!("/clips/{id}"), &[]).await?;
         let name = clip.name.clone();
-        let clip = match client.rendered(clip).await {
-            Ok(clip) => clip,
+        match client.rendered(clip).await {
+            Ok(_) => {}
             Err(error) if error.kind() == Kind::Failed => {
                 print_note(&format!("{name}: {error}"));
                 failed += 1;
                 continue;
             }
             Err(error) => return Err(error),
-        };
-        let at = format!("/clips/{id}/download");
-        let filename = plain(&client.filename(&at).await?);
-        let (path, is_there) = place(folder, &filename, clip.size_bytes, &paths);
-        if !is_there {
-            client.download(&at, &path).await?;
         }
-        bars.say(&format!("{number} of {}: {}", ids.len(), path.display()));
-        paths.push(path);
+        let at = format!("/clips/{id}/download");
+        let filename = unique(&plain(&client.filename(&at).await?), &mut taken);
+        let mut part = folder.stage(&filename)?;
+        client.download(&at, &mut part).await?;
+        bars.say(&format!("{number} of {}: {filename}", ids.len()));
+        parts.push(part);
     }
     if failed > 0 {
         let message = format!("{failed} of {} files could not be rendered", ids.len());
-        return Err(Error::new(Kind::Failed, message));
+        return Err(Error::new(Kind::Failed, message).hint(
+            "no files were written; try another --mode, or remove these cuts from the list",
+        ));
     }
-    Ok(paths)
+    Ok(parts)
 }
 
 /// A name that Windows shares accept too: subclips are named after their timecode.
@@ -74,13 +69,8 @@ fn plain(name: &str) -> String {
     }
 }
 
-/// The path for a file of this size, and whether it lies there already. Other files keep their names.
-fn place(
-    folder: &Path,
-    filename: &str,
-    size_bytes: Option<u64>,
-    taken: &[PathBuf],
-) -> (PathBuf, bool) {
+/// Adds a number to a name that an earlier cut of the list has, ignoring case as many disks do.
+fn unique(filename: &str, taken: &mut BTreeSet<String>) -> String {
     let (stem, ending) = filename.rsplit_once('.').unwrap_or((filename, ""));
     let mut number = 1;
     loop {
@@ -88,10 +78,9 @@ fn place(
             1 => format!(".{ending}"),
             _ => format!(" {number}.{ending}"),
         };
-        let path = folder.join(name::fitted(stem, &ending));
-        let size = std::fs::metadata(&path).map(|file| file.len()).ok();
-        if !taken.contains(&path) && (size.is_none() || size == size_bytes) {
-            return (path, size.is_some());
+        let candidate = name::fitted(stem, &ending);
+        if taken.insert(name::folded(&candidate)) {
+            return candidate;
         }
         number += 1;
     }
@@ -102,18 +91,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn files_keep_their_places() {
-        let folder = tempfile::tempdir().unwrap();
-        let folder = folder.path();
-        std::fs::write(folder.join("a.mp4"), "12345").unwrap();
-        let check = |size, taken: &[&str], expected: (&str, bool)| {
-            let taken: Vec<_> = taken.iter().map(|name| folder.join(name)).collect();
-            let found = place(folder, "a.mp4", Some(size), &taken);
-            assert_eq!(found, (folder.join(expected.0), expected.1));
-        };
-        check(5, &[], ("a.mp4", true));
-        check(6, &[], ("a 2.mp4", false));
-        check(5, &["a.mp4"], ("a 2.mp4", false));
+    fn cuts_with_one_name_get_numbers() {
+        let mut taken = BTreeSet::new();
+        let names = ["a.mp4", "A.mp4", "a.mp4"].map(|name| unique(name, &mut taken));
+        assert_eq!(names, ["a.mp4", "A 2.mp4", "a 3.mp4"]);
         assert_eq!(plain("../A001 01:00:00:00.mp4"), "_A001 01_00_00_00.mp4");
     }
 }

@@ -1,0 +1,28 @@
+//! Reads a password from the terminal without echo, or from standard input in a script.
+
+use std::io::{self, IsTerminal as _};
+
+use console::Term;
+
+use super::{Error, Kind};
+
+pub(super) fn password() -> Result<String, Error> {
+    read().map_err(|error| {
+        Error::new(Kind::Usage, format!("cannot read the password: {error}"))
+            .hint("run the command in a terminal, or pipe the password to its standard input")
+    })
+}
+
+fn read() -> io::Result<String> {
+    if !io::stdin().is_terminal() {
+        let line = io::stdin().lines().next();
+        return line.unwrap_or_else(|| Err(io::Error::other("standard input is empty")));
+    }
+    // On a redirected stream, `console` returns an empty password without asking.
+    let terminal = [Term::stderr(), Term::stdout()]
+        .into_iter()
+        .find(Term::is_term)
+        .ok_or_else(|| io::Error::other("there is no terminal for the prompt"))?;
+    terminal.write_str("Password: ")?;
+    terminal.read_secure_line()
+}

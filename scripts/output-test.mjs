@@ -1,0 +1,169 @@
+// Runs the CLI against a real node, and checks that it never destroys a file and that a failed command leaves nothing
+// behind. Reports every failed case, so that it can also be run with an older binary.
+//
+//     node scripts/output-test.mjs target/debug/reelmesh
+
+import assert from "node:assert/strict";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { dirname, join } from "node:path";
+import { fetchJson } from "./common/api.mjs";
+import { readArguments } from "./common/arguments.mjs";
+import { TestNode } from "./common/node.mjs";
+import { choosePassword } from "./common/people.mjs";
+import { until } from "./common/wait.mjs";
+
+const [, program = "target/debug/reelmesh"] = readArguments("output-test.mjs [PROGRAM]", {});
+
+const node = await TestNode.create(program, "output");
+await node.start();
+const cwd = join(node.folder, "user");
+const env = { ...process.env, REELMESH_URL: node.url, XDG_CONFIG_HOME: join(node.folder, "config") };
+const read = (path) => readFileSync(join(cwd, path));
+const list = (path) => readdirSync(join(cwd, path), { recursive: true }).sort();
+const exists = (path) => existsSync(join(cwd, path));
+const put = (path, content) => {
+  mkdirSync(dirname(join(cwd, path)), { recursive: true });
+  writeFileSync(join(cwd, path), content);
+};
+const cli = (line, status = 0, input = "") => {
+  const result = spawnSync(node.program, line.split(" "), { cwd, env, input, maxBuffer: 1 << 28 });
+  assert.equal(result.status, status, `reelmesh ${line}: status ${result.status}: ${result.stderr}`);
+  return { bytes: result.stdout, stdout: `${result.stdout}`, stderr: `${result.stderr}` };
+};
+const api = (path) => fetchJson(`${node.url}/api/v1/${path}`);
+
+let failures = 0;
+const test = async (title, body) => {
+  try {
+    await body();
+    console.log(`ok: ${title}`);
+  } catch (error) {
+    failures += 1;
+    console.log(`FAILED: ${title}: ${error.message.slice(0, 400)}`);
+  }
+};
+
+put("K001/notes.txt", "");
+put("K001/C0001M01.XML", "<sidecar/>");
+const source = "-v error -f lavfi -i testsrc2=s=320x180:r=25:d=1 -c:v libx264 -preset ultrafast -pix_fmt yuv420p";
+execFileSync("ffmpeg", [...source.split(" "), "K001/C0001.mov"], { cwd });
+const original = read("K001/C0001.mov");
+cli("upload K001");
+const [{ id }] = (await api("videos")).items;
+await until("the video is ready", async () => (await api(`videos/${id}`)).status === "ready", 300);
+const count = async (kind) =>
+  (kind === "clips" ? (await api(`videos/${id}`)).clips : (await api(`videos/${id}/${kind}`)).items).length;
+const proxy = `proxy ${id} --preset h264-intra`;
+const clip = `clip ${id} --in 0 --out 10 --mode instant`;
+
+await test("proxy -o FOLDER keeps the original", async () => {
+  put("media/C0001.mov", original);
+  assert.match(cli(`${proxy} -o media`, 5).stderr, /media\/C0001.mov exists/);
+  assert(read("media/C0001.mov").equals(original));
+  assert.deepEqual(list("media"), ["C0001.mov"]);
+  assert.equal(await count("proxies"), 0);
+});
+
+await test("proxy -o creates the folder, accepts its own file, and obeys --force", () => {
+  cli(`${proxy} -o new/proxies/`);
+  cli(`${proxy} -o new/proxies/`);
+  cli(`${proxy} -o media --force`);
+  assert(read("media/C0001.mov").equals(read("new/proxies/C0001.mov")));
+});
+
+await test("cards -o names every conflict and writes nothing", () => {
+  put("disk/C0001.mov", "other card");
+  put("disk/notes.txt", "notes");
+  assert.match(cli("cards K001 -o disk", 5).stderr, /C0001.mov exists.*\n.*notes.txt exists/);
+  assert.deepEqual(list("disk"), ["C0001.mov", "notes.txt"]);
+  assert.equal(`${read("disk/notes.txt")}`, "notes");
+  cli("cards K001 -o disk --force");
+  cli("cards K001 -o disk");
+  assert(read("disk/C0001.mov").equals(original));
+});
+
+await test("a proxy archive has no path of an original", () => {
+  put("videos.zip", "old");
+  cli("download C0001 --proxies");
+  assert(read("videos.zip").includes("Proxies/K001/C0001.mov"));
+});
+
+await test("download writes the video itself only under its own extension", () => {
+  cli("download C0001 -o one.MOV");
+  assert(read("one.MOV").equals(original));
+  cli("download C0001 --proxies -o proxy.mov");
+  assert(read("proxy.mov").equals(read("new/proxies/C0001.mov")));
+  cli("download C0001 -o one.bin");
+  assert.equal(`${read("one.bin").subarray(0, 2)}`, "PK");
+});
+
+await test("a failed clip leaves no subclip", async () => {
+  cli(`${clip} -o K001/notes.txt/x.mp4`, 1);
+  assert.equal(await count("clips"), 0);
+  cli(`clip ${id} --in 99 --out 120 -o missing/x.mp4`, 2);
+  assert(!exists("missing"));
+});
+
+await test("import --files compares content, and rolls back", async () => {
+  put("cuts.csv", "File,In (frames),Out (frames),Name\nC0001.mov,2,12,take\n");
+  put("cuts/take.mov", "other");
+  const [line, before] = ["import cuts.csv --mode instant --files cuts", await count("clips")];
+  cli(line, 5);
+  assert.equal(await count("clips"), before);
+  cli(`${line} --force`);
+  cli(line);
+  assert.deepEqual(list("cuts"), ["take.mov"]);
+  put("cuts/take.mov", Buffer.alloc(read("cuts/take.mov").length));
+  cli(line, 5);
+  assert.equal(await count("clips"), before + 1);
+});
+
+await test("standard output gets only the file", () => {
+  assert(cli(`${clip} -o -`).bytes.subarray(0, 8).includes("ftyp"));
+  assert.equal(cli(`export ${id} --format csv -o /dev/stdout`).stdout, cli(`export ${id} --format csv`).stdout);
+});
+
+await test("export and backup create folders and keep files with similar names", () => {
+  cli(`export ${id} --format edl -o lists/cut.edl`);
+  put("backups/a.new", "mine");
+  cli("backup backups/a");
+  assert.deepEqual(list("backups"), ["a", "a.new"]);
+});
+
+await test("Ctrl-C removes the partial file and its folder", async () => {
+  const stalled = createServer((_, response) => {
+    response.writeHead(200, { "content-length": 100 }).write("half", () => child.kill("SIGINT"));
+  });
+  await once(stalled.listen(0, "127.0.0.1"), "listening");
+  const to = `http://127.0.0.1:${stalled.address().port}`;
+  const child = spawn(node.program, ["backup", "stalled/backup", "--to", to], { cwd, env });
+  const [status] = await once(child, "exit");
+  stalled.close();
+  assert.equal(status, 130);
+  assert(!exists("stalled"));
+});
+
+await test("argument errors are JSON with --json", () => {
+  const { error } = JSON.parse(cli("--json ls --status odd", 2).stdout);
+  assert.equal(error.kind, "usage");
+  assert.match(error.message, /odd/);
+  assert.match(cli("--json ls --help").stdout, /Usage:/);
+});
+
+await test("cards --forget counts the files in the trash", async () => {
+  const { trashed_files } = JSON.parse(cli("--json cards K001 --forget").stdout);
+  assert.equal(trashed_files, (await api("trash")).items.length);
+});
+
+await test("login reads a piped password", async () => {
+  const password = "correct horse battery";
+  await choosePassword(cli("people add ana --admin").stdout.trim(), password);
+  cli("login ana", 0, `${password}\n`);
+  assert.match(cli("login ana", 2).stderr, /standard input is empty/);
+});
+
+await node.remove();
+process.exit(failures > 0 ? 1 : 0);
