@@ -118,6 +118,10 @@ async fn directory(provider: &oidc::Provider, page: Option<String>) -> Seen {
         );
     };
     match provider.check(&oidc::redirect_uri(&page)).await {
+        Ok(()) if provider.settings.allows_any_google_account() => warning(
+            "any Google account can sign in, unless the OAuth client is internal",
+            "set groups_claim = \"hd\" and list your domain in allowed_groups under [oidc] in cluster.toml",
+        ),
         Ok(()) => ok(format!(
             "people can sign in with {}",
             provider.settings.issuer

@@ -16,7 +16,7 @@ pub struct Oidc {
     pub allowed_groups: Vec<String>,
     /// Groups whose members are administrators.
     pub admin_groups: Vec<String>,
-    /// Name of the claim that lists groups.
+    /// Name of the claim that lists groups; dots select a nested claim.
     pub groups_claim: String,
 }
 
@@ -36,6 +36,16 @@ impl Default for Oidc {
 impl Oidc {
     pub fn is_on(&self) -> bool {
         !self.issuer.is_empty()
+    }
+
+    /// Whether groups decide who can sign in or who is an administrator.
+    pub(crate) fn uses_groups(&self) -> bool {
+        !self.allowed_groups.is_empty() || !self.admin_groups.is_empty()
+    }
+
+    /// Google uses one issuer for all accounts, including personal ones.
+    pub(crate) fn allows_any_google_account(&self) -> bool {
+        self.issuer == "https://accounts.google.com" && self.allowed_groups.is_empty()
     }
 
     pub(super) fn check(&self) -> Result<(), Error> {

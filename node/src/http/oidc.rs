@@ -1,13 +1,11 @@
 //! Signs people in with the directory of their company (`/api/v1/sign-in/oidc`).
 
-use std::collections::BTreeSet;
-
 use axum::extract::{Form, Query, State};
 use axum::http::header::{self, HeaderMap, HeaderValue};
 use axum::http::{StatusCode, Uri};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use catalog::by::Caller;
-use catalog::people::{EnterByDirectory, Identity, PeopleCommand};
+use catalog::people::{Identity, PeopleCommand};
 use catalog::{Catalog, Command};
 use protocol::access::Secret;
 use protocol::id::PersonId;
@@ -22,8 +20,8 @@ use super::cookie::{self, Cookie};
 use super::error::{Error, sentence};
 use super::rights::Access;
 use super::{back, prerender, session, sign_in};
+use crate::auth::oidc::policy::{self, Attempt, Decision, Denial};
 use crate::auth::oidc::{self, Account, Flow, Provider, form_encoded};
-use crate::config::Oidc;
 
 /// How long a browser stays signed in: whoever leaves the company is out after that, and for everybody
 /// else the directory signs in again by itself.
@@ -293,69 +291,41 @@ pub(super) async fn enter(
     account: Account,
     headers: &HeaderMap,
 ) -> Result<Secret, Error> {
-    let identity = Identity {
-        issuer: account.issuer.clone(),
-        subject: account.subject.clone(),
+    let attempt = Attempt {
+        account: &account,
+        flow,
+        signed_in: access.person(),
+        new_id: PersonId::from_uuid(uuid::Uuid::now_v7()),
+        now: api.catalog.now(),
     };
-    let invitation = flow
-        .invitation
-        .as_deref()
-        .and_then(|code| code.parse::<Secret>().ok());
-    let invitation = invitation.map(|secret| secret.hash());
-    let now = api.catalog.now();
-    let (known, join, listed) = api.catalog.read(|catalog| {
-        let invited = invitation.and_then(|hash| catalog.invited(&hash, now));
-        let join = invited.map(|person| person.id);
-        let listed = catalog.directory_groups().into_iter().map(str::to_owned);
-        (
-            catalog.person_with(&identity).map(|person| person.id),
-            join.or_else(|| access.person().filter(|_| flow.connects)),
-            listed.collect::<BTreeSet<String>>(),
-        )
-    });
-    if flow.invitation.is_some() && join.is_none() {
-        let detail = "This link was used or has expired. Ask an administrator for a new one.";
-        return Err(Error::bad_request("bad_link", detail));
-    }
-    if flow.connects && join.is_none() {
-        let detail = "You are no longer signed in here. Sign in with your password, and connect the two again under Your account.";
-        return Err(Error::bad_request("not_connected", detail));
-    }
-    if let (Some(known), Some(join)) = (known, join)
-        && known != join
-    {
-        let detail = "Your company account belongs to another account here. Sign in with it to use that one.";
-        return Err(Error::bad_request("not_connected", detail));
-    }
-    check_groups(
-        &provider.settings,
-        account.groups.as_ref(),
-        known.or(join).is_some(),
-    )?;
-    let is_admin = is_admin(&provider.settings, account.groups.as_ref());
-    let command = PeopleCommand::EnterByDirectory(EnterByDirectory {
-        identity: identity.clone(),
-        join,
-        invitation,
-        new: PersonId::from_uuid(uuid::Uuid::now_v7()),
-        name: account.name.clone(),
-        full_name: account.full_name,
-        groups: (account.groups).map(|groups| groups.intersection(&listed).cloned().collect()),
-        is_admin,
-    });
-    let entered = api
-        .catalog
-        .propose(
-            Caller::machine(api.catalog.node()),
-            Command::People(Only(command)),
-        )
-        .await;
+    let decide = |catalog: &Catalog| policy::decide(catalog, &provider.settings, &attempt);
+    let command = match api.catalog.read(decide) {
+        Decision::Allow(command) => command,
+        Decision::Deny { reason, revoke } => {
+            warn!(subject = account.subject, groups = ?account.groups, ?reason, "single sign-on was denied");
+            // In its own task, so that closing the connection cannot interrupt the revocation.
+            let catalog = api.catalog.clone();
+            let revoked = tokio::spawn(async move {
+                for command in revoke {
+                    catalog.propose(Caller::machine(catalog.node()), Command::People(Only(command))).await?;
+                }
+                Ok::<(), Error>(())
+            });
+            revoked
+                .await
+                .map_err(|error| Error::internal("revoke access", &error))??;
+            return Err(denied(reason));
+        }
+    };
+    let (identity, join) = (account.identity(), command.join);
+    let command = PeopleCommand::EnterByDirectory(command);
+    let entered = api.catalog.propose(Caller::machine(api.catalog.node()), Command::People(Only(command))).await;
     if let Err(coordinator::raft::Error::Rejected(catalog::Rejection::Exists { .. })) = &entered
         && join.is_none()
     {
         let detail = format!(
             "There is an account {:?} here that is not connected with the company's directory. Sign in with its password, and connect the two under Your account.",
-            account.name
+            account.name.unwrap_or_default()
         );
         return Err(Error::bad_request("not_connected", detail));
     }
@@ -373,33 +343,30 @@ pub(super) async fn enter(
     Ok(session::remember(api, sign_in).await?.0)
 }
 
-/// Whether the directory's groups allow somebody to sign in.
-fn check_groups(
-    settings: &Oidc,
-    groups: Option<&BTreeSet<String>>,
-    is_known: bool,
-) -> Result<(), Error> {
-    let allowed = &settings.allowed_groups;
-    let detail = match groups {
-        _ if allowed.is_empty() => return Ok(()),
-        Some(groups) if allowed.iter().any(|group| groups.contains(group)) => return Ok(()),
-        Some(_) => {
-            "Your account is in none of the groups that may sign in here. An administrator can change oidc.allowed_groups."
-        }
-        // Some directories leave the groups out if there are many.
-        None if is_known => return Ok(()),
-        None => {
-            "The company's directory does not say in which groups you are. An administrator can change oidc.groups_claim, or let the directory send groups."
-        }
-    };
-    Err(Error::not_allowed(detail))
-}
-
-/// `None` if the directory does not decide it.
-fn is_admin(settings: &Oidc, groups: Option<&BTreeSet<String>>) -> Option<bool> {
-    let groups = groups.filter(|_| !settings.admin_groups.is_empty())?;
-    let mut admins = settings.admin_groups.iter();
-    Some(admins.any(|group| groups.contains(group)))
+fn denied(reason: Denial) -> Error {
+    match reason {
+        Denial::NotInAllowedGroup => Error::not_allowed(
+            "Your account is in none of the groups that can sign in here. Ask an administrator to check your groups, oidc.allowed_groups and oidc.groups_claim.",
+        ),
+        Denial::GroupOverage => Error::not_allowed(
+            "Your account is in too many groups for the identity provider to send them. Ask an administrator to send only the groups assigned to the application.",
+        ),
+        Denial::UserInfoUnavailable => Error::not_allowed(
+            "Your profile and groups could not be read, because the identity provider's UserInfo endpoint failed. Try again later.",
+        ),
+        Denial::InvitationExpired => Error::bad_request(
+            "bad_link",
+            "This link was used or has expired. Ask an administrator for a new one.",
+        ),
+        Denial::SignedOut => Error::bad_request(
+            "not_connected",
+            "You are no longer signed in here. Sign in with your password, and connect the two again under Your account.",
+        ),
+        Denial::ConnectedToOtherUser => Error::bad_request(
+            "not_connected",
+            "Your single sign-on identity belongs to another account here. Use single sign-on to open that account.",
+        ),
+    }
 }
 
 #[derive(Deserialize)]
@@ -445,39 +412,4 @@ fn refused(api: &Api, error: &oidc::Error) -> Response {
 
 fn failed(api: &Api, text: &str) -> Response {
     (StatusCode::FORBIDDEN, sign_in::page(api, text, "/")).into_response()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn set(names: &[&str]) -> BTreeSet<String> {
-        names.iter().map(|&name| name.to_owned()).collect()
-    }
-
-    #[test]
-    fn groups_decide_who_may_enter_and_who_is_an_administrator() {
-        let settings = Oidc {
-            allowed_groups: vec!["post".to_owned()],
-            admin_groups: vec!["it".to_owned()],
-            ..Oidc::default()
-        };
-        let check = |groups: Option<BTreeSet<String>>, is_known| {
-            let may = check_groups(&settings, groups.as_ref(), is_known).is_ok();
-            (may, is_admin(&settings, groups.as_ref()))
-        };
-        assert_eq!(check(Some(set(&["post", "it"])), false), (true, Some(true)));
-        assert_eq!(check(Some(set(&["post"])), false), (true, Some(false)));
-        assert_eq!(check(Some(set(&["it"])), true), (false, Some(true)));
-        assert_eq!(check(Some(set(&[])), true), (false, Some(false)));
-        assert_eq!(
-            check(None, true),
-            (true, None),
-            "known, and nothing was said"
-        );
-        assert_eq!(check(None, false), (false, None));
-        let open = Oidc::default();
-        assert!(check_groups(&open, None, false).is_ok());
-        assert_eq!(is_admin(&open, Some(&set(&["it"]))), None);
-    }
 }

@@ -23,6 +23,7 @@ mod playback;
 mod proxies;
 mod requests;
 mod rules;
+mod single_sign_on;
 mod sound;
 mod tls;
 mod videos;

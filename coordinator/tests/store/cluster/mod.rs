@@ -429,7 +429,7 @@ async fn a_write_that_the_local_replica_does_not_show_has_an_unknown_outcome() {
     let (leader, learner) = (cluster.at(1), cluster.at(2));
     insist(&learner, 10).await;
     *cluster.net.deaf.lock().expect("no panic") = Some(NodeId(2));
-    let outcome = learner.propose(announce(20)).await;
+    let outcome = learner.propose(Caller::Node, announce(20)).await;
     assert!(ids(&leader).contains(&20) && !ids(&learner).contains(&20));
     assert!(matches!(outcome, Err(Error::Timeout)), "{outcome:?}");
 }

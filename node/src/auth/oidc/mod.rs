@@ -2,6 +2,7 @@
 //! flow with PKCE (RFC 7636).
 
 mod known;
+pub(crate) mod policy;
 mod provider;
 pub(crate) mod token;
 
@@ -9,6 +10,7 @@ use std::collections::BTreeSet;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use catalog::people::Identity;
 use reqwest::Url;
 use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
@@ -82,8 +84,28 @@ pub(crate) struct Account {
     pub(crate) issuer: String,
     pub(crate) subject: String,
     /// What the person signs in with here: the e-mail address, or else a user name.
-    pub(crate) name: String,
+    /// `None` if the ID token has neither and the `UserInfo` endpoint failed.
+    pub(crate) name: Option<String>,
     pub(crate) full_name: String,
-    /// `None` if the directory has not said; an empty list means none.
-    pub(crate) groups: Option<BTreeSet<String>>,
+    pub(crate) groups: Groups,
+}
+
+impl Account {
+    pub(crate) fn identity(&self) -> Identity {
+        Identity {
+            issuer: self.issuer.clone(),
+            subject: self.subject.clone(),
+        }
+    }
+}
+
+/// A user's groups at the identity provider.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Groups {
+    /// Empty if the claim is missing: most providers omit it for a user without groups.
+    Listed(BTreeSet<String>),
+    /// The user has more groups than fit in a token (Entra ID's group overage).
+    Overage,
+    /// The ID token has no groups claim, and the `UserInfo` endpoint failed.
+    Unavailable,
 }

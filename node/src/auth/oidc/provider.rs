@@ -1,5 +1,6 @@
 //! Talks to the provider: its description, its keys, and the exchange of a code for a token.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,10 +9,11 @@ use reqwest::{Client, Url};
 use serde::Deserialize;
 use serde_json::Value;
 use tokio::sync::OnceCell;
+use tracing::{info, warn};
 
 use super::known::Known;
 use super::token::{self, Expected, Jwk, Refusal};
-use super::{Account, Flow, form_encoded};
+use super::{Account, Flow, Groups, form_encoded};
 use crate::config::Oidc;
 use crate::runtime;
 
@@ -48,8 +50,6 @@ struct Description {
     scopes_supported: Vec<String>,
     #[serde(default)]
     token_endpoint_auth_methods_supported: Option<Vec<String>>,
-    #[serde(default)]
-    claims_supported: Vec<String>,
 }
 
 /// The answer to a code (OpenID Connect Core 1.0, 3.1.3.3).
@@ -61,6 +61,8 @@ struct Tokens {
 
 #[derive(Debug, Clone, Deserialize)]
 struct Keys {
+    /// Authentik omits this if it has no signing key.
+    #[serde(default)]
     keys: Vec<Value>,
 }
 
@@ -130,23 +132,46 @@ impl Provider {
         let keys = self.keys(token::key_id(&tokens.id_token)).await?;
         let expected = self.expected(now);
         let claims = token::id_token(&tokens.id_token, &keys, expected, &flow.nonce)?;
-        let info = match &description.userinfo_endpoint {
+        let user_info = match &description.userinfo_endpoint {
             Some(address) => {
-                let request = self
-                    .client()
-                    .await?
-                    .get(address)
-                    .bearer_auth(&tokens.access_token);
-                let info: Value = answer(request).await?;
+                let request = self.client().await?.get(address);
+                let found = answer::<Value>(request.bearer_auth(&tokens.access_token)).await;
+                let found = found.inspect_err(|error| warn!(%error, "the UserInfo request failed"));
                 // It could be that of somebody else (OpenID Connect Core 1.0, 5.3.2).
-                if info["sub"] != claims["sub"] {
+                if found
+                    .as_ref()
+                    .is_ok_and(|found| found["sub"] != claims["sub"])
+                {
                     return Err(Refusal::Subject.into());
                 }
-                info
+                found.ok()
             }
-            None => Value::Null,
+            None => Some(Value::Null),
         };
-        Ok(token::account(&claims, &info, &self.settings.groups_claim))
+        let groups_claim = self.settings.groups_claim.as_str();
+        let account = token::account(&claims, user_info.as_ref(), groups_claim);
+        let subject = account.subject.as_str();
+        match &account.groups {
+            Groups::Overage => warn!(
+                subject,
+                "the user has too many groups for a token and gets none; send only the groups assigned to the application"
+            ),
+            Groups::Listed(groups) if groups.is_empty() && self.settings.uses_groups() => {
+                let sources = [Some(&claims), user_info.as_ref()].into_iter().flatten();
+                let received: BTreeSet<_> = sources
+                    .filter_map(Value::as_object)
+                    .flat_map(serde_json::Map::keys)
+                    .collect();
+                info!(
+                    subject,
+                    groups_claim,
+                    ?received,
+                    "the identity provider sent no groups"
+                );
+            }
+            _ => {}
+        }
+        Ok(account)
     }
 
     async fn exchange(
@@ -201,7 +226,10 @@ impl Provider {
         let wrong = |key: &'static str, problem: String| Error::Settings { key, problem };
         self.secret().await?;
         let description = self.describe().await?;
-        self.keys(None).await?;
+        if self.keys(None).await?.is_empty() {
+            let problem = "the identity provider publishes no signing key; select an RSA or EC signing key for this client there";
+            return Err(wrong("issuer", problem.to_owned()));
+        }
         let id = &self.settings.client_id;
         let flow = Flow::begin(String::new()).map_err(|error| {
             let text = error.to_string();
@@ -227,14 +255,7 @@ impl Provider {
             let problem = format!("the provider does not accept this secret of client {id:?}");
             return Err(wrong("client_secret_file", problem));
         }
-        let needs_groups =
-            !self.settings.allowed_groups.is_empty() || !self.settings.admin_groups.is_empty();
-        let claim = &self.settings.groups_claim;
-        let claims = &description.claims_supported;
-        if needs_groups && !claims.is_empty() && !claims.contains(claim) {
-            let problem = format!("the provider does not list a claim {claim:?} for the groups");
-            return Err(wrong("groups_claim", problem));
-        }
+        // `groups_claim` cannot be checked: Entra ID and Keycloak omit it from `claims_supported`.
         Ok(())
     }
 

@@ -7,8 +7,6 @@
     clippy::iter_over_hash_type
 )]
 
-use std::collections::BTreeSet;
-
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use protocol::time::Timestamp;
@@ -16,7 +14,7 @@ use ring::signature::{self, RsaPublicKeyComponents, UnparsedPublicKey};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::Account;
+use super::{Account, Groups};
 
 /// Difference between the clocks of the provider and of this cluster.
 const SKEW_S: i64 = 60;
@@ -31,6 +29,10 @@ pub(crate) enum Refusal {
     Unreadable,
     #[error("it is signed with an algorithm that is not accepted")]
     Algorithm,
+    #[error(
+        "it is signed with the client secret (HMAC); select an RSA or EC signing key for this client at the identity provider"
+    )]
+    Symmetric,
     #[error("it is signed with a key that the provider does not list")]
     UnknownKey,
     #[error("its signature is wrong")]
@@ -107,6 +109,10 @@ fn json<T: serde::de::DeserializeOwned>(part: &str) -> Option<T> {
 /// Checks signature, issuer, audience and time; returns the claims.
 fn verified(token: &str, keys: &[Jwk], expected: Expected<'_>) -> Result<Value, Refusal> {
     let Header { alg, kid } = header(token)?;
+    // Checked first, because such a provider may publish no keys at all.
+    if matches!(alg.as_str(), "HS256" | "HS384" | "HS512") {
+        return Err(Refusal::Symmetric);
+    }
     let (signed, signature) = token.rsplit_once('.').ok_or(Refusal::Unreadable)?;
     let (_, body) = signed.split_once('.').ok_or(Refusal::Unreadable)?;
     let signature = URL_SAFE_NO_PAD
@@ -196,7 +202,7 @@ fn check_signature(key: &Jwk, alg: &str, signed: &[u8], found: &[u8]) -> Result<
         "ES256" => ("EC", "P-256", &signature::ECDSA_P256_SHA256_FIXED),
         "ES384" => ("EC", "P-384", &signature::ECDSA_P384_SHA384_FIXED),
         "EdDSA" => ("OKP", "Ed25519", &signature::ED25519),
-        // `none` above all, and HMAC, whose key would be the client's secret.
+        // `none` above all.
         _ => return Err(Refusal::Algorithm),
     };
     if key.kty != kind || key.crv != curve {
@@ -251,8 +257,10 @@ pub(crate) fn logout_token(
 }
 
 /// What the claims of the ID token say, or else those of the user info endpoint: providers are free to
-/// answer in either.
-pub(super) fn account(claims: &Value, info: &Value, groups_claim: &str) -> Account {
+/// answer in either. `info` is `None` if that endpoint failed.
+pub(super) fn account(claims: &Value, info: Option<&Value>, groups_claim: &str) -> Account {
+    let is_complete = info.is_some();
+    let info = info.unwrap_or(&Value::Null);
     let text = |name: &str| {
         [claims, info].into_iter().find_map(|from| {
             let text = from[name].as_str()?.trim();
@@ -265,30 +273,40 @@ pub(super) fn account(claims: &Value, info: &Value, groups_claim: &str) -> Accou
         .map(|from| &from["email_verified"])
         .any(|verified| *verified == false || *verified == "false");
     let email = text("email").filter(|_| !is_unverified);
-    let groups = [claims, info].into_iter().find_map(|from| {
-        let listed = match &from[groups_claim] {
+    let listed = [claims, info].into_iter().find_map(|from| {
+        let listed = match nested(from, groups_claim)? {
             Value::Array(listed) => listed.iter().filter_map(Value::as_str).collect(),
             Value::String(one) => vec![one.as_str()],
-            // Missing, or replaced by a pointer to another service: that is not the same as none.
             _ => return None,
         };
-        Some(
-            listed
-                .into_iter()
-                .map(str::to_owned)
-                .collect::<BTreeSet<_>>(),
-        )
+        Some(listed.into_iter().map(str::to_owned).collect())
     });
+    let has_groups = &claims["hasgroups"];
+    let is_overage = !claims["_claim_names"][groups_claim].is_null()
+        || groups_claim == "groups" && (*has_groups == true || *has_groups == "true");
+    let groups = match listed {
+        None if is_overage => Groups::Overage,
+        None if !is_complete => Groups::Unavailable,
+        listed => Groups::Listed(listed.unwrap_or_default()),
+    };
     let own = |name: &str| claims[name].as_str().unwrap_or_default().to_owned();
     Account {
         issuer: own("iss"),
         subject: own("sub"),
         name: email
             .or_else(|| text("preferred_username"))
-            .unwrap_or_else(|| own("sub")),
+            .or_else(|| is_complete.then(|| own("sub"))),
         full_name: text("name").unwrap_or_default(),
         groups,
     }
+}
+
+/// The claim at a dotted path. Names can contain dots too (URLs, client ids), so an exact match wins.
+fn nested<'a>(claims: &'a Value, path: &str) -> Option<&'a Value> {
+    claims.get(path).or_else(|| {
+        let mut dots = path.match_indices('.');
+        dots.find_map(|(at, _)| nested(claims.get(&path[..at])?, &path[at + 1..]))
+    })
 }
 
 #[cfg(test)]
@@ -391,10 +409,13 @@ mod tests {
         let signer = Signer::new();
         let keys = [signer.key("1")];
         let check = |token: &str, keys: &[Jwk]| id_token(token, keys, EXPECTED, "n").map(drop);
-        for alg in ["none", "HS256", "RS256", "ES384", "EdDSA", ""] {
+        for alg in ["none", "RS256", "ES384", "EdDSA", ""] {
             let refused = check(&signer.sign(alg, &claims()), &keys);
             assert_eq!(refused, Err(Refusal::Algorithm), "{alg}");
         }
+        let symmetric = signer.sign("HS256", &claims());
+        assert_eq!(check(&symmetric, &keys), Err(Refusal::Symmetric));
+        assert_eq!(check(&symmetric, &[]), Err(Refusal::Symmetric));
         let token = signer.sign("ES256", &claims());
         let (signed, _) = token.rsplit_once('.').unwrap();
         assert!(check(&format!("{signed}."), &keys).is_err());
@@ -419,24 +440,42 @@ mod tests {
     }
 
     #[test]
-    fn missing_groups_are_not_the_same_as_none() {
-        let groups = |claims: Value, info: Value| account(&claims, &info, "groups").groups;
-        let set = |names: &[&str]| Some(names.iter().map(|&name| name.to_owned()).collect());
-        let none = json!({});
-        assert_eq!(groups(none.clone(), none.clone()), None);
-        let pointer = json!({ "_claim_names": { "groups": "src1" } });
-        assert_eq!(groups(pointer, none.clone()), None);
-        assert_eq!(groups(json!({ "groups": [] }), none.clone()), set(&[]));
-        assert_eq!(
-            groups(none.clone(), json!({ "groups": ["a", "b"] })),
-            set(&["a", "b"])
-        );
-        assert_eq!(groups(json!({ "groups": "a" }), none), set(&["a"]));
+    fn groups_are_read_in_each_providers_format() {
+        let listed =
+            |names: &[&str]| Groups::Listed(names.iter().map(|&name| name.to_owned()).collect());
+        let overage = json!({ "_claim_names": { "groups": "src1" } });
+        for (path, claims, expected) in [
+            ("groups", json!({}), listed(&[])),
+            ("groups", json!({ "groups": null }), listed(&[])),
+            ("groups", json!({ "groups": [] }), listed(&[])),
+            ("groups", json!({ "hasgroups": true }), Groups::Overage),
+            ("groups", overage.clone(), Groups::Overage),
+            ("roles", overage, listed(&[])),
+            ("hd", json!({ "hd": "a.example" }), listed(&["a.example"])),
+            (
+                "realm.roles",
+                json!({ "realm": { "roles": ["a"] } }),
+                listed(&["a"]),
+            ),
+            (
+                "to.a.b.roles",
+                json!({ "to": { "a.b": { "roles": ["a"] } } }),
+                listed(&["a"]),
+            ),
+            (
+                "https://a.example/g",
+                json!({ "https://a.example/g": ["a"] }),
+                listed(&["a"]),
+            ),
+        ] {
+            let found = account(&claims, Some(&Value::Null), path).groups;
+            assert_eq!(found, expected, "{path} in {claims}");
+        }
     }
 
     #[test]
     fn an_unverified_address_is_not_used_as_a_name() {
-        let name = |claims: Value| account(&claims, &Value::Null, "groups").name;
+        let name = |claims: Value| account(&claims, Some(&Value::Null), "groups").name.unwrap();
         let mut said =
             json!({ "sub": "8a1f", "email": "ana@studio.example", "preferred_username": "ana" });
         assert_eq!(name(said.clone()), "ana@studio.example");

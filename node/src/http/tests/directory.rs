@@ -9,7 +9,7 @@ use protocol::time::{Span, Timestamp};
 
 use super::people::{person, secret};
 use super::*;
-use crate::auth::oidc::{Account, Flow, Provider};
+use crate::auth::oidc::{Account, Flow, Groups, Provider};
 use crate::config::{Oidc, WebOrigin};
 use crate::http::Pages;
 use crate::http::oidc::enter;
@@ -129,9 +129,9 @@ fn account(subject: &str) -> Account {
     Account {
         issuer: "https://login.example".to_owned(),
         subject: subject.to_owned(),
-        name: format!("{subject}@studio.example"),
+        name: Some(format!("{subject}@studio.example")),
         full_name: String::new(),
-        groups: None,
+        groups: Groups::Listed(BTreeSet::new()),
     }
 }
 
