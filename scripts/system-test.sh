@@ -28,6 +28,7 @@ Faults: three real nodes, kills and power cuts|node scripts/fault-test.mjs $prog
 Uploads: the node that takes one dies, and a browser goes on at another|node scripts/elsewhere-test.mjs $program --by page --copies 2 --mib 32
 A reverse proxy: the page behind nginx, over TLS and under its public name|node scripts/proxy-test.mjs $program --quick yes --only nginx-default-host
 A node dies: the page that is open at it goes on at another one|node web/e2e/node-loss.mjs $program
+Camera cards: a copy, a reused card and skipped files|node scripts/cards-test.mjs $program
 A team: the first administrator invites an editor, who uploads, deletes, restores and is shut out|node web/e2e/team.mjs $program
 A review: guests on phones write, draw, approve a new version, and are shut out|node web/e2e/guests.mjs $program
 A company's directory: people sign in with a real provider, over TLS|node scripts/oidc-test.mjs $program

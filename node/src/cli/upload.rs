@@ -2,10 +2,11 @@
 //! for the result.
 
 mod folder;
+mod identify;
 mod known_nodes;
 mod send;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -21,6 +22,7 @@ use super::progress::{Bars, Progress};
 use super::projects::find_project;
 use super::{Error, Kind, Shared, login, table};
 use crate::client::{self, Finished, Source};
+use crate::listing::skipped::Reason;
 use crate::runtime::blocking;
 use crate::upload::watch::lists::{self, Wanted};
 use folder::{Folder, Item};
@@ -72,11 +74,12 @@ async fn all(shared: &Shared, fleet: &KnownNodes, args: &Args) -> Result<(), Err
         Some(name) => Some(find_project(&Client::new(shared)?, name).await?.id),
         None => None,
     };
-    let (items, folders) = items(args).await?;
+    let (items, folders) = items(shared, fleet, args, project).await?;
     for remark in folders.iter().flat_map(|folder| &folder.remarks) {
         bars.say(remark);
         bars.event("warning", json!({ "message": remark }));
     }
+    let has_skipped = folders.iter().any(|folder| !folder.skipped.is_empty());
     let is_one = items.len() == 1;
     if !is_one {
         bars.count(items.len());
@@ -91,7 +94,7 @@ async fn all(shared: &Shared, fleet: &KnownNodes, args: &Args) -> Result<(), Err
         bars.one_more();
         match end {
             Ok(()) => {}
-            Err(error) if is_one => return Err(error),
+            Err(error) if is_one && !has_skipped => return Err(error),
             // The next file would fail for the same reason.
             Err(error) if error.kind() == Kind::Unreachable => return Err(error),
             Err(error) => {
@@ -109,6 +112,13 @@ async fn all(shared: &Shared, fleet: &KnownNodes, args: &Args) -> Result<(), Err
         }
     }
     bars.finish();
+    // Last, so that the list is not scrolled away by the uploads.
+    for (path, reason) in folders.iter().flat_map(|folder| &folder.skipped) {
+        report_skipped(&bars, path, *reason);
+        if *reason == Reason::Unreadable {
+            ends.failed.push(Kind::Failed);
+        }
+    }
     if ends.failed.is_empty() {
         for folder in &folders {
             tell(&bars, folder);
@@ -118,7 +128,12 @@ async fn all(shared: &Shared, fleet: &KnownNodes, args: &Args) -> Result<(), Err
 }
 
 /// The files to send, and the folders that some of them belong to.
-async fn items(args: &Args) -> Result<(Vec<Item>, Vec<Folder>), Error> {
+async fn items(
+    shared: &Shared,
+    fleet: &KnownNodes,
+    args: &Args,
+    project: Option<ProjectId>,
+) -> Result<(Vec<Item>, Vec<Folder>), Error> {
     let (mut items, mut folders) = (Vec::new(), Vec::new());
     for path in &args.paths {
         if !path.is_dir() {
@@ -127,27 +142,49 @@ async fn items(args: &Args) -> Result<(Vec<Item>, Vec<Folder>), Error> {
                 place: None,
                 wanted: None,
                 is_kept: false,
+                stored: None,
+                card: None,
             });
             continue;
         }
         let owned = path.clone();
-        let folder = blocking(move || folder::gather(&owned)).await?;
+        let mut folder = blocking(move || folder::gather(&owned)).await?;
+        // A node that requires a token does not look files up by their hash, and would store each
+        // file of a known card as a second video.
+        let finds_stored = login::token(shared).is_some();
+        let client = Client::of(fleet.http(), shared)?;
+        identify::identify(&client, &mut folder, project, finds_stored).await?;
         items.extend(folder.items.iter().cloned());
         folders.push(folder);
     }
     Ok((items, folders))
 }
 
+fn report_skipped(bars: &Bars, path: &Path, reason: Reason) {
+    let message = format!("{} was skipped: {}", path.display(), reason.text());
+    bars.say(&message);
+    let fields = json!({ "path": path.to_string_lossy(), "reason": reason, "message": message });
+    bars.event("skipped", fields);
+}
+
 /// Reports that a card is complete.
 fn tell(bars: &Bars, folder: &Folder) {
     let videos = folder.items.iter().filter(|item| !item.is_kept).count();
     let others = folder.items.len() - videos + folder.empty.len();
+    let skipped = folder.skipped.len();
+    let but = match skipped {
+        0 => String::new(),
+        _ => format!("; {skipped} skipped"),
+    };
     bars.event(
         "card",
-        json!({ "card": folder.card, "name": folder.name, "videos": videos, "other_files": others }),
+        json!({
+            "card": folder.card, "name": folder.name, "videos": videos, "other_files": others,
+            "skipped": skipped,
+        }),
     );
     bars.say(&format!(
-        "{} is uploaded as card {}: {} and {}",
+        "{} is uploaded as card {}: {} and {}{but}",
         folder.name,
         folder.card,
         table::count(videos as u64, "video"),
@@ -195,7 +232,10 @@ async fn one(
     let source = open(item, login::token(shared), project).await?;
     let is_kept = item.is_kept;
     let progress = Progress::new(bars, path, source.filename(), source.size_bytes());
-    let result = send::send(fleet, &source, &progress).await;
+    let result = match identify::find_stored(item).await {
+        Some(finished) => send::nothing(fleet, finished).await,
+        None => send::send(fleet, &source, &progress).await,
+    };
     let sent = result.inspect_err(|_| progress.clear())?;
     let (finished, node) = (sent.finished, sent.node);
     let video = finished.video;
@@ -206,7 +246,7 @@ async fn one(
             "size_bytes": source.size_bytes(), "was_there": finished.was_there,
             "was_sent": finished.was_sent, "node": node.outlook.node,
             "hash_list": item.wanted.as_ref().and_then(Wanted::compared),
-            "card": item.place.as_ref().map(|place| place.card), "is_video": !is_kept,
+            "card": item.card, "is_video": !is_kept,
         }),
     );
     if !wait || is_kept {

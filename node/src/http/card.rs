@@ -17,7 +17,8 @@ use super::api::Api;
 use super::error::Error;
 use super::extract::{Id, Json, Query};
 use super::rights::Access;
-use super::{video, view};
+use super::{card_match, video, view};
+use crate::upload::card_identity::id_of_key;
 
 /// Longest key of a card in bytes.
 const KEY_MAX: usize = 4096;
@@ -107,15 +108,17 @@ pub(super) async fn file(
         None => access.project(&api.catalog, None)?,
     };
     let caller = caller.in_project(api.catalog.node(), project);
-    let card = CardId::of_key(&wanted.key).in_project(project);
     let place = Place {
-        card,
+        card: id_of_key(&wanted.key),
         name: wanted.name.trim().to_owned(),
         path: wanted.path,
     };
     let video = wanted.video;
-    let command = CardCommand::File(AddFile { video, place });
-    api.catalog.propose(caller, Command::Card(command)).await?;
+    let (card, place) = card_match::destination(&api, project, video, place).await;
+    if let Some(place) = place {
+        let command = CardCommand::File(AddFile { video, place });
+        api.catalog.propose(caller, Command::Card(command)).await?;
+    }
     api.catalog.read(|catalog| {
         let card = catalog
             .card(card)

@@ -12,6 +12,7 @@ mod archive;
 mod back;
 mod backup;
 mod card;
+mod card_match;
 mod clip;
 pub mod cluster;
 mod cookie;

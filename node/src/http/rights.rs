@@ -48,6 +48,7 @@ const ROUTES: &[(&str, &[(&str, Need)])] = &[
     ("/bins/{id}", &[("DELETE", EDIT), ("PATCH", EDIT)]),
     ("/bins/{id}/parent", &[("PUT", EDIT)]),
     ("/cards", &[("GET", Filtered), ("POST", Filtered)]),
+    ("/cards/match", &[("POST", Filtered)]),
     ("/cards/{id}", &[("GET", WATCH), ("DELETE", EDIT)]),
     ("/cards/{id}/archive", &[("GET", In(Act::DownloadOriginal))]),
     ("/clips/import", &[("POST", Filtered)]),

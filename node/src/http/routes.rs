@@ -14,11 +14,11 @@ use utoipa_axum::routes;
 use super::api::Api;
 use super::error::Error;
 use super::{
-    api_token, archive, backup, card, clip, cluster, cut_list, delivery, events, export, folder,
-    guest, history, idempotency, import, job, layers, level, look, mail, marker, marker_list, mhl,
-    node, oidc, openapi, origin, original, people, preset, probe, project, proxy, render, review,
-    rule, search, session, share, sign_in, stroke, synced_sound, thumbnail, trash, version, video,
-    webhook,
+    api_token, archive, backup, card, card_match, clip, cluster, cut_list, delivery, events,
+    export, folder, guest, history, idempotency, import, job, layers, level, look, mail, marker,
+    marker_list, mhl, node, oidc, openapi, origin, original, people, preset, probe, project, proxy,
+    render, review, rule, search, session, share, sign_in, stroke, synced_sound, thumbnail, trash,
+    version, video, webhook,
 };
 
 /// The path of the API. The annotations of its handlers include it.
@@ -111,7 +111,9 @@ fn unrepeatable() -> Routes {
     ];
     let lists = lists.map(|list| list.layer(DefaultBodyLimit::max(cut_list::LIST_MAX_BYTES)));
     let archives: UtoipaMethodRouter<Api> = routes!(archive::of_videos);
+    let manifests: UtoipaMethodRouter<Api> = routes!(card_match::match_card);
     let mut routes = vec![
+        manifests.layer(DefaultBodyLimit::max(card_match::MANIFEST_MAX_BYTES)),
         routes!(cluster::create_token),
         routes!(api_token::list, api_token::create),
         routes!(api_token::change, api_token::revoke),

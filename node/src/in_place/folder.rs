@@ -69,7 +69,9 @@ impl Folder {
 }
 
 fn listing_of(found: listing::Listing, steady: &mut Steady, now: Timestamp) -> Listing {
-    let listing::Listing { files, unreadable } = found;
+    let listing::Listing {
+        files, unreadable, ..
+    } = found;
     let state = |look: &steady::Look| FileState {
         size_bytes: look.size_bytes,
         modified_ns: clamped(look.modified_ns),

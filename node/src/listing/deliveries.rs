@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use super::Listing;
+use super::skipped::Reason;
 use super::steady::Look;
 use crate::delivered::dir::Dir;
 use crate::delivered::record::File;
@@ -26,7 +28,7 @@ impl Deliveries {
         &mut self,
         root: &Path,
         inside: Vec<PathBuf>,
-        files: &mut BTreeMap<PathBuf, Look>,
+        listing: &mut Listing,
     ) -> io::Result<()> {
         let root = root.canonicalize()?;
         let inside = inside.into_iter().map(|folder| root.join(folder));
@@ -51,7 +53,13 @@ impl Deliveries {
                         || claims.any(|claim| is_same(&claim.file))
                 })
             };
-            files.retain(|path, look| !is_delivered(path, look));
+            listing.files.retain(|path, look| {
+                let is_delivered = is_delivered(path, look);
+                if is_delivered {
+                    listing.skipped.insert(path.clone(), Reason::Delivered);
+                }
+                !is_delivered
+            });
         }
         Ok(())
     }

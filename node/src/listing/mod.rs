@@ -1,6 +1,7 @@
 //! Lists the files of a folder, and tells which have stopped changing.
 
 pub mod deliveries;
+pub mod skipped;
 pub mod steady;
 
 use std::collections::BTreeMap;
@@ -13,10 +14,11 @@ use tracing::debug;
 
 use crate::delivered::FOLDER;
 use deliveries::Deliveries;
-use steady::{Look, is_unfinished};
+use skipped::{Mode, Reason};
+use steady::Look;
 
 /// Most files in one watched folder; with more, the operator gets an error.
-const FILES_MAX: usize = 100_000;
+pub const FILES_MAX: usize = 100_000;
 
 /// Deepest level of subfolders that is read.
 const DEPTH_MAX: usize = 24;
@@ -30,6 +32,8 @@ pub struct Listing {
     pub files: BTreeMap<PathBuf, Look>,
     /// Subfolders that could not be read, so that nothing is known of their files.
     pub unreadable: Vec<PathBuf>,
+    /// Files and folders that are not listed, except for those that operating systems create.
+    pub skipped: BTreeMap<PathBuf, Reason>,
 }
 
 /// Lists every file below `root` that looks finished, by its relative path. Symbolic links are not
@@ -47,7 +51,33 @@ pub fn files(root: &Path, deliveries: &mut Deliveries) -> io::Result<BTreeMap<Pa
 /// # Errors
 /// The folder cannot be read, or has more files.
 pub fn list(root: &Path, files_max: usize, deliveries: &mut Deliveries) -> io::Result<Listing> {
+    walk(root, files_max, deliveries, Mode::Watched)
+}
+
+/// Lists a folder that a user uploads. Nothing is writing into it, so temporary names and folders
+/// named [`TAKEN`] have no special meaning.
+///
+/// # Errors
+/// As [`files`].
+pub fn finished(root: &Path) -> io::Result<Listing> {
+    walk(root, FILES_MAX, &mut Deliveries::default(), Mode::Finished)
+}
+
+fn walk(
+    root: &Path,
+    files_max: usize,
+    deliveries: &mut Deliveries,
+    mode: Mode,
+) -> io::Result<Listing> {
     let (mut found, mut delivered) = (Listing::default(), Vec::new());
+    let relative = |path: &Path| path.strip_prefix(root).unwrap_or(path).to_owned();
+    let mut skipped = BTreeMap::new();
+    let mut skip = |path: &Path, reason| {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        if !skipped::is_system_file(&name) {
+            skipped.insert(relative(path), reason);
+        }
+    };
     let mut folders = vec![(root.to_owned(), 0)];
     while let Some((folder, depth)) = folders.pop() {
         let entries = match fs::read_dir(&folder) {
@@ -55,8 +85,8 @@ pub fn list(root: &Path, files_max: usize, deliveries: &mut Deliveries) -> io::R
             // One unreadable subfolder must not hide the others.
             Err(error) if depth > 0 => {
                 debug!(folder = %folder.display(), %error, "skipped an unreadable folder");
-                let relative = folder.strip_prefix(root).map(Path::to_owned);
-                found.unreadable.extend(relative);
+                found.unreadable.push(relative(&folder));
+                skip(&folder, Reason::Unreadable);
                 continue;
             }
             Err(error) => return Err(error),
@@ -65,38 +95,37 @@ pub fn list(root: &Path, files_max: usize, deliveries: &mut Deliveries) -> io::R
             let entry = entry?;
             let name = entry.file_name();
             let name = name.to_string_lossy();
+            let path = entry.path();
             let Ok(kind) = entry.file_type() else {
+                skip(&path, Reason::Unreadable);
                 continue;
             };
             if name == FOLDER && kind.is_dir() {
-                delivered.extend(folder.strip_prefix(root).map(Path::to_owned));
-            }
-            if is_unfinished(&name) {
-                continue;
-            }
-            if kind.is_dir() {
-                if depth < DEPTH_MAX && name != TAKEN {
-                    folders.push((entry.path(), depth + 1));
-                }
-                continue;
-            }
-            let Ok(metadata) = entry.metadata() else {
-                continue;
-            };
-            let path = entry.path();
-            if let Ok(relative) = path.strip_prefix(root)
-                && kind.is_file()
-            {
+                delivered.push(relative(&folder));
+            } else if let Some(reason) = skipped::by_name(&name, kind.is_dir(), mode) {
+                skip(&path, reason);
+            } else if kind.is_dir() && depth < DEPTH_MAX {
+                folders.push((path, depth + 1));
+            } else if kind.is_dir() {
+                skip(&path, Reason::TooDeep);
+            } else if kind.is_symlink() {
+                skip(&path, Reason::Symlink);
+            } else if !kind.is_file() {
+                skip(&path, Reason::Special);
+            } else if let Ok(metadata) = entry.metadata() {
                 if found.files.len() >= files_max {
                     return Err(io::Error::other(format!(
                         "it contains more than {files_max} files"
                     )));
                 }
-                found.files.insert(relative.to_owned(), look(&metadata));
+                found.files.insert(relative(&path), look(&metadata));
+            } else {
+                skip(&path, Reason::Unreadable);
             }
         }
     }
-    deliveries.leave_out(root, delivered, &mut found.files)?;
+    found.skipped = skipped;
+    deliveries.leave_out(root, delivered, &mut found)?;
     Ok(found)
 }
 

@@ -67,12 +67,22 @@ impl Handle {
         if let Some(place) = &place {
             Self::check_place(place)?;
         }
+        let (first, is_trusted) = (begin.first, begin.is_trusted);
         let opened = self.begin_file(caller, begin).await?;
         // A private upload has no video in the catalogue yet that could be registered on the card.
-        if let Some(place) = &place
+        if let Some(place) = place
             && !opened.live.is_private()
         {
-            self.file(caller, Some(opened.live.video()), place).await?;
+            let video = opened.live.video();
+            // A watched folder has compared the whole card, and may replace an incomplete copy.
+            let place = if is_trusted {
+                Some(place)
+            } else {
+                self.destination(video, first, place).await
+            };
+            if let Some(place) = place {
+                self.file(caller, Some(video), &place).await?;
+            }
         }
         Ok(opened)
     }

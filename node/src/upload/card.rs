@@ -5,9 +5,10 @@ use catalog::by::Caller;
 use catalog::card::{AddFile, CardCommand};
 use protocol::card::{self, Place};
 use protocol::id::{BlobHash, ProjectId, VideoId};
-use protocol::upload::display_name;
+use protocol::upload::{ChunkHash, display_name};
 
 use super::Error;
+use super::card_identity::{Incoming, Matcher, file_at, stored_id};
 use super::registry::Handle;
 
 /// Longest name of a card in characters.
@@ -19,6 +20,35 @@ impl Handle {
         card::check_path(&place.path)?;
         display_name(&place.name, NAME_CHARS_MAX)?;
         Ok(())
+    }
+
+    pub(super) fn matcher(&self, project: ProjectId) -> Matcher<'_> {
+        let inner = self.inner();
+        Matcher {
+            catalog: &inner.catalogue,
+            blobs: &inner.blobs,
+            remote: inner.peers.as_ref().map(|peers| &peers.originals),
+            project,
+        }
+    }
+
+    /// Where an upload goes so that it displaces no recording; see [`Matcher::destination`].
+    pub(super) async fn destination(
+        &self,
+        video: VideoId,
+        first_chunk: Option<ChunkHash>,
+        place: Place,
+    ) -> Option<Place> {
+        let Some(stored) = self.catalogue().read(|all| all.video(video).cloned()) else {
+            return Some(place);
+        };
+        let file = Incoming {
+            video: Some(video),
+            size_bytes: stored.size_bytes,
+            blob: stored.blob,
+            first_chunk,
+        };
+        self.matcher(*stored.project).destination(place, file).await
     }
 
     /// Registers the path of a file on its card; doing so again has no effect.
@@ -39,9 +69,15 @@ impl Handle {
             }),
             None => caller.project(),
         };
+        let catalogue = self.catalogue();
+        let card = catalogue.read(|all| stored_id(all, place.card, project));
+        // An empty file never replaces a stored one.
+        if video.is_none() && catalogue.read(|all| file_at(all, card, &place.path).is_some()) {
+            return Ok(());
+        }
         let place = Place {
             name: display_name(&place.name, NAME_CHARS_MAX)?,
-            card: place.card.in_project(project),
+            card,
             ..place.clone()
         };
         self.propose(

@@ -10,13 +10,15 @@ use catalog::{Command, Rejection, Reply};
 use coordinator::raft;
 use futures::{StreamExt, TryStreamExt};
 use protocol::card::Place;
-use protocol::id::{BlobHash, VideoId};
+use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::name::is_same;
 use protocol::upload::{Known, Proof, display_name};
 use tracing::{info, warn};
 
 use super::Error;
+use super::card_identity::Incoming;
 use super::registry::Handle;
+use crate::blob;
 use crate::runtime::blocking;
 
 /// Ranges of an original that are requested from another node at once.
@@ -53,6 +55,18 @@ impl Handle {
             place,
             ..
         } = known;
+        let file = Incoming {
+            video: None,
+            size_bytes: *size_bytes,
+            blob: Some(*hash),
+            first_chunk: None,
+        };
+        // Without accounts, these files go to the library.
+        let matcher = self.matcher(ProjectId::LIBRARY);
+        let place = match place.clone() {
+            Some(place) => matcher.destination(place, file).await,
+            None => None,
+        };
         self.adopt(Caller::Node, *hash, *size_bytes, filename, place.as_ref())
             .await
     }
@@ -125,7 +139,9 @@ impl Handle {
             return false;
         }
         let parts = Proof::parts(secret, known.size_bytes);
-        match self.parts_of(known.hash, parts).await {
+        let inner = self.inner();
+        let remote = inner.peers.as_ref().map(|peers| &peers.originals);
+        match read_ranges(&inner.blobs, remote, known.hash, parts).await {
             Ok(bytes) => Proof::new(secret, &known.hash, &bytes) == known.proof,
             Err(error) => {
                 warn!(blob = %known.hash, %error, "cannot read an original to check the proof, the client sends the file again");
@@ -133,34 +149,38 @@ impl Handle {
             }
         }
     }
+}
 
-    /// Reads ranges of an original, from this disk or from a node that has it.
-    async fn parts_of(&self, hash: BlobHash, parts: Vec<(u64, u32)>) -> Result<Vec<u8>, Error> {
-        let inner = self.inner();
-        if inner.blobs.contains(&hash) {
-            let blobs = inner.blobs.clone();
-            return blocking(move || {
-                let file = blobs.open_blob(&hash)?;
-                let mut bytes = Vec::new();
-                for (offset, length) in parts {
-                    let at = bytes.len();
-                    bytes.resize(at + length as usize, 0);
-                    file.read_exact_at(&mut bytes[at..], offset)
-                        .map_err(|error| Error::Invalid(error.to_string()))?;
-                }
-                Ok(bytes)
-            })
-            .await;
-        }
-        let Some(peers) = &inner.peers else {
-            return Err(Error::Blob(crate::blob::Error::NotFound(hash)));
-        };
-        let parts: Vec<_> = futures::stream::iter(parts)
-            .map(|(offset, length)| peers.originals.read(hash, offset, length.into()))
-            .buffered(PARTS_AT_ONCE)
-            .try_collect()
-            .await
-            .map_err(|error| Error::Invalid(error.to_string()))?;
-        Ok(parts.concat())
+/// Reads ranges of an original, from this disk or from a node that has it.
+pub(super) async fn read_ranges(
+    blobs: &blob::Store,
+    remote: Option<&blob::Fetcher>,
+    hash: BlobHash,
+    parts: Vec<(u64, u32)>,
+) -> Result<Vec<u8>, Error> {
+    if blobs.contains(&hash) {
+        let blobs = blobs.clone();
+        return blocking(move || {
+            let file = blobs.open_blob(&hash)?;
+            let mut bytes = Vec::new();
+            for (offset, length) in parts {
+                let at = bytes.len();
+                bytes.resize(at + length as usize, 0);
+                file.read_exact_at(&mut bytes[at..], offset)
+                    .map_err(|error| Error::Invalid(error.to_string()))?;
+            }
+            Ok(bytes)
+        })
+        .await;
     }
+    let Some(remote) = remote else {
+        return Err(Error::Blob(blob::Error::NotFound(hash)));
+    };
+    let parts: Vec<_> = futures::stream::iter(parts)
+        .map(|(offset, length)| remote.read(hash, offset, length.into()))
+        .buffered(PARTS_AT_ONCE)
+        .try_collect()
+        .await
+        .map_err(|error| Error::Invalid(error.to_string()))?;
+    Ok(parts.concat())
 }

@@ -17,6 +17,7 @@ pub mod registry;
 pub mod writer;
 
 mod card;
+pub mod card_identity;
 pub mod cluster;
 mod handover;
 mod known_files;

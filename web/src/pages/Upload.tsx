@@ -7,9 +7,8 @@ import { bytes, percent } from "../lib/format";
 import { usePageTitle } from "../lib/hooks";
 import { UPLOAD } from "../strings/upload";
 import { Icon } from "../ui/Icon";
-import { rememberPlaces } from "../upload/cards";
 import { takeFiles } from "../upload/dropped";
-import { FILES_MAX, isWanted } from "../upload/folders";
+import { filesOfChosen } from "../upload/folders";
 import {
   addFiles,
   clearDone,
@@ -21,6 +20,7 @@ import {
 } from "../upload/queue";
 import { SessionList } from "../upload/SessionList";
 import { isActive } from "../upload/session";
+import { useSkipped } from "../upload/skipped";
 import { useTargetNode } from "../upload/targetNode";
 
 export default function Upload() {
@@ -29,6 +29,7 @@ export default function Upload() {
   useEffect(() => {
     void findUnfinished();
   }, []);
+  const hasSkipped = useSkipped().size > 0;
   const activeCount = sessions.filter(isActive).length;
   return (
     <section className="upload">
@@ -48,7 +49,7 @@ export default function Upload() {
           </ul>
         </div>
       )}
-      {sessions.length > 0 && (
+      {(sessions.length > 0 || hasSkipped) && (
         <div className="upload-list">
           <div className="upload-list-head">
             <h2>{activeCount > 0 ? UPLOAD.uploading(activeCount, sessions.length) : UPLOAD.uploads}</h2>
@@ -122,11 +123,7 @@ function DropZone({ isSmall }: { isSmall: boolean }) {
         aria-hidden="true"
         data-testid="folder-picker"
         onChange={(event) => {
-          const chosen = [...(event.target.files ?? [])]
-            .filter(({ name }) => isWanted(name))
-            .slice(0, FILES_MAX);
-          rememberPlaces(chosen.map((file) => [file.webkitRelativePath, file]));
-          addFiles(chosen);
+          void filesOfChosen([...(event.target.files ?? [])]).then(addFiles);
           event.target.value = "";
         }}
       />

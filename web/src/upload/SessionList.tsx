@@ -4,6 +4,7 @@ import { UPLOAD } from "../strings/upload";
 import { grouped } from "./progress";
 import { SessionRow } from "./SessionRow";
 import type { Session } from "./session";
+import { SkippedList } from "./SkippedList";
 import { useActiveUploads } from "./targetNode";
 
 /** A card can have hundreds of files. These many of each kind are enough to see what happens. */
@@ -26,6 +27,7 @@ export function SessionList({ sessions, showsDone }: SessionListProps) {
       ));
   return (
     <>
+      <SkippedList />
       {problems.length + running.length > 0 && (
         <ul>
           {rows(problems)}

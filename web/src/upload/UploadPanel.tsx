@@ -11,10 +11,12 @@ import { Icon } from "../ui/Icon";
 import { grouped, totalOf } from "./progress";
 import { clearAll, useQueue } from "./queue";
 import { SessionList } from "./SessionList";
+import { useSkipped } from "./skipped";
 
 /** `startsFolded`: where the panel would cover something. */
 export default function UploadPanel({ startsFolded }: { startsFolded: boolean }) {
   const { sessions } = useQueue();
+  const skipped = useSkipped().size;
   const [chosen, setChosen] = useState<boolean | null>(null);
   useShown("uploads", sessions.length > 0);
   if (sessions.length === 0) return null;
@@ -39,6 +41,7 @@ export default function UploadPanel({ startsFolded }: { startsFolded: boolean })
           <span>
             {all > 0 && facts.filter(Boolean).join(" · ")}
             {problems > 0 && <span className="bad"> {UPLOAD.problems(problems)}</span>}
+            {skipped > 0 && <span className="bad"> {UPLOAD.skippedFiles(skipped)}</span>}
           </span>
         </button>
         <Link className="icon-button" to="/upload" aria-label={UPLOAD.openPage} title={UPLOAD.openPage}>

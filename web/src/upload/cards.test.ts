@@ -3,7 +3,7 @@ import { placesOf } from "./cards";
 
 const file = (size: number, lastModified: number) => ({ size, lastModified });
 
-it("gives all files of a folder the same key as the command line", () => {
+it("gives all files of a folder the same key as the CLI when the node cannot identify the card", () => {
   const places = placesOf([
     ["Untitled/MEDIAPRO.XML", file(1, 1001)],
     ["Untitled/CLIP/C0001.MP4", file(5, 1000)],

@@ -1,14 +1,21 @@
 // Folders are uploaded as cards, and each file keeps its path.
 
 import { request } from "../api/client";
+import type { components } from "../api/generated";
+import { hashOf } from "./duplicates";
+
+/** Bytes that are sampled at each end of a file, as the API prescribes. */
+const SAMPLE_BYTES = 32 * 1024;
 
 /** The place of a file on a card. */
 export interface Place {
-  /** Identifies the card. The command line creates the same key for the same folder. */
+  /** Identifies the card. */
   key: string;
   name: string;
   /** Relative to the folder. */
   path: string;
+  /** Whether the card already has this recording. */
+  isStored?: boolean;
 }
 
 /** Adds an existing video, or with `null` an empty file, to a card. Returns whether it succeeded. */
@@ -26,7 +33,10 @@ interface FileInfo {
 
 const places = new WeakMap<File, Place>();
 
-/** Pure: the places of files, from paths that start with the name of the folder. */
+/**
+ * Pure: the places of files, from paths that start with the name of the folder. Their key, made of the name and the
+ * oldest file, is used only if the node cannot identify the card by its content.
+ */
 export function placesOf(files: readonly (readonly [path: string, file: FileInfo])[]): (Place | null)[] {
   const oldest = new Map<string, readonly [path: string, file: FileInfo]>();
   const split = files.map(([path]) => {
@@ -55,12 +65,34 @@ function isOlder(
   return path < knownPath;
 }
 
-/** Remembers the places of files until they are uploaded. */
-export function rememberPlaces(files: readonly (readonly [path: string, file: File])[]) {
+/** Identifies the card of each folder, and remembers the places of its files until they are uploaded. */
+export async function rememberPlaces(files: readonly (readonly [path: string, file: File])[]) {
+  const cards = new Map<string, [Place, File][]>();
   placesOf(files).forEach((place, index) => {
     const file = files[index]?.[1];
-    if (place && file) places.set(file, place);
+    if (!place || !file) return;
+    if (!cards.has(place.name)) cards.set(place.name, []);
+    cards.get(place.name)?.push([place, file]);
   });
+  for (const [name, onCard] of cards) {
+    const match = await matchCard(name, onCard).catch(() => null);
+    const stored = new Set(match?.stored_paths);
+    for (const [place, file] of onCard) {
+      places.set(file, { ...place, key: match?.key ?? place.key, isStored: stored.has(place.path) });
+    }
+  }
+}
+
+async function matchCard(name: string, onCard: readonly [Place, File][]) {
+  const files: components["schemas"]["ManifestFile"][] = [];
+  for (const [{ path }, file] of onCard) {
+    if (file.size === 0) continue;
+    const sample = await hashOf(new Blob([file.slice(0, SAMPLE_BYTES), file.slice(-SAMPLE_BYTES)])).hash;
+    // A file that cannot be read is reported when its upload fails.
+    if (sample !== null) files.push({ path, size_bytes: file.size, sample });
+  }
+  if (files.length === 0) return null;
+  return request<components["schemas"]["CardMatch"]>("POST", "/cards/match", { body: { name, files } });
 }
 
 export function placeOf(file: File): Place | null {

@@ -5,6 +5,7 @@ import { isCutList } from "../import/recognise";
 import { navigate } from "../lib/router";
 import { placeOf } from "./cards";
 import { filesOf } from "./folders";
+import { skippedFiles } from "./skipped";
 import { uploadFiles } from "./summary";
 
 /** Final Cut Pro saves a folder with this ending, which macOS shows as one file. */
@@ -23,7 +24,11 @@ export async function takeEntries(entries: readonly FileSystemEntry[]) {
   const isBundle = ({ name, isDirectory }: FileSystemEntry) => isDirectory && BUNDLE.test(name);
   const bundles = entries.filter(isBundle) as FileSystemDirectoryEntry[];
   const lists = await Promise.all(bundles.map(listIn));
-  await takeFiles(await filesOf(entries.filter((entry) => !isBundle(entry))));
+  const skippedBefore = skippedFiles().size;
+  const files = await filesOf(entries.filter((entry) => !isBundle(entry)));
+  await takeFiles(files);
+  // Without an upload there is no panel to list the skipped files.
+  if (files.length === 0 && skippedFiles().size > skippedBefore) navigate("/upload");
   showLists(lists.filter((list) => list !== null));
 }
 

@@ -39,16 +39,23 @@ function hashWorker(): Worker {
   worker.onerror = () => {
     for (const resolve of waiting.values()) resolve(null);
     waiting.clear();
+    worker = null;
   };
   return worker;
 }
 
-export function findDuplicate(file: File): Search {
+/** Starts hashing. The hash is `null` if the data cannot be read. */
+export function hashOf(file: Blob): { id: number; hash: Promise<string | null> } {
   const id = ++lastId;
   const hash = new Promise<string | null>((resolve) => {
     waiting.set(id, resolve);
     hashWorker().postMessage({ id, file } satisfies HashRequest);
   });
+  return { id, hash };
+}
+
+export function findDuplicate(file: File): Search {
+  const { id, hash } = hashOf(file);
   const found = hash.then((hash) => (hash === null ? null : findVideo(hash))).catch(() => null);
   return {
     found,

@@ -1,8 +1,21 @@
 import { expect, it } from "vitest";
-import { filesOf, isWanted } from "./folders";
+import { FILES_MAX, filesOf, filesOfChosen } from "./folders";
+import { clearSkipped, skippedFiles } from "./skipped";
 
-it("skips system files", () => {
-  expect(["a.mov", ".DS_Store", "Thumbs.db", "desktop.ini", "._a.mov"].filter(isWanted)).toEqual(["a.mov"]);
+const chosen = (paths: string[]) => {
+  clearSkipped();
+  return filesOfChosen(paths.map((webkitRelativePath) => ({ webkitRelativePath }) as File));
+};
+
+it("reports every skipped file except system files", async () => {
+  const names = ["a.mov", ".DS_Store", "Thumbs.db", "._a.mov", ".Trashes/b.mov", ".private/c.mov"];
+  expect(await chosen(names.map((name) => `card/${name}`))).toHaveLength(1);
+  expect([...skippedFiles()]).toEqual([["card/.private", "hidden"]]);
+});
+
+it("reports the files beyond the limit", async () => {
+  await chosen(Array.from({ length: FILES_MAX + 1 }, (_, number) => `card/${number}`));
+  expect([...skippedFiles()]).toEqual([[`card/${FILES_MAX}`, "tooMany"]]);
 });
 
 const file = (name: string) => ({

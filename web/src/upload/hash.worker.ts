@@ -6,7 +6,7 @@ const CHUNK_BYTES = 4 * 1024 * 1024;
 
 export interface HashRequest {
   id: number;
-  file: File;
+  file: Blob;
 }
 
 export interface HashResult {
@@ -26,7 +26,7 @@ addEventListener("message", ({ data }: MessageEvent<HashRequest | { stop: number
   );
 });
 
-async function hashOf(id: number, file: File): Promise<string | null> {
+async function hashOf(id: number, file: Blob): Promise<string | null> {
   const hasher = blake3.create({});
   for (let at = 0; at < file.size; at += CHUNK_BYTES) {
     if (cancelled.delete(id)) return null;

@@ -24,6 +24,7 @@ import {
   type Session,
 } from "./session";
 import { findDuplicate, type Search } from "./duplicates";
+import { clearSkipped, reportSkipped } from "./skipped";
 import { onPendingFiles, publishSummary, takePendingFiles } from "./summary";
 
 /** One upload can fill the connection; the second one keeps it busy while the first one finishes. */
@@ -91,7 +92,9 @@ export function addFiles(files: Iterable<File>): number {
     const place = placeOf(file);
     if (place && file.size === 0) {
       // Nothing to upload: the card only lists it.
-      void addToCard(place, null);
+      void addToCard(place, null).then((isAdded) => {
+        if (!isAdded) reportSkipped([[`${place.name}/${place.path}`, "notAdded"]]);
+      });
       continue;
     }
     addFile(file, null);
@@ -153,6 +156,7 @@ export function clearDone() {
 /** Empties the list. Only when nothing is under way. */
 export function clearAll() {
   for (const { key } of queue.sessions) remove(key);
+  clearSkipped();
 }
 
 function isSameFile(a: File | undefined, b: File): boolean {
@@ -197,7 +201,8 @@ function newUpload(file: File, key: string): Upload {
     metadata: {
       filename: file.name,
       filetype: file.type || "application/octet-stream",
-      ...(place && { card: place.key, cardName: place.name, cardPath: place.path }),
+      // A recording that the card already has is added once its hash is known, which shows the node that it is the same.
+      ...(place && !place.isStored && { card: place.key, cardName: place.name, cardPath: place.path }),
     },
     chunkSize: CHUNK_BYTES,
     // Retries are controlled by `session.ts`.

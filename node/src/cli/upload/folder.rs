@@ -1,12 +1,14 @@
 //! Lists a folder to upload: its files, their paths on the card, and hashes from its hash lists.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use protocol::card::{self, Clips, Place, check_path};
-use protocol::id::CardId;
+use protocol::id::{BlobHash, CardId, VideoId};
 
 use super::super::{Error, Kind};
-use crate::listing::{self, deliveries::Deliveries};
+use crate::listing::{self, Listing, skipped::Reason};
+use crate::upload::card_identity::manifest::{CardManifest, ManifestFile};
 use crate::upload::watch::lists::{Lists, Wanted};
 
 /// A file to upload.
@@ -15,10 +17,14 @@ pub(super) struct Item {
     pub(super) path: PathBuf,
     /// `None` for a file that was named on the command line.
     pub(super) place: Option<Place>,
+    /// The id of its card as the API shows it, which in a project may differ from that in `place`.
+    pub(super) card: Option<CardId>,
     /// Expected hash from a hash list.
     pub(super) wanted: Option<Wanted>,
     /// Whether it is only stored, as the sidecar of a recording is.
     pub(super) is_kept: bool,
+    /// The file that the card already has at this path, with its hash.
+    pub(super) stored: Option<(VideoId, BlobHash)>,
 }
 
 /// A folder to upload as one card.
@@ -31,6 +37,9 @@ pub(super) struct Folder {
     pub(super) empty: Vec<Place>,
     /// Problems with its hash lists, as whole sentences.
     pub(super) remarks: Vec<String>,
+    pub(super) manifest: CardManifest,
+    /// Files and folders that are not uploaded.
+    pub(super) skipped: BTreeMap<PathBuf, Reason>,
 }
 
 /// Lists the files of a folder. Blocks on the disk.
@@ -43,7 +52,7 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
     let whole = root.canonicalize().map_err(cannot)?;
     let name = whole.file_name().unwrap_or_default().to_string_lossy();
     let name = if name.is_empty() { "card" } else { &*name }.to_owned();
-    let files = listing::files(root, &mut Deliveries::default()).map_err(cannot)?;
+    let Listing { files, skipped, .. } = listing::finished(root).map_err(cannot)?;
     let mut named = Vec::with_capacity(files.len());
     for (path, look) in &files {
         let text = path.to_str().ok_or_else(|| {
@@ -69,6 +78,7 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
         let modified_ms = i64::try_from(look.modified_ns / 1_000_000).unwrap_or_default();
         (*text, look.size_bytes, modified_ms)
     });
+    // Only for nodes that cannot identify a card by its content.
     let card = CardId::of_key(&card::key(&name, known));
     let clips = Clips::of(named.iter().map(|(_, text, _)| *text));
     let mut lists = Lists::default();
@@ -79,6 +89,14 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
         items: Vec::new(),
         empty: Vec::new(),
         remarks,
+        manifest: CardManifest {
+            name: name.clone(),
+            project: None,
+            files: Vec::new(),
+        },
+        skipped: (skipped.into_iter())
+            .map(|(path, reason)| (root.join(path), reason))
+            .collect(),
     };
     for (path, text, look) in named {
         let place = Place {
@@ -89,7 +107,12 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
         if look.size_bytes == 0 {
             folder.empty.push(place);
         } else {
+            // A file that cannot be read is reported when its upload fails.
+            let sampled = ManifestFile::read(root, text, look.size_bytes);
+            folder.manifest.files.extend(sampled);
             folder.items.push(Item {
+                stored: None,
+                card: Some(card),
                 path: root.join(path),
                 place: Some(place),
                 wanted: lists.wanted(path),
@@ -98,7 +121,10 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
         }
     }
     if folder.items.is_empty() {
-        let message = format!("{} has no files to upload", root.display());
+        let skipped = (folder.skipped.iter())
+            .map(|(path, reason)| format!("; {} was skipped: {}", path.display(), reason.text()));
+        let skipped = skipped.collect::<Vec<_>>().concat();
+        let message = format!("{} has no files to upload{skipped}", root.display());
         return Err(Error::new(Kind::Refused, message));
     }
     Ok(folder)
@@ -109,6 +135,25 @@ mod tests {
     use std::fs;
 
     use super::*;
+
+    #[test]
+    fn every_file_is_uploaded_or_reported() {
+        let dir = tempfile::tempdir().unwrap();
+        let root = dir.path();
+        let uploaded = ["a.mov.tmp", "taken/b.mov", "~day/c.mov"];
+        let others = [".DS_Store", "._a.mov", ".Trashes/d.mov", ".private/e.mov"];
+        for path in uploaded.into_iter().chain(others) {
+            fs::create_dir_all(root.join(path).parent().unwrap()).unwrap();
+            fs::write(root.join(path), "x").unwrap();
+        }
+        std::os::unix::fs::symlink("taken/b.mov", root.join("link.mov")).unwrap();
+        let folder = gather(root).unwrap();
+        let paths: Vec<_> = folder.items.into_iter().map(|item| item.path).collect();
+        assert_eq!(paths, uploaded.map(|path| root.join(path)));
+        let skipped = [(".private", Reason::Hidden), ("link.mov", Reason::Symlink)];
+        let skipped = skipped.map(|(path, reason)| (root.join(path), reason));
+        assert_eq!(folder.skipped, BTreeMap::from(skipped));
+    }
 
     #[test]
     fn a_folder_becomes_a_card_that_keeps_all_paths() {

@@ -48,6 +48,8 @@ struct Inner {
     server_name: String,
     /// HTTP address of the node that named the certificate and the upload port.
     page: String,
+    /// The same address as it was given, which may include a password.
+    base: String,
     /// Whether `--to` chose the nodes.
     is_fixed: bool,
     endpoints: Mutex<BTreeMap<bool, Endpoint>>,
@@ -145,18 +147,19 @@ impl KnownNodes {
                 let client = Client::of(base, shared)?;
                 let quic: Quic = client.fetch("/quic", &[]).await?;
                 let address = quic.address(client.resolve(quic.port).await?);
-                Ok::<_, Error>((quic, address, client.shown().to_owned()))
+                Ok::<_, Error>((quic, address, (client.shown().to_owned(), base.clone())))
             })
             .collect();
         let mut error = None;
         while let Some(answer) = asked.next().await {
             match answer {
-                Ok((quic, address, page)) => {
+                Ok((quic, address, (page, base))) => {
                     let fleet = Self {
                         inner: Arc::new(Inner {
                             authority_pem: quic.authority_pem,
                             server_name: quic.server_name,
                             page,
+                            base,
                             is_fixed: shared.to.is_some(),
                             endpoints: Mutex::default(),
                             nodes: Mutex::default(),
@@ -186,6 +189,11 @@ impl KnownNodes {
                 "the configuration file has no node with an HTTP address",
             )
         }))
+    }
+
+    /// HTTP address of the node that responded first.
+    pub(crate) fn http(&self) -> &str {
+        &self.inner.base
     }
 
     /// Chooses the best node for a file of `size_bytes`. Queries all nodes in parallel and chooses

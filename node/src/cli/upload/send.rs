@@ -107,6 +107,12 @@ pub(super) async fn send(
     }
 }
 
+/// The result for a file that is already on its card.
+pub(super) async fn nothing(fleet: &KnownNodes, finished: Finished) -> Result<Sent, Error> {
+    let node = fleet.choose(0).await?.node;
+    Ok(Sent { finished, node })
+}
+
 /// Registers the empty files of a card, which have no content to send.
 pub(super) async fn empty(
     fleet: &KnownNodes,

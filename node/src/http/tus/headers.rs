@@ -12,7 +12,7 @@ use axum::http::{HeaderMap, HeaderName, Method, header};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use protocol::card::Place;
-use protocol::id::{CardId, UploadId};
+use protocol::id::UploadId;
 use protocol::time::Timestamp;
 
 use crate::upload::shape::PARTS_MAX;
@@ -357,7 +357,7 @@ impl Metadata {
         let value = |key: &str| self.values.get(key).filter(|value| !value.is_empty());
         let key = value("card")?;
         Some(Place {
-            card: CardId::of_key(key),
+            card: crate::upload::card_identity::id_of_key(key),
             name: value("cardName").unwrap_or(key).clone(),
             path: value("cardPath")?.clone(),
         })

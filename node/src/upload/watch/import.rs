@@ -29,6 +29,7 @@ use crate::listing;
 use crate::listing::steady::Look;
 use crate::runtime::blocking;
 use crate::upload::begin::Begin;
+use crate::upload::card_identity::manifest::is_recording;
 use crate::upload::{Error, writer};
 
 /// Bytes read at once.
@@ -82,11 +83,17 @@ impl Service {
         let Ready {
             path, look, place, ..
         } = file;
+        let card = place.as_ref().map(|place| place.card);
+        // Cards have sidecars in common, so a known one may have to be added to another card.
+        let is_sidecar = place.as_ref().is_some_and(|at| !is_recording(&at.path));
+        let is_filed = |before: &known::File| !is_sidecar || before.card == card;
         let mut content = None;
         if file.may_be_known {
             let before = known.get(path).filter(|file| file.gone_since.is_none());
             let hash = hash(&file.whole, *look, before.is_some()).await?;
-            if let Some(before) = before.filter(|before| before.content == Some(hash)) {
+            if let Some(before) = before.filter(|before| before.content == Some(hash))
+                && is_filed(before)
+            {
                 // Only its attributes have changed. The video may have been deleted since.
                 return Ok(Taken {
                     content: hash,
@@ -102,10 +109,10 @@ impl Service {
             let whole = file.whole.clone();
             blocking(move || lists::compare(&whole, &wanted)).await?;
         }
-        let card = place.as_ref().map(|place| place.card);
         if let Some(content) = content {
             let moved = known.moved_to(path, look, content, all);
             if let Some((from, before)) = moved
+                && is_filed(before)
                 && before.video.is_some_and(|video| self.exists(video))
             {
                 return Ok(Taken {

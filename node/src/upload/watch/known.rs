@@ -87,15 +87,6 @@ impl Known {
             .filter_map(|(_, path)| Some((path.as_path(), self.files.get(path)?)))
     }
 
-    /// The card of the files that were taken from `folder` and are still there.
-    pub fn card(&self, folder: &Path, all: &BTreeMap<PathBuf, Look>) -> Option<CardId> {
-        let below = self.files.range(folder.to_owned()..);
-        below
-            .take_while(|(path, _)| path.starts_with(folder))
-            .filter(|(path, file)| all.get(*path) == Some(&file.look))
-            .find_map(|(_, file)| file.card)
-    }
-
     /// Compares the files with a listing of the folder: follows those that were moved or whose inode
     /// is new, and notes those that were removed. A removed file that comes back is the same one only
     /// if its video `exists`.

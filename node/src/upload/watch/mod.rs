@@ -3,6 +3,7 @@
 //! The folder is polled, because network mounts send no change notifications. Every file becomes an
 //! ordinary upload, so data imported before a crash is not read again.
 
+mod cards;
 pub mod folder;
 mod import;
 pub mod journal;
@@ -18,7 +19,7 @@ use catalog::by::Caller;
 use catalog::people::LIBRARY_NAME;
 use globset::GlobMatcher;
 use protocol::card::{self, Place};
-use protocol::id::{CardId, ProjectId};
+use protocol::id::ProjectId;
 use protocol::level::Level;
 use protocol::name::is_same;
 use protocol::time::{Span, Timestamp};
@@ -31,8 +32,10 @@ use super::Error;
 use super::registry::Handle;
 use crate::listing;
 use crate::listing::deliveries::Deliveries;
+use crate::listing::skipped::Reason;
 use crate::listing::steady::{self, Look, Steady};
 use crate::runtime::{blocking, now};
+use cards::Identified;
 use import::{Ready, Taken};
 use journal::Journal;
 use known::{Change, File};
@@ -90,9 +93,10 @@ pub struct Service {
     steady: Steady,
     lists: Lists,
     deliveries: Deliveries,
-    /// Ids of the cards in the folder, by path: a card keeps its id while its files are removed one
-    /// by one.
-    cards: BTreeMap<PathBuf, CardId>,
+    /// The folders that are cards; `None` until the first of their files is ready.
+    cards: BTreeMap<PathBuf, Option<Identified>>,
+    /// Skipped files that were reported.
+    skipped: BTreeMap<PathBuf, Reason>,
     /// Files that failed: their attributes at that time, number of attempts, and time of the next
     /// one.
     failed: BTreeMap<PathBuf, (Look, u32, Timestamp)>,
@@ -115,6 +119,7 @@ impl Service {
             deliveries: Deliveries::default(),
             caller: Caller::Node,
             cards: BTreeMap::new(),
+            skipped: BTreeMap::new(),
             failed: BTreeMap::new(),
         };
         (service, receiver)
@@ -168,25 +173,27 @@ impl Service {
         };
         let node = self.handle.catalogue().node();
         self.caller = Caller::Node.in_project(node, project);
-        Box::pin(self.poll(journal, now)).await;
+        Box::pin(self.poll(project, journal, now)).await;
     }
 
-    async fn poll(&mut self, journal: &mut Journal, now: Timestamp) {
+    /// Lists the folder and reports newly skipped files. Returns `None` if it cannot be read.
+    async fn list(&mut self) -> Option<BTreeMap<PathBuf, Look>> {
         let root = self.options.path.clone();
         let cards: Vec<PathBuf> = self.cards.keys().cloned().collect();
         let mut deliveries = std::mem::take(&mut self.deliveries);
         let look = move || {
-            let all = listing::files(&root, &mut deliveries);
+            let all = listing::list(&root, listing::FILES_MAX, &mut deliveries);
             let gone = cards.into_iter().filter(|card| !root.join(card).is_dir());
             let gone: Vec<PathBuf> = gone.collect();
             (all.map(|all| (all, gone)), deliveries)
         };
         let found;
         (found, self.deliveries) = blocking(look).await;
-        let all = match found {
+        match found {
             Ok((all, gone)) => {
                 self.cards.retain(|card, _| !gone.contains(card));
-                all
+                self.report_skipped(all.skipped);
+                Some(all.files)
             }
             Err(error) => {
                 let path = self.options.path.display();
@@ -194,8 +201,29 @@ impl Service {
                     "The watched folder {path} cannot be read: {error}. Check that it is mounted and that this node has permission to read it."
                 );
                 self.complain(sentence);
-                return;
+                None
             }
+        }
+    }
+
+    fn report_skipped(&mut self, mut skipped: BTreeMap<PathBuf, Reason>) {
+        skipped.retain(|_, reason| match reason {
+            Reason::Delivered => false,
+            Reason::Taken => !self.options.put_away,
+            _ => true,
+        });
+        for (path, reason) in &skipped {
+            if self.skipped.get(path) != Some(reason) {
+                let (folder, path) = (self.options.path.display(), path.display());
+                warn!(%folder, %path, reason = reason.text(), "skipped a file in a watched folder");
+            }
+        }
+        self.skipped = skipped;
+    }
+
+    async fn poll(&mut self, project: ProjectId, journal: &mut Journal, now: Timestamp) {
+        let Some(all) = self.list().await else {
+            return;
         };
         self.follow(journal, &all, now).await;
         self.write_old(journal);
@@ -206,7 +234,7 @@ impl Service {
             ready = steady::whole_cards(&all, ready);
         }
         self.failed.retain(|path, _| all.contains_key(path));
-        self.look_at_cards(journal, &all);
+        self.look_at_cards(&all);
         // All files of a card are imported, whatever the pattern.
         let is_on_card =
             |path: &Path| steady::card(path).is_some_and(|card| self.cards.contains_key(card));
@@ -222,6 +250,11 @@ impl Service {
         });
         if ready.is_empty() {
             return;
+        }
+        let folders = ready.iter().filter_map(|(path, _)| steady::card(path));
+        for folder in folders.collect::<BTreeSet<_>>() {
+            self.identify(folder, project, journal.known(), &all, now)
+                .await;
         }
         let root = self.options.path.clone();
         let (mut lists, looks) = (std::mem::take(&mut self.lists), all.clone());
@@ -332,31 +365,15 @@ impl Service {
     }
 
     /// Records which folders are cards: those with at least one matching file.
-    fn look_at_cards(&mut self, journal: &Journal, all: &BTreeMap<PathBuf, Look>) {
+    fn look_at_cards(&mut self, all: &BTreeMap<PathBuf, Look>) {
         if !self.options.cards {
             return;
         }
         let wanted = all
             .keys()
             .filter(|path| self.options.pattern.is_match(path));
-        for folder in wanted
-            .filter_map(|path| steady::card(path))
-            .collect::<BTreeSet<_>>()
-        {
-            if self.cards.contains_key(folder) {
-                continue;
-            }
-            if let Some(card) = journal.known().card(folder, all) {
-                self.cards.insert(folder.to_owned(), card);
-                continue;
-            }
-            let files = all.iter().filter_map(|(path, look)| {
-                let path = path.strip_prefix(folder).ok()?.to_str()?;
-                let modified_ms = i64::try_from(look.modified_ns / 1_000_000).ok()?;
-                Some((path, look.size_bytes, modified_ms))
-            });
-            let key = card::key(&folder.to_string_lossy(), files);
-            self.cards.insert(folder.to_owned(), CardId::of_key(&key));
+        for folder in wanted.filter_map(|path| steady::card(path)) {
+            self.cards.entry(folder.to_owned()).or_default();
         }
     }
 
@@ -366,7 +383,7 @@ impl Service {
         let inside = path.strip_prefix(folder).ok()?.to_str()?;
         card::check_path(inside).ok()?;
         Some(Place {
-            card: *self.cards.get(folder)?,
+            card: self.cards.get(folder)?.as_ref()?.card,
             name: folder.to_string_lossy().into_owned(),
             path: inside.to_owned(),
         })
@@ -410,9 +427,6 @@ impl Service {
             info!(path = %path.display(), video, "a file of a watched folder was imported before");
         }
         self.failed.remove(&path);
-        if let (Some(folder), Some(card)) = (steady::card(&path), taken.card) {
-            self.cards.insert(folder.to_owned(), card);
-        }
         let name = path.display().to_string();
         self.status.send_modify(|status| {
             status.taken += u64::from(taken.is_new);

@@ -117,6 +117,20 @@ impl World {
         self.catalogue.propose(Caller::Node, delete).await.unwrap();
     }
 
+    /// The files of each card with their sizes, sorted.
+    fn cards(&self) -> Vec<String> {
+        self.catalogue.read(|all| {
+            let cards = all.cards().map(|card| {
+                let files = all.files_of_card(card.id);
+                let files = files.map(|(path, file)| format!("{path}={}", file.size_bytes));
+                files.collect::<Vec<_>>().join(" ")
+            });
+            let mut cards: Vec<_> = cards.collect();
+            cards.sort();
+            cards
+        })
+    }
+
     fn videos(&self) -> Vec<String> {
         self.catalogue.read(|catalogue| {
             let videos = catalogue.videos().filter(|video| !video.is_kept);
@@ -506,4 +520,42 @@ async fn a_renamed_card_stays_one_card() {
         assert_eq!(cards.len(), 1);
         assert_eq!(catalogue.files_of_card(cards[0].id).count(), 3);
     });
+}
+
+/// Copies each set of files into the folder `Untitled` in turn, and checks the resulting cards.
+async fn check_cards(put_away: bool, copies: &[&[(&str, &str)]], expected: &[&str]) {
+    let world = World::new();
+    let mut node = world.start(|options| (options.cards, options.put_away) = (true, put_away));
+    for (number, files) in (1_u32..).zip(copies) {
+        for (path, content) in *files {
+            let path = format!("Untitled/{path}");
+            world.write(&path, content);
+            world.renew(&path, Some(number.into()));
+        }
+        node.settle(i64::from(number) * 100).await;
+    }
+    assert_eq!(world.cards(), expected);
+}
+
+#[tokio::test]
+async fn two_cards_with_the_same_name_stay_separate() {
+    let first = [("1.mov", "one"), ("INDEX", "a"), ("SETUP", "s")];
+    let same_size = [("1.mov", "two"), ("INDEX", "bb"), ("SETUP", "s")];
+    let cards = ["1.mov=3 INDEX=1 SETUP=1", "1.mov=3 INDEX=2 SETUP=1"];
+    check_cards(true, &[&first, &same_size], &cards).await;
+    check_cards(false, &[&first, &same_size], &cards).await;
+    let other_names = [("7.mov", "seven"), ("INDEX", "bb")];
+    let cards = ["1.mov=3 INDEX=1 SETUP=1", "7.mov=5 INDEX=2"];
+    check_cards(true, &[&first, &other_names], &cards).await;
+}
+
+#[tokio::test]
+async fn a_card_with_more_recordings_or_a_completed_copy_is_the_same_card() {
+    let first = [("1.mov", "one"), ("INDEX", "a")];
+    let more = [("1.mov", "one"), ("2.mov", "more"), ("INDEX", "bb")];
+    for put_away in [false, true] {
+        check_cards(put_away, &[&first, &more], &["1.mov=3 2.mov=4 INDEX=2"]).await;
+        let completed = [("1.mov", "one whole")];
+        check_cards(put_away, &[&first, &completed], &["1.mov=9 INDEX=1"]).await;
+    }
 }

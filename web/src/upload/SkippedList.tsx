@@ -1,0 +1,24 @@
+// Lists the files that were not uploaded, each with the reason.
+
+import { UPLOAD } from "../strings/upload";
+import { useSkipped } from "./skipped";
+
+export function SkippedList() {
+  const skipped = useSkipped();
+  if (skipped.size === 0) return null;
+  return (
+    <details className="upload-fold" open>
+      <summary className="bad">{UPLOAD.skippedFiles(skipped.size)}</summary>
+      <ul>
+        {[...skipped].map(([path, reason]) => (
+          <li key={path} className="upload-row">
+            <div className="upload-name">
+              <span title={path}>{path}</span>
+            </div>
+            <span className="hint">{UPLOAD[reason]}</span>
+          </li>
+        ))}
+      </ul>
+    </details>
+  );
+}
