@@ -249,7 +249,7 @@ release: ## Build all files of a release and tag it: make release VERSION=0.2.0 
 setup: ## Install what `make run` needs
 	@scripts/setup.sh run
 setup-test: ## Install what `make test` needs
-	@scripts/setup.sh run test monitoring
+	@scripts/setup.sh run test monitoring python
 setup-browsers: ## Install what `make review-test` needs
 	@scripts/setup.sh run browsers
 setup-faults: ## Install what `make fault-test` needs beside
@@ -286,6 +286,7 @@ web/dist/index.html: web/node_modules/.package-lock.json $(WEB_SOURCES)
 .PHONY: fix
 fix: ## Format everything
 	cargo fmt --all
+	[ ! -x target/python/bin/ruff ] || target/python/bin/ruff format scripts/python
 	cd web && npm run --silent format
 
 .PHONY: clean

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the Debian packages for the given purposes: run, test, bench, browsers, faults, cdn, proxy,
-# players, clients, monitoring, references, package. Lists them first, and does not ask for confirmation.
+# players, clients, monitoring, python, references, package. Lists them first, and does not ask for confirmation.
 set -euo pipefail
 
 packages_run=(
@@ -18,6 +18,7 @@ packages_cdn=(ffmpeg nginx varnish)
 packages_proxy=(caddy chromium curl haproxy iproute2 keepalived nginx openssl)
 packages_players=(chromium ffmpeg gir1.2-gstreamer-1.0 gstreamer1.0-tools openssl python3-gi)
 packages_clients=(python3 python3-venv)
+packages_python=(python3 python3-venv)
 packages_references=(gcc libc6-dev python3 python3-venv)
 packages_package=(binutils lintian mmdebstrap rpm systemd-container xz-utils)
 
@@ -34,9 +35,10 @@ for purpose in "$@"; do
     players) wanted+=("${packages_players[@]}") ;;
     clients) wanted+=("${packages_clients[@]}") ;;
     monitoring) ;;
+    python) wanted+=("${packages_python[@]}") ;;
     references) wanted+=("${packages_references[@]}") ;;
     package) wanted+=("${packages_package[@]}") ;;
-    *) echo "setup.sh: no such purpose: $purpose (run, test, bench, browsers, faults, cdn, proxy, players, clients, references, package, monitoring)" >&2; exit 2 ;;
+    *) echo "setup.sh: no such purpose: $purpose (run, test, bench, browsers, faults, cdn, proxy, players, clients, python, references, package, monitoring)" >&2; exit 2 ;;
   esac
 done
 
@@ -91,22 +93,35 @@ prometheus_beside_us() {
 }
 case " $* " in *" monitoring "*) prometheus_beside_us ;; esac
 
-missing=()
-for package in "${wanted[@]}"; do
-  [ "$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package")
-done
-[ ${#missing[@]} -eq 0 ] && exit 0
+install_debian_packages() {
+  missing=()
+  for package in "${wanted[@]}"; do
+    [ "$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package")
+  done
+  [ ${#missing[@]} -eq 0 ] && return 0
 
-if ! command -v apt-get >/dev/null; then
-  echo "This system has no apt-get. Install what matches these Debian packages: ${missing[*]}" >&2
-  exit 1
-fi
-sudo=()
-if [ "$(id -u)" -ne 0 ]; then
-  command -v sudo >/dev/null || { echo "Run as root: apt-get install ${missing[*]}" >&2; exit 1; }
-  sudo=(sudo)
-fi
-echo "Installing from Debian: ${missing[*]}"
-export DEBIAN_FRONTEND=noninteractive
-"${sudo[@]}" apt-get update -qq
-"${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
+  if ! command -v apt-get >/dev/null; then
+    echo "This system has no apt-get. Install what matches these Debian packages: ${missing[*]}" >&2
+    exit 1
+  fi
+  sudo=()
+  if [ "$(id -u)" -ne 0 ]; then
+    command -v sudo >/dev/null || { echo "Run as root: apt-get install ${missing[*]}" >&2; exit 1; }
+    sudo=(sudo)
+  fi
+  echo "Installing from Debian: ${missing[*]}"
+  export DEBIAN_FRONTEND=noninteractive
+  "${sudo[@]}" apt-get update -qq
+  "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
+}
+install_debian_packages
+
+install_python_tools() {
+  local list=scripts/python/requirements.txt folder=target/python
+  cmp -s $list $folder/requirements.txt && return
+  echo "Installing from PyPI: $list"
+  python3 -m venv --clear $folder
+  $folder/bin/pip install --quiet --disable-pip-version-check --requirement $list
+  cp $list $folder/requirements.txt
+}
+case " $* " in *" python "*) install_python_tools ;; esac

@@ -39,5 +39,7 @@ Three nodes render a film that one of them has|node scripts/parts-test.mjs $prog
 Alerts: every rule fires when it must, and a node has all its metrics|node scripts/monitoring-test.mjs $program --quick
 Strangers: every route refuses them behind nginx, where tokens are required|node scripts/stranger-test.mjs $program --tls
 Output files: the CLI overwrites nothing, and a failed command leaves nothing behind|node scripts/output-test.mjs $program
+OpenAPI: a generated Python client signs in, uploads, comments and creates a subclip|node scripts/openapi-client-test.mjs $program
+Webhooks: the standardwebhooks library verifies real deliveries|node scripts/webhook-test.mjs $program
 Released data: folders and backups of released programs open whole|node scripts/released-test.mjs $program
 LINES

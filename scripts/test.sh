@@ -9,6 +9,10 @@ step() { printf '\n== %d:%02d %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$*"; }
 step "Formatting"
 cargo fmt --all --check
 
+step "Python: formatting, lints"
+target/python/bin/ruff format --check scripts/python
+target/python/bin/ruff check scripts/python
+
 step "Web: types, tests, build, size"
 make --no-print-directory target/web-checked
 

@@ -137,7 +137,14 @@ async fn main() -> anyhow::Result<()> {
 
     let blobs = node::blob::Store::open(data.path().join("blobs"))?;
     let edge = Edge::in_memory(Origin::in_memory(), 1 << 20);
-    let api = Api::new(catalog, edge, blobs, Live::none(), data.path().to_owned());
+    let api = Api::new(
+        catalog,
+        edge,
+        blobs,
+        Live::none(),
+        data.path().to_owned(),
+        false,
+    );
     let routes = router(api, Router::new(), Router::new(), false);
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let address = listener.local_addr()?;

@@ -17,7 +17,6 @@ use crate::upload;
 pub(super) fn configure(api: &mut http::Api, config: &Config, identity: &Identity) {
     api.disk_floor_bytes = config.limits.disk_reserve.as_bytes();
     api.delivery = key_rotation::options(config, identity.signing_seed().ok());
-    api.require_token = config.auth.require_token;
     api.stale_for = config.auth.stale.into();
     api.oidc = oidc::Provider::new(config.oidc.clone());
     api.mailer = super::mailer(config, &super::environment);

@@ -246,7 +246,14 @@ impl App {
             so_far,
         };
         let made = edge.clone();
-        let mut api = http::Api::new(catalog.clone(), edge, blobs.clone(), live, data_dir.clone());
+        let mut api = http::Api::new(
+            catalog.clone(),
+            edge,
+            blobs.clone(),
+            live,
+            data_dir.clone(),
+            config.auth.require_token,
+        );
         api.metrics = Some(recorder);
         api.logs = jobs::log::Reader {
             logs: media.logs().clone(),

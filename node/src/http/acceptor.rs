@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use axum::Router;
 use axum::extract::Request;
-use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
@@ -245,8 +244,8 @@ impl Checks {
 
     async fn response(&self, request: Request<Incoming>) -> Response {
         if self.is_stuck.load(Ordering::Relaxed) {
-            let reason = "the node has done nothing for half a minute";
-            return (StatusCode::SERVICE_UNAVAILABLE, reason).into_response();
+            let reason = "The node has done nothing for half a minute.";
+            return super::Error::unavailable("stuck", reason).into_response();
         }
         match self.routes.get().cloned() {
             Some(routes) => {

@@ -7,7 +7,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::extract::{MatchedPath, Request, State};
+use axum::RequestExt as _;
+use axum::extract::{MatchedPath, RawPathParams, Request, State};
 use axum::http::Method;
 use axum::http::header::{self, HeaderMap, HeaderValue};
 use axum::middleware::Next;
@@ -23,9 +24,10 @@ use protocol::time::Timestamp;
 use super::back;
 use super::cookie;
 use super::error::Error;
-use super::guest;
 use super::local::{Local, Loopback};
-use super::rights::{self, Access, Need};
+use super::rights::{self, Access};
+use super::route::Permission;
+use super::routes::{PERMISSIONS, UI_FILES};
 use super::sign_in::accepts_pages;
 use super::tus;
 use crate::auth::oidc::form_encoded;
@@ -46,62 +48,6 @@ const INVITATION: &str = "/api/v1/invitation";
 /// The API token that a request was authenticated with, or the account of a person.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Owner(pub(super) BlobHash);
-
-/// Routes that need no token even where tokens are required, written as the router has them, each
-/// with its reason. All others need a token or a request from the local machine.
-const PUBLIC: [(&str, &str); 18] = [
-    ("/healthz", "load balancers and supervisors send no token"),
-    ("/readyz", "load balancers and supervisors send no token"),
-    (
-        "/metrics",
-        "a monitoring system reads figures, no names of videos",
-    ),
-    (
-        "/hls/{video}/{generation}/{*name}",
-        "players send no token; a grant is needed if playback is private",
-    ),
-    (
-        "/hls/s/{grant}/{video}/{generation}/{*name}",
-        "the grant in the path is the permission",
-    ),
-    (
-        "/hls/steering.json",
-        "addresses of the nodes, which each page names too",
-    ),
-    (SIGN_IN, "browsers sign in here"),
-    (SESSION, "programs sign in here; it checks the password"),
-    (
-        "/api/v1/sign-in/oidc",
-        "it leads to the company's directory",
-    ),
-    (
-        "/api/v1/sign-in/oidc/callback",
-        "the directory's answer is the permission",
-    ),
-    (
-        "/api/v1/sign-in/oidc/logout",
-        "its token is signed by the directory",
-    ),
-    (
-        INVITATION,
-        "its link is the permission to choose a password",
-    ),
-    (
-        "/api/v1/mail/stop",
-        "its link is the permission to stop somebody's mail",
-    ),
-    (
-        "/api/v1/openapi.json",
-        "the description is the same everywhere",
-    ),
-    ("/api/v1/docs", "the description is the same everywhere"),
-    ("/api/v1/docs.js", "the description is the same everywhere"),
-    ("/docs", "the description is the same everywhere"),
-    (PAGE, "the page's own files; its data comes through the API"),
-];
-
-/// Stands for the router's fallback: the files of the web interface.
-const PAGE: &str = "/";
 
 /// Who sends a request, in a form that can be checked again while an answer goes on.
 #[derive(Debug, Clone, Copy, Default)]
@@ -179,7 +125,10 @@ pub(super) async fn admit(
         ticket,
         is_machine: local.is_some(),
     };
-    let is_public = is_public(&request);
+    let Some(permission) = permission(&request) else {
+        return Error::forbidden().into_response();
+    };
+    let is_public = permission.is_public();
     let (owner, rights, home) = gate.catalog.read(|catalog| {
         let rights = identity.rights(catalog, now);
         let home = catalog.home(&rights).unwrap_or_default();
@@ -196,11 +145,15 @@ pub(super) async fn admit(
     if is_required && owner.is_none() && local.is_none() && !is_public {
         return refuse(&request, Error::token_missing());
     }
-    if has_people && is_api && !is_public {
-        match gate.permit(&request, &rights) {
-            Ok(true) => local = local.or(Some(Local::of_admin())),
-            Ok(false) => {}
-            Err(error) => return error.into_response(),
+    if permission == Permission::Machine && local.is_none() {
+        return Error::not_local().into_response();
+    }
+    if has_people {
+        if let Err(error) = gate.permit(permission, &mut request, &rights).await {
+            return error.into_response();
+        }
+        if permission == Permission::Admin {
+            local = Some(Local::of_admin());
         }
     }
     let by = has_people.then(|| By {
@@ -237,46 +190,46 @@ fn keep_private(headers: &mut HeaderMap) {
 }
 
 impl AuthPolicy {
-    /// Checks the rights that a route of the API needs. Returns whether it is one for administrators,
-    /// and the client is one.
-    fn permit(&self, request: &Request, rights: &Rights) -> Result<bool, Error> {
-        let Some(route) = request.extensions().get::<MatchedPath>() else {
-            return Ok(false);
-        };
-        match rights::need(request.method(), route.as_str()) {
-            Some(Need::Admin) if rights.is_admin => Ok(true),
-            Some(Need::In(act)) => {
-                let path = request.uri().path();
-                let checked =
-                    |catalog: &Catalog| rights::check(catalog, rights, act, route.as_str(), path);
-                self.catalog.read(checked).map(|()| false)
+    /// Checks the permission of a route against those of an authenticated client.
+    async fn permit(
+        &self,
+        permission: Permission,
+        request: &mut Request,
+        rights: &Rights,
+    ) -> Result<(), Error> {
+        match permission {
+            Permission::Admin => rights.is_admin.then_some(()).ok_or_else(Error::forbidden),
+            Permission::On(kind, act) => {
+                // Percent-decoded, so that this is the id that the handler gets.
+                let params = request.extract_parts::<RawPathParams>().await;
+                let params = params.map_err(|error| Error::bad_id(error.body_text()))?;
+                let id = params.iter().find(|(name, _)| *name == "id");
+                let (_, id) = id.ok_or_else(Error::forbidden)?;
+                self.catalog
+                    .read(|catalog| rights::check(catalog, rights, act, kind, id))
             }
-            Some(Need::Admin) => Err(Error::forbidden()),
-            None if !rights::has_route(route.as_str()) => Err(Error::forbidden()),
-            // The router answers a wrong method, and the handler checks the rest.
-            None | Some(Need::Account | Need::Filtered | Need::Machine) => Ok(false),
+            Permission::Public(_)
+            | Permission::ReviewLink
+            | Permission::Account
+            | Permission::CheckedByHandler
+            | Permission::Machine => Ok(()),
         }
     }
 }
 
-fn is_public(request: &Request) -> bool {
-    // CORS preflights never carry a token.
+/// The permission that a request needs; `None` if its route was added without a declaration.
+fn permission(request: &Request) -> Option<Permission> {
     if request.method() == Method::OPTIONS {
-        return true;
+        return Some(Permission::Public("CORS preflights carry no token"));
     }
-    let route = match request.extensions().get::<MatchedPath>() {
-        Some(route) => route.as_str(),
+    match request.extensions().get::<MatchedPath>() {
+        Some(route) => PERMISSIONS.find(request.method(), route.as_str()),
         // Browsers without a token are redirected to the sign-in page.
-        None if wants_page(request) || request.uri().path().starts_with("/api/") => return false,
-        None => PAGE,
-    };
-    is_public_route(route)
-}
-
-/// Whether `route`, written as the router has it, is served without a token.
-pub(super) fn is_public_route(route: &str) -> bool {
-    // The link in the path is the permission, and each of these checks it.
-    route.starts_with(guest::PREFIX) || PUBLIC.iter().any(|(public, _)| *public == route)
+        None if wants_page(request) || request.uri().path().starts_with("/api/") => {
+            Some(Permission::Account)
+        }
+        None => Some(UI_FILES),
+    }
 }
 
 fn wants_page(request: &Request) -> bool {

@@ -170,6 +170,7 @@ impl Api {
         blobs: blob::Store,
         live: Live,
         data_dir: PathBuf,
+        require_token: bool,
     ) -> Self {
         let originals = blob::Fetcher::alone(blobs.clone(), catalog.clone());
         let logs = log::Reader {
@@ -182,7 +183,7 @@ impl Api {
             membership: None,
             pages: Pages::new([]),
             raise_level_after: None,
-            require_token: false,
+            require_token,
             oidc: None,
             mailer: None,
             stale_for: Duration::from_hours(1),

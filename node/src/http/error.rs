@@ -3,6 +3,7 @@
 //! This is the only place that assigns status codes to errors.
 
 mod from;
+pub(super) mod plain;
 
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -46,6 +47,11 @@ impl Error {
             "video_not_found",
             format!("There is no video {id}."),
         )
+    }
+
+    pub(super) fn gone() -> Self {
+        let detail = "The change was stored, but another request has deleted the object since.";
+        Self::new(StatusCode::GONE, "gone", detail)
     }
 
     pub(super) fn clip_not_found(id: ClipId) -> Self {

@@ -5,8 +5,9 @@
 
 use std::time::Duration;
 
-use axum::body::{Body, HttpBody as _, to_bytes};
-use axum::extract::{Request, State};
+use axum::Extension;
+use axum::body::{Body, Bytes, HttpBody as _, to_bytes};
+use axum::extract::{FromRequest as _, Request, State};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
@@ -21,16 +22,14 @@ const KEY: &str = "idempotency-key";
 const CONSISTENCY: &str = "reelmesh-consistency";
 /// Longest key in bytes.
 const KEY_MAX: usize = 255;
-/// Largest body of a request with a key: that of a LUT.
-const BODY_MAX: usize = 16 << 20;
 
 /// Middleware: carries out a change with an `Idempotency-Key` at most once.
-pub(super) async fn once(State(catalog): State<Handle>, request: Request, next: Next) -> Response {
-    let is_change = !matches!(
-        *request.method(),
-        Method::GET | Method::HEAD | Method::OPTIONS
-    );
-    if !is_change || !request.headers().contains_key(KEY) {
+pub(super) async fn once(
+    Extension(catalog): Extension<Handle>,
+    request: Request,
+    next: Next,
+) -> Response {
+    if !request.headers().contains_key(KEY) {
         return next.run(request).await;
     }
     match serve(catalog, request, next).await {
@@ -50,12 +49,10 @@ async fn serve(catalog: Handle, request: Request, next: Next) -> Result<Response
     let key = BlobHash::from(hasher.finalize());
 
     let (parts, body) = request.into_parts();
-    let body = to_bytes(body, BODY_MAX).await.map_err(|_| {
-        Error::bad_request(
-            "body_unreadable",
-            "The body is incomplete, or too large for a request with an Idempotency-Key.",
-        )
-    })?;
+    // The extractor applies the body limit of the route.
+    let body = Bytes::from_request(Request::from_parts(parts.clone(), body), &())
+        .await
+        .map_err(|rejection| Error::bad_body(rejection.status(), rejection.body_text()))?;
     // Without the host, which HTTP/2 puts there: the request may be repeated at another node.
     let target = parts.uri.path_and_query();
     let target = target.map_or("", |target| target.as_str());
@@ -113,6 +110,16 @@ pub(super) async fn consistent(
             Error::bad_request("bad_consistency", detail).into_response()
         }
     }
+}
+
+/// Middleware: a request whose change was committed never answers 404, which would say that nothing
+/// happened.
+pub(super) async fn own_write(request: Request, next: Next) -> Response {
+    let (response, has_committed) = keyed::noting_commits(next.run(request)).await;
+    if has_committed && response.status() == StatusCode::NOT_FOUND {
+        return Error::gone().into_response();
+    }
+    response
 }
 
 /// Largest body of a request that is kept for another try.

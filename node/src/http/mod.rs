@@ -63,6 +63,7 @@ mod range;
 pub(crate) mod render;
 mod review;
 mod rights;
+mod route;
 mod routes;
 mod rule;
 mod search;

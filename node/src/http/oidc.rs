@@ -307,7 +307,12 @@ pub(super) async fn enter(
             let catalog = api.catalog.clone();
             let revoked = tokio::spawn(async move {
                 for command in revoke {
-                    catalog.propose(Caller::machine(catalog.node()), Command::People(Only(command))).await?;
+                    catalog
+                        .propose(
+                            Caller::machine(catalog.node()),
+                            Command::People(Only(command)),
+                        )
+                        .await?;
                 }
                 Ok::<(), Error>(())
             });
@@ -319,7 +324,13 @@ pub(super) async fn enter(
     };
     let (identity, join) = (account.identity(), command.join);
     let command = PeopleCommand::EnterByDirectory(command);
-    let entered = api.catalog.propose(Caller::machine(api.catalog.node()), Command::People(Only(command))).await;
+    let entered = api
+        .catalog
+        .propose(
+            Caller::machine(api.catalog.node()),
+            Command::People(Only(command)),
+        )
+        .await;
     if let Err(coordinator::raft::Error::Rejected(catalog::Rejection::Exists { .. })) = &entered
         && join.is_none()
     {

@@ -1,7 +1,10 @@
 //! Serves the API description at `/api/v1/openapi.json`, and a page to explore it at `/docs`.
 
+mod derived;
+
 use axum::http::{HeaderValue, header};
 use axum::response::{Html, IntoResponse, Response};
+use serde_json::{Value, json};
 use utoipa::OpenApi;
 
 use super::routes;
@@ -14,6 +17,7 @@ use super::routes;
     components(schemas(protocol::http::scrub::Sprites, protocol::http::scrub::Outlines)),
     tags(
         (name = "videos", description = "The library"),
+        (name = "uploads", description = "Resumable uploads (tus 1.0.0)"),
         (name = "cards", description = "Camera cards, uploaded as a folder with all of their files"),
         (name = "clips", description = "Subclips"),
         (name = "proxies", description = "Edit proxies"),
@@ -37,34 +41,64 @@ use super::routes;
 )]
 struct Description;
 
-/// The whole description. Its paths are generated from the annotations of the handlers that the
-/// router has, so that description and code agree.
-fn whole() -> utoipa::openapi::OpenApi {
-    let mut description = routes::described(Description::openapi());
-    for item in description.paths.paths.values_mut() {
-        let operations = [
-            &mut item.get,
-            &mut item.put,
-            &mut item.post,
-            &mut item.delete,
-            &mut item.patch,
-        ];
-        for operation in operations.into_iter().flatten() {
-            // Handlers in different modules share names, so that each id needs the tag.
-            let tag = operation.tags.iter().flatten().next();
-            if let (Some(tag), Some(name)) = (tag, &operation.operation_id) {
-                operation.operation_id = Some(format!("{tag}_{name}"));
-            }
+/// The whole description, from the annotations of the handlers and the declarations of the routes.
+fn whole() -> Value {
+    let mut whole = json!(Description::openapi());
+    for route in routes::all() {
+        let Some(operation) = derived::operation(&route) else {
+            continue;
+        };
+        whole["paths"][&route.path][route.method.as_str().to_lowercase()] = operation;
+        for (name, schema) in route.schemas {
+            whole["components"]["schemas"][name] = json!(schema);
         }
     }
-    description
+    derived::add_shared(&mut whole);
+    name_events(&mut whole["components"]["schemas"]);
+    bound_tuples(&mut whole);
+    whole
+}
+
+/// Moves each variant of `Event` into a schema of its own, such as `VideoDeletedEvent`.
+/// `openapi-python-client` drops the variants if they are inline.
+fn name_events(schemas: &mut Value) {
+    let mut variants = schemas["Event"]["oneOf"].take();
+    for variant in variants.as_array_mut().into_iter().flatten() {
+        let event = variant["properties"]["event"]["enum"][0].as_str();
+        let words = event.expect("every event has a name").split('_');
+        let name: String = words
+            .chain(["event"])
+            .map(|word| word[..1].to_uppercase() + &word[1..])
+            .collect();
+        let reference = json!({ "$ref": format!("#/components/schemas/{name}") });
+        schemas[name] = std::mem::replace(variant, reference);
+    }
+    schemas["Event"]["oneOf"] = variants;
+}
+
+/// Replaces `"items": false` in tuples with their length, because client generators reject it.
+fn bound_tuples(value: &mut Value) {
+    match value {
+        Value::Object(object) => {
+            let length = object
+                .get("prefixItems")
+                .and_then(Value::as_array)
+                .map(Vec::len);
+            if let Some(length) = length {
+                object.remove("items");
+                object.insert("minItems".to_owned(), length.into());
+                object.insert("maxItems".to_owned(), length.into());
+            }
+            object.values_mut().for_each(bound_tuples);
+        }
+        Value::Array(items) => items.iter_mut().for_each(bound_tuples),
+        _ => {}
+    }
 }
 
 /// The API description as JSON.
 pub(super) fn json() -> String {
-    whole()
-        .to_pretty_json()
-        .expect("the description is always JSON")
+    format!("{:#}", whole())
 }
 
 pub(super) async fn description() -> Response {
@@ -76,12 +110,6 @@ pub(super) async fn description() -> Response {
         json(),
     )
         .into_response()
-}
-
-/// All paths in the description.
-#[cfg(test)]
-pub(super) fn paths() -> Vec<String> {
-    whole().paths.paths.into_keys().collect()
 }
 
 pub(super) async fn page() -> Html<&'static str> {

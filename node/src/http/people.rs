@@ -238,7 +238,7 @@ pub(super) async fn create_group(
     _: Local,
     Json(content): Json<GroupContent>,
 ) -> Result<(StatusCode, axum::Json<Group>), Error> {
-    let id = GroupId::from_uuid(uuid::Uuid::now_v7());
+    let id = GroupId::from_uuid(super::idempotency::new_id());
     let group = put_group(&api, caller, id, content).await?;
     Ok((StatusCode::CREATED, axum::Json(group)))
 }

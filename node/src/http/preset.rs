@@ -126,7 +126,7 @@ pub(super) async fn luts(State(api): State<Api>) -> axum::Json<Vec<Lut>> {
 ///
 /// The body is a `.cube` file of Adobe, Iridas or Resolve: a 3D LUT, a 1D LUT, or both.
 #[utoipa::path(post, path = "/api/v1/luts", tag = "presets", params(Named),
-    request_body(content = String, content_type = "text/plain"),
+    request_body(content = String, content_type = "application/octet-stream"),
     responses((status = 201, body = Lut), (status = 422, body = Problem)))]
 pub(super) async fn add_lut(
     State(api): State<Api>,

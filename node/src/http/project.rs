@@ -134,7 +134,7 @@ pub(super) async fn create(
     access: Access,
     Json(new): Json<NewProject>,
 ) -> Result<(StatusCode, axum::Json<Project>), Error> {
-    let project = ProjectId::from_uuid(uuid::Uuid::now_v7());
+    let project = ProjectId::from_uuid(super::idempotency::new_id());
     let name = new.name.trim().to_owned();
     let create = PeopleCommand::CreateProject(CreateProject { project, name });
     propose(&api, caller, create).await?;

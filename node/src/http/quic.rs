@@ -2,15 +2,29 @@
 //!
 //! For clients that are configured with an HTTP address only.
 
+use axum::extract::State;
 use axum::http::header;
-use axum::routing::get;
+use axum::response::IntoResponse;
 use axum::{Json, Router};
 use protocol::http::quic::Quic;
 
-/// The route `GET /`; nest it at `/api/v1/quic`.
+use super::route::Idempotency::Safe;
+use super::route::Permission::Account;
+use super::route::{self, Route, route};
+
+pub(super) fn routes() -> Vec<Route<Quic>> {
+    vec![route!(quic, Account, Safe)]
+}
+
+/// Serves `GET /api/v1/quic`.
 pub fn router(quic: Quic) -> Router {
-    let answer = move || async move { ([(header::CACHE_CONTROL, "no-store")], Json(quic)) };
-    Router::new().route("/", get(answer))
+    route::router(routes(), "").with_state(quic)
+}
+
+/// Get the port and certificate authority for uploads over QUIC
+#[utoipa::path(get, path = "/api/v1/quic", tag = "uploads", responses((status = 200, body = Quic)))]
+async fn quic(State(quic): State<Quic>) -> impl IntoResponse {
+    ([(header::CACHE_CONTROL, "no-store")], Json(quic))
 }
 
 #[cfg(test)]
@@ -30,7 +44,7 @@ mod tests {
             server_name: protocol::version::SERVER_NAME.to_owned(),
             authority_pem: "pem".to_owned(),
         };
-        let request = Request::get("/").body(Body::empty()).unwrap();
+        let request = Request::get("/api/v1/quic").body(Body::empty()).unwrap();
         let response = router(quic.clone()).oneshot(request).await.unwrap();
         assert_eq!(response.status(), StatusCode::OK);
         let body = response.into_body().collect().await.unwrap().to_bytes();

@@ -1,13 +1,11 @@
-//! Decides what a request may do, by a table of all routes.
+//! Checks permissions on the objects that a request names.
 //!
-//! The table applies once there are people. What an account may not see is answered like something
-//! that does not exist. The catalogue checks every change again when it is made.
+//! An object that an account can't see gets the same response as one that does not exist. The
+//! catalogue checks every change again when it is applied.
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
 use axum::extract::FromRequestParts;
-use axum::http::Method;
 use axum::http::request::Parts;
 use catalog::Catalog;
 use catalog::people::{Act, Rights};
@@ -16,222 +14,30 @@ use protocol::id::{PersonId, ProjectId, VideoId};
 
 use super::error::Error;
 
-/// What a route needs.
+/// The kind of object that `{id}` in a path names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Need {
-    /// An account, whatever its rights.
-    Account,
-    /// An account; the handler leaves out what it may not see, and checks ids in the body and query.
-    Filtered,
-    /// A right in the project of what the path names.
-    In(Act),
-    Admin,
-    /// A command on the machine itself.
-    Machine,
+pub(super) enum Object {
+    Video,
+    Clip,
+    Proxy,
+    Marker,
+    Comment,
+    Job,
+    Bin,
+    Search,
+    Share,
+    Card,
 }
 
-use Need::{Account, Admin, Filtered, In, Machine};
-
-const WATCH: Need = In(Act::Watch);
-const EDIT: Need = In(Act::Edit);
-const COMMENT: Need = In(Act::Comment);
-const SHARE: Need = In(Act::Share);
-
-/// Methods of each route below `/api/v1`, with what they need.
-const ROUTES: &[(&str, &[(&str, Need)])] = &[
-    ("/api-tokens", &[("GET", Admin), ("POST", Admin)]),
-    ("/api-tokens/{name}", &[("DELETE", Admin), ("PATCH", Admin)]),
-    ("/api-tokens/{name}/access", &[("PUT", Admin)]),
-    ("/api-tokens/{name}/secret", &[("POST", Admin)]),
-    ("/archive", &[("POST", Filtered)]),
-    ("/bins", &[("GET", Filtered), ("POST", Filtered)]),
-    ("/bins/{id}", &[("DELETE", EDIT), ("PATCH", EDIT)]),
-    ("/bins/{id}/parent", &[("PUT", EDIT)]),
-    ("/cards", &[("GET", Filtered), ("POST", Filtered)]),
-    ("/cards/match", &[("POST", Filtered)]),
-    ("/cards/{id}", &[("GET", WATCH), ("DELETE", EDIT)]),
-    ("/cards/{id}/archive", &[("GET", In(Act::DownloadOriginal))]),
-    ("/clips/import", &[("POST", Filtered)]),
-    (
-        "/clips/{id}",
-        &[("GET", WATCH), ("DELETE", EDIT), ("PATCH", EDIT)],
-    ),
-    ("/clips/{id}/download", &[("GET", In(Act::DownloadFile))]),
-    ("/clips/{id}/render", &[("POST", EDIT)]),
-    ("/cluster/apply", &[("POST", Machine)]),
-    ("/cluster/backup", &[("GET", Machine)]),
-    ("/cluster/level", &[("GET", Account), ("POST", Machine)]),
-    ("/comments/{id}", &[("DELETE", COMMENT), ("PATCH", COMMENT)]),
-    ("/delivery/keys", &[("GET", Machine), ("POST", Machine)]),
-    ("/events", &[("GET", Filtered)]),
-    ("/export", &[("GET", Filtered)]),
-    ("/facets", &[("GET", Filtered)]),
-    ("/folders", &[("GET", Filtered)]),
-    ("/groups", &[("GET", Account), ("POST", Admin)]),
-    ("/groups/{id}", &[("PUT", Admin), ("DELETE", Admin)]),
-    ("/imports", &[("POST", Filtered)]),
-    ("/imports/clips", &[("POST", Filtered)]),
-    ("/imports/list", &[("POST", Filtered)]),
-    ("/jobs", &[("GET", Filtered)]),
-    ("/jobs/{id}", &[("GET", WATCH)]),
-    ("/jobs/{id}/cancel", &[("POST", EDIT)]),
-    ("/jobs/{id}/log", &[("GET", EDIT)]),
-    ("/jobs/{id}/priority", &[("POST", EDIT)]),
-    ("/jobs/{id}/retry", &[("POST", EDIT)]),
-    ("/labels", &[("POST", Filtered)]),
-    ("/luts", &[("GET", Account), ("POST", Admin)]),
-    ("/luts/{hash}", &[("GET", Account), ("DELETE", Admin)]),
-    (
-        "/markers/{id}",
-        &[("GET", WATCH), ("DELETE", COMMENT), ("PATCH", COMMENT)],
-    ),
-    ("/markers/{id}/comments", &[("POST", COMMENT)]),
-    ("/markers/{id}/strokes", &[("POST", COMMENT)]),
-    ("/markers/{id}/strokes/{stroke}", &[("DELETE", COMMENT)]),
-    ("/me", &[("GET", Account), ("PATCH", Account)]),
-    ("/me/sessions", &[("GET", Account)]),
-    ("/me/sessions/{id}", &[("DELETE", Account)]),
-    ("/nodes", &[("GET", Account)]),
-    ("/nodes/{name}", &[("GET", Account), ("DELETE", Admin)]),
-    ("/nodes/{name}/drain", &[("POST", Admin)]),
-    ("/nodes/{name}/restart", &[("POST", Admin)]),
-    ("/origin/sweep", &[("GET", Machine), ("POST", Machine)]),
-    ("/people", &[("GET", Account), ("POST", Admin)]),
-    ("/people/{id}", &[("PATCH", Admin), ("DELETE", Admin)]),
-    ("/people/{id}/invitation", &[("POST", Admin)]),
-    ("/presets", &[("GET", Account)]),
-    ("/presets/{name}", &[("PUT", Admin), ("DELETE", Admin)]),
-    ("/projects", &[("GET", Filtered), ("POST", Admin)]),
-    (
-        "/projects/{id}",
-        &[("GET", Filtered), ("PATCH", Filtered), ("DELETE", Filtered)],
-    ),
-    (
-        "/projects/{id}/members/{member}",
-        &[("PUT", Filtered), ("DELETE", Filtered)],
-    ),
-    ("/projects/{id}/videos", &[("POST", Filtered)]),
-    ("/proxies/{id}", &[("GET", WATCH), ("DELETE", EDIT)]),
-    ("/proxies/{id}/download", &[("GET", In(Act::DownloadFile))]),
-    ("/proxies/{id}/report", &[("GET", WATCH)]),
-    ("/quic", &[("GET", Account)]),
-    ("/quic/", &[("GET", Account)]),
-    ("/rules", &[("GET", Filtered), ("POST", Filtered)]),
-    ("/rules/estimate", &[("POST", Filtered)]),
-    ("/rules/{id}", &[("DELETE", Filtered), ("PATCH", Filtered)]),
-    ("/searches", &[("GET", Filtered), ("POST", Filtered)]),
-    ("/searches/{id}", &[("DELETE", EDIT)]),
-    ("/session", &[("DELETE", Account)]),
-    ("/shares", &[("GET", Filtered), ("POST", Filtered)]),
-    (
-        "/shares/{id}",
-        &[("GET", SHARE), ("DELETE", SHARE), ("PATCH", SHARE)],
-    ),
-    ("/tokens", &[("POST", Machine)]),
-    ("/trail", &[("GET", Filtered)]),
-    ("/synced-sound", &[("GET", Filtered)]),
-    ("/trash", &[("GET", Filtered)]),
-    ("/trash/{id}", &[("DELETE", Filtered)]),
-    ("/uploads", &[("GET", Filtered), ("POST", Filtered)]),
-    ("/uploads/", &[("GET", Filtered), ("POST", Filtered)]),
-    (
-        "/uploads/{upload}",
-        &[
-            ("GET", Filtered),
-            ("POST", Filtered),
-            ("PATCH", Filtered),
-            ("DELETE", Filtered),
-        ],
-    ),
-    ("/uploads/{upload}/chunks/{chunk}", &[("PUT", Filtered)]),
-    ("/videos", &[("GET", Filtered)]),
-    (
-        "/videos/{id}",
-        &[("GET", WATCH), ("DELETE", EDIT), ("PATCH", EDIT)],
-    ),
-    ("/videos/{id}/clip-order", &[("PUT", EDIT)]),
-    ("/videos/{id}/clips", &[("POST", EDIT)]),
-    ("/videos/{id}/export", &[("GET", WATCH)]),
-    ("/videos/{id}/grant", &[("POST", WATCH)]),
-    ("/videos/{id}/look", &[("PUT", EDIT)]),
-    ("/videos/{id}/markers", &[("GET", WATCH), ("POST", COMMENT)]),
-    ("/videos/{id}/markers/import", &[("POST", COMMENT)]),
-    (
-        "/videos/{id}/original",
-        &[("GET", In(Act::DownloadOriginal))],
-    ),
-    (
-        "/videos/{id}/original.mhl",
-        &[("GET", In(Act::DownloadOriginal))],
-    ),
-    ("/videos/{id}/people", &[("GET", WATCH)]),
-    ("/videos/{id}/probe", &[("GET", WATCH)]),
-    ("/videos/{id}/probe/frames", &[("GET", WATCH)]),
-    ("/videos/{id}/probe/raw", &[("GET", EDIT)]),
-    ("/videos/{id}/proxies", &[("GET", WATCH), ("POST", EDIT)]),
-    ("/videos/{id}/render", &[("POST", EDIT)]),
-    ("/videos/{id}/restore", &[("POST", Filtered)]),
-    ("/videos/{id}/reviewers", &[("GET", WATCH), ("PUT", EDIT)]),
-    ("/videos/{id}/thumbnail", &[("GET", WATCH)]),
-    (
-        "/videos/{id}/synced-sound/{recording}",
-        &[("PUT", EDIT), ("DELETE", EDIT)],
-    ),
-    ("/videos/{id}/verdicts", &[("GET", WATCH), ("PUT", COMMENT)]),
-    (
-        "/videos/{id}/versions",
-        &[("GET", WATCH), ("POST", EDIT), ("DELETE", EDIT)],
-    ),
-    ("/videos/{id}/want", &[("POST", WATCH)]),
-    ("/webhooks", &[("GET", Filtered), ("POST", Filtered)]),
-    (
-        "/webhooks/{id}",
-        &[("DELETE", Filtered), ("PATCH", Filtered)],
-    ),
-    ("/webhooks/{id}/deliveries", &[("GET", Filtered)]),
-    ("/webhooks/{id}/deliveries/{message}", &[("POST", Filtered)]),
-    ("/webhooks/{id}/secret", &[("POST", Filtered)]),
-    ("/webhooks/{id}/test", &[("POST", Filtered)]),
-];
-
-const PREFIX: &str = "/api/v1";
-
-/// What a route needs; `None` if the table lacks it, and then it is refused.
-pub(super) fn need(method: &Method, route: &str) -> Option<Need> {
-    static BY_ROUTE: LazyLock<BTreeMap<&str, &[(&str, Need)]>> =
-        LazyLock::new(|| ROUTES.iter().copied().collect());
-    let methods = BY_ROUTE.get(route.strip_prefix(PREFIX)?)?;
-    let method = match method.as_str() {
-        "HEAD" => "GET",
-        other => other,
-    };
-    let found = methods.iter().find(|(name, _)| *name == method);
-    found.map(|(_, need)| *need)
-}
-
-/// Whether the table has the route, with whatever methods.
-pub(super) fn has_route(route: &str) -> bool {
-    let route = route.strip_prefix(PREFIX);
-    ROUTES.iter().any(|(known, _)| Some(*known) == route)
-}
-
-/// Checks a right in the project of what the path names. What is not there is left to the handler,
-/// which has the words for it.
+/// Checks a permission in the project of the object `id`. The handler reports a missing object or
+/// an invalid id.
 pub(super) fn check(
     catalog: &Catalog,
     rights: &Rights,
     act: Act,
-    route: &str,
-    path: &str,
+    kind: Object,
+    id: &str,
 ) -> Result<(), Error> {
-    let mut parts = route.split('/').zip(path.split('/'));
-    let kind = route
-        .strip_prefix("/api/v1/")
-        .and_then(|rest| rest.split('/').next());
-    let id = parts.find(|(name, _)| *name == "{id}").map(|(_, id)| id);
-    let (Some(kind), Some(id)) = (kind, id) else {
-        return Err(Error::forbidden());
-    };
     let Some(found) = Named::find(catalog, kind, id) else {
         return Ok(());
     };
@@ -263,54 +69,54 @@ struct Named {
 }
 
 impl Named {
-    fn find(catalog: &Catalog, kind: &str, text: &str) -> Option<Self> {
+    fn find(catalog: &Catalog, kind: Object, text: &str) -> Option<Self> {
         let of = |video: VideoId| {
             let project = *catalog.video(video)?.project;
             Some(vec![project])
         };
         let (projects, missing) = match kind {
-            "videos" => {
+            Object::Video => {
                 let id = text.parse().ok()?;
                 (of(id)?, Error::video_not_found(id))
             }
-            "clips" => {
+            Object::Clip => {
                 let id = text.parse().ok()?;
                 (of(catalog.clip(id)?.video)?, Error::clip_not_found(id))
             }
-            "proxies" => {
+            Object::Proxy => {
                 let id = text.parse().ok()?;
                 (of(catalog.proxy(id)?.video)?, Error::proxy_not_found(id))
             }
-            "markers" => {
+            Object::Marker => {
                 let id = text.parse().ok()?;
                 (of(catalog.marker(id)?.video)?, Error::marker_not_found(id))
             }
-            "comments" => {
+            Object::Comment => {
                 let id = text.parse().ok()?;
                 (
                     of(catalog.comment(id)?.video)?,
                     Error::comment_not_found(id),
                 )
             }
-            "jobs" => {
+            Object::Job => {
                 let id = text.parse().ok()?;
                 (of(catalog.job(id)?.video)?, Error::job_not_found(id))
             }
-            "bins" => {
+            Object::Bin => {
                 let id = text.parse().ok()?;
                 (vec![*catalog.bin(id)?.project], Error::bin_not_found(id))
             }
-            "searches" => {
+            Object::Search => {
                 let id = text.parse().ok()?;
                 let project = catalog.search(id)?.project;
                 (vec![project], Error::search_not_found(id))
             }
-            "shares" => {
+            Object::Share => {
                 let id = text.parse().ok()?;
                 let project = catalog.share(id)?.project;
                 (vec![project], Error::share_not_found(id))
             }
-            "cards" => {
+            Object::Card => {
                 let id = text.parse().ok()?;
                 let files = catalog.files_of_card(id);
                 let mut projects: Vec<_> = files.map(|(_, video)| *video.project).collect();
@@ -322,7 +128,6 @@ impl Named {
                 }
                 (projects, Error::card_not_found(id))
             }
-            _ => return None,
         };
         Some(Self { projects, missing })
     }
@@ -386,13 +191,4 @@ impl Access {
     pub(super) fn person(&self) -> Option<PersonId> {
         self.0.person
     }
-}
-
-/// All routes with their methods, to compare them with the router and the API description.
-#[cfg(test)]
-pub(super) fn all() -> impl Iterator<Item = (&'static str, String, Need)> {
-    ROUTES.iter().flat_map(|(route, methods)| {
-        let methods = methods.iter();
-        methods.map(move |(method, need)| (*method, format!("{PREFIX}{route}"), *need))
-    })
 }

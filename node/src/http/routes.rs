@@ -1,271 +1,359 @@
-//! Lists the routes of the API. The router and the API description are both made from this list.
+//! Lists every route with its permission and idempotency.
+//!
+//! The router, the permission check and the API description are all built from these lists. Guests,
+//! uploads and QUIC have theirs in their own modules.
 
-use std::collections::BTreeSet;
+use std::sync::LazyLock;
 
-use axum::Router;
-use axum::extract::DefaultBodyLimit;
-use axum::http::Method;
 use axum::middleware::{from_fn, from_fn_with_state};
-use axum::routing::{MethodRouter, get, post};
-use utoipa::openapi::OpenApi;
-use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter, UtoipaMethodRouterExt};
-use utoipa_axum::routes;
+use axum::{Extension, Router};
+use catalog::people::Act;
 
 use super::api::Api;
-use super::error::Error;
+use super::rights::Object::{Bin, Card, Clip, Comment, Job, Marker, Proxy, Search, Share, Video};
+use super::route::Idempotency::{self, Ignored, Keyed, Safe};
+use super::route::Permission::{Account, Admin, CheckedByHandler, Machine, On, Public};
+use super::route::{self, Declaration, Permission, Permissions, Route, route};
 use super::{
     api_token, archive, backup, card, card_match, clip, cluster, cut_list, delivery, events,
-    export, folder, guest, history, idempotency, import, job, layers, level, look, mail, marker,
-    marker_list, mhl, node, oidc, openapi, origin, original, people, preset, probe, project, proxy,
-    render, review, rule, search, session, share, sign_in, stroke, synced_sound, thumbnail, trash,
-    version, video, webhook,
+    export, folder, guest, health, history, hls, idempotency, import, job, layers, level, look,
+    mail, marker, marker_list, mhl, node, oidc, openapi, origin, original, people, preset, probe,
+    project, proxy, quic, render, review, rule, search, session, share, sign_in, steering, stroke,
+    synced_sound, terminal, thumbnail, trash, trash_comments, tus, ui, version, video, webhook,
 };
 
 /// The path of the API. The annotations of its handlers include it.
 const PREFIX: &str = "/api/v1";
 
-/// Largest JSON body in bytes.
-const BODY_MAX_BYTES: usize = 64 << 10;
+const NEW_SECRET: Idempotency =
+    Ignored("the response has a secret that the cluster does not store");
+/// The fingerprint of a keyed request is stored, and is a fast hash of its body.
+const PASSWORD: Idempotency = Ignored("the request can contain a password");
+const REPEATABLE: Idempotency = Ignored("repeating the request has no further effect");
+const IMPORT: Idempotency = Ignored("an import only creates the items that are missing");
+const FORM: Idempotency = Ignored("browsers and identity providers send no key");
 
-/// axum's placeholder for the routes of a fallback.
-const PRIVATE: &str = "__private__";
+/// The permission for paths without a route. Pages of the web UI need an account instead.
+pub(super) const UI_FILES: Permission = Public("the web UI gets its data through the API");
 
-/// Each item has all methods of one path.
-type Routes = Vec<UtoipaMethodRouter<Api>>;
+/// The permissions of all routes.
+pub(super) static PERMISSIONS: LazyLock<Permissions> = LazyLock::new(|| Permissions::new(all()));
 
-/// The API below [`PREFIX`], with the middleware that only it has.
-pub(super) fn api(api: &Api) -> Router<Api> {
-    let calls = router(repeatable())
-        .layer(from_fn_with_state(api.catalog.clone(), idempotency::once))
-        .merge(router(unrepeatable()))
-        .route(
-            "/sign-in",
-            refusing(get(sign_in::ask).post(sign_in::sign_in)),
-        )
-        .route("/sign-in/oidc", refusing(get(oidc::begin).post(oidc::join)))
-        .route("/sign-in/oidc/callback", refusing(get(oidc::finish)))
-        .route("/sign-in/oidc/logout", refusing(post(oidc::signed_out)))
-        .route(
-            "/invitation",
-            refusing(get(session::invitation_page).post(session::choose_password)),
-        )
-        .route("/mail/stop", refusing(get(mail::ask).post(mail::stop)))
-        .route("/openapi.json", refusing(get(openapi::description)))
-        .route("/docs", refusing(get(openapi::page)))
-        .route("/docs.js", refusing(get(openapi::script)))
-        .layer(DefaultBodyLimit::max(BODY_MAX_BYTES))
+/// The declarations of all routes that a node serves.
+pub(super) fn all() -> Vec<Declaration> {
+    let routes = [api(), guest::routes(), playback(), pages(), health()];
+    let routes = routes.into_iter().flatten().map(Route::into_declaration);
+    routes
+        .chain(tus::routes().into_iter().map(Route::into_declaration))
+        .chain(quic::routes().into_iter().map(Route::into_declaration))
+        .collect()
+}
+
+/// Serves everything but uploads and QUIC, which have their own state.
+pub(super) fn router(state: &Api) -> Router<Api> {
+    // Nested, because the fingerprints of idempotency keys contain the path without the prefix.
+    let api = route::router(api(), PREFIX)
         .layer(from_fn_with_state(
-            api.catalog.clone(),
+            state.catalog.clone(),
             idempotency::consistent,
         ))
         .layer(from_fn(layers::fresh));
-    Router::new().nest(PREFIX, calls).merge(guest::router(api))
+    let others = [playback(), pages(), health()].into_iter().flatten();
+    Router::new()
+        .nest(PREFIX, api)
+        .merge(guest::router())
+        .layer(Extension(state.catalog.clone()))
+        .merge(route::router(others, ""))
+        .fallback(ui::fallback)
 }
 
-/// Adds the routes to `description`.
-pub(super) fn described(description: OpenApi) -> OpenApi {
-    repeatable()
-        .into_iter()
-        .chain(unrepeatable())
-        .chain(guest::described())
-        .fold(
-            OpenApiRouter::with_openapi(description),
-            OpenApiRouter::routes,
-        )
-        .into_openapi()
-}
-
-/// Registers `routes` without [`PREFIX`], since middleware sees paths as they are below it, and the
-/// fingerprints of idempotency keys contain them.
-fn router(routes: Routes) -> Router<Api> {
-    routes
-        .into_iter()
-        .fold(Router::new(), |router, (_, described, methods)| {
-            let path = described.paths.keys().next();
-            let path = path.and_then(|path| path.strip_prefix(PREFIX));
-            let path = path.expect("every annotation has a path of the API");
-            router.route(path, refusing(methods))
-        })
-}
-
-/// Answers other methods of a known path with a problem document; axum adds the `Allow` header.
-pub(super) fn refusing(methods: MethodRouter<Api>) -> MethodRouter<Api> {
-    methods.fallback(|method: Method| async move { Error::method_not_allowed(&method) })
-}
-
-/// Routes that heed an `Idempotency-Key`.
-fn repeatable() -> Routes {
-    let groups = [videos(), proxies(), notes(), work(), projects()];
+/// The routes below [`PREFIX`].
+fn api() -> Vec<Route> {
+    let groups = [
+        videos(),
+        imports(),
+        proxies(),
+        reviews(),
+        projects(),
+        accounts(),
+        webhooks(),
+        operations(),
+        api_pages(),
+    ];
     groups.into_iter().flatten().collect()
 }
 
-/// Routes that ignore an `Idempotency-Key`. Those for tokens must: a secret is returned only to the
-/// request that creates it.
-fn unrepeatable() -> Routes {
-    let lists: [UtoipaMethodRouter<Api>; 5] = [
-        routes!(cut_list::import),
-        routes!(marker_list::import),
-        routes!(import::read),
-        routes!(import::make::clips),
-        routes!(import::list::write),
-    ];
-    let lists = lists.map(|list| list.layer(DefaultBodyLimit::max(cut_list::LIST_MAX_BYTES)));
-    let archives: UtoipaMethodRouter<Api> = routes!(archive::of_videos);
-    let manifests: UtoipaMethodRouter<Api> = routes!(card_match::match_card);
-    let mut routes = vec![
-        manifests.layer(DefaultBodyLimit::max(card_match::MANIFEST_MAX_BYTES)),
-        routes!(cluster::create_token),
-        routes!(api_token::list, api_token::create),
-        routes!(api_token::change, api_token::revoke),
-        routes!(api_token::replace_secret),
-        routes!(api_token::limit),
-        routes!(session::sign_in, session::sign_out),
-        routes!(session::me, session::change_me),
-        routes!(session::sessions),
-        routes!(session::end_session),
-        routes!(people::list, people::create),
-        routes!(people::change, people::remove),
-        routes!(people::invite),
-        routes!(people::groups, people::create_group),
-        routes!(people::change_group, people::remove_group),
-        routes!(history::list),
-        routes!(webhook::list, webhook::create),
-        routes!(webhook::change, webhook::remove),
-        routes!(webhook::replace_secret),
-        routes!(webhook::test),
-        routes!(webhook::deliveries),
-        routes!(webhook::send_again),
-        routes!(cluster::apply_file),
-        routes!(level::level, level::raise_level),
-        routes!(cluster::restart),
-        routes!(backup::backup),
-        routes!(origin::look, origin::begin),
-        routes!(events::follow),
-        archives.layer(DefaultBodyLimit::max(archive::LIST_MAX_BYTES)),
-    ];
-    // They create many objects, and only those that are not there.
-    routes.extend(lists);
-    routes
-}
-
-/// Routes for videos, subclips and camera cards.
-fn videos() -> Routes {
+/// Videos, subclips and camera cards.
+#[rustfmt::skip]
+fn videos() -> Vec<Route> {
     vec![
-        routes!(video::list),
-        routes!(video::one, video::change, video::remove),
-        routes!(people::of_video),
-        routes!(original::original),
-        routes!(mhl::hash_list),
-        routes!(probe::facts),
-        routes!(probe::raw),
-        routes!(probe::frames),
-        routes!(thumbnail::thumbnail),
-        routes!(clip::mark),
-        routes!(clip::one, clip::change, clip::remove),
-        routes!(clip::render),
-        routes!(clip::download),
-        routes!(card::list, card::file),
-        routes!(card::one, card::remove),
-        routes!(archive::of_card),
-        routes!(render::again),
-        routes!(look::choose_look),
-        routes!(delivery::give),
-        routes!(delivery::want),
-        routes!(delivery::list_keys, delivery::add_key),
-        routes!(export::of_one),
-        routes!(export::of_many),
+        route!(video::list, CheckedByHandler, Safe),
+        route!(video::one, On(Video, Act::Watch), Safe),
+        route!(video::change, On(Video, Act::Edit), Keyed),
+        route!(video::remove, On(Video, Act::Edit), Keyed),
+        route!(people::of_video, On(Video, Act::Watch), Safe),
+        route!(original::original, On(Video, Act::DownloadOriginal), Safe),
+        route!(mhl::hash_list, On(Video, Act::DownloadOriginal), Safe),
+        route!(probe::facts, On(Video, Act::Watch), Safe),
+        route!(probe::raw, On(Video, Act::Edit), Safe),
+        route!(probe::frames, On(Video, Act::Watch), Safe),
+        route!(thumbnail::thumbnail, On(Video, Act::Watch), Safe),
+        route!(clip::mark, On(Video, Act::Edit), Keyed),
+        route!(clip::one, On(Clip, Act::Watch), Safe),
+        route!(clip::change, On(Clip, Act::Edit), Keyed),
+        route!(clip::remove, On(Clip, Act::Edit), Keyed),
+        route!(clip::render, On(Clip, Act::Edit), Keyed),
+        route!(clip::download, On(Clip, Act::DownloadFile), Safe),
+        route!(card::list, CheckedByHandler, Safe),
+        route!(card::file, CheckedByHandler, Keyed),
+        route!(card_match::match_card, CheckedByHandler, Safe).body_limit(card_match::MANIFEST_MAX_BYTES),
+        route!(card::one, On(Card, Act::Watch), Safe),
+        route!(card::remove, On(Card, Act::Edit), Keyed),
+        route!(archive::of_card, On(Card, Act::DownloadOriginal), Safe),
+        route!(render::again, On(Video, Act::Edit), Keyed),
+        route!(look::choose_look, On(Video, Act::Edit), Keyed),
+        route!(delivery::give, On(Video, Act::Watch), Keyed),
+        route!(delivery::want, On(Video, Act::Watch), Keyed),
+        route!(delivery::list_keys, Machine, Safe),
+        route!(delivery::add_key, Machine, Keyed),
+        route!(export::of_one, On(Video, Act::Watch), Safe),
+        route!(export::of_many, CheckedByHandler, Safe),
+        route!(archive::of_videos, CheckedByHandler, Safe).body_limit(archive::LIST_MAX_BYTES),
+        route!(events::follow, CheckedByHandler, Safe),
     ]
 }
 
-/// Routes for projects and the trash.
-fn projects() -> Routes {
+/// Timeline and marker imports.
+#[rustfmt::skip]
+fn imports() -> Vec<Route> {
     vec![
-        routes!(project::list, project::create),
-        routes!(project::one, project::change, project::remove),
-        routes!(project::add_member, project::remove_member),
-        routes!(project::take_videos),
-        routes!(trash::list),
-        routes!(trash::remove),
-        routes!(trash::restore),
+        route!(cut_list::import, CheckedByHandler, IMPORT).body_limit(cut_list::LIST_MAX_BYTES),
+        route!(marker_list::import, On(Video, Act::Comment), IMPORT).body_limit(cut_list::LIST_MAX_BYTES),
+        route!(import::read, CheckedByHandler, Safe).body_limit(cut_list::LIST_MAX_BYTES),
+        route!(import::make::clips, CheckedByHandler, IMPORT).body_limit(cut_list::LIST_MAX_BYTES),
+        route!(import::list::write, CheckedByHandler, Safe).body_limit(cut_list::LIST_MAX_BYTES),
     ]
 }
 
-/// Routes for edit proxies, presets and LUTs.
-fn proxies() -> Routes {
-    let luts: UtoipaMethodRouter<Api> = routes!(preset::luts, preset::add_lut);
+/// Edit proxies, presets, LUTs and rules.
+#[rustfmt::skip]
+fn proxies() -> Vec<Route> {
     vec![
-        routes!(proxy::list, proxy::make),
-        routes!(proxy::one, proxy::remove),
-        routes!(proxy::download),
-        routes!(proxy::report),
-        routes!(preset::list),
-        routes!(preset::save, preset::remove),
-        luts.layer(DefaultBodyLimit::max(preset::CUBE_MAX_BYTES)),
-        routes!(look::lut, preset::remove_lut),
-        routes!(rule::list, rule::create),
-        routes!(rule::estimate),
-        routes!(rule::change, rule::remove),
+        route!(preset::luts, Account, Safe),
+        route!(preset::add_lut, Admin, Keyed).body_limit(preset::CUBE_MAX_BYTES),
+        route!(proxy::list, On(Video, Act::Watch), Safe),
+        route!(proxy::make, On(Video, Act::Edit), Keyed),
+        route!(proxy::one, On(Proxy, Act::Watch), Safe),
+        route!(proxy::remove, On(Proxy, Act::Edit), Keyed),
+        route!(proxy::download, On(Proxy, Act::DownloadFile), Safe),
+        route!(proxy::report, On(Proxy, Act::Watch), Safe),
+        route!(preset::list, Account, Safe),
+        route!(preset::save, Admin, Keyed),
+        route!(preset::remove, Admin, Keyed),
+        route!(look::lut, Account, Safe),
+        route!(preset::remove_lut, Admin, Keyed),
+        route!(rule::list, CheckedByHandler, Safe),
+        route!(rule::create, CheckedByHandler, Keyed),
+        route!(rule::estimate, CheckedByHandler, Safe),
+        route!(rule::change, CheckedByHandler, Keyed),
+        route!(rule::remove, CheckedByHandler, Keyed),
     ]
 }
 
-/// Routes for tags, bins, markers and comments.
-fn notes() -> Routes {
+/// Tags, bins, comments, versions and review links.
+#[rustfmt::skip]
+fn reviews() -> Vec<Route> {
     vec![
-        routes!(review::facets),
-        routes!(folder::folders),
-        routes!(review::label),
-        routes!(review::bins, review::create_bin),
-        routes!(review::rename_bin, review::delete_bin),
-        routes!(review::move_bin),
-        routes!(search::searches, search::save_search),
-        routes!(search::delete_search),
-        routes!(review::order_clips),
-        routes!(marker::list, marker::pin),
-        routes!(marker::one, marker::change, marker::remove),
-        routes!(marker::comment),
-        routes!(marker::reword, marker::retract),
-        routes!(stroke::draw),
-        routes!(stroke::erase),
-        routes!(version::list, version::add, version::remove),
-        routes!(version::verdicts, version::decide),
-        routes!(version::reviewers, version::ask),
-        routes!(synced_sound::list),
-        routes!(synced_sound::choose, synced_sound::refuse),
-        routes!(share::list, share::create),
-        routes!(share::one, share::change, share::remove),
+        route!(review::facets, CheckedByHandler, Safe),
+        route!(folder::folders, CheckedByHandler, Safe),
+        route!(review::label, CheckedByHandler, Keyed),
+        route!(review::bins, CheckedByHandler, Safe),
+        route!(review::create_bin, CheckedByHandler, Keyed),
+        route!(review::rename_bin, On(Bin, Act::Edit), Keyed),
+        route!(review::delete_bin, On(Bin, Act::Edit), Keyed),
+        route!(review::move_bin, On(Bin, Act::Edit), Keyed),
+        route!(search::searches, CheckedByHandler, Safe),
+        route!(search::save_search, CheckedByHandler, Keyed),
+        route!(search::delete_search, On(Search, Act::Edit), Keyed),
+        route!(review::order_clips, On(Video, Act::Edit), Keyed),
+        route!(marker::list, On(Video, Act::Watch), Safe),
+        route!(marker::pin, On(Video, Act::Comment), Keyed),
+        route!(marker::one, On(Marker, Act::Watch), Safe),
+        route!(marker::change, On(Marker, Act::Comment), Keyed),
+        route!(marker::remove, On(Marker, Act::Comment), Keyed),
+        route!(marker::comment, On(Marker, Act::Comment), Keyed),
+        route!(marker::reword, On(Comment, Act::Comment), Keyed),
+        route!(marker::retract, On(Comment, Act::Comment), Keyed),
+        route!(stroke::draw, On(Marker, Act::Comment), Keyed),
+        route!(stroke::erase, On(Marker, Act::Comment), Keyed),
+        route!(version::list, On(Video, Act::Watch), Safe),
+        route!(version::add, On(Video, Act::Edit), Keyed),
+        route!(version::remove, On(Video, Act::Edit), Keyed),
+        route!(version::verdicts, On(Video, Act::Watch), Safe),
+        route!(version::decide, On(Video, Act::Comment), Keyed),
+        route!(version::reviewers, On(Video, Act::Watch), Safe),
+        route!(version::ask, On(Video, Act::Edit), Keyed),
+        route!(synced_sound::list, CheckedByHandler, Safe),
+        route!(synced_sound::choose, On(Video, Act::Edit), Keyed),
+        route!(synced_sound::refuse, On(Video, Act::Edit), Keyed),
+        route!(share::list, CheckedByHandler, Safe),
+        route!(share::create, CheckedByHandler, Keyed),
+        route!(share::one, On(Share, Act::Share), Safe),
+        route!(share::change, On(Share, Act::Share), Keyed),
+        route!(share::remove, On(Share, Act::Share), Keyed),
     ]
 }
 
-/// Routes for jobs and nodes.
-fn work() -> Routes {
+/// Projects, the trash and the audit log.
+#[rustfmt::skip]
+fn projects() -> Vec<Route> {
     vec![
-        routes!(job::list),
-        routes!(job::one),
-        routes!(job::retry),
-        routes!(job::cancel),
-        routes!(job::prioritise),
-        routes!(job::log),
-        routes!(node::list),
-        routes!(node::one, cluster::remove),
-        routes!(cluster::drain),
+        route!(project::list, CheckedByHandler, Safe),
+        route!(project::create, Admin, Keyed),
+        route!(project::one, CheckedByHandler, Safe),
+        route!(project::change, CheckedByHandler, Keyed),
+        route!(project::remove, CheckedByHandler, Keyed),
+        route!(project::add_member, CheckedByHandler, Keyed),
+        route!(project::remove_member, CheckedByHandler, Keyed),
+        route!(project::take_videos, CheckedByHandler, Keyed),
+        route!(project::preview_move, CheckedByHandler, Safe),
+        route!(trash::list, CheckedByHandler, Safe),
+        route!(trash::remove, CheckedByHandler, Keyed),
+        route!(trash::restore, CheckedByHandler, Keyed),
+        route!(trash_comments::list_comments, CheckedByHandler, Safe),
+        route!(trash_comments::restore_comment, CheckedByHandler, Keyed),
+        route!(trash_comments::remove_comment, CheckedByHandler, Keyed),
+        route!(history::list, CheckedByHandler, Safe),
     ]
 }
 
-/// All paths of `router`, as they were registered, so that tests can request each of them.
-///
-/// Reads them from its `Debug` output, since axum has no API for it; a test checks that this still
-/// works.
-pub(super) fn paths(router: &Router) -> BTreeSet<String> {
-    let text = format!("{router:?}");
-    let ids = text.split("RouteId(").skip(1);
-    ids.filter_map(|id| {
-        id.split_once(')')?
-            .1
-            .strip_prefix(": \"")?
-            .split('"')
-            .next()
-    })
-    .filter(|path| !path.contains(PRIVATE))
-    .map(str::to_owned)
-    .collect()
+/// Sessions, users, groups and API tokens.
+#[rustfmt::skip]
+fn accounts() -> Vec<Route> {
+    vec![
+        route!(api_token::list, Admin, Safe),
+        route!(api_token::create, Admin, NEW_SECRET),
+        route!(api_token::change, Admin, Keyed),
+        route!(api_token::revoke, Admin, Keyed),
+        route!(api_token::replace_secret, Admin, NEW_SECRET),
+        route!(api_token::limit, Admin, Keyed),
+        route!(session::sign_in, Public("the password is checked"), NEW_SECRET),
+        route!(session::sign_out, Public("an expired session can sign out too"), REPEATABLE),
+        route!(session::me, Account, Safe),
+        route!(session::change_me, Account, PASSWORD),
+        route!(session::sessions, Account, Safe),
+        route!(session::end_session, Account, Keyed),
+        route!(people::list, Account, Safe),
+        route!(people::create, Admin, NEW_SECRET),
+        route!(people::change, Admin, Keyed),
+        route!(people::remove, Admin, Keyed),
+        route!(people::invite, Admin, NEW_SECRET),
+        route!(people::groups, Account, Safe),
+        route!(people::create_group, Admin, Keyed),
+        route!(people::change_group, Admin, Keyed),
+        route!(people::remove_group, Admin, Keyed),
+    ]
+}
+
+/// Webhooks and their deliveries.
+#[rustfmt::skip]
+fn webhooks() -> Vec<Route> {
+    vec![
+        route!(webhook::list, CheckedByHandler, Safe),
+        route!(webhook::create, CheckedByHandler, Keyed),
+        route!(webhook::change, CheckedByHandler, Keyed),
+        route!(webhook::remove, CheckedByHandler, Keyed),
+        route!(webhook::replace_secret, CheckedByHandler, Keyed),
+        route!(webhook::test, CheckedByHandler, Keyed),
+        route!(webhook::deliveries, CheckedByHandler, Safe),
+        route!(webhook::send_again, CheckedByHandler, Keyed),
+    ]
+}
+
+/// Jobs, nodes and the cluster.
+#[rustfmt::skip]
+fn operations() -> Vec<Route> {
+    vec![
+        route!(job::list, CheckedByHandler, Safe),
+        route!(job::one, On(Job, Act::Watch), Safe),
+        route!(job::retry, On(Job, Act::Edit), Keyed),
+        route!(job::cancel, On(Job, Act::Edit), Keyed),
+        route!(job::prioritise, On(Job, Act::Edit), Keyed),
+        route!(job::log, On(Job, Act::Edit), Safe),
+        route!(node::list, Account, Safe),
+        route!(node::one, Account, Safe),
+        route!(cluster::remove, Admin, Keyed),
+        route!(cluster::drain, Admin, Keyed),
+        route!(cluster::create_token, Machine, NEW_SECRET),
+        route!(cluster::apply_file, Machine, REPEATABLE),
+        route!(level::level, Account, Safe),
+        route!(level::raise_level, Machine, REPEATABLE),
+        route!(cluster::restart, Admin, Ignored("each request restarts the node")),
+        route!(backup::backup, Machine, Safe),
+        route!(origin::look, Machine, Safe),
+        route!(origin::begin, Machine, Ignored("each request starts a sweep")),
+    ]
+}
+
+/// Pages for browsers below [`PREFIX`], and the API description.
+#[rustfmt::skip]
+fn api_pages() -> Vec<Route> {
+    const SIGN_IN: Permission = Public("browsers sign in here");
+    const PROVIDER: Permission = Public("the identity provider's token is verified");
+    const LINK: Permission = Public("the code in the link is verified");
+    vec![
+        route!(GET "/api/v1/sign-in", sign_in::ask, SIGN_IN, Safe),
+        route!(POST "/api/v1/sign-in", sign_in::sign_in, SIGN_IN, FORM),
+        route!(GET "/api/v1/sign-in/oidc", oidc::begin, SIGN_IN, Safe),
+        route!(POST "/api/v1/sign-in/oidc", oidc::join, SIGN_IN, FORM),
+        route!(GET "/api/v1/sign-in/oidc/callback", oidc::finish, PROVIDER, FORM),
+        route!(POST "/api/v1/sign-in/oidc/logout", oidc::signed_out, PROVIDER, FORM),
+        route!(GET "/api/v1/invitation", session::invitation_page, LINK, Safe),
+        route!(POST "/api/v1/invitation", session::choose_password, LINK, FORM),
+        route!(GET "/api/v1/mail/stop", mail::ask, LINK, Safe),
+        route!(POST "/api/v1/mail/stop", mail::stop, LINK, FORM),
+        route!(GET "/api/v1/openapi.json", openapi::description, DESCRIPTION, Safe),
+        route!(GET "/api/v1/docs", openapi::page, DESCRIPTION, Safe),
+        route!(GET "/api/v1/docs.js", openapi::script, DESCRIPTION, Safe),
+    ]
+}
+
+const DESCRIPTION: Permission = Public("the API description is the same everywhere");
+
+/// Pages for browsers outside the API.
+#[rustfmt::skip]
+fn pages() -> Vec<Route> {
+    vec![
+        route!(GET "/terminal", terminal::ask, Account, Safe),
+        route!(POST "/terminal", terminal::allow, Account, FORM),
+        route!(GET "/docs", openapi::page, DESCRIPTION, Safe),
+    ]
+}
+
+/// HLS.
+#[rustfmt::skip]
+fn playback() -> Vec<Route> {
+    const OBJECT: &str = "/hls/{video}/{generation}/{*name}";
+    const GRANTED: &str = "/hls/s/{grant}/{video}/{generation}/{*name}";
+    const STEERING: &str = media::hls::steering::URL;
+    const PLAYERS: Permission = Public("players send no token; private playback needs a grant");
+    vec![
+        route!(GET OBJECT, hls::object, PLAYERS, Safe),
+        route!(OPTIONS OBJECT, hls::preflight, PLAYERS, Safe),
+        route!(GET GRANTED, hls::granted, Public("the grant in the path is verified"), Safe),
+        route!(OPTIONS GRANTED, hls::preflight, PLAYERS, Safe),
+        route!(GET STEERING, steering::manifest, Public("it lists only node addresses"), Safe),
+        route!(OPTIONS STEERING, hls::preflight, PLAYERS, Safe),
+    ]
+}
+
+/// Health checks and metrics, which workers without a catalogue serve too.
+#[rustfmt::skip]
+pub(super) fn health() -> Vec<Route> {
+    const PROBE: Permission = Public("load balancers and supervisors send no token");
+    vec![
+        route!(GET "/healthz", health::healthz, PROBE, Safe),
+        route!(GET "/readyz", health::readyz, PROBE, Safe),
+        route!(GET "/metrics", health::prometheus, Public("metrics name no videos"), Safe),
+    ]
 }

@@ -8,7 +8,6 @@ use axum::Router;
 use axum::http::{HeaderValue, Request, header};
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::Response;
-use axum::routing::get;
 use hyper::body::Incoming;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
@@ -27,9 +26,8 @@ use super::crowded::{self, Seats};
 use super::layers;
 use super::local::{Caller, Loopback};
 use super::names::Names;
-use super::routes::{self, refusing};
 use super::tls_buffer::Corked;
-use super::{access, cors, events, guest, health, hls, openapi, socket, steering, terminal, ui};
+use super::{access, cors, error, events, guest, routes, socket};
 use crate::auth::socket::Socket;
 
 /// Most concurrent requests on one HTTP/2 connection.
@@ -96,9 +94,7 @@ impl Server {
         let graceful = GracefulShutdown::new();
         info!(%address, "HTTP is open");
         if enabled!(Level::DEBUG) {
-            let (public, closed): (Vec<_>, Vec<_>) = routes::paths(&routes)
-                .into_iter()
-                .partition(|path| access::is_public_route(path));
+            let (public, closed) = routes::PERMISSIONS.public_and_closed();
             debug!(
                 public = public.join(" "),
                 closed = closed.join(" "),
@@ -249,31 +245,11 @@ pub fn router(api: Api, uploads: Router, quic: Router, loopback: bool) -> Router
         stale_for: api.stale_for,
         out_of_contact: api.out_of_contact.clone(),
     };
-    routes::api(&api)
-        .route(
-            "/hls/{video}/{generation}/{*name}",
-            refusing(get(hls::object).options(hls::preflight)),
-        )
-        .route(
-            "/hls/s/{grant}/{video}/{generation}/{*name}",
-            refusing(get(hls::granted).options(hls::preflight)),
-        )
-        .route(
-            media::hls::steering::URL,
-            refusing(get(steering::manifest).options(hls::preflight)),
-        )
-        .route(
-            "/terminal",
-            refusing(get(terminal::ask).post(terminal::allow)),
-        )
-        .route("/docs", refusing(get(openapi::page)))
-        .route("/healthz", refusing(get(health::healthz)))
-        .route("/readyz", refusing(get(health::readyz)))
-        .route("/metrics", refusing(get(health::prometheus)))
-        .fallback(ui::fallback)
+    routes::router(&api)
         .with_state(api)
         .merge(uploads)
-        .nest("/api/v1/quic", quic)
+        .merge(quic)
+        .layer(from_fn(error::plain::to_problem))
         .layer(from_fn_with_state(gate, access::admit))
         .layer(layers::compression())
         .layer(from_fn(layers::whole_head))

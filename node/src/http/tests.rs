@@ -4,6 +4,7 @@ mod archives;
 mod cards;
 mod clips;
 mod cluster;
+mod declarations;
 mod delivery;
 mod description;
 mod directory;
@@ -112,6 +113,7 @@ impl Node {
             blobs,
             live,
             data.path().to_owned(),
+            false,
         );
         let router = server::router(api.clone(), Router::new(), Router::new(), true);
         Self {

@@ -98,22 +98,29 @@ async fn propose(api: &Api, caller: Caller, command: NotifyCommand) -> Result<()
     Ok(())
 }
 
+/// Where the tag of a secret begins. The 24 bytes before it are random.
+const TAG_START: usize = 24;
+
+/// A new secret. Its tag is the same when a request is retried under its idempotency key, so a retry
+/// can recognise the secret that the first attempt stored.
 fn new_secret() -> Result<Secret, Error> {
-    let secret = authority::random_secret();
-    secret
-        .map(Secret)
-        .map_err(|error| Error::internal("make a secret", &error))
+    let mut secret =
+        authority::random_secret().map_err(|error| Error::internal("make a secret", &error))?;
+    secret[TAG_START..].copy_from_slice(&new_id().as_bytes()[8..]);
+    Ok(Secret(secret))
 }
 
 /// List the webhooks that one may change, the oldest first
 #[utoipa::path(get, path = "/api/v1/webhooks", tag = "webhooks",
     responses((status = 200, body = Page<Webhook>)))]
 pub(super) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<Webhook>> {
-    let items: Vec<Webhook> = api.catalog.read(|catalog| {
+    let mut items: Vec<Webhook> = api.catalog.read(|catalog| {
         let may = |webhook: &&Known| catalog.may_manage_webhooks(&access.0, webhook.project);
         let mine = catalog.webhooks().filter(may);
         mine.map(|webhook| shown(catalog, webhook)).collect()
     });
+    // Ids from idempotency keys are not in chronological order.
+    items.sort_by_key(|webhook| webhook.created_at);
     axum::Json(Page {
         total: items.len() as u64,
         items,
@@ -157,9 +164,17 @@ fn with_secret(
     webhook: WebhookId,
     secret: Secret,
 ) -> Result<axum::Json<WebhookSecret>, Error> {
+    let (webhook, stored) = look(api, access, webhook, |catalog, webhook| {
+        (shown(catalog, webhook), webhook.secret)
+    })?;
+    // A retry returns the secret of its first attempt, but never that of a later request.
+    if stored.0[TAG_START..] != secret.0[TAG_START..] {
+        let detail = "The request succeeded, but the webhook's secret has been replaced since. Replace it again to get a new one.";
+        return Err(Error::conflict("secret_replaced", detail));
+    }
     Ok(axum::Json(WebhookSecret {
-        webhook: look(api, access, webhook, shown)?,
-        secret: notify::secret_text(&secret),
+        webhook,
+        secret: notify::secret_text(&stored),
     }))
 }
 

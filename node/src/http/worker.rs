@@ -6,21 +6,16 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::middleware::from_fn;
 use axum::response::{IntoResponse as _, Redirect, Response};
-use axum::routing::get;
 use catalog::node::Role;
 
 use super::api::Api;
 use super::error::Error;
-use super::routes::refusing;
 use super::sign_in::accepts_pages;
-use super::{health, layers};
+use super::{layers, route, routes};
 
 /// Builds the router.
 pub fn router(api: Api) -> Router {
-    Router::new()
-        .route("/healthz", refusing(get(health::healthz)))
-        .route("/readyz", refusing(get(health::readyz)))
-        .route("/metrics", refusing(get(health::prometheus)))
+    route::router(routes::health(), "")
         .fallback(elsewhere)
         .with_state(api)
         .layer(from_fn(layers::observe))

@@ -19,7 +19,7 @@ use crate::http::{clip, look, original, proxy, thumbnail};
 /// Get a poster image
 #[utoipa::path(get, path = "/r/{link}/videos/{video}/thumbnail", tag = "guests",
     params(("link" = String, Path), ("video" = VideoId, Path)),
-    responses((status = 200, content(("image/jpeg"), ("image/webp"))), (status = 404, body = Problem)))]
+    responses((status = 200, content(("image/jpeg"), ("image/webp"))), (status = 302, description = "Redirects to the versioned URL"), (status = 404, body = Problem)))]
 pub(super) async fn thumbnail(
     State(api): State<Api>,
     guest: Guest,

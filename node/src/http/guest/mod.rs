@@ -14,10 +14,9 @@ mod visits;
 use std::sync::Arc;
 
 use axum::Router;
-use axum::extract::{DefaultBodyLimit, State};
+use axum::extract::State;
 use axum::http::StatusCode;
-use axum::middleware::{from_fn, from_fn_with_state};
-use axum::routing::get;
+use axum::middleware::from_fn;
 use catalog::Command;
 use catalog::by::Caller;
 use catalog::review::ReviewCommand;
@@ -27,14 +26,14 @@ use protocol::http::problem::Problem;
 use protocol::http::share::{self as body, NewVerdict, Progress, Review, ReviewVerdict};
 use protocol::id::VideoId;
 use protocol::level::Only;
-use utoipa_axum::router::UtoipaMethodRouter;
-use utoipa_axum::routes;
 
 use super::api::Api;
 use super::error::Error;
 use super::extract::Json;
-use super::routes::refusing;
-use super::{idempotency, layers};
+use super::layers;
+use super::route::Idempotency::{Keyed, Safe};
+use super::route::Permission::ReviewLink;
+use super::route::{self, Route, route};
 use link::Guest;
 
 pub(super) use visits::Visits;
@@ -43,45 +42,35 @@ pub(super) use visits::run as write_visits;
 /// Everything below it is for guests.
 pub(super) const PREFIX: &str = "/r/{link}";
 
-/// Largest body of a guest's request in bytes.
-const BODY_MAX_BYTES: usize = 64 << 10;
-
-/// The routes that are described; each is below [`PREFIX`].
-pub(super) fn described() -> Vec<UtoipaMethodRouter<Api>> {
+/// The routes for guests; each is below [`PREFIX`].
+pub(super) fn routes() -> Vec<Route> {
     vec![
-        routes!(review),
-        routes!(link::unlock),
-        routes!(events::follow),
-        routes!(notes::create),
-        routes!(notes::change, notes::remove),
-        routes!(notes::reply),
-        routes!(notes::reword, notes::retract),
-        routes!(notes::draw),
-        routes!(notes::erase),
-        routes!(decide),
-        routes!(progress),
-        routes!(lead),
-        routes!(files::thumbnail),
-        routes!(files::lut),
-        routes!(files::original),
-        routes!(files::proxy),
-        routes!(files::subclip),
+        route!(GET PREFIX, page::page, ReviewLink, Safe),
+        route!(review, ReviewLink, Safe),
+        route!(link::unlock, ReviewLink, Keyed),
+        route!(events::follow, ReviewLink, Safe),
+        route!(notes::create, ReviewLink, Keyed),
+        route!(notes::change, ReviewLink, Keyed),
+        route!(notes::remove, ReviewLink, Keyed),
+        route!(notes::reply, ReviewLink, Keyed),
+        route!(notes::reword, ReviewLink, Keyed),
+        route!(notes::retract, ReviewLink, Keyed),
+        route!(notes::draw, ReviewLink, Keyed),
+        route!(notes::erase, ReviewLink, Keyed),
+        route!(decide, ReviewLink, Keyed),
+        route!(progress, ReviewLink, Keyed),
+        route!(lead, ReviewLink, Keyed),
+        route!(files::thumbnail, ReviewLink, Safe),
+        route!(files::lut, ReviewLink, Safe),
+        route!(files::original, ReviewLink, Safe),
+        route!(files::proxy, ReviewLink, Safe),
+        route!(files::subclip, ReviewLink, Safe),
     ]
 }
 
-pub(super) fn router(api: &Api) -> Router<Api> {
-    let page = refusing(get(page::page));
-    described()
-        .into_iter()
-        .fold(Router::new(), |router, (_, described, methods)| {
-            let path = described.paths.keys().next();
-            let path = path.expect("every annotation has a path");
-            router.route(path, refusing(methods))
-        })
-        .route(PREFIX, page)
-        .layer(from_fn_with_state(api.catalog.clone(), idempotency::once))
+pub(super) fn router() -> Router<Api> {
+    route::router(routes(), "")
         .layer(from_fn(link::remember))
-        .layer(DefaultBodyLimit::max(BODY_MAX_BYTES))
         .layer(from_fn(layers::fresh))
 }
 

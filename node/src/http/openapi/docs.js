@@ -18,7 +18,7 @@ function field(form, name, label, tag = "input") {
 
 function operation(path, method, described) {
   const form = element("form");
-  const parameters = (described.parameters ?? []).filter((p) => p.in !== "header");
+  const parameters = (described.parameters ?? []).filter((p) => ["path", "query"].includes(p.in));
   const inputs = parameters.map((p) => [
     p,
     field(form, p.name, `${p.name}${p.required ? "" : " (optional)"} ${p.description ?? ""}`),

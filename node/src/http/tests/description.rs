@@ -1,9 +1,11 @@
 //! Tests of the API description.
 
 use super::*;
+use crate::http::route::Idempotency;
+use crate::http::routes;
 
 #[tokio::test]
-async fn the_api_description_lists_every_route() {
+async fn the_api_description_and_its_page_are_served() {
     let node = Node::new().await;
     let answer = node.get("/api/v1/openapi.json").await;
     let description: serde_json::Value = answer.json();
@@ -25,10 +27,62 @@ async fn the_api_description_lists_every_route() {
     }
 }
 
+fn description() -> serde_json::Value {
+    serde_json::from_str(&crate::http::openapi::json()).unwrap()
+}
+
+#[test]
+fn released_operations_keep_their_ids() {
+    let description = description();
+    for line in include_str!("released-operations.txt").lines() {
+        let [method, path, id] = line.split(' ').collect::<Vec<_>>()[..] else {
+            panic!("{line}");
+        };
+        assert_eq!(
+            description["paths"][path][method.to_lowercase()]["operationId"],
+            id,
+            "an id is TAG_HANDLER; a renamed handler needs its old name as operation_id"
+        );
+    }
+}
+
+#[test]
+fn the_description_has_authentication_uploads_keys_and_errors() {
+    let description = description();
+    let components = &description["components"];
+    assert_eq!(components["securitySchemes"]["token"]["scheme"], "bearer");
+    assert!(description["paths"]["/api/v1/uploads/{upload}"]["patch"].is_object());
+    assert!(!description.to_string().contains(r#""items":false"#));
+    for route in routes::all()
+        .iter()
+        .filter(|route| route.operation.is_some())
+    {
+        let name = format!("{} {}", route.method, route.path);
+        let operation = &description["paths"][&route.path][route.method.as_str().to_lowercase()];
+        let is_public = operation["security"] == serde_json::json!([]);
+        assert_eq!(is_public, route.permission.is_public(), "{name}");
+        let has_key = operation["parameters"]
+            .to_string()
+            .contains("IdempotencyKey");
+        assert_eq!(has_key, route.idempotency == Idempotency::Keyed, "{name}");
+        let responses = operation["responses"].as_object().unwrap();
+        assert!(responses.contains_key("401"), "{name}");
+        for (_, error) in responses
+            .iter()
+            .filter(|(status, _)| status.as_str() >= "400")
+        {
+            let shared = error["$ref"]
+                .as_str()
+                .and_then(|path| description.pointer(&path[1..]));
+            let kinds = shared.unwrap_or(error)["content"].as_object().unwrap();
+            assert!(kinds.keys().eq(["application/problem+json"]), "{name}");
+        }
+    }
+}
+
 #[test]
 fn operation_ids_are_unique() {
-    let description: serde_json::Value =
-        serde_json::from_str(&crate::http::openapi::json()).unwrap();
+    let description = description();
     let paths = description["paths"].as_object().unwrap();
     let operations = paths
         .values()

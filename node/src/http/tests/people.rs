@@ -2,8 +2,6 @@
 
 mod leaks;
 
-use std::collections::BTreeSet;
-
 use catalog::Command;
 use catalog::access::{AccessCommand, CreateApiToken};
 use catalog::by::Caller;
@@ -24,7 +22,8 @@ use protocol::people::AccessLevel;
 use protocol::time::Timestamp;
 
 use super::*;
-use crate::http::rights::{self, Need};
+use crate::http::route::Permission;
+use crate::http::routes;
 
 /// The people of the tests, with their level in the project of the video.
 const ROLES: [(&str, Option<AccessLevel>); 6] = [
@@ -126,37 +125,6 @@ impl Node {
     }
 }
 
-#[tokio::test]
-async fn every_route_has_a_right() {
-    let node = Node::new().await;
-    let description: serde_json::Value = node.get("/api/v1/openapi.json").await.json();
-    let mut described = BTreeSet::new();
-    let paths = description["paths"].as_object().unwrap().iter();
-    // What is behind a link is open to whoever has it.
-    for (path, methods) in paths.filter(|(path, _)| !path.starts_with("/r/")) {
-        for method in methods.as_object().unwrap().keys() {
-            described.insert((method.to_uppercase(), path.clone()));
-        }
-    }
-    let public = ("POST".to_owned(), "/api/v1/session".to_owned());
-    let known: BTreeSet<_> = rights::all()
-        .map(|(method, path, _)| (method.to_owned(), path))
-        .collect();
-    let missing: Vec<_> = described
-        .difference(&known)
-        .filter(|one| **one != public)
-        .collect();
-    assert!(
-        missing.is_empty(),
-        "write them into http/rights.rs: {missing:?}"
-    );
-    let stale: Vec<_> = known
-        .difference(&described)
-        .filter(|(_, path)| !path.contains("/uploads") && !path.contains("/quic"))
-        .collect();
-    assert!(stale.is_empty(), "they do not exist: {stale:?}");
-}
-
 /// The least level that may do `act` with the rules of a new project.
 fn least(act: Act) -> AccessLevel {
     match act {
@@ -184,8 +152,12 @@ async fn every_route_refuses_the_roles_that_lack_its_right() {
         .catalog
         .read(|catalog| catalog.jobs().next().unwrap().id);
     let nothing = "01a20fe8-28c5-7254-b34b-0c5202948d8f";
-    for (method, route, need) in rights::all() {
-        let (kind, id) = match route.split('/').nth(3).unwrap() {
+    for declared in routes::all() {
+        let (method, route, need) = (declared.method.as_str(), declared.path, declared.permission);
+        if need.is_public() {
+            continue;
+        }
+        let (kind, id) = match route.split('/').nth(3).unwrap_or_default() {
             "videos" => ("videos", video.to_string()),
             "markers" => ("markers", marker.id.to_string()),
             "jobs" => ("jobs", job.to_string()),
@@ -201,26 +173,22 @@ async fn every_route_refuses_the_roles_that_lack_its_right() {
                 .replace("{upload}", nothing)
                 .replace("{stroke}", nothing)
         };
-        // Signing out needs no account.
-        if route.ends_with("/session") {
-            continue;
-        }
         let answer = node.by("stranger", method, &path(&id), "{}").await;
         assert_eq!(answer.status, StatusCode::UNAUTHORIZED, "{method} {route}");
         for (role, level) in ROLES {
             let may = match need {
-                Need::Admin => role == "admin",
-                Need::Machine => false,
-                Need::In(act) if ["videos", "markers", "jobs"].contains(&kind) => {
+                Permission::Admin => role == "admin",
+                Permission::Machine => false,
+                Permission::On(_, act) if ["videos", "markers", "jobs"].contains(&kind) => {
                     role == "admin" || level.is_some_and(|level| level >= least(act))
                 }
-                Need::In(_) | Need::Account | Need::Filtered => continue,
+                _ => continue,
             };
             if may {
                 continue;
             }
             let answer = node.by(role, method, &path(&id), "{}").await;
-            let sees = level.is_some() || !matches!(need, Need::In(_));
+            let sees = level.is_some() || !matches!(need, Permission::On(..));
             if sees {
                 assert_eq!(
                     answer.status,

@@ -5,10 +5,10 @@ use axum::extract::{MatchedPath, Path, Request, State};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
-use axum::routing::any;
 use protocol::id::{BlobHash, UploadId};
 
 use super::super::access::Owner;
+use super::super::route;
 use super::headers::{
     self, TUS_CHECKSUM_ALGORITHM, TUS_EXTENSION, TUS_MAX_SIZE, TUS_RESUMABLE, TUS_VERSION,
 };
@@ -24,12 +24,7 @@ const ANY_ORIGIN: &str = "*";
 
 /// The routes for uploads.
 pub fn router(handle: Handle) -> Router {
-    Router::new()
-        .route("/api/v1/uploads", any(collection))
-        // Many clients are configured with a trailing slash.
-        .route("/api/v1/uploads/", any(collection))
-        .route("/api/v1/uploads/{upload}", any(one))
-        .route("/api/v1/uploads/{upload}/chunks/{chunk}", any(chunk))
+    route::router(super::routes(), "")
         .layer(middleware::from_fn_with_state(handle.clone(), dress))
         .with_state(handle)
 }
@@ -97,7 +92,7 @@ fn options(handle: &Handle) -> Response {
     response
 }
 
-async fn collection(
+pub(super) async fn collection(
     State(handle): State<Handle>,
     path: MatchedPath,
     request: Request,
@@ -109,7 +104,7 @@ async fn collection(
     }
 }
 
-async fn one(
+pub(super) async fn one(
     State(handle): State<Handle>,
     Path(upload): Path<String>,
     path: MatchedPath,
@@ -136,7 +131,7 @@ async fn one(
     }
 }
 
-async fn chunk(
+pub(super) async fn chunk(
     State(handle): State<Handle>,
     Path((upload, chunk)): Path<(String, u32)>,
     request: Request,

@@ -14,8 +14,10 @@ mod transfer;
 mod unfinished;
 
 mod problem;
+mod routes;
 
 pub use handlers::router;
+pub(super) use routes::routes;
 
 #[cfg(test)]
 mod extension_tests;

@@ -2,9 +2,8 @@
 
 use axum::http::StatusCode;
 
-use super::super::{PUBLIC, is_public_route};
 use super::{Node, SOCKET, code};
-use crate::http::{openapi, routes};
+use crate::http::routes::PERMISSIONS;
 
 /// The headers that nginx sends with `proxy_pass http://127.0.0.1:8130;` alone.
 const PROXIED: [(&str, &str); 2] = [("host", "127.0.0.1:8130"), ("connection", "close")];
@@ -43,22 +42,11 @@ fn filled(path: &str) -> String {
 #[tokio::test]
 async fn remote_clients_behind_a_local_proxy_are_rejected() {
     let node = Node::new(true);
-    let paths = routes::paths(&node.router);
-    // Contains a route from each part of the router, and everything in the API description.
-    for known in [
-        "/hls/{video}/{generation}/{*name}",
-        "/api/v1/uploads/{upload}",
-        "/api/v1/quic",
-    ] {
-        assert!(paths.contains(known), "{known} is not in {paths:?}");
+    let (_, paths) = PERMISSIONS.public_and_closed();
+    for known in ["/terminal", "/api/v1/uploads/{upload}", "/api/v1/quic"] {
+        assert!(paths.contains(&known), "{known} is not in {paths:?}");
     }
-    for described in openapi::paths() {
-        assert!(
-            paths.contains(&described),
-            "{described} is not in {paths:?}"
-        );
-    }
-    for path in paths.iter().filter(|path| !is_public_route(path)) {
+    for path in paths {
         for method in METHODS {
             let line = format!("{method} {}", filled(path));
             for headers in [
@@ -103,15 +91,5 @@ async fn the_local_machine_needs_no_token() {
     ] {
         let answer = node.ask(SOCKET, line, &[], "").await;
         assert_eq!(answer.status(), StatusCode::OK, "{line}");
-    }
-}
-
-#[test]
-fn all_public_routes_exist() {
-    let node = Node::new(true);
-    let paths = routes::paths(&node.router);
-    for (path, reason) in PUBLIC {
-        assert!(paths.contains(path), "{path}");
-        assert!(!reason.is_empty());
     }
 }

@@ -4,8 +4,10 @@ use super::*;
 
 /// Every address that names nothing, and so is open to each account.
 fn lists() -> impl Iterator<Item = String> {
-    let routes = rights::all().filter(|(method, ..)| *method == "GET");
-    let routes = routes.map(|(_, path, _)| path);
+    let routes = routes::all().into_iter();
+    let routes =
+        routes.filter(|route| route.method == Method::GET && !route.permission.is_public());
+    let routes = routes.map(|route| route.path);
     // Events never end; they have a test of their own.
     let routes = routes.filter(|path| !path.contains('{') && !path.ends_with("/events"));
     routes.chain(["/", "/metrics", "/healthz", "/readyz"].map(str::to_owned))
