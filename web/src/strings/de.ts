@@ -465,6 +465,10 @@ export default {
     asFolderNote: "Karten behalten ihre Ordner",
     progress: (number, all) => `${grouped(number)} von ${grouped(all)}`,
     downloading: (number) => `${files(number)} werden heruntergeladen. Vielleicht fragt der Browser nach.`,
+    conflicts: (paths) =>
+      `Es wurde nichts heruntergeladen, weil der Ordner andere Dateien mit diesen Namen enthält: ${paths.join(", ")}. Bitte einen anderen Ordner wählen.`,
+    exists: (path) =>
+      `Der Download wurde abgebrochen, weil ${path} bereits existiert. Bitte einen anderen Ordner wählen.`,
     downloaded: (number) => `${files(number)} heruntergeladen.`,
     proxies: "Schnitt-Proxys",
     create: (preset) => `${preset} erstellen`,

@@ -463,6 +463,9 @@ export default {
     progress: (number, all) => `${grouped(number)} sur ${grouped(all)}`,
     downloading: (number) =>
       `Téléchargement de ${files(number)}. Le navigateur peut demander l'autorisation.`,
+    conflicts: (paths) =>
+      `Aucun fichier n’a été téléchargé, car le dossier contient d’autres fichiers portant ces noms : ${paths.join(", ")}. Choisissez un autre dossier.`,
+    exists: (path) => `Le téléchargement s’est arrêté, car ${path} existe déjà. Choisissez un autre dossier.`,
     downloaded: (number) => `${n(number, "fichier téléchargé", "fichiers téléchargés")}.`,
     proxies: "Proxys de montage",
     create: (preset) => `Créer ${preset}`,
