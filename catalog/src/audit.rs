@@ -99,6 +99,7 @@ actions! {
     LutSave "lut.save" 1 Admins "saved the LUT {}",
     NodesChange "nodes.change" 1 Admins "changed the nodes of the cluster",
     OriginalDownload "original.download" 1 Managers "downloaded the original of {}",
+    PersonAccess "person.access" 3 Admins "updated the role or groups of {} from the identity provider",
     PersonChange "person.change" 1 Admins "changed the account of {}",
     PersonCreate "person.create" 1 Admins "added {}",
     PersonDirectory "person.directory" 1 Admins "recorded the first single sign-on of {}",

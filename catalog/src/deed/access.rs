@@ -9,7 +9,9 @@ use super::{Deed, Needs};
 use crate::Catalog;
 use crate::access::AccessCommand;
 use crate::audit::{Action, Audience};
-use crate::people::{Act, ChangePerson, Member, MoveVideos, PeopleCommand, Project};
+use crate::people::{
+    Act, ChangePerson, EnterByDirectory, Member, MoveVideos, PeopleCommand, Person, Project,
+};
 
 impl Catalog {
     pub(super) fn on_people(&self, command: &PeopleCommand) -> Deed {
@@ -77,6 +79,18 @@ impl Catalog {
             | PeopleCommand::SignIn(_)
             | PeopleCommand::SignOut { .. }
             | PeopleCommand::LeaveByDirectory { .. } => Deed::needing(Needs::Node),
+            PeopleCommand::EnterByDirectory(enter)
+                if self.level >= Level::THIRD
+                    && let Some(known) = self.person_with(&enter.identity) =>
+            {
+                Deed {
+                    action: self
+                        .changes_access(known, enter)
+                        .then_some(Action::PersonAccess),
+                    subject: person(known.id),
+                    ..Deed::nothing()
+                }
+            }
             PeopleCommand::EnterByDirectory(enter) => Deed {
                 action: (self.person_with(&enter.identity).is_none())
                     .then_some(Action::PersonDirectory),
@@ -94,6 +108,22 @@ impl Catalog {
             PeopleCommand::SetMember(set) => project(set.project, Action::ProjectMember),
             PeopleCommand::MoveVideos(moved) => self.on_move(moved),
         }
+    }
+
+    /// Whether a single sign-on changes the administrator role or the groups of a known user.
+    fn changes_access(&self, user: &Person, enter: &EnterByDirectory) -> bool {
+        let changes_role = match enter.is_admin {
+            Some(true) => !user.is_admin,
+            Some(false) => user.is_admin_by_directory,
+            None => false,
+        };
+        changes_role
+            || self.groups().any(|group| {
+                let listed = enter.groups.as_ref().zip(group.directory_name.as_ref());
+                listed.is_some_and(|(listed, name)| {
+                    listed.contains(name) != group.members.contains(&user.id)
+                })
+            })
     }
 
     fn on_move(&self, moved: &MoveVideos) -> Deed {

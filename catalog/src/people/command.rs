@@ -4,6 +4,7 @@ use std::fmt;
 
 use bincode::{Decode, Encode};
 use protocol::id::{BlobHash, GroupId, PersonId, ProjectId, VideoId};
+use protocol::level::Since;
 use protocol::people::AccessLevel;
 use protocol::time::Timestamp;
 
@@ -108,6 +109,8 @@ pub struct SignIn {
     pub valid_until: Timestamp,
     /// Whether the company's directory vouched for it, and can end it.
     pub is_by_directory: bool,
+    /// Hash of the identity provider's session id, by which a logout token can name it.
+    pub sso_session: Since<3, Option<BlobHash>>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]

@@ -61,6 +61,14 @@ impl Catalog {
             .find(|person| person.identities.contains(identity))
     }
 
+    /// The identity at `issuer` that has signed in with a session of the identity provider.
+    pub fn identity_in_session(&self, issuer: &str, session: BlobHash) -> Option<&Identity> {
+        let mut credentials = self.people.credentials.values();
+        let credential = credentials.find(|one| *one.sso_session == Some(session))?;
+        let mut identities = self.person(credential.person)?.identities.iter();
+        identities.find(|identity| identity.issuer == issuer)
+    }
+
     /// Names of the directory's groups whose members the cluster takes over.
     pub fn directory_groups(&self) -> BTreeSet<&str> {
         self.groups()

@@ -5,6 +5,7 @@ use std::fmt;
 
 use bincode::{Decode, Encode};
 use protocol::id::{BlobHash, GroupId, PersonId, UploadId};
+use protocol::level::Since;
 use protocol::name::folded;
 use protocol::time::{Span, Timestamp};
 
@@ -91,6 +92,8 @@ pub struct Credential {
     pub valid_until: Timestamp,
     /// Whether the company's directory vouched for it, and can end it.
     pub is_by_directory: bool,
+    /// Hash of the identity provider's session id, by which a logout token can name it.
+    pub sso_session: Since<3, Option<BlobHash>>,
 }
 
 /// The account of a person: what is uploaded counts for it, as for an API token.
@@ -328,6 +331,7 @@ impl Catalog {
             label,
             valid_until,
             is_by_directory,
+            sso_session,
         } = command;
         if self.credential(&hash).is_some() {
             return Ok(Reply::Already);
@@ -356,6 +360,7 @@ impl Catalog {
             created_at: at,
             valid_until,
             is_by_directory,
+            sso_session,
         };
         self.people.credentials.insert(hash, credential);
         Ok(Reply::Done)

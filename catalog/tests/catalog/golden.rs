@@ -400,6 +400,7 @@ fn people_commands() -> [PeopleCommand; 16] {
             label: "Firefox".to_owned(),
             valid_until: at_ms(86_400_000),
             is_by_directory: true,
+            sso_session: Since(None),
         }),
         PeopleCommand::SignOut {
             credential: blob(10),

@@ -430,6 +430,7 @@ fn an_invitation_works_once_and_a_new_password_signs_out() {
             label: "Firefox".to_owned(),
             valid_until: at_ms(2_000_000),
             is_by_directory: false,
+            sso_session: Since(None),
         })
     };
     world.people(invite(1));
@@ -526,6 +527,7 @@ fn the_directory_ends_only_the_sign_ins_that_it_vouched_for() {
             label: "Firefox".to_owned(),
             valid_until: at_ms(2_000_000),
             is_by_directory,
+            sso_session: Since(None),
         })
     };
     world.people(PeopleCommand::EnterByDirectory(enter(9)));
@@ -749,6 +751,7 @@ fn a_restored_backup_signs_nobody_in() {
         label: "Firefox".to_owned(),
         valid_until: at_ms(2_000_000),
         is_by_directory: false,
+        sso_session: Since(None),
     }));
     let is_in = |catalog: &Catalog| catalog.authenticate(&blob(60), at_ms(0)).is_some();
     assert!(is_in(&world.catalog));

@@ -117,7 +117,6 @@ pub(super) async fn of_videos(
 pub(super) async fn of_card(
     State(api): State<Api>,
     caller: Caller,
-    access: Access,
     Id(id): Id<CardId>,
 ) -> Result<Response, Error> {
     let (name, files) = api.catalog.read(|catalog| {

@@ -350,6 +350,7 @@ pub(super) async fn enter(
         label: session::browser(headers),
         life: SIGNED_IN_FOR,
         is_by_directory: true,
+        sso_session: account.session,
     };
     Ok(session::remember(api, sign_in).await?.0)
 }
@@ -394,20 +395,19 @@ pub(super) async fn signed_out(
         return Err(Error::bad_request("bad_token", "No directory is set up."));
     };
     let now = api.catalog.time_of_day();
-    let subject = provider.signed_out(&logout_token, now).await;
-    let subject = subject.map_err(|error| {
+    let logout = provider.signed_out(&logout_token, now).await;
+    let logout = logout.map_err(|error| {
         warn!(%error, "a log-out by the company's directory was refused");
         Error::bad_request("bad_token", format!("The token was refused: {error}."))
     })?;
-    let identity = Identity {
-        issuer: provider.settings.issuer.clone(),
-        subject,
-    };
+    let issuer = provider.settings.issuer.clone();
+    let identity = api.catalog.read(|catalog: &Catalog| match logout {
+        oidc::Logout::Subject(subject) => Some(Identity { issuer, subject })
+            .filter(|identity| catalog.person_with(identity).is_some()),
+        oidc::Logout::Session(session) => catalog.identity_in_session(&issuer, session).cloned(),
+    });
     // Nothing that a stranger sends again and again may fill the log.
-    if api
-        .catalog
-        .read(|catalog: &Catalog| catalog.person_with(&identity).is_some())
-    {
+    if let Some(identity) = identity {
         let leave = PeopleCommand::LeaveByDirectory { identity };
         api.catalog
             .propose(Caller::Node, Command::People(Only(leave)))

@@ -13,7 +13,7 @@ use protocol::http::Page;
 use protocol::http::people::{Me, MyChange, MyProject, SignIn, SignInEntry, SignedIn};
 use protocol::http::problem::Problem;
 use protocol::id::{BlobHash, PersonId};
-use protocol::level::Only;
+use protocol::level::{Level, Only, Since};
 use protocol::time::{Span, Timestamp};
 use serde::Deserialize;
 
@@ -70,6 +70,7 @@ pub(super) async fn sign_in(
         label,
         life,
         is_by_directory: false,
+        sso_session: None,
     };
     let (secret, valid_until) = remember(&api, sign_in).await?;
     let answer = axum::Json(SignedIn {
@@ -131,6 +132,7 @@ pub(super) struct NewSignIn {
     pub(super) label: String,
     pub(super) life: Span,
     pub(super) is_by_directory: bool,
+    pub(super) sso_session: Option<BlobHash>,
 }
 
 impl NewSignIn {
@@ -140,6 +142,7 @@ impl NewSignIn {
             label: browser(headers),
             life: SIGNED_IN_FOR,
             is_by_directory: false,
+            sso_session: None,
         }
     }
 }
@@ -165,6 +168,11 @@ pub(super) async fn store(
         label: label.take(LABEL_MAX_CHARS).collect(),
         valid_until,
         is_by_directory: sign_in.is_by_directory,
+        sso_session: Since(
+            sign_in
+                .sso_session
+                .filter(|_| api.catalog.level() >= Level::THIRD),
+        ),
     });
     api.catalog
         .propose(Caller::Node, Command::People(Only(sign_in)))
@@ -323,7 +331,7 @@ pub(super) async fn change_me(
 /// The caller for a user's change to their own account. Below format level 3 only administrators can
 /// change accounts, so the node asks instead.
 fn as_user(api: &Api, person: PersonId) -> Caller {
-    if api.catalog.level() < protocol::level::Level::THIRD {
+    if api.catalog.level() < Level::THIRD {
         return Caller::Node;
     }
     Caller::Client(By {

@@ -98,16 +98,20 @@ pub(super) async fn allow(
     let now = api.catalog.now();
     // What the directory vouched for ends at the same time everywhere, so that nobody stays signed in
     // who has left the company.
-    let directory_until = api.catalog.read(|catalog| {
+    let (directory_until, sso_session) = api.catalog.read(|catalog| {
         let own = identity.secret.and_then(|own| catalog.credential(&own));
-        own.filter(|own| own.is_by_directory)
-            .map(|own| own.valid_until)
+        let own = own.filter(|own| own.is_by_directory);
+        (
+            own.map(|own| own.valid_until),
+            own.and_then(|own| *own.sso_session),
+        )
     });
     let sign_in = session::NewSignIn {
         person,
         label: format!("reelmesh on {}", terminal.name),
         life: directory_until.map_or(session::TOKEN_VALID_FOR, |until| until.since(now)),
         is_by_directory: directory_until.is_some(),
+        sso_session,
     };
     session::store(&api, key, sign_in).await?;
     let body = "<p>The terminal is signed in. You can close this page.</p>";

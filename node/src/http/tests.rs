@@ -24,10 +24,12 @@ mod playback;
 mod proxies;
 mod requests;
 mod rules;
+mod safety;
 mod single_sign_on;
 mod sound;
 mod tls;
 mod videos;
+mod walk;
 
 use std::sync::Arc;
 use std::time::Duration;

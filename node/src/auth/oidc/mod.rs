@@ -88,6 +88,16 @@ pub(crate) struct Account {
     pub(crate) name: Option<String>,
     pub(crate) full_name: String,
     pub(crate) groups: Groups,
+    /// Hash of the `sid` claim.
+    pub(crate) session: Option<protocol::id::BlobHash>,
+}
+
+/// Who a logout token signs out.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Logout {
+    Subject(String),
+    /// The token has only a `sid` (Back-Channel Logout 1.0, section 2.4); this is its hash.
+    Session(protocol::id::BlobHash),
 }
 
 impl Account {

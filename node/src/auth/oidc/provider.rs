@@ -213,7 +213,11 @@ impl Provider {
     ///
     /// # Errors
     /// The token is not valid.
-    pub(crate) async fn signed_out(&self, text: &str, now: Timestamp) -> Result<String, Error> {
+    pub(crate) async fn signed_out(
+        &self,
+        text: &str,
+        now: Timestamp,
+    ) -> Result<super::Logout, Error> {
         let keys = self.keys(token::key_id(text)).await?;
         Ok(token::logout_token(text, &keys, self.expected(now))?)
     }

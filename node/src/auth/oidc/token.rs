@@ -14,6 +14,7 @@ use ring::signature::{self, RsaPublicKeyComponents, UnparsedPublicKey};
 use serde::Deserialize;
 use serde_json::Value;
 
+use super::Logout;
 use super::{Account, Groups};
 
 /// Difference between the clocks of the provider and of this cluster.
@@ -242,18 +243,26 @@ pub(super) fn id_token(
     Ok(claims)
 }
 
-/// The subject that a log-out token signs out.
+/// Verifies a logout token.
 pub(crate) fn logout_token(
     token: &str,
     keys: &[Jwk],
     expected: Expected<'_>,
-) -> Result<String, Refusal> {
+) -> Result<Logout, Refusal> {
     let claims = verified(token, keys, expected)?;
     // An ID token has a nonce and must not pass for this one.
     if claims["events"][LOGOUT_EVENT].is_null() || !claims["nonce"].is_null() {
         return Err(Refusal::Logout);
     }
-    subject(&claims).map(str::to_owned)
+    match (subject(&claims), session(&claims)) {
+        (Err(_), Some(session)) => Ok(Logout::Session(session)),
+        (subject, _) => Ok(Logout::Subject(subject?.to_owned())),
+    }
+}
+
+fn session(claims: &Value) -> Option<protocol::id::BlobHash> {
+    let sid = claims["sid"].as_str().filter(|sid| !sid.is_empty())?;
+    Some(protocol::id::BlobHash::of(sid.as_bytes()))
 }
 
 /// What the claims of the ID token say, or else those of the user info endpoint: providers are free to
@@ -291,6 +300,7 @@ pub(super) fn account(claims: &Value, info: Option<&Value>, groups_claim: &str) 
     };
     let own = |name: &str| claims[name].as_str().unwrap_or_default().to_owned();
     Account {
+        session: session(claims),
         issuer: own("iss"),
         subject: own("sub"),
         name: email
@@ -435,7 +445,7 @@ mod tests {
         let mut logout = with("events", json!({ LOGOUT_EVENT: {} }));
         assert_eq!(check(&logout), Err(Refusal::Logout), "it has a nonce");
         logout["nonce"] = Value::Null;
-        assert_eq!(check(&logout), Ok("8a1f".to_owned()));
+        assert_eq!(check(&logout), Ok(Logout::Subject("8a1f".to_owned())));
         assert_eq!(check(&with("nonce", Value::Null)), Err(Refusal::Logout));
     }
 

@@ -501,6 +501,7 @@ mod tests {
                 authority_pem: identity.authority_pem().to_owned(),
                 server_name: version::SERVER_NAME.to_owned(),
                 page: String::new(),
+                base: String::new(),
                 is_fixed: false,
                 endpoints: Mutex::default(),
                 nodes: Mutex::default(),

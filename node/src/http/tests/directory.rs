@@ -132,6 +132,7 @@ fn account(subject: &str) -> Account {
         name: Some(format!("{subject}@studio.example")),
         full_name: String::new(),
         groups: Groups::Listed(BTreeSet::new()),
+        session: None,
     }
 }
 
@@ -198,6 +199,7 @@ async fn a_terminal_is_signed_out_together_with_the_directory() {
         label: "browser".to_owned(),
         valid_until,
         is_by_directory: true,
+        sso_session: protocol::level::Since(None),
     }))
     .await;
     let token = format!("Bearer {browser}");

@@ -84,6 +84,7 @@ impl Node {
                 label: "test".to_owned(),
                 valid_until: Timestamp::from_millis(i64::MAX / 2),
                 is_by_directory: false,
+                sso_session: Since(None),
             }))
             .await;
             if let Some(level) = level {

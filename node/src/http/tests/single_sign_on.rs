@@ -235,6 +235,7 @@ async fn the_last_administrator_keeps_the_role_and_password_sessions() {
         label: "browser".to_owned(),
         valid_until: fixture.node.catalog.now() + Span::from_secs(3600),
         is_by_directory: false,
+        sso_session: protocol::level::Since(None),
     };
     fixture.node.people(PeopleCommand::SignIn(session)).await;
     fixture.sign_in(json!({})).await.unwrap_err();
@@ -292,4 +293,30 @@ async fn doctor_accepts_a_provider_that_does_not_advertise_groups() {
     let fixture = Fixture::new("groups", &["post"], &[]).await;
     let provider = fixture.node.api.oidc.as_ref().unwrap();
     assert_eq!(provider.check("http://localhost/callback").await, Ok(()));
+}
+
+#[tokio::test]
+async fn a_logout_token_with_only_a_session_id_signs_the_user_out() {
+    let fixture = Fixture::new("groups", &[], &[]).await;
+    fixture.sign_in(json!({ "sid": "s1" })).await.unwrap();
+    for (sid, sessions) in [("another", 1), ("s1", 0)] {
+        let events = json!({ "http://schemas.openid.net/event/backchannel-logout": {} });
+        let form = format!(
+            "logout_token={}",
+            fixture.sign(json!({ "sid": sid, "events": events }))
+        );
+        let answer = fixture
+            .node
+            .by("stranger", "POST", "/api/v1/sign-in/oidc/logout", &form)
+            .await;
+        assert_eq!(answer.status, StatusCode::OK);
+        let user = fixture.user().unwrap().id;
+        assert_eq!(
+            fixture
+                .node
+                .catalog
+                .read(|catalog| catalog.credentials_of(user).count()),
+            sessions
+        );
+    }
 }

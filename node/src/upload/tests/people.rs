@@ -46,6 +46,7 @@ impl World {
                 label: "test".to_owned(),
                 valid_until: Timestamp::from_millis(i64::MAX / 2),
                 is_by_directory: false,
+                sso_session: protocol::level::Since(None),
             }),
         ] {
             self.people(command).await;
