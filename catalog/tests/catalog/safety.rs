@@ -64,7 +64,12 @@ impl Studio {
     }
 
     fn last_action(&self) -> &str {
-        &self.catalog.history_before(None).next().unwrap().action
+        &self
+            .catalog
+            .history_before(None)
+            .next()
+            .expect("an entry")
+            .action
     }
 
     /// A guest of a new link to `video`.
@@ -78,7 +83,7 @@ impl Studio {
             EDITOR,
             Command::Share(Only(ShareCommand::Create(Box::new(new)))),
         )
-        .unwrap();
+        .expect("accepted");
         By {
             who,
             project: project(OPEN),

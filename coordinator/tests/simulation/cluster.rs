@@ -229,6 +229,16 @@ impl Cluster {
         self.state().machines.insert(id, machine);
     }
 
+    /// The newest format level of the version that a machine starts.
+    fn newest_level(&self, has_old_programs: bool) -> Level {
+        if has_old_programs && self.shared.chance(|c| c.happens(500)) {
+            return self
+                .shared
+                .chance(|c| *c.one_of(&[Level::FIRST, Level::SECOND]));
+        }
+        Level::NEWEST
+    }
+
     /// Starts the process of a machine on which none is running.
     pub async fn start(&self, id: NodeId) {
         let (options, disk, outbox) = {
@@ -246,13 +256,7 @@ impl Cluster {
             let before = std::mem::replace(&mut machine.snapshots, dir.clone());
             copy_files(&before.join("snap"), &dir.join("snap"));
             let clock = self.clock(&machine.off_ms);
-            let is_old = has_old_programs && self.shared.chance(|c| c.happens(500));
-            let own = if is_old {
-                self.shared
-                    .chance(|c| *c.one_of(&[Level::FIRST, Level::SECOND]))
-            } else {
-                Level::NEWEST
-            };
+            let own = self.newest_level(has_old_programs);
             machine.newest = own.max(Level::new(machine.promised.load(Ordering::Relaxed)));
             let promised = Arc::clone(&machine.promised);
             let options = Options {

@@ -94,41 +94,10 @@ pub(crate) async fn find_project(client: &Client, name: &str) -> Result<Project,
     })
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) async fn run(shared: &Shared, action: Projects) -> Result<(), Error> {
     let client = Client::new(shared)?;
     match action {
-        Projects::Ls => {
-            let page: Page<Project> = client.fetch("/projects", &[]).await?;
-            if shared.json {
-                page.items
-                    .iter()
-                    .for_each(|one| println!("{}", serde_json::json!(one)));
-                return Ok(());
-            }
-            let member = |member: &Member| format!("{} ({})", member.name, member.level.as_str());
-            let row = |one: &Project| {
-                let members: Vec<String> = one.members.iter().map(member).collect();
-                let states = [
-                    (one.is_sealed, "sealed"),
-                    (one.is_closed, "closed"),
-                    (one.locked_until > Some(now()), "locked"),
-                ];
-                let states: Vec<&str> = states
-                    .into_iter()
-                    .filter_map(|(is, state)| is.then_some(state))
-                    .collect();
-                [
-                    one.name.clone(),
-                    one.videos.to_string(),
-                    members.join(", "),
-                    states.join(", "),
-                ]
-            };
-            let rows: Vec<[String; 4]> = page.items.iter().map(row).collect();
-            table::print(["NAME", "VIDEOS", "MEMBERS", "STATE"], &rows);
-            Ok(())
-        }
+        Projects::Ls => list(shared, &client).await,
         Projects::Add { name } => {
             let project: Project = client.post_json("/projects", &NewProject { name }).await?;
             print(shared, &project, || format!("created {}", project.name));
@@ -202,6 +171,39 @@ pub(crate) async fn run(shared: &Shared, action: Projects) -> Result<(), Error> 
             Ok(())
         }
     }
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
+    let page: Page<Project> = client.fetch("/projects", &[]).await?;
+    if shared.json {
+        page.items
+            .iter()
+            .for_each(|one| println!("{}", serde_json::json!(one)));
+        return Ok(());
+    }
+    let member = |member: &Member| format!("{} ({})", member.name, member.level.as_str());
+    let row = |one: &Project| {
+        let members: Vec<String> = one.members.iter().map(member).collect();
+        let states = [
+            (one.is_sealed, "sealed"),
+            (one.is_closed, "closed"),
+            (one.locked_until > Some(now()), "locked"),
+        ];
+        let states: Vec<&str> = states
+            .into_iter()
+            .filter_map(|(is, state)| is.then_some(state))
+            .collect();
+        [
+            one.name.clone(),
+            one.videos.to_string(),
+            members.join(", "),
+            states.join(", "),
+        ]
+    };
+    let rows: Vec<[String; 4]> = page.items.iter().map(row).collect();
+    table::print(["NAME", "VIDEOS", "MEMBERS", "STATE"], &rows);
+    Ok(())
 }
 
 fn change(settings: Settings) -> Result<ProjectChange, Error> {

@@ -39,9 +39,11 @@ pub(super) async fn record(api: &Api, caller: Caller, note: Note) -> Result<(), 
     match noted {
         // An administrator on the machine must be able to rescue originals without a quorum.
         Err(error) if is_machine && matches!(note, Note::Original { .. }) => {
-            tracing::warn!(%error, "a download is missing from the audit log")
+            tracing::warn!(%error, "a download is missing from the audit log");
         }
-        noted => drop(noted?),
+        noted => {
+            noted?;
+        }
     }
     Ok(())
 }

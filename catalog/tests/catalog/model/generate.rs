@@ -89,7 +89,7 @@ impl Dice {
     pub(super) fn pick<T>(&mut self, items: impl IntoIterator<Item = T>) -> Option<T> {
         let mut items: Vec<T> = items.into_iter().collect();
         let place = self.below(items.len().max(1) as u64);
-        (!items.is_empty()).then(|| items.swap_remove(usize::try_from(place).unwrap()))
+        (!items.is_empty()).then(|| items.swap_remove(usize::try_from(place).expect("small")))
     }
 
     fn maybe<T>(&mut self, one_in: u64, make: impl FnOnce(&mut Self) -> T) -> Option<T> {
@@ -144,7 +144,7 @@ pub(super) struct Generator<'a> {
 
 /// What a sample stands for.
 pub(super) enum Made {
-    User(Command),
+    User(Box<Command>),
     /// Only nodes propose it.
     Node,
     /// The catalogue has nothing that it could apply to.
@@ -155,12 +155,13 @@ impl Generator<'_> {
     pub(super) fn like(&mut self, sample: &Command) -> Made {
         let mut is_of_node = false;
         match self.command(sample, &mut is_of_node) {
-            Some(command) => Made::User(command),
+            Some(command) => Made::User(Box::new(command)),
             None if is_of_node => Made::Node,
             None => Made::Nothing,
         }
     }
 
+    #[expect(clippy::too_many_lines, reason = "one arm for each command")]
     fn command(&mut self, sample: &Command, node: &mut bool) -> Option<Command> {
         Some(match sample {
             Command::OpenUpload(_) => Command::OpenUpload(self.upload()),
@@ -296,6 +297,7 @@ impl Generator<'_> {
         })
     }
 
+    #[expect(clippy::too_many_lines, reason = "one arm for each command")]
     fn review(&mut self, sample: &ReviewCommand, node: &mut bool) -> Option<ReviewCommand> {
         Some(match sample {
             ReviewCommand::Label(_) => ReviewCommand::Label(SetLabels {
@@ -679,7 +681,7 @@ impl Generator<'_> {
 
     /// One in five has no points, and is refused.
     fn drawing(&mut self, marker: MarkerId) -> Draw {
-        let points = usize::try_from(self.dice.below(5)).unwrap();
+        let points = usize::try_from(self.dice.below(5)).expect("small");
         Draw {
             stroke: StrokeId::derived(at_ms(0), self.dice.fresh(), 31),
             marker,

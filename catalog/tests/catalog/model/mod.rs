@@ -30,6 +30,9 @@ use generate::{Dice, Generator, Made, PROJECTS, TOKEN, USERS, new_marker, new_sh
 
 const STEPS: usize = 400;
 
+/// An example of each broken rule.
+type Examples = BTreeMap<Broken, String>;
+
 /// How commands reach `apply`.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Proposer {
@@ -239,7 +242,7 @@ impl Studio {
     }
 
     /// Applies one random command, and returns it with the rules that it broke.
-    fn step(&mut self, samples: &[Command]) -> Option<(Command, bool, Vec<(Broken, String)>)> {
+    fn step(&mut self, samples: &[Command]) -> Option<(Command, bool, Examples)> {
         let days = if self.dice.one_in(60) { 20 } else { 0 };
         self.wait(Span::from_secs(1 + days * 86_400));
         if self.dice.one_in(4) {
@@ -268,7 +271,7 @@ impl Studio {
             blob(0)
         };
         let command = match self.generator(account).like(sample) {
-            Made::User(command) => command,
+            Made::User(command) => *command,
             Made::Node
                 if self.proposer == Proposer::Current && !matches!(caller.who, Who::Machine(_)) =>
             {
@@ -338,8 +341,8 @@ fn can_lose_data(sample: &Command) -> bool {
 }
 
 /// Returns the first example of each broken rule, and the kinds of command that were accepted.
-fn run(level: Level, proposer: Proposer) -> (BTreeMap<Broken, String>, BTreeSet<&'static str>) {
-    let seeds = std::env::var("MODEL_SEEDS").map_or(40, |text| text.parse().unwrap());
+fn run(level: Level, proposer: Proposer) -> (Examples, BTreeSet<&'static str>) {
+    let seeds = std::env::var("MODEL_SEEDS").map_or(40, |text| text.parse().expect("a number"));
     let samples = crate::golden::samples();
     let (mut found, mut accepted) = (BTreeMap::new(), BTreeSet::new());
     for seed in 0..seeds {
