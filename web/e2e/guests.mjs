@@ -88,9 +88,9 @@ const reply = async (page, to, text, isShared) => {
   await page.getByRole("button", { name: `Reply to ${to}` }).click();
   await page.keyboard.type(text);
   const note = page.getByRole("listitem").filter({ hasText: to });
-  await note.getByRole("checkbox", { name: "Visible to guests" }).setChecked(isShared);
-  await note.getByRole("button", { name: "Send" }).click();
-  await note.getByText(text).waitFor();
+  if (!isShared) await note.getByRole("checkbox", { name: "Visible to guests" }).uncheck();
+  await note.getByRole("button", { name: isShared ? "Send to guests" : "Send internally" }).click();
+  await note.locator(".thread-text", { hasText: text }).waitFor();
 };
 const giveName = async (page, name) => {
   await page.getByRole("textbox", { name: "Your name" }).fill(name);
@@ -140,6 +140,54 @@ try {
   await reply(ana, note.text, "darker in the next cut", true);
   await jon.getByText("darker in the next cut").waitFor();
   assert.equal(await jon.getByText("between us").count(), 0);
+  await ana.getByText("Internal", { exact: true }).waitFor();
+  for (const text of [note.text, "between us"])
+    assert.equal(await ana.getByRole("button", { name: `Edit ${text}` }).count(), 0, "only the author edits");
+  await screenshot(ana, "team-thread");
+
+  // The author changes the visibility of a reply afterwards.
+  const visibility = ben.getByRole("button", { name: "Visible to guests: between us" });
+  await visibility.click();
+  await jon.getByText("between us").waitFor();
+  await visibility.click();
+  await jon.getByText("between us").waitFor({ state: "detached" });
+
+  // A guest deletes a comment: the thread stays for the team's reply.
+  await box.fill("wrong logo");
+  await mia.getByRole("button", { name: "Send" }).click();
+  await reply(ben, "wrong logo", "we will replace it", true);
+  await mia.getByRole("button", { name: "Delete: wrong logo" }).click();
+  for (const page of [ana, mia])
+    for (const text of ["[deleted]", "we will replace it"]) await page.getByText(text).waitFor();
+  await screenshot(mia, "guest-deleted");
+
+  // The same happens to a reviewer's comment.
+  await ben.getByPlaceholder("Add a comment").fill("music is late");
+  await ben.getByRole("button", { name: "Add comment" }).click();
+  await ben.getByRole("button", { name: "Delete music is late" }).waitFor();
+  const late = (await notes()).find(({ text }) => text === "music is late");
+  await api("POST", `/markers/${late.id}/comments`, { text: "by two frames" });
+  await ben.getByText("by two frames").waitFor();
+  await ben.getByRole("button", { name: "Delete music is late" }).click();
+  await ben.getByRole("button", { name: "Dismiss" }).last().click();
+  await ben.locator(".thread", { hasText: "by two frames" }).getByText("[deleted]").waitFor();
+  await screenshot(ben, "team-deleted");
+
+  // A manager's deletion moves a whole thread to the trash.
+  for (const { id, text } of await notes()) if (text === "[deleted]") await api("DELETE", `/markers/${id}`);
+  await api("DELETE", `/markers/${note.id}`);
+  await jon.getByText(note.text).waitFor({ state: "detached" });
+  await ana.goto(`${node.url}/trash`);
+  await ana.getByText("2 replies").waitFor();
+  await screenshot(ana, "team-trash");
+  await ana.getByRole("button", { name: `Restore: “${note.text}”` }).click();
+  await jon.getByText("darker in the next cut").waitFor();
+  await ana.getByRole("button", { name: "Delete permanently" }).first().click();
+  await ana.getByRole("dialog").getByRole("button", { name: "Delete permanently" }).click();
+  await until(
+    "one comment is left in the trash",
+    async () => (await ana.locator(".team-rows li").count()) === 1,
+  );
 
   // Jon leads, and Mia sees his frame.
   await jon.getByRole("button", { name: "Lead" }).click();

@@ -63,11 +63,45 @@ async function guestNotes(page, url) {
   await note.waitFor();
   await page.locator(".thread-text", { hasText: "Too bright" }).waitFor({ state: "detached" });
 
+  assert.equal(
+    await note.getByRole("button", { name: "Edit Wrong logo" }).count(),
+    0,
+    "only the guest edits it",
+  );
   await note.getByRole("button", { name: "Reply to Wrong logo" }).press("Enter");
   await page.keyboard.type("Will be changed");
-  await note.getByRole("checkbox", { name: "Visible to guests" }).check();
-  await note.getByRole("button", { name: "Send" }).click();
-  await until("the guest sees the reply", async () =>
-    (await markers()).some(({ comments }) => comments[0]?.shared),
-  );
+  await note.getByRole("button", { name: "Send to guests" }).waitFor();
+  await screenshot(page, "reply-to-guest");
+  await press(page, "Enter");
+  const replies = async () => (await markers()).flatMap(({ comments }) => comments);
+  await until("the guest sees the reply", async () => (await replies())[0]?.shared);
+
+  // An internal draft stays internal after a reload.
+  await note.getByRole("button", { name: "Reply to Wrong logo" }).press("Enter");
+  await page.keyboard.type("Ask legal first");
+  await note.getByRole("checkbox", { name: "Visible to guests" }).uncheck();
+  await page.reload();
+  await note.getByRole("button", { name: "Send internally" }).click();
+  const label = note.getByText("Internal", { exact: true });
+  await label.waitFor();
+  assert.deepEqual(await axeViolations(page), []);
+  await screenshot(page, "reply-internal");
+  await note.getByRole("button", { name: "Visible to guests: Ask legal first" }).click();
+  await label.waitFor({ state: "detached" });
+  await until("the reply is shared", async () => (await replies())[1].shared);
+
+  // A comment that is restored from the trash is listed again without a reload.
+  await note.getByRole("button", { name: "Delete Wrong logo" }).click();
+  await page.getByRole("button", { name: "Dismiss" }).click();
+  await until("it is deleted", async () => (await markers()).length === 1);
+  await page.getByRole("link", { name: "Library" }).first().click();
+  await page.getByRole("link", { name: "Trash" }).click();
+  const trashed = page.getByRole("region", { name: "Comments" });
+  await trashed.getByText("2 replies").waitFor();
+  assert.deepEqual(await axeViolations(page), []);
+  await screenshot(page, "trash");
+  await trashed.getByRole("button", { name: "Restore: “Wrong logo”" }).click();
+  await trashed.waitFor({ state: "detached" });
+  await page.evaluate(() => history.go(-2));
+  await note.getByText("Ask legal first").waitFor();
 }

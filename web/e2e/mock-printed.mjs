@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fetchJson } from "../../scripts/common/api.mjs";
 import { until } from "../../scripts/common/wait.mjs";
-import { axeViolations } from "./page.mjs";
+import { axeViolations, screenshot } from "./page.mjs";
 import { openVideo } from "./visit.mjs";
 
 const CIRCLE = Array.from({ length: 25 }, (_, step) => [
@@ -70,6 +70,7 @@ async function printed(page, url) {
       text: number === 4 ? long : `Note ${number + 1}\nand its second line`,
       colour: ["red", "yellow", "green"][number % 3],
       author: "Ruth",
+      shared: number < 2,
     });
     if (number % 2 === 0)
       await post(`/markers/${note.id}/comments`, { text: "I will look at it.", author: "Jan" });
@@ -98,4 +99,11 @@ async function printed(page, url) {
     mkdirSync(folder, { recursive: true });
     writeFileSync(join(folder, `notes-${format}.pdf`), pdf);
   }
+
+  await page.getByText("Internal", { exact: true }).waitFor();
+  await screenshot(page, "print-all");
+  await page.getByLabel("Only comments visible to guests").check();
+  await until("only shared comments are left", async () => (await page.locator(".note").count()) === 2);
+  assert.equal(await page.getByText("I will look at it.").count(), 0, "internal replies are left out");
+  await screenshot(page, "print-shared");
 }

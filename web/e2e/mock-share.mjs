@@ -11,6 +11,7 @@ const CLIPBOARD = { permissions: ["clipboard-read", "clipboard-write"], bypassCS
 export function shareStories(visit) {
   return {
     shareByKeys: () => visit({}, shareByKeys, CLIPBOARD),
+    restrictedLink: () => visit({}, restrictedLink),
     shareEverything: () => visit({}, shareEverything, CLIPBOARD),
   };
 }
@@ -64,6 +65,29 @@ async function shareByKeys(page, url) {
   assert.equal((await sharesAt(url))[0].is_open, false);
   await press(page, "Control+z");
   await until("it is open again", async () => (await sharesAt(url))[0].is_open);
+}
+
+/** A link whose URL the node hides can only be ended or deleted. */
+async function restrictedLink(page, url) {
+  const [{ id }] = (await fetchJson(`${url}/api/v1/videos?limit=1`)).items;
+  await send("POST", `${url}/api/v1/shares`, {
+    title: "Masters",
+    items: [{ video: id }],
+    download: ["original"],
+    url: "",
+  });
+  await page.goto(`${url}/links`);
+  await page.getByText("This link offers originals").waitFor();
+  await screenshot(page, "link-restricted");
+  await page.getByRole("button", { name: "Actions for Masters" }).click();
+  await page.getByRole("menuitem", { name: /^Delete/ }).waitFor();
+  assert.equal(await page.getByRole("menuitem").count(), 1);
+  await press(page, "Escape");
+  const unavailable = page.getByRole("button", { name: /^(Copy link|Open again|Undo)/ });
+  assert.equal(await unavailable.count(), 0);
+  await page.getByRole("button", { name: "End link: Masters" }).click();
+  await page.getByRole("heading", { name: "Ended" }).waitFor();
+  assert.equal(await unavailable.count(), 0);
 }
 
 /** A selection, a bin and a subclip can be shared too. */

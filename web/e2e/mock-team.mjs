@@ -3,11 +3,15 @@
 import assert from "node:assert/strict";
 import { fetchJson } from "../../scripts/common/api.mjs";
 import { until } from "../../scripts/common/wait.mjs";
+import { axeViolations, screenshot } from "./page.mjs";
+import { choose, send } from "./visit.mjs";
 
 export function teamStories(visit) {
-  const withTeam = (story) => () => visit({ MOCK_TEAM: "1" }, story);
+  const withTeam = (story) => () => visit({ MOCK_TEAM: "1" }, story, { bypassCSP: true });
   return {
     projectSettings: withTeam(projectSettings),
+    move: withTeam(move),
+    sealing: withTeam(sealing),
     groups: withTeam(groups),
     membersByKeys: withTeam(membersByKeys),
     company: withTeam(company),
@@ -39,6 +43,78 @@ async function projectSettings(page, url) {
   await page.getByRole("menuitem", { name: /project default/ }).waitFor();
   await page.keyboard.press("Enter");
   await page.getByText("Creating an edit proxy with prores-lt.").waitFor();
+}
+
+/** A move that affects a bin and a review link asks first, from the menu and after dragging. */
+async function move(page, url) {
+  const post = (path, body) => send("POST", `${url}/api/v1${path}`, body);
+  const [{ id, project: source }] = (await fetchJson(`${url}/api/v1/videos?limit=1`)).items;
+  const isMoved = async () => (await fetchJson(`${url}/api/v1/videos/${id}`)).project !== source;
+  await post("/labels", { videos: [id], add_bins: [(await post("/bins", { name: "Selects" })).id] });
+  await post("/shares", { title: "Cut 3 for Carla", items: [{ video: id }] });
+  await page.goto(url);
+  const dialog = page.getByRole("dialog", { name: "Move 1 video to Coast?" });
+  await page
+    .locator("a.card")
+    .first()
+    .dragTo(page.getByRole("link", { name: "Coast", exact: true }));
+  await dialog.getByText("Selects").waitFor();
+  await screenshot(page, "move-dragged");
+  await dialog.getByRole("button", { name: "Cancel" }).click();
+  assert.equal(await isMoved(), false);
+
+  await choose(page, 1);
+  await page.getByRole("button", { name: "Move to another project" }).click();
+  await page.getByRole("menuitem", { name: "Coast" }).click();
+  await dialog.getByText("Cut 3 for Carla").waitFor();
+  assert.deepEqual(await axeViolations(page), []);
+  await screenshot(page, "move");
+  const confirm = dialog.getByRole("button", { name: "Move" });
+  const { color, backgroundColor } = await confirm.evaluate((button) => {
+    const { color, backgroundColor } = getComputedStyle(button);
+    return { color, backgroundColor };
+  });
+  assert.notEqual(color, backgroundColor, "the selection bar doesn't restyle the dialog's buttons");
+  await confirm.click();
+  await page.getByText("1 video moved to Coast.").waitFor();
+  assert.equal(await isMoved(), true);
+  await page.getByRole("button", { name: "Undo" }).click();
+  await until("it is back", async () => !(await isMoved()));
+}
+
+/** Sealing warns an administrator who is not a member, and so does leaving a sealed project. */
+async function sealing(page, url) {
+  await page.goto(`${url}/projects`);
+  const project = page.getByRole("region", { name: "Coast" });
+  const dialog = page.getByRole("dialog");
+  const seal = project.getByRole("button", { name: "Seal project", exact: true });
+  await seal.click();
+  await dialog.getByText("You will lose access").waitFor();
+  await dialog.getByText("The project will have no manager").waitFor();
+  assert.deepEqual(await axeViolations(page), []);
+  await screenshot(page, "seal-warning");
+  await dialog.getByRole("button", { name: "Cancel" }).click();
+
+  await project.getByLabel("Add a person or group").selectOption({ label: "Ana Sá (ana@studio.example)" });
+  await project.getByRole("button", { name: "Add", exact: true }).click();
+  const leave = project.getByRole("button", { name: "Remove ana@studio.example" });
+  await leave.waitFor();
+  await seal.click();
+  await dialog.getByText("Administrators who are not members").waitFor();
+  assert.equal(await dialog.locator(".warn").count(), 0);
+  await dialog.getByRole("button", { name: "Seal project" }).click();
+  await project.getByText("Sealed", { exact: true }).waitFor();
+  assert.deepEqual(await axeViolations(page), []);
+  await screenshot(page, "sealed");
+
+  await leave.click();
+  await dialog.getByText("You will lose access").waitFor();
+  await screenshot(page, "sealed-leave");
+  await dialog.getByRole("button", { name: "Cancel" }).click();
+  await project.getByRole("button", { name: "Unseal project" }).click();
+  await dialog.getByRole("button", { name: "Unseal project" }).click();
+  await seal.waitFor();
+  await leave.waitFor();
 }
 
 /** A group is made and put into a project; renamed, removed and brought back. */

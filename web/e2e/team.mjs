@@ -1,5 +1,5 @@
 // A team in a real browser: the first administrator signs in, plays a private video and invites an editor, who sees one
-// project, uploads into it, deletes, restores, and is shut out.
+// project, uploads into it, deletes, restores, and is shut out. The administrator moves a version stack and seals a project.
 //
 //     node web/e2e/team.mjs PROGRAM
 //
@@ -39,6 +39,20 @@ async function signIn(link) {
   assert.match(page.url(), /\/sign-in$/, "a stranger gets nothing but the sign-in page");
   await choosePassword(page, link, PASSWORD);
   return page;
+}
+
+/** Calls the API as the user of a page. */
+async function api(page, method, path, body) {
+  const { status, text } = await page.evaluate(
+    async ([method, path, body]) => {
+      const headers = { "content-type": "application/json" };
+      const answer = await fetch(`/api/v1${path}`, { method, headers, body: JSON.stringify(body) });
+      return { status: answer.status, text: await answer.text() };
+    },
+    [method, path, body],
+  );
+  assert.ok(status < 300, `${method} ${path}: ${status} ${text}`);
+  return text ? JSON.parse(text) : null;
 }
 
 try {
@@ -89,18 +103,48 @@ try {
 
   await until("it is ready", async () => (await card.getByText("Ready").count()) === 1, 120);
   const id = (await card.getAttribute("href")).split("/").pop();
-  const ask = (page, method, path) =>
-    page.evaluate(
-      ([how, where]) => fetch(where, { method: how }).then(({ status }) => status),
-      [method, path],
-    );
-  assert.equal(await ask(ben, "DELETE", `/api/v1/videos/${id}`), 204);
+  await api(ben, "DELETE", `/videos/${id}`);
   await ben.goto(`${node.url}/trash`);
   await ben.getByText("by Ben Ito").waitFor();
   await ben.getByRole("button", { name: "Restore: coast.mp4" }).click();
   await ben.getByText("The trash is empty").waitFor();
   await ana.goto(`${node.url}/history`);
   await ana.getByText("Ben Ito restored from the trash: coast.mp4").waitFor();
+
+  // A move takes the whole version stack and its lock along, and Undo restores the bin and the review link.
+  const { items: videos } = await api(ana, "GET", "/videos");
+  const older = videos.find(({ filename }) => filename === "before.mp4");
+  const project = older.project;
+  await api(ana, "POST", `/videos/${older.id}/versions`, { video: id });
+  const bin = await api(ana, "POST", "/bins", { name: "Selects", project });
+  await api(ana, "POST", "/labels", { videos: [id], add_bins: [bin.id] });
+  await api(ana, "POST", "/shares", { title: "Masters", items: [{ video: id }], download: ["original"] });
+  const locked_until = new Date(Date.now() + 86_400_000).toISOString();
+  await api(ana, "PATCH", `/projects/${project}`, { locked_until, editors_download_originals: false });
+  await ana.goto(node.url);
+  await ana.locator(".cell", { hasText: "coast.mp4" }).hover();
+  await ana.getByRole("checkbox", { name: /coast/ }).click();
+  await ana.getByRole("button", { name: "Move to another project" }).click();
+  await ana.getByRole("menuitem", { name: "Library" }).click();
+  const dialog = ana.getByRole("dialog");
+  for (const text of ["Move 2 videos to Library?", "Selects", "Masters", "The deletion lock moves"])
+    await dialog.getByText(text).waitFor();
+  await screenshot(ana, "team-move");
+  await dialog.getByRole("button", { name: "Move" }).click();
+  await ana.getByText("2 videos moved to Library.").waitFor();
+  assert.notEqual((await api(ana, "GET", `/videos/${older.id}`)).project, project);
+  await ana.getByRole("button", { name: "Undo" }).click();
+  await until("the stack is back", async () => (await api(ana, "GET", `/videos/${id}`)).project === project);
+  const back = await api(ana, "GET", `/videos/${id}`);
+  assert.deepEqual([back.versions, back.bins], [2, [bin.id]]);
+  assert.equal((await api(ana, "GET", "/shares")).items[0].videos, 1);
+
+  // An editor who can't download originals doesn't get the URL of a link that offers them.
+  await ben.goto(`${node.url}/links`);
+  await ben.getByText("This link offers originals").waitFor();
+  assert.equal(await ben.getByRole("button", { name: "Copy link" }).count(), 0);
+  await ben.getByRole("button", { name: "End link: Masters" }).click();
+  await ben.getByRole("heading", { name: "Ended" }).waitFor();
 
   // Whatever somebody may do, no page asks for what they may not.
   const refused = [];
@@ -115,6 +159,22 @@ try {
     }
     assert.deepEqual(refused, [], `as a ${level}`);
   }
+
+  // An administrator who isn't a member seals the project and loses it, until its manager unseals it.
+  await ana.goto(`${node.url}/projects`);
+  await coast.getByRole("button", { name: "Seal project" }).click();
+  await dialog.getByText("You will lose access").waitFor();
+  assert.equal(await dialog.getByText("no manager").count(), 0);
+  await dialog.getByRole("button", { name: "Seal project" }).click();
+  await ana.getByText("Coast is sealed.").waitFor();
+  await coast.waitFor({ state: "detached" });
+  await ben.goto(`${node.url}/projects`);
+  await ben.getByText("Sealed", { exact: true }).waitFor();
+  await ben.getByRole("button", { name: "Unseal project" }).click();
+  await ben.getByRole("dialog").getByRole("button", { name: "Unseal project" }).click();
+  await ben.getByText("Coast is no longer sealed.").waitFor();
+  await ana.reload();
+  await coast.waitFor();
 
   cli("people", "disable", "ben@studio.example");
   await ben.goto(node.url);

@@ -20,6 +20,7 @@ import { drawn } from "./drawn.ts";
 import { folders } from "./folders.ts";
 import { makeClips, readList, writeList } from "./imports.ts";
 import { Looks } from "./looks.ts";
+import { previewMove } from "./moves.ts";
 import { Notes } from "./notes.ts";
 import { Proxies } from "./proxies.ts";
 import { Shares } from "./shares.ts";
@@ -115,6 +116,23 @@ export function makeHandlers() {
         "no_leader",
         "This cluster has no leader just now: fewer than half of its voters are up. Start the others, or look at their logs.",
       );
+      return true;
+    }
+    if (room === "trash" && id === "comments") {
+      const answer = notes.trashed(method, verb);
+      if (answer.code) problem(response, answer.status, answer.code, String(answer.body));
+      else if (answer.body === undefined) response.writeHead(answer.status).end();
+      else json(response, answer.body, answer.status);
+      return true;
+    }
+    if (room === "projects" && id && verb === "videos" && method === "POST") {
+      const { videos } = (await body(request)) as { videos: string[] };
+      const preview = previewMove(db, notes, shares, id, videos);
+      if (member === "preview") json(response, preview);
+      else {
+        for (const video of preview.videos) db.change(video.id, { project: id });
+        response.writeHead(204).end();
+      }
       return true;
     }
     if (method === "GET" && room === "trash") {

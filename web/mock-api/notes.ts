@@ -9,6 +9,7 @@ import type {
   NewMarker,
   NewSearch,
   SavedSearch,
+  TrashedComment,
   Video,
 } from "../src/api/types.ts";
 import { isWithin, rateText } from "../src/api/filter.ts";
@@ -29,12 +30,14 @@ interface Answer {
 
 const refused = (status: number, code: string, detail: string): Answer => ({ status, code, body: detail });
 
+type Reply = Marker["comments"][number];
 type StoredBin = Omit<Bin, "videos" | "project">;
 
 export class Notes {
   private readonly bins = new Map<string, StoredBin>();
   private readonly searches = new Map<string, SavedSearch>();
   private readonly markers = new Map<string, Marker>();
+  private readonly trash = new Map<string, Marker>();
   private readonly db: Db;
   private readonly tell: Tell;
   private serial = 0;
@@ -53,8 +56,33 @@ export class Notes {
     if (room === "videos" && id && verb === "markers") return this.markersOf(method, id, body as NewMarker);
     if (room === "videos" && id && verb === "clip-order") return this.order(id, body as { clips: string[] });
     if (room === "markers" && id) return this.marker(method, id, verb, body as Record<string, unknown>);
-    if (room === "comments" && id) return this.comment(method, id, body as { text: string });
+    if (room === "comments" && id) return this.comment(method, id, body as Partial<Reply>);
     return null;
+  }
+
+  /** Lists the deleted comments, or restores or purges one. */
+  trashed(method: string, id: string | undefined): Answer {
+    if (!id) {
+      const items = [...this.trash.values()].map(
+        ({ id, video_id, text, author, comments }): TrashedComment => ({
+          id,
+          video_id,
+          text,
+          author,
+          filename: this.db.videos.get(video_id)?.filename ?? "",
+          project: LIBRARY,
+          replies: comments.length,
+          deleted_at: new Date().toISOString(),
+          deleted_by: "Ben Ito",
+          kept_until: "2099-01-01T00:00:00.000Z",
+        }),
+      );
+      return { status: 200, body: { items, next_cursor: null, total: items.length } };
+    }
+    const marker = this.trash.get(id);
+    if (!marker) return refused(404, "marker_not_found", `There is no marker ${id}.`);
+    this.trash.delete(id);
+    return method === "DELETE" ? { status: 204 } : { status: 200, body: this.put(marker) };
   }
 
   private uuid(): string {
@@ -297,6 +325,7 @@ export class Notes {
     }
     if (method === "DELETE") {
       this.markers.delete(id);
+      this.trash.set(id, old);
       this.tell("marker_deleted", { id, video_id: old.video_id });
       this.count(old.video_id);
       return { status: 204 };
@@ -327,14 +356,18 @@ export class Notes {
     };
   }
 
-  private comment(method: string, id: string, { text }: { text: string }): Answer {
+  private comment(method: string, id: string, change: Partial<Reply>): Answer {
     const marker = [...this.markers.values()].find(({ comments }) => comments.some((each) => each.id === id));
     if (!marker) return refused(404, "comment_not_found", `There is no comment ${id}.`);
-    const edited_at = new Date().toISOString();
+    const changed = (reply: Reply): Reply => ({
+      ...reply,
+      shared: change.shared ?? reply.shared,
+      ...(change.text === undefined ? {} : { text: change.text, edited_at: new Date().toISOString() }),
+    });
     const comments =
       method === "DELETE"
         ? marker.comments.filter((each) => each.id !== id)
-        : marker.comments.map((each) => (each.id === id ? { ...each, text, edited_at } : each));
+        : marker.comments.map((each) => (each.id === id ? changed(each) : each));
     const body = this.put({ ...marker, comments });
     return method === "DELETE" ? { status: 204 } : { status: 200, body };
   }

@@ -108,7 +108,14 @@ export class Shares {
     ];
   }
 
-  private stackOf(id: string): string[] {
+  /** The links that name one of these videos. */
+  showing(videos: readonly string[]): Share[] {
+    return [...this.shares.values()].filter(({ items }) =>
+      items.some(({ video, newest_of }) => videos.includes(video ?? newest_of ?? "")),
+    );
+  }
+
+  stackOf(id: string): string[] {
     return this.stacks.find((stack) => stack.includes(id)) ?? [id];
   }
 

@@ -5,9 +5,10 @@ import { changeProject } from "../api/access";
 import type { Project } from "../api/types";
 import { bytes } from "../lib/format";
 import { Link } from "../lib/router";
-import { PROJECTS as P } from "../strings/access";
+import { PROJECTS as P, SEALING } from "../strings/access";
 import { ProjectMembers } from "./ProjectMembers";
 import { ProjectSettings } from "./ProjectSettings";
+import { SealButton } from "./Sealing";
 import { useChange } from "./useChange";
 
 /** Who may download what, each with the name of its text. */
@@ -33,11 +34,17 @@ export function ProjectBox({ project, isManager }: ProjectBoxProps) {
     <section className="team-box" aria-labelledby={title}>
       <div className="team-project">
         <h2 id={title}>{project.name}</h2>
+        {project.is_sealed && <span className="team-badge">{SEALING.sealed}</span>}
         <span className="hint numeric">
           {project.is_closed ? P.closed : P.videos(project.videos)} · {space}
         </span>
         {!project.is_closed && <Link to={`/?project=${project.id}`}>{P.show}</Link>}
       </div>
+      {project.is_sealed && (
+        <p className="hint">
+          {SEALING.meaning} {SEALING.audit}
+        </p>
+      )}
       <ProjectMembers project={project} isManager={isManager} />
       {isManager && (
         <div className="team-settings">
@@ -61,6 +68,7 @@ export function ProjectBox({ project, isManager }: ProjectBoxProps) {
           >
             {project.is_closed ? P.open : P.close}
           </button>
+          <SealButton project={project} />
         </div>
       )}
       {isManager && <ProjectSettings project={project} />}

@@ -1,14 +1,16 @@
 // The members of a project and what they may do there, with a form to add one.
 
-import type { FormEvent } from "react";
+import { useState, type FormEvent } from "react";
 import { setMember, useGroups, usePeople } from "../api/access";
 import type { AccessLevel, Project } from "../api/types";
 import { notify } from "../lib/toasts";
 import { useDeletedIds } from "../lib/undoableDelete";
-import { ACCESS, GROUPS, PROJECTS as P } from "../strings/access";
+import { ACCESS, GROUPS, PROJECTS as P, SEALING } from "../strings/access";
 import { SHELL } from "../strings/shell";
 import { Icon } from "../ui/Icon";
 import { Select } from "../ui/Select";
+import { lockoutOf, type Lockout } from "./lockout";
+import { LockoutDialog, useAccounts } from "./Sealing";
 import { useChange } from "./useChange";
 
 const LEVELS: readonly AccessLevel[] = ["viewer", "reviewer", "editor", "manager"];
@@ -19,7 +21,9 @@ interface ProjectMembersProps {
 }
 
 export function ProjectMembers({ project, isManager }: ProjectMembersProps) {
-  const { busy, run } = useChange("projects");
+  const { busy, run } = useChange("projects", "me");
+  const accounts = useAccounts();
+  const [pending, setPending] = useState<{ lockout: Lockout; apply: () => void } | null>(null);
   const set = (member: string, level: AccessLevel) => run(() => setMember(project.id, member, level));
   const remove = async ({ id, name, level }: Project["members"][number]) => {
     const isRemoved = await run(async () => {
@@ -31,8 +35,28 @@ export function ProjectMembers({ project, isManager }: ProjectMembersProps) {
         action: { name: SHELL.undo, run: () => void set(id, level) },
       });
   };
+  /** Changes a member's role, or removes the member. Asks first if that locks users out of a sealed project. */
+  const change = (member: Project["members"][number], level: AccessLevel | null) => {
+    const apply = () => void (level ? set(member.id, level) : remove(member));
+    const others = project.members.filter((each) => each !== member);
+    const members = level ? [...others, { ...member, level }] : others;
+    const lockout = project.is_sealed && accounts ? lockoutOf(members, accounts) : null;
+    if (lockout?.self || lockout?.noManager) setPending({ lockout, apply });
+    else apply();
+  };
   return (
     <>
+      {pending && (
+        <LockoutDialog
+          title={SEALING.memberTitle(project.name)}
+          action={SEALING.memberConfirm}
+          lockout={pending.lockout}
+          onConfirm={pending.apply}
+          onClose={() => setPending(null)}
+        >
+          <p>{SEALING.meaning}</p>
+        </LockoutDialog>
+      )}
       {project.members.length === 0 && <p className="hint">{P.noMembers}</p>}
       <ul className="team-rows">
         {project.members.map((member) => (
@@ -47,7 +71,7 @@ export function ProjectMembers({ project, isManager }: ProjectMembersProps) {
                   aria-label={P.level(member.name)}
                   value={member.level}
                   disabled={busy}
-                  onChange={(event) => void set(member.id, event.currentTarget.value as AccessLevel)}
+                  onChange={(event) => change(member, event.currentTarget.value as AccessLevel)}
                 >
                   {LEVELS.map((level) => (
                     <option key={level} value={level} title={P.notes[level]}>
@@ -61,7 +85,7 @@ export function ProjectMembers({ project, isManager }: ProjectMembersProps) {
                   aria-label={P.removeMember(member.name)}
                   title={P.removeMember(member.name)}
                   disabled={busy}
-                  onClick={() => void remove(member)}
+                  onClick={() => change(member, null)}
                 >
                   <Icon name="cancel" />
                 </button>

@@ -1,97 +1,104 @@
-// Deleted videos, which can be restored.
+// Deleted videos and comments, which can be restored.
 
-import { useState } from "react";
-import { useQuery } from "@tanstack/react-query";
-import { deleteForGood, listTrash, restoreVideo, useMe } from "../api/access";
-import type { TrashedVideo } from "../api/types";
-import { ago, bytes, dayText } from "../lib/format";
-import { useNow } from "../lib/hooks";
-import { notify } from "../lib/toasts";
+import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
+import { deleteForGood, listTrash, restoreVideo } from "../api/access";
+import { listTrashedComments, purgeComment, restoreComment } from "../api/notes";
+import type { TrashedComment } from "../api/types";
+import { bytes } from "../lib/format";
+import { Link } from "../lib/router";
 import { ACCESS, TRASH as T } from "../strings/access";
-import { Dialog } from "../ui/Dialog";
+import { COMMENTS } from "../strings/comments";
 import { Notice } from "../ui/states";
 import { LoadFailed } from "./LoadFailed";
 import { Team } from "./Team";
-import { useChange } from "./useChange";
+import { TrashRow } from "./TrashRow";
+
+const EXCERPT_LENGTH = 100;
 
 export default function Trash() {
-  const trash = useQuery({ queryKey: ["trash"], queryFn: ({ signal }) => listTrash(signal), staleTime: 0 });
+  const videoQuery = useQuery({
+    queryKey: ["trash"],
+    queryFn: ({ signal }) => listTrash(signal),
+    staleTime: 0,
+  });
+  const commentQuery = useInfiniteQuery({
+    queryKey: ["trash", "comments"],
+    queryFn: ({ pageParam, signal }) => listTrashedComments(pageParam, signal),
+    initialPageParam: null as string | null,
+    getNextPageParam: (last) => last.next_cursor,
+    staleTime: 0,
+  });
+  const videos = videoQuery.data?.items;
+  const comments = commentQuery.data?.pages.flatMap((page) => page.items);
   return (
     <Team title={ACCESS.trash}>
-      <LoadFailed query={trash} />
-      {trash.data?.items.length === 0 && (
+      <LoadFailed query={videoQuery.error ? videoQuery : commentQuery} />
+      {videos?.length === 0 && comments?.length === 0 && (
         <Notice icon="trash" title={T.empty}>
           <p>{T.emptyHint}</p>
         </Notice>
       )}
-      {trash.data && trash.data.items.length > 0 && (
-        <ul className="team-rows team-box">
-          {trash.data.items.map((video) => (
-            <Row key={video.id} video={video} />
-          ))}
-        </ul>
+      {videos && videos.length > 0 && (
+        <section className="team-box" aria-labelledby="trashed-videos">
+          <h2 id="trashed-videos">{T.videos}</h2>
+          <ul className="team-rows">
+            {videos.map((video) => (
+              <TrashRow
+                key={video.id}
+                item={video}
+                name={video.filename}
+                amount={bytes(video.size_bytes)}
+                restoredText={T.restored(video.filename)}
+                purgeHint={T.foreverHint}
+                restore={restoreVideo}
+                purge={deleteForGood}
+              />
+            ))}
+          </ul>
+        </section>
+      )}
+      {comments && comments.length > 0 && (
+        <section className="team-box" aria-labelledby="trashed-comments">
+          <h2 id="trashed-comments">{COMMENTS.title}</h2>
+          <ul className="team-rows">
+            {comments.map((comment) => (
+              <CommentRow key={comment.id} comment={comment} />
+            ))}
+          </ul>
+        </section>
+      )}
+      {commentQuery.hasNextPage && (
+        <button
+          className="button"
+          type="button"
+          disabled={commentQuery.isFetchingNextPage}
+          onClick={() => void commentQuery.fetchNextPage()}
+        >
+          {T.moreComments}
+        </button>
       )}
     </Team>
   );
 }
 
-function Row({ video }: { video: TrashedVideo }) {
-  const { busy, run } = useChange("trash", "videos", "facets");
-  const now = useNow(60_000);
-  const me = useMe().data;
-  const [asking, setAsking] = useState(false);
-  const mayDelete =
-    !me?.has_people || me.projects.some(({ id, level }) => id === video.project && level === "manager");
-  const restore = async () => {
-    if (await run(() => restoreVideo(video.id))) notify(T.restored(video.filename));
-  };
+function CommentRow({ comment }: { comment: TrashedComment }) {
+  const { text, author, video_id, filename, replies } = comment;
+  const letters = [...text];
+  const excerpt = letters.length > EXCERPT_LENGTH ? `${letters.slice(0, EXCERPT_LENGTH).join("")}…` : text;
   return (
-    <li>
-      <span className="team-name">
-        {video.filename}
-        <span className="hint">
-          {T.deleted(ago(video.deleted_at, now), video.deleted_by)} · {T.keptUntil(dayText(video.kept_until))}
-        </span>
-      </span>
-      <span className="hint numeric">{bytes(video.size_bytes)}</span>
-      <button
-        className="button button-small"
-        type="button"
-        disabled={busy}
-        aria-label={T.restoreLabel(video.filename)}
-        onClick={() => void restore()}
-      >
-        {T.restore}
-      </button>
-      {mayDelete && (
-        <button
-          className="button button-small button-quiet"
-          type="button"
-          disabled={busy}
-          aria-label={T.foreverLabel(video.filename)}
-          onClick={() => setAsking(true)}
-        >
-          {T.forever}
-        </button>
-      )}
-      {asking && (
-        <Dialog title={T.foreverTitle(video.filename)} onClose={() => setAsking(false)}>
-          <p>{T.foreverHint}</p>
-          <div className="dialog-actions">
-            <button className="button" type="button" autoFocus onClick={() => setAsking(false)}>
-              {ACCESS.cancel}
-            </button>
-            <button
-              className="button button-danger"
-              type="button"
-              disabled={busy}
-              onClick={() => void run(() => deleteForGood(video.id)).then(() => setAsking(false))}
-            >
-              {T.forever}
-            </button>
-          </div>
-        </Dialog>
-      )}
-    </li>
+    <TrashRow
+      item={comment}
+      name={excerpt ? T.quoted(excerpt) : COMMENTS.untitled}
+      detail={
+        <>
+          {author || COMMENTS.anonymous} · <Link to={`/videos/${video_id}`}>{filename}</Link>
+        </>
+      }
+      amount={replies > 0 ? COMMENTS.replies(replies) : ""}
+      restoredText={T.commentRestored(filename)}
+      purgeHint={T.commentForeverHint}
+      restore={restoreComment}
+      purge={purgeComment}
+    />
   );
 }

@@ -10,6 +10,7 @@ import type {
   Invitation,
   MailChoice,
   Me,
+  MovePreview,
   Page,
   Person,
   Project,
@@ -114,6 +115,10 @@ export function setMember(project: string, member: string, level: AccessLevel | 
 
 export function moveVideos(project: string, videos: readonly string[]) {
   return request<void>("POST", `/projects/${encode(project)}/videos`, { body: { videos } });
+}
+
+export function previewMove(project: string, videos: readonly string[]) {
+  return request<MovePreview>("POST", `/projects/${encode(project)}/videos/preview`, { body: { videos } });
 }
 
 export function listTrash(signal?: AbortSignal) {

@@ -12,6 +12,7 @@ import type {
   NewSearch,
   Page,
   SavedSearch,
+  TrashedComment,
   Video,
 } from "./types";
 
@@ -90,6 +91,22 @@ export function changeComment(id: string, text: string, previous: string) {
   return request<Marker>("PATCH", `/comments/${encode(id)}`, { body: { text, previous_text: previous } });
 }
 
+export function setCommentShared(id: string, shared: boolean) {
+  return request<Marker>("PATCH", `/comments/${encode(id)}`, { body: { shared } });
+}
+
 export function deleteComment(id: string, keepalive = false) {
   return request<void>("DELETE", `/comments/${encode(id)}`, { keepalive });
+}
+
+export function listTrashedComments(cursor: string | null, signal?: AbortSignal) {
+  return request<Page<TrashedComment>>("GET", "/trash/comments", { query: { cursor }, signal });
+}
+
+export function restoreComment(id: string) {
+  return request<Marker>("POST", `/trash/comments/${encode(id)}/restore`);
+}
+
+export function purgeComment(id: string) {
+  return request<void>("DELETE", `/trash/comments/${encode(id)}`);
 }

@@ -136,6 +136,8 @@ export type SignInEntry = Body<"SignInEntry">;
 export type Project = Body<"Project">;
 export type ProjectChange = Partial<Request<"ProjectChange">>;
 export type TrashedVideo = Body<"TrashedVideo">;
+export type TrashedComment = Body<"TrashedComment">;
+export type MovePreview = Body<"MovePreview">;
 export type HistoryEntry = Body<"HistoryEntry">;
 /** Has an edit proxy made of each video that it concerns. */
 export type ProxyRule = Body<"ProxyRule">;

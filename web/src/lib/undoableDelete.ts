@@ -32,7 +32,8 @@ export function useDeletedIds(): ReadonlySet<string> {
   );
 }
 
-function unhide(ids: readonly string[]) {
+/** Shows items again that still exist after their deletion, or that were restored from the trash. */
+export function unhide(ids: readonly string[]) {
   const next = new Set(hidden);
   for (const id of ids) next.delete(id);
   setHidden(next);

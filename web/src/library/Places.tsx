@@ -12,10 +12,10 @@ import { PLACES as P } from "../strings/places";
 import { Bins } from "./Bins";
 import { DRAGGED_VIDEOS } from "./drag";
 import { changeLabels } from "./labels";
-import { moveInto } from "./moveVideos";
 import { PlaceLink } from "./PlaceLink";
 import { SavedSearches } from "./SavedSearches";
 import { Storages } from "./Storages";
+import { useMove } from "./useMove";
 import { daysAgo, DEFAULT_VIEW, urlOf, type View } from "./viewUrl";
 
 export interface PlacesProps {
@@ -27,6 +27,7 @@ export interface PlacesProps {
 
 export default function Places({ view, videos, onChange }: PlacesProps) {
   const client = useQueryClient();
+  const { move, moveDialog } = useMove();
   const facets = useFacets().data;
   const cards = facets?.cards ?? [];
   const { person = null, projects = [] } = useMe().data ?? {};
@@ -67,7 +68,7 @@ export default function Places({ view, videos, onChange }: PlacesProps) {
           </div>
           <ul>
             {projects.map((project) => {
-              const onDrop = (ids: string) => void moveInto(client, dragged(ids.split(",")), project);
+              const onDrop = (ids: string) => void move(dragged(ids.split(",")), project);
               return (
                 <li key={project.id}>
                   <PlaceLink
@@ -110,6 +111,7 @@ export default function Places({ view, videos, onChange }: PlacesProps) {
           </ul>
         </>
       )}
+      {moveDialog}
     </nav>
   );
 }

@@ -27,7 +27,8 @@ import {
   pathsOf,
 } from "./downloads";
 import { createProxies } from "./manyProxies";
-import { managed, moveInto } from "./moveVideos";
+import { managed } from "./moveVideos";
+import { useMove } from "./useMove";
 
 const loadLabels = () => import("./LabelDialog");
 const LabelDialog = lazy(loadLabels);
@@ -45,6 +46,7 @@ export default function SelectionBar({ videos, total, onAll, onClear, onDelete }
   const [downloaded, setDownloaded] = useState(0);
   const client = useQueryClient();
   const projects = managed(useMe().data);
+  const { move, moveDialog } = useMove();
   const { presets } = usePresetsFor(videos.map(({ project }) => project));
   const originals = videos.filter(({ blake3 }) => blake3 !== null);
   const analysed = videos.filter(({ duration_frames }) => duration_frames !== null);
@@ -234,10 +236,11 @@ export default function SelectionBar({ videos, total, onAll, onClear, onDelete }
           items={projects.map((project) => ({
             key: project.id,
             name: project.name,
-            run: () => void moveInto(client, videos, project),
+            run: () => void move(videos, project),
           }))}
         />
       )}
+      {moveDialog}
       {withClips.length > 0 && (
         <ActionMenu
           label={SELECTION.exportLabel}

@@ -1,9 +1,9 @@
-// Moves videos into another project, with undo.
+// Moves videos into another project, with a preview of the consequences and with undo.
 
 import type { QueryClient } from "@tanstack/react-query";
-import { moveVideos } from "../api/access";
+import { moveVideos, previewMove } from "../api/access";
 import { changeVideo } from "../api/events";
-import type { Me, Video } from "../api/types";
+import type { Me, MovePreview, Video } from "../api/types";
 import { notify } from "../lib/toasts";
 import { SELECTION } from "../strings/selection";
 import { SHELL } from "../strings/shell";
@@ -11,44 +11,86 @@ import { SHELL } from "../strings/shell";
 /** The node takes no more videos in one request. */
 const AT_ONCE = 200;
 
-type MyProject = Me["projects"][number];
+export type MyProject = Me["projects"][number];
+type MovedVideos = MovePreview["videos"];
+
+export interface MovePlan extends MovePreview {
+  target: MyProject;
+  /** One per request: the selected ids, and the videos that move with them. */
+  batches: { ids: string[]; videos: MovedVideos }[];
+}
 
 /** The projects between which the account may move videos. */
 export const managed = (me: Me | undefined): readonly MyProject[] =>
   me?.projects.filter(({ level }) => level === "manager") ?? [];
 
-export async function moveInto(client: QueryClient, videos: readonly Video[], project: MyProject) {
-  const moved = videos.filter((video) => video.project !== project.id);
-  const put = async (ids: readonly string[], target: string) => {
-    for (let at = 0; at < ids.length; at += AT_ONCE) {
-      const part = ids.slice(at, at + AT_ONCE);
-      await moveVideos(target, part);
-      for (const id of part) changeVideo(client, id, (video) => ({ ...video, project: target }));
-    }
+/** Asks the node what the move would affect. Changes nothing. */
+export async function planMove(
+  selected: readonly Pick<Video, "id" | "project">[],
+  target: MyProject,
+): Promise<MovePlan> {
+  const plan: MovePlan = { target, batches: [], videos: [], bins: [], links: [], locked_until: null };
+  for (const ids of batchesOf(selected.filter(({ project }) => project !== target.id))) {
+    const { videos, bins, links, locked_until } = await previewMove(target.id, ids);
+    plan.batches.push({ ids, videos: addNew(plan.videos, videos) });
+    addNew(plan.bins, bins);
+    addNew(plan.links, links);
+    if (locked_until && (!plan.locked_until || Date.parse(locked_until) > Date.parse(plan.locked_until)))
+      plan.locked_until = locked_until;
+  }
+  return plan;
+}
+
+export const needsConfirmation = ({ bins, links, locked_until }: MovePreview): boolean =>
+  bins.length > 0 || links.length > 0 || locked_until !== null;
+
+/** If a request fails, the videos that were moved before it can still be moved back. */
+export async function runMove(client: QueryClient, { target, batches }: MovePlan) {
+  const moved: MovedVideos = [];
+  const setProject = (ids: readonly string[], project: string) => {
+    for (const id of ids) changeVideo(client, id, (video) => ({ ...video, project }));
   };
   const run = async (work: () => Promise<void>) => {
     try {
       await work();
-      return true;
     } catch (error) {
       notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
-      return false;
-    } finally {
-      for (const key of ["videos", "facets", "projects"]) void client.invalidateQueries({ queryKey: [key] });
+    }
+    for (const queryKey of [["videos"], ["facets"], ["projects"], ["shares"]])
+      void client.invalidateQueries({ queryKey });
+  };
+  const moveBack = async () => {
+    for (const source of new Set(moved.map(({ project }) => project))) {
+      for (const ids of batchesOf(moved.filter(({ project }) => project === source))) {
+        await moveVideos(source, ids);
+        setProject(ids, source);
+      }
     }
   };
-  const back = async () => {
-    for (const home of new Set(moved.map((video) => video.project))) {
-      const those = moved.filter((video) => video.project === home);
-      await put(
-        those.map(({ id }) => id),
-        home,
-      );
+  await run(async () => {
+    for (const { ids, videos } of batches) {
+      await moveVideos(target.id, ids);
+      moved.push(...videos);
+      setProject(idsOf(videos), target.id);
     }
-  };
-  const all = moved.map(({ id }) => id);
-  if (await run(() => put(all, project.id)))
-    notify(SELECTION.moved(moved.length, project.name), {
-      action: { name: SHELL.undo, run: () => void run(back) },
+  });
+  if (moved.length > 0)
+    notify(SELECTION.moved(moved.length, target.name), {
+      action: { name: SHELL.undo, run: () => void run(moveBack) },
     });
+}
+
+const idsOf = (items: readonly { id: string }[]) => items.map(({ id }) => id);
+
+function batchesOf(videos: readonly { id: string }[]): string[][] {
+  const length = Math.ceil(videos.length / AT_ONCE);
+  return Array.from({ length }, (_, at) => idsOf(videos.slice(at * AT_ONCE, (at + 1) * AT_ONCE)));
+}
+
+/** Appends the items that the list doesn't have yet, and returns them. */
+function addNew<T extends { id: string }>(list: T[], items: readonly T[]): T[] {
+  const known = new Set(idsOf(list));
+  const added = items.filter(({ id }) => !known.has(id));
+  list.push(...added);
+  return added;
 }

@@ -50,7 +50,7 @@ export function Note({ note, number, video, picture }: NoteProps) {
           <ul className="note-replies" aria-label={COMMENTS.replies(note.comments.length)}>
             {note.comments.map((reply) => (
               <li key={reply.id}>
-                <Byline by={reply.author} at={reply.created_at} />
+                <Byline by={reply.author} at={reply.created_at} isInternal={note.shared && !reply.shared} />
                 <p className="note-text">{reply.text}</p>
               </li>
             ))}
@@ -61,10 +61,11 @@ export function Note({ note, number, video, picture }: NoteProps) {
   );
 }
 
-function Byline({ by, at }: { by: string; at: string }) {
+function Byline({ by, at, isInternal = false }: { by: string; at: string; isInternal?: boolean }) {
   return (
     <p className="note-by">
-      <strong>{by || COMMENTS.anonymous}</strong> <span className="hint numeric">{dayAndTime(at)}</span>
+      <strong>{by || COMMENTS.anonymous}</strong> <span className="hint numeric">{dayAndTime(at)}</span>{" "}
+      {isInternal && <span className="thread-badge">{COMMENTS.internal}</span>}
     </p>
   );
 }

@@ -9,11 +9,13 @@ import { useVideo } from "../api/useVideo";
 import { dayAndTime, frameRate } from "../lib/format";
 import { usePageTitle } from "../lib/hooks";
 import { Link } from "../lib/router";
+import { COMMENTS } from "../strings/comments";
 import { NOTES } from "../strings/notes";
 import { Icon } from "../ui/Icon";
 import { Failed, Notice } from "../ui/states";
 import { Camera } from "./Camera";
 import { Note } from "./Note";
+import { printedComments } from "./printed";
 import { usePictures } from "./usePictures";
 
 export default function NotesPage({ id }: { id: string }) {
@@ -37,7 +39,8 @@ interface SheetProps {
 
 function Sheet({ video, notes, heading }: SheetProps) {
   const [withResolved, setWithResolved] = useState(true);
-  const shown = notes.filter((note) => withResolved || note.resolved_at === null);
+  const [sharedOnly, setSharedOnly] = useState(false);
+  const shown = printedComments(notes, { withResolved, sharedOnly });
   const pictures = usePictures(shown.map((note) => note.in_frame));
   // During an upgrade, a node may not know verdicts yet.
   const { hls_url, duration_frames, frame_rate, verdicts = [] } = video;
@@ -58,6 +61,16 @@ function Sheet({ video, notes, heading }: SheetProps) {
               onChange={(event) => setWithResolved(event.currentTarget.checked)}
             />
             {NOTES.resolved}
+          </label>
+        )}
+        {notes.length > 0 && (
+          <label className="notes-choice">
+            <input
+              type="checkbox"
+              checked={sharedOnly}
+              onChange={(event) => setSharedOnly(event.currentTarget.checked)}
+            />
+            {NOTES.sharedOnly}
           </label>
         )}
         <span className="notes-state hint numeric" role="status">
@@ -98,7 +111,7 @@ function Sheet({ video, notes, heading }: SheetProps) {
         )}
       </header>
       {shown.length === 0 ? (
-        <Notice icon="film" title={NOTES.none} />
+        <Notice icon="film" title={notes.length === 0 ? NOTES.none : COMMENTS.noneOfThese} />
       ) : (
         <ol className="notes-list">
           {shown.map((note, index) => (

@@ -4,6 +4,7 @@ import "../styles/comments.css";
 import { useLayoutEffect, useRef, useState, type RefObject } from "react";
 import { useQueryClient } from "@tanstack/react-query";
 import { changeMarkers, withMarker } from "../api/events";
+import { useHasLevel } from "../api/level";
 import type { Marker } from "../api/types";
 import { useNow } from "../lib/hooks";
 import { notify } from "../lib/toasts";
@@ -13,6 +14,7 @@ import { CommentForm } from "./CommentForm";
 import type { PlayerHandle } from "./Player";
 import { Thread } from "./Thread";
 import type { Editor } from "./useEditor";
+import { useWriter } from "./useWriter";
 
 /** Whose comments are listed: all, those that only the team sees, or those that guests see too. */
 const READERS = ["all", "team", "guests"] as const;
@@ -20,14 +22,16 @@ type Readers = (typeof READERS)[number];
 
 interface CommentsProps {
   video: string;
+  project: string;
   editor: Editor;
   player: RefObject<PlayerHandle | null>;
   /** The source timecode of a frame. */
   label: (frame: number) => string;
 }
 
-export function Comments({ video, editor, player, label }: CommentsProps) {
+export function Comments({ video, project, editor, player, label }: CommentsProps) {
   const client = useQueryClient();
+  const user = { id: useWriter().id, isManager: useHasLevel(project, "manager") };
   const now = useNow(30_000);
   const [hideResolved, setHideResolved] = useState(false);
   const list = useRef<HTMLUListElement>(null);
@@ -93,6 +97,7 @@ export function Comments({ video, editor, player, label }: CommentsProps) {
               <Thread
                 key={marker.id}
                 marker={marker}
+                user={user}
                 isShown={marker.id === shownComment}
                 now={now}
                 update={update}

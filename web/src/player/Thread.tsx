@@ -1,12 +1,20 @@
 // A comment with its replies: go to it, reply, resolve, edit, delete, copy its link.
 
 import { useState, type KeyboardEvent } from "react";
-import { changeComment, changeMarker, createComment, deleteComment, deleteMarker } from "../api/notes";
+import { useQueryClient } from "@tanstack/react-query";
+import {
+  changeComment,
+  changeMarker,
+  createComment,
+  deleteComment,
+  deleteMarker,
+  setCommentShared,
+} from "../api/notes";
 import type { Marker } from "../api/types";
 import { author } from "../lib/author";
 import { readDraft, saveDraftText } from "../lib/drafts";
 import { ago, dayAndTime } from "../lib/format";
-import { deleteWithUndo, useDeletedIds } from "../lib/undoableDelete";
+import { deleteWithUndo, unhide, useDeletedIds } from "../lib/undoableDelete";
 import { MentionText } from "../mentions/MentionText";
 import { COMMENTS as M } from "../strings/comments";
 import { SHELL } from "../strings/shell";
@@ -14,12 +22,21 @@ import { LINKS } from "../strings/video";
 import { Icon, type IconName } from "../ui/Icon";
 import { copyLink } from "../video/copyLink";
 import { Carried } from "./Carried";
+import {
+  canEditText,
+  canModerate,
+  keepsReplies,
+  sharesReplyByDefault,
+  type CommentUser,
+} from "./commentRules";
 import type { Playhead } from "./playhead";
 import { ReplyForm, TextForm } from "./ThreadForms";
-import { useWriter } from "./useWriter";
+
+type Reply = Marker["comments"][number];
 
 interface ThreadProps {
   marker: Marker;
+  user: CommentUser;
   /** Whether the player went to it last. */
   isShown: boolean;
   now: number;
@@ -28,9 +45,9 @@ interface ThreadProps {
   onGo: () => void;
 }
 
-export function Thread({ marker, isShown, now, playhead, update, onGo }: ThreadProps) {
+export function Thread({ marker, user, isShown, now, playhead, update, onGo }: ThreadProps) {
   const hidden = useDeletedIds();
-  const { mayEdit } = useWriter();
+  const client = useQueryClient();
   /** What is edited, and its text when that began. */
   const [editing, setEditing] = useState<{ id: string; text: string } | null>(null);
   // A reply that was begun is open again after a reload.
@@ -49,6 +66,11 @@ export function Thread({ marker, isShown, now, playhead, update, onGo }: ThreadP
     const shared = !marker.shared;
     void update(marker, { ...marker, shared }, () => changeMarker(id, { shared }));
   };
+  const toggleReplyShared = (reply: Reply) => {
+    const shared = !reply.shared;
+    const next = comments.map((each) => (each === reply ? { ...each, shared } : each));
+    void update(marker, { ...marker, comments: next }, () => setCommentShared(reply.id, shared));
+  };
   /** The node knows by this that the frame is right. */
   const settle = (frame: number) => {
     const length = marker.out_frame - marker.in_frame;
@@ -58,8 +80,13 @@ export function Thread({ marker, isShown, now, playhead, update, onGo }: ThreadP
   const remove = () =>
     deleteWithUndo({
       ids: [id],
-      send: deleteMarker,
-      text: M.deleted,
+      send: async (_id, keepalive) => {
+        await deleteMarker(id, keepalive);
+        // The node may keep the thread for its replies, and a deleted thread can return from the trash.
+        await client.invalidateQueries({ queryKey: ["markers", marker.video_id], refetchType: "all" });
+        unhide([id]);
+      },
+      text: keepsReplies(user, comments) ? M.deletedKeepingReplies : M.deleted,
       undo: SHELL.undo,
       failed: M.deleteFailed,
     });
@@ -76,7 +103,7 @@ export function Thread({ marker, isShown, now, playhead, update, onGo }: ThreadP
     saveDraftText(marker.video_id, `edit:${old.id}`, newText);
     setEditing({ id: old.id, text: old.text });
   };
-  const saveReply = (comment: Marker["comments"][number], newText: string) => {
+  const saveReply = (comment: Reply, newText: string) => {
     const next = comments.map((each) => (each === comment ? { ...each, text: newText } : each));
     void save(comment, newText, { ...marker, comments: next });
   };
@@ -84,8 +111,8 @@ export function Thread({ marker, isShown, now, playhead, update, onGo }: ThreadP
   const changed = (current: string) => (editing && editing.text !== current ? current : null);
   const onKeyDown = (event: KeyboardEvent) => {
     if ((event.target as HTMLElement).closest("input, textarea")) return;
-    if (event.key === "F2" && mayEdit(marker.author_id)) setEditing({ id, text });
-    else if (event.key === "Delete") remove();
+    if (event.key === "F2" && canEditText(user, marker)) setEditing({ id, text });
+    else if (event.key === "Delete" && canModerate(user, marker)) remove();
     else return;
     event.preventDefault();
   };
@@ -98,7 +125,7 @@ export function Thread({ marker, isShown, now, playhead, update, onGo }: ThreadP
           <button className="link numeric" type="button" aria-label={M.goTo(place)} onClick={onGo}>
             {place}
           </button>
-          <Byline note={marker} now={now} />
+          <Byline note={marker} badge={badgeOf(marker)} now={now} />
           {marker.out_frame - marker.in_frame > 1 && (
             <span className="hint numeric">{M.frames(marker.out_frame - marker.in_frame)}</span>
           )}
@@ -132,9 +159,32 @@ export function Thread({ marker, isShown, now, playhead, update, onGo }: ThreadP
             {shown.map((comment) => (
               <li key={comment.id}>
                 <div className="thread-head">
-                  <Byline note={comment} now={now} />
+                  <Byline note={comment} badge={replyBadgeOf(comment, marker)} now={now} />
+                </div>
+                {editing?.id === comment.id ? (
+                  <TextForm
+                    video={marker.video_id}
+                    id={comment.id}
+                    label={M.edit(comment.text)}
+                    text={editing.text}
+                    changed={changed(comment.text)}
+                    onDone={(newText) => (newText ? saveReply(comment, newText) : setEditing(null))}
+                  />
+                ) : (
+                  <p className="thread-text">
+                    <MentionText video={marker.video_id} text={comment.text} />
+                  </p>
+                )}
+                {canModerate(user, comment) && (
                   <span className="thread-tools">
-                    {mayEdit(comment.author_id) && (
+                    {marker.shared && canEditText(user, comment) && (
+                      <VisibilityButton
+                        name={comment.text}
+                        shared={comment.shared}
+                        onPress={() => toggleReplyShared(comment)}
+                      />
+                    )}
+                    {canEditText(user, comment) && (
                       <ToolButton
                         icon="pencil"
                         label={M.edit(comment.text)}
@@ -155,20 +205,6 @@ export function Thread({ marker, isShown, now, playhead, update, onGo }: ThreadP
                       }
                     />
                   </span>
-                </div>
-                {editing?.id === comment.id ? (
-                  <TextForm
-                    video={marker.video_id}
-                    id={comment.id}
-                    label={M.edit(comment.text)}
-                    text={editing.text}
-                    changed={changed(comment.text)}
-                    onDone={(newText) => (newText ? saveReply(comment, newText) : setEditing(null))}
-                  />
-                ) : (
-                  <p className="thread-text">
-                    <MentionText video={marker.video_id} text={comment.text} />
-                  </p>
                 )}
               </li>
             ))}
@@ -179,7 +215,8 @@ export function Thread({ marker, isShown, now, playhead, update, onGo }: ThreadP
             video={marker.video_id}
             id={id}
             label={M.replyTo(name)}
-            mayShare={marker.shared || marker.guest}
+            mayShare={marker.shared}
+            sharedByDefault={sharesReplyByDefault(marker)}
             onCancel={() => setReplying(false)}
             onSend={async (reply, by, shared) => {
               const isSaved = await update(marker, marker, () => createComment(id, reply, by, shared));
@@ -202,44 +239,64 @@ export function Thread({ marker, isShown, now, playhead, update, onGo }: ThreadP
         <button className="button button-small button-quiet" type="button" onClick={toggleResolved}>
           {resolved_at === null ? M.resolve : M.reopen}
         </button>
-        {!marker.guest && (
-          <button
-            className="icon-button"
-            type="button"
-            aria-pressed={marker.shared}
-            aria-label={M.visibleLabel(name)}
-            title={M.visible}
-            onClick={toggleShared}
-          >
-            <Icon name="eye" />
-          </button>
+        {!marker.guest && canModerate(user, marker) && (
+          <VisibilityButton name={name} shared={marker.shared} onPress={toggleShared} />
         )}
         <ToolButton
           icon="link"
           label={LINKS.copyLabel(name)}
           onPress={() => void copyLink(marker.video_id, { kind: "comment", id })}
         />
-        {mayEdit(marker.author_id) && (
+        {canEditText(user, marker) && (
           <ToolButton icon="pencil" label={M.edit(name)} onPress={() => setEditing({ id, text })} />
         )}
-        <ToolButton icon="trash" label={M.delete(name)} onPress={remove} />
+        {canModerate(user, marker) && <ToolButton icon="trash" label={M.delete(name)} onPress={remove} />}
       </span>
     </li>
   );
 }
 
-function Byline({ note, now }: { note: Marker | Marker["comments"][number]; now: number }) {
-  const { author: by, created_at: at, guest, shared } = note;
+type Badge = "guest" | "visible" | "internal" | null;
+
+const badgeOf = ({ guest, shared }: Marker | Reply): Badge => (guest ? "guest" : shared ? "visible" : null);
+
+/** In a thread that guests see, every reply says who sees it. In other threads, guests see no reply. */
+function replyBadgeOf(reply: Reply, thread: Marker): Badge {
+  if (thread.shared) return badgeOf(reply) ?? "internal";
+  return reply.guest ? "guest" : null;
+}
+
+function Byline({ note, badge, now }: { note: Marker | Reply; badge: Badge; now: number }) {
+  const { author: by, created_at: at } = note;
   const edited = note.edited_at !== null;
   return (
     <>
       <span className="thread-author">{by || M.anonymous}</span>
-      {(guest || shared) && <span className="thread-badge">{guest ? M.guest : M.visible}</span>}
+      {badge && (
+        <span className="thread-badge" data-badge={badge}>
+          {M[badge]}
+        </span>
+      )}
       <time className="hint" dateTime={at} title={dayAndTime(at)}>
         {ago(at, now)}
         {edited ? `, ${M.edited}` : ""}
       </time>
     </>
+  );
+}
+
+function VisibilityButton({ name, shared, onPress }: { name: string; shared: boolean; onPress: () => void }) {
+  return (
+    <button
+      className="icon-button"
+      type="button"
+      aria-pressed={shared}
+      aria-label={M.visibleLabel(name)}
+      title={M.visible}
+      onClick={onPress}
+    >
+      <Icon name="eye" />
+    </button>
   );
 }
 

@@ -70,15 +70,23 @@ interface ReplyFormProps {
   label: string;
   /** Whether guests see what is replied to, and so may see the reply. */
   mayShare: boolean;
+  sharedByDefault: boolean;
   onCancel: () => void;
   /** Resolves to whether it was saved. */
   onSend: (text: string, by: string, shared: boolean) => Promise<boolean>;
 }
 
-export function ReplyForm({ video, id, label, mayShare, onCancel, onSend }: ReplyFormProps) {
+export function ReplyForm({ video, id, label, mayShare, sharedByDefault, onCancel, onSend }: ReplyFormProps) {
   const [text, setText] = useDraftText(video, `reply:${id}`);
   const [name, setName] = useState(author);
-  const [shared, setShared] = useState(false);
+  // A draft keeps its visibility, so that a reload never turns an internal reply into one for guests.
+  const [draftShared, setDraftShared] = useDraftText(video, `reply-shared:${id}`);
+  const [shared, setShared] = useState(text ? draftShared !== "" : sharedByDefault);
+  const change = (nextText: string, nextShared: boolean) => {
+    setText(nextText);
+    setShared(nextShared);
+    setDraftShared(nextText && nextShared ? "yes" : "");
+  };
   const [busy, setBusy] = useState(false);
   const isNameless = useState(() => author() === "")[0];
   const asksName = useWriter().name === null && isNameless;
@@ -87,7 +95,7 @@ export function ReplyForm({ video, id, label, mayShare, onCancel, onSend }: Repl
     if (busy || !text.trim()) return;
     setBusy(true);
     setAuthor(name);
-    if (await onSend(text.trim(), name.trim(), mayShare && shared)) setText("");
+    if (await onSend(text.trim(), name.trim(), mayShare && shared)) change("", shared);
     setBusy(false);
   };
   return (
@@ -108,7 +116,7 @@ export function ReplyForm({ video, id, label, mayShare, onCancel, onSend }: Repl
         field={takeFocus}
         rows={2}
         maxLength={4000}
-        onText={setText}
+        onText={(next) => change(next, shared)}
         onKeyDown={(event) => {
           if (event.key !== "Enter" || event.shiftKey || event.nativeEvent.isComposing) return;
           event.preventDefault();
@@ -127,12 +135,12 @@ export function ReplyForm({ video, id, label, mayShare, onCancel, onSend }: Repl
       )}
       {mayShare && (
         <label className="check">
-          <input type="checkbox" checked={shared} onChange={(event) => setShared(event.target.checked)} />
+          <input type="checkbox" checked={shared} onChange={(event) => change(text, event.target.checked)} />
           {M.visible}
         </label>
       )}
       <button className="button button-small button-primary" type="submit" disabled={busy || !text.trim()}>
-        {M.send}
+        {mayShare ? (shared ? M.sendShared : M.sendInternal) : M.send}
       </button>
     </form>
   );

@@ -56,3 +56,10 @@ test("a verdict replaces one's own, and can be taken back", () => {
   expect(verdicts(decide("approved"), decide("needs_changes"))).toEqual(["needs_changes"]);
   expect(verdicts(decide("approved"), decide(null))).toEqual([]);
 });
+
+test("deleting a comment keeps the replies of others", () => {
+  const note = { ...answer("1", "Too dark"), comments: [{ id: "2", text: "Fixed", is_mine: false }] };
+  const known = withAnswer(review, pending("a", write("Too dark")), note);
+  const deleted = withPending(known, [pending("b", { kind: "delete", of: "notes", id: "1" })]);
+  expect(textsOf(deleted)).toEqual(["[deleted]", "Fixed"]);
+});

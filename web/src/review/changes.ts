@@ -2,6 +2,9 @@
 
 import type { Decision, NewNote, Review, ReviewComment, ReviewNote, ReviewVerdict } from "./types";
 
+/** The node's replacement for the text of a deleted comment that others have replied to. */
+const DELETED_TEXT = "[deleted]";
+
 export type Change =
   | { kind: "note"; video: string; note: NewNote }
   | { kind: "reply"; note: string; text: string; name: string }
@@ -95,7 +98,10 @@ function withChange(review: Review, { key, change, atMs }: Pending): Review {
       const videos = review.videos.map((video) => ({
         ...video,
         notes: video.notes
-          .filter(isKept)
+          .flatMap((note) => {
+            if (isKept(note)) return note;
+            return note.comments.some(({ is_mine }) => !is_mine) ? { ...note, text: DELETED_TEXT } : [];
+          })
           .map((note) => ({ ...note, comments: note.comments.filter(isKept) })),
       }));
       return { ...review, videos };

@@ -56,10 +56,10 @@ test("what a closed page had not sent, the next one sends", async () => {
 test("a deletion waits until it cannot be undone any more", async () => {
   const asked = answers([204, {}]);
   const session = new Session("/r/undo", { review: REVIEW, passphrase: false });
-  session.cancel(session.change({ kind: "delete", of: "notes", id: "1" }, 8000));
+  session.cancel(session.change({ kind: "delete", of: "comments", id: "1" }, 8000));
   await vi.advanceTimersByTimeAsync(20_000);
   expect(asked).toEqual([]);
-  session.change({ kind: "delete", of: "notes", id: "1" }, 8000);
+  session.change({ kind: "delete", of: "comments", id: "1" }, 8000);
   await vi.advanceTimersByTimeAsync(7000);
   expect(asked).toEqual([]);
   await vi.advanceTimersByTimeAsync(2000);
@@ -86,4 +86,16 @@ test("the end of the link closes the review and keeps what was written", async (
   await vi.advanceTimersByTimeAsync(100);
   expect(session.state).toMatchObject({ gate: "ended", review: null });
   expect(session.state.pending).toHaveLength(1);
+});
+
+test("a deleted comment returns if the node kept it for a reply that the page didn't know", async () => {
+  const withText = (text: string) =>
+    ({ ...REVIEW, videos: [{ id: "video", notes: [{ id: "1", text, comments: [] }] }] }) as unknown as Review;
+  answers([200, {}], [200, withText("[deleted]")]);
+  vi.stubGlobal("EventSource", class extends EventTarget {});
+  const session = new Session("/r/kept", { review: withText("Too dark"), passphrase: false });
+  session.change({ kind: "delete", of: "notes", id: "1" });
+  expect(texts(session)).toEqual([]);
+  await vi.advanceTimersByTimeAsync(100);
+  expect(texts(session)).toEqual(["[deleted]"]);
 });

@@ -219,6 +219,8 @@ export class Session {
       if (this.confirmed) this.confirmed = withAnswer(this.confirmed, due, answer);
       const others = this.state.pending.filter(({ key }) => key !== due.key);
       this.setPending(withIds(others, due, answer), false);
+      // The node keeps a comment that has replies from others, and this page may not know them yet.
+      if (due.change.kind === "delete" && due.change.of === "notes") void this.refresh();
       return 0;
     } catch (error) {
       if (this.close(error)) return 0;

@@ -18,13 +18,15 @@ import { changeShare, deleteShare } from "./shares";
 
 export function ShareRow({ share }: { share: Share }) {
   const { id, title, is_open, ended_at } = share;
+  // The node hides the URL of a link that offers originals from users who can't download them.
+  const isRestricted = share.url === "";
   const now = useNow(60_000);
   const { busy, run } = useChange("shares");
   const [changing, setChanging] = useState(false);
   const setEnded = (ended: boolean) => run(() => changeShare(id, { ended }));
   const end = async () => {
-    if (await setEnded(true))
-      notify(S.endedNow(title), { action: { name: SHELL.undo, run: () => void setEnded(false) } });
+    const undo = { name: SHELL.undo, run: () => void setEnded(false) };
+    if (await setEnded(true)) notify(S.endedNow(title), { action: isRestricted ? null : undo });
   };
   const remove = () =>
     deleteWithUndo({
@@ -50,18 +52,21 @@ export function ShareRow({ share }: { share: Share }) {
         <span className="hint">{facts.join(" · ")}</span>
         <span className="hint">{S.madeBy(ago(share.created_at, now), share.created_by)}</span>
         {!is_open && <span className="warn">{whyClosed(share, now)}</span>}
+        {isRestricted && <span className="hint">{S.restricted}</span>}
         <Visits share={share} now={now} />
       </div>
       {is_open && (
         <>
-          <button
-            className="button button-small"
-            type="button"
-            aria-label={S.copyLabel(title)}
-            onClick={() => void copyShare(share)}
-          >
-            {S.copy}
-          </button>
+          {!isRestricted && (
+            <button
+              className="button button-small"
+              type="button"
+              aria-label={S.copyLabel(title)}
+              onClick={() => void copyShare(share)}
+            >
+              {S.copy}
+            </button>
+          )}
           <button
             className="button button-small button-quiet"
             type="button"
@@ -73,7 +78,7 @@ export function ShareRow({ share }: { share: Share }) {
           </button>
         </>
       )}
-      {ended_at !== null && (
+      {ended_at !== null && !isRestricted && (
         <button
           className="button button-small"
           type="button"
@@ -90,7 +95,7 @@ export function ShareRow({ share }: { share: Share }) {
         icon="dots"
         down
         items={[
-          { key: "change", name: S.change, run: () => setChanging(true) },
+          ...(isRestricted ? [] : [{ key: "change", name: S.change, run: () => setChanging(true) }]),
           { key: "delete", name: S.delete, note: S.deleteNote, run: remove },
         ]}
       />

@@ -9,7 +9,7 @@ export const ACCESS = texts("ACCESS", {
   links: "Links",
   projects: "Projects",
   trash: "Trash",
-  history: "History",
+  history: "Activity",
   webhooks: "Webhooks",
   rules: "Rules",
   loadFailed: "Could not load this list",
@@ -119,6 +119,25 @@ export const PROJECTS = texts("PROJECTS", {
   hint: "Every video belongs to one project. Only its members and administrators see it.",
 } as const);
 
+export const SEALING = texts("SEALING", {
+  sealed: "Sealed",
+  seal: "Seal project",
+  unseal: "Unseal project",
+  sealTitle: (project: string) => `Seal ${project}?`,
+  unsealTitle: (project: string) => `Unseal ${project}?`,
+  meaning: "Administrators who are not members can’t see a sealed project.",
+  audit:
+    "If one of them changes a member’s account or group, or renews one of the project’s API tokens, the project’s Activity shows it.",
+  unsealMeaning: "All administrators will be able to see and manage this project.",
+  locksYouOut: "You will lose access to this project, and you won’t be able to undo this yourself.",
+  joinFirst: "To keep your access, add yourself as a member first.",
+  noManager: "The project will have no manager, so no user will be able to unseal it or change its members.",
+  memberTitle: (project: string) => `Change the members of the sealed project ${project}?`,
+  memberConfirm: "Change members",
+  sealedNow: (project: string) => `${project} is sealed.`,
+  unsealedNow: (project: string) => `${project} is no longer sealed.`,
+} as const);
+
 export const SETTINGS = texts("SETTINGS", {
   title: "Storage and rendering",
   quota: "Space for originals, in GB",
@@ -139,16 +158,21 @@ export const SETTINGS = texts("SETTINGS", {
 
 export const TRASH = texts("TRASH", {
   empty: "The trash is empty",
-  emptyHint: "Deleted videos stay here for some time, with everything that belongs to them.",
+  emptyHint: "Deleted videos and comments stay here for some time, with everything that belongs to them.",
   deleted: (when: string, by: string | null) => (by ? `Deleted ${when} by ${by}` : `Deleted ${when}`),
   keptUntil: (day: string) => `Kept until ${day}`,
   restore: "Restore",
   restoreLabel: (name: string) => `Restore: ${name}`,
   restored: (name: string) => `Restored ${name}`,
-  forever: "Delete for good",
-  foreverLabel: (name: string) => `Delete for good: ${name}`,
-  foreverTitle: (name: string) => `Delete ${name} for good?`,
+  forever: "Delete permanently",
+  foreverLabel: (name: string) => `Delete permanently: ${name}`,
+  foreverTitle: (name: string) => `Delete ${name} permanently?`,
   foreverHint: "The original and everything made from it are removed. This cannot be undone.",
+  videos: "Videos",
+  quoted: (text: string) => `“${text}”`,
+  moreComments: "Show more comments",
+  commentRestored: (video: string) => `Restored the comment on ${video}`,
+  commentForeverHint: "The comment is removed with its replies and drawings. This cannot be undone.",
 } as const);
 
 export const HISTORY = texts("HISTORY", {

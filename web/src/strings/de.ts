@@ -230,6 +230,8 @@ export default {
     deleteNote: "Was Gäste geschrieben haben, bleibt",
     deleted: (title) => `Link „${title}“ gelöscht.`,
     deleteFailed: "Der Link konnte nicht gelöscht werden.",
+    restricted:
+      "Dieser Link bietet Originale an, die du nicht herunterladen darfst. Nur die Projektverwaltung kann ihn kopieren, ändern oder wieder öffnen.",
   },
   SHELL: {
     skip: "Zum Inhalt springen",
@@ -516,6 +518,7 @@ export default {
     verdicts: "Urteile",
     approved: (name, when) => `Freigegeben von ${name}, ${when}`,
     needsChanges: (name, when) => `Änderungen verlangt von ${name}, ${when}`,
+    sharedOnly: "Nur für Gäste sichtbare Kommentare",
   },
   PALETTE: {
     title: "Suchen oder Befehl ausführen",
@@ -895,6 +898,10 @@ export default {
     isRight: "Ja",
     moveHere: "Zum gezeigten Frame verschieben",
     anonymous: "Anonym",
+    sendShared: "An Gäste senden",
+    sendInternal: "Intern senden",
+    internal: "Intern",
+    deletedKeepingReplies: "Kommentar gelöscht. Der Thread bleibt erhalten, weil andere geantwortet haben.",
   },
   PROXIES: {
     title: "Schnitt-Proxys",
@@ -1335,7 +1342,7 @@ export default {
     links: "Links",
     projects: "Projekte",
     trash: "Papierkorb",
-    history: "Verlauf",
+    history: "Aktivität",
     webhooks: "Webhooks",
     rules: "Regeln",
     loadFailed: "Diese Liste konnte nicht geladen werden",
@@ -1464,9 +1471,40 @@ export default {
     lockedHint:
       "Bis dahin kann niemand ein Original endgültig löschen. Das Datum lässt sich nur nach hinten verschieben.",
   },
+  MOVE: {
+    title: (number, project) => `${videos(number)} in das Projekt ${project} verschieben?`,
+    versions: "Alle Versionen eines Videos werden zusammen verschoben.",
+    links: "Diese Review-Links zeigen die verschobenen Videos dann nicht mehr:",
+    bins: "Diese Bins enthalten die verschobenen Videos dann nicht mehr:",
+    undoHint: "Wenn du die Videos zurückverschiebst, kehren sie in ihre Bins und Review-Links zurück.",
+    locked: (day) =>
+      `Die Löschsperre gilt weiter. Gesperrte Originale können bis ${day} nicht endgültig gelöscht werden.`,
+    alreadyThere: (project) => `Die ausgewählten Videos sind bereits im Projekt ${project}.`,
+    confirm: "Verschieben",
+    cancel: "Abbrechen",
+  },
+  SEALING: {
+    sealed: "Versiegelt",
+    seal: "Projekt versiegeln",
+    unseal: "Versiegelung aufheben",
+    sealTitle: (project) => `${project} versiegeln?`,
+    unsealTitle: (project) => `Versiegelung von ${project} aufheben?`,
+    meaning: "Administratoren, die keine Mitglieder sind, können ein versiegeltes Projekt nicht sehen.",
+    audit:
+      "Ändert einer von ihnen das Konto oder die Gruppe eines Mitglieds oder erneuert er ein API-Token des Projekts, erscheint das in der Aktivität des Projekts.",
+    unsealMeaning: "Alle Administratoren können dieses Projekt dann sehen und verwalten.",
+    locksYouOut: "Du verlierst den Zugriff auf dieses Projekt und kannst das nicht selbst rückgängig machen.",
+    joinFirst: "Um den Zugriff zu behalten, füge dich zuerst als Mitglied hinzu.",
+    noManager:
+      "Kein Mitglied verwaltet dann das Projekt. Die Versiegelung und die Mitglieder lassen sich nicht mehr ändern.",
+    memberTitle: (project) => `Mitglieder des versiegelten Projekts ${project} ändern?`,
+    memberConfirm: "Mitglieder ändern",
+    sealedNow: (project) => `${project} ist versiegelt.`,
+    unsealedNow: (project) => `${project} ist nicht mehr versiegelt.`,
+  },
   TRASH: {
     empty: "Der Papierkorb ist leer",
-    emptyHint: "Gelöschte Videos bleiben eine Zeit lang hier, mit allem, was zu ihnen gehört.",
+    emptyHint: "Gelöschte Videos und Kommentare bleiben eine Zeit lang hier, mit allem, was zu ihnen gehört.",
     deleted: (when, by) => (by ? `Gelöscht ${when} von ${by}` : `Gelöscht ${when}`),
     keptUntil: (day) => `Wird aufbewahrt bis ${day}`,
     restore: "Wiederherstellen",
@@ -1477,6 +1515,12 @@ export default {
     foreverTitle: (name) => `${name} endgültig löschen?`,
     foreverHint:
       "Das Original und alles, was daraus gemacht wurde, wird entfernt. Das lässt sich nicht rückgängig machen.",
+    videos: "Videos",
+    quoted: (text) => `„${text}“`,
+    moreComments: "Weitere Kommentare anzeigen",
+    commentRestored: (video) => `Kommentar zu ${video} wiederhergestellt`,
+    commentForeverHint:
+      "Der Kommentar wird mit seinen Antworten und Zeichnungen entfernt. Das lässt sich nicht rückgängig machen.",
   },
   HISTORY: {
     empty: "Noch keine Änderungen",

@@ -229,6 +229,8 @@ export default {
     deleteNote: "Ce que les invités ont écrit reste",
     deleted: (title) => `Lien « ${title} » supprimé.`,
     deleteFailed: "Impossible de supprimer le lien.",
+    restricted:
+      "Ce lien propose des originaux que vous n’êtes pas autorisé à télécharger. Seul un gestionnaire peut le copier, le modifier ou le rouvrir.",
   },
   SHELL: {
     skip: "Aller au contenu",
@@ -513,6 +515,7 @@ export default {
     verdicts: "Avis",
     approved: (name, when) => `Approuvé par ${name}, ${when}`,
     needsChanges: (name, when) => `Modifications demandées par ${name}, ${when}`,
+    sharedOnly: "Uniquement les commentaires visibles pour les invités",
   },
   PALETTE: {
     title: "Rechercher ou exécuter une commande",
@@ -897,6 +900,11 @@ export default {
     isRight: "Oui",
     moveHere: "Déplacer vers l’image affichée",
     anonymous: "Anonyme",
+    sendShared: "Envoyer aux invités",
+    sendInternal: "Envoyer en interne",
+    internal: "Interne",
+    deletedKeepingReplies:
+      "Commentaire supprimé. Le fil est conservé, car d’autres utilisateurs ont répondu.",
   },
   PROXIES: {
     title: "Proxys de montage",
@@ -1335,7 +1343,7 @@ export default {
     links: "Liens",
     projects: "Projets",
     trash: "Corbeille",
-    history: "Historique",
+    history: "Activité",
     webhooks: "Webhooks",
     rules: "Règles",
     loadFailed: "Impossible de charger cette liste",
@@ -1464,11 +1472,44 @@ export default {
     lockedHint:
       "D’ici là, personne ne peut supprimer définitivement un original. La date ne peut être que repoussée.",
   },
+  MOVE: {
+    title: (number, project) => `Déplacer ${videos(number)} vers le projet ${project} ?`,
+    versions: "Toutes les versions d’une vidéo sont déplacées ensemble.",
+    links: "Ces liens de révision n’afficheront plus les vidéos déplacées :",
+    bins: "Ces chutiers ne contiendront plus les vidéos déplacées :",
+    undoHint:
+      "Si vous remettez les vidéos dans leur projet, elles retrouvent leurs chutiers et leurs liens de révision.",
+    locked: (day) =>
+      `Le verrou de suppression suit les vidéos. Les originaux verrouillés ne peuvent pas être supprimés définitivement jusqu’au ${day}.`,
+    alreadyThere: (project) => `Les vidéos sélectionnées sont déjà dans le projet ${project}.`,
+    confirm: "Déplacer",
+    cancel: "Annuler",
+  },
+  SEALING: {
+    sealed: "Scellé",
+    seal: "Sceller le projet",
+    unseal: "Desceller le projet",
+    sealTitle: (project) => `Sceller ${project} ?`,
+    unsealTitle: (project) => `Desceller ${project} ?`,
+    meaning: "Les administrateurs qui ne sont pas membres ne peuvent pas voir un projet scellé.",
+    audit:
+      "Si l’un d’eux modifie le compte ou le groupe d’un membre, ou renouvelle un jeton d’API du projet, l’activité du projet l’indique.",
+    unsealMeaning: "Tous les administrateurs pourront voir et gérer ce projet.",
+    locksYouOut: "Vous perdrez l’accès à ce projet et ne pourrez pas annuler cette action vous-même.",
+    joinFirst: "Pour conserver votre accès, ajoutez-vous d’abord comme membre.",
+    noManager:
+      "Le projet n’aura aucun gestionnaire : aucun utilisateur ne pourra le desceller ni modifier ses membres.",
+    memberTitle: (project) => `Modifier les membres du projet scellé ${project} ?`,
+    memberConfirm: "Modifier les membres",
+    sealedNow: (project) => `${project} est scellé.`,
+    unsealedNow: (project) => `${project} n’est plus scellé.`,
+  },
   TRASH: {
     empty: "La corbeille est vide",
-    emptyHint: "Les vidéos supprimées y restent un certain temps, avec tout ce qui leur appartient.",
-    deleted: (when, by) => (by ? `Supprimée ${when} par ${by}` : `Supprimée ${when}`),
-    keptUntil: (day) => `Conservée jusqu’au ${day}`,
+    emptyHint:
+      "Les vidéos et commentaires supprimés y restent un certain temps, avec tout ce qui leur appartient.",
+    deleted: (when, by) => (by ? `Suppression ${when} par ${by}` : `Suppression ${when}`),
+    keptUntil: (day) => `Conservation jusqu’au ${day}`,
     restore: "Restaurer",
     restoreLabel: (name) => `Restaurer : ${name}`,
     restored: (name) => `${name} est restaurée`,
@@ -1476,6 +1517,11 @@ export default {
     foreverLabel: (name) => `Supprimer définitivement : ${name}`,
     foreverTitle: (name) => `Supprimer ${name} définitivement ?`,
     foreverHint: "L’original et tout ce qui en a été fait sont retirés. C’est irréversible.",
+    videos: "Vidéos",
+    quoted: (text) => `« ${text} »`,
+    moreComments: "Afficher plus de commentaires",
+    commentRestored: (video) => `Commentaire sur ${video} restauré`,
+    commentForeverHint: "Le commentaire est supprimé avec ses réponses et ses dessins. C’est irréversible.",
   },
   HISTORY: {
     empty: "Aucune modification pour l’instant",

@@ -10,6 +10,7 @@ export const NOTES = texts("NOTES", {
   loadFailed: "Could not load the notes",
   none: "There are no notes on this video.",
   resolved: "Include resolved notes",
+  sharedOnly: "Only comments visible to guests",
   collecting: (done: number, all: number) => `Capturing frames: ${done} of ${all}`,
   noPicture: "No picture of this frame",
   picture: (place: string) => `Frame at ${place}`,

@@ -46,6 +46,8 @@ export const SHARES = texts("SHARES", {
   endedWhen: (when: string) => `Ended ${when}`,
   lapsed: (day: string) => `Ended after ${day}`,
   projectClosed: "Closed with its project",
+  restricted:
+    "This link offers originals, which you don’t have permission to download. Only a manager can copy, change or reopen it.",
   notOpened: "Nobody has opened it yet.",
   opened: (people: number, when: string) =>
     `Opened by ${people === 1 ? "1 person" : `${people} people`}, last ${when}`,

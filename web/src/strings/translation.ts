@@ -1,6 +1,6 @@
 // What a language has to translate: every text of every object that is registered with `texts`.
 
-import type { ACCESS, ACCOUNT, GROUPS, HISTORY, PEOPLE, PROJECTS, SETTINGS, TRASH } from "./access";
+import type { ACCESS, ACCOUNT, GROUPS, HISTORY, PEOPLE, PROJECTS, SEALING, SETTINGS, TRASH } from "./access";
 import type { BINS } from "./bins";
 import type { CARD } from "./card";
 import type { COMMENTS } from "./comments";
@@ -9,6 +9,7 @@ import type { IMPORT } from "./import";
 import type { KEY_NAMES, KEY_TEXTS } from "./keys";
 import type { ADVICE, JOB_NAMES, JOBS } from "./jobs";
 import type { LIBRARY } from "./library";
+import type { MOVE } from "./move";
 import type { ADD_NODE, ALERTS, NODE_ACTIONS, NODES, UPGRADE } from "./nodes";
 import type { NOTES } from "./notes";
 import type { PALETTE } from "./palette";
@@ -40,6 +41,7 @@ export interface Translation {
   HISTORY: Text<typeof HISTORY>;
   PEOPLE: Text<typeof PEOPLE>;
   PROJECTS: Text<typeof PROJECTS>;
+  SEALING: Text<typeof SEALING>;
   SETTINGS: Text<typeof SETTINGS>;
   TRACKS: Text<typeof TRACKS>;
   TRASH: Text<typeof TRASH>;
@@ -67,6 +69,7 @@ export interface Translation {
   LINKS: Text<typeof LINKS>;
   LOOK: Text<typeof LOOK>;
   MARKS: Text<typeof MARKS>;
+  MOVE: Text<typeof MOVE>;
   NODES: Text<typeof NODES>;
   NODE_ACTIONS: Text<typeof NODE_ACTIONS>;
   NOTES: Text<typeof NOTES>;

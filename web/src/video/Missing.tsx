@@ -6,6 +6,7 @@ import { listTrash, restoreVideo } from "../api/access";
 import { ago } from "../lib/format";
 import { Link } from "../lib/router";
 import { notify } from "../lib/toasts";
+import { unhide } from "../lib/undoableDelete";
 import { SHELL } from "../strings/shell";
 import { VIDEO } from "../strings/video";
 import { Icon } from "../ui/Icon";
@@ -34,6 +35,7 @@ export function Missing({ id, name: known, heading }: MissingProps) {
     setBusy(true);
     try {
       await restoreVideo(id);
+      unhide([id]);
       await client.invalidateQueries({ queryKey: ["video", id] });
     } catch (error) {
       notify(error instanceof Error ? error.message : String(error), { tone: "bad" });

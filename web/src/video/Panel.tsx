@@ -80,7 +80,13 @@ export function Panel({ video, editor, player }: PanelProps) {
         {tab === "comments" && (
           <Later unless={editor.asked !== null}>
             <LeftNotes video={video} />
-            <Comments video={video.id} editor={editor} player={player} label={label} />
+            <Comments
+              video={video.id}
+              project={video.project}
+              editor={editor}
+              player={player}
+              label={label}
+            />
           </Later>
         )}
         {tab === "subclips" && <Subclips video={video} editor={editor} player={player} label={label} />}

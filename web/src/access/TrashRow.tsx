@@ -1,0 +1,88 @@
+// One item in the trash, which can be restored or deleted permanently.
+
+import { useState, type ReactNode } from "react";
+import { useHasLevel } from "../api/level";
+import type { TrashedVideo } from "../api/types";
+import { ago, dayText } from "../lib/format";
+import { useNow } from "../lib/hooks";
+import { notify } from "../lib/toasts";
+import { unhide } from "../lib/undoableDelete";
+import { ACCESS, TRASH as T } from "../strings/access";
+import { Dialog } from "../ui/Dialog";
+import { useChange } from "./useChange";
+
+interface TrashRowProps {
+  item: Pick<TrashedVideo, "id" | "project" | "deleted_at" | "deleted_by" | "kept_until">;
+  name: string;
+  /** A line below the name. */
+  detail?: ReactNode;
+  /** Shown before the buttons. */
+  amount: string;
+  restoredText: string;
+  purgeHint: string;
+  restore: (id: string) => Promise<unknown>;
+  purge: (id: string) => Promise<void>;
+}
+
+export function TrashRow(props: TrashRowProps) {
+  const { item, name, detail, amount, restoredText, purgeHint, restore, purge } = props;
+  const { busy, run } = useChange("trash", "videos", "facets", "markers");
+  const now = useNow(60_000);
+  const [asking, setAsking] = useState(false);
+  const canPurge = useHasLevel(item.project, "manager");
+  const onRestore = async () => {
+    if (!(await run(() => restore(item.id)))) return;
+    unhide([item.id]);
+    notify(restoredText);
+  };
+  return (
+    <li>
+      <span className="team-name">
+        {name}
+        {detail && <span className="hint">{detail}</span>}
+        <span className="hint">
+          {T.deleted(ago(item.deleted_at, now), item.deleted_by)} · {T.keptUntil(dayText(item.kept_until))}
+        </span>
+      </span>
+      <span className="hint numeric">{amount}</span>
+      <button
+        className="button button-small"
+        type="button"
+        disabled={busy}
+        aria-label={T.restoreLabel(name)}
+        onClick={() => void onRestore()}
+      >
+        {T.restore}
+      </button>
+      {canPurge && (
+        <button
+          className="button button-small button-quiet"
+          type="button"
+          disabled={busy}
+          aria-label={T.foreverLabel(name)}
+          onClick={() => setAsking(true)}
+        >
+          {T.forever}
+        </button>
+      )}
+      {asking && (
+        <Dialog title={T.foreverTitle(name)} onClose={() => setAsking(false)}>
+          <p>{purgeHint}</p>
+          <div className="dialog-actions">
+            <button className="button" type="button" autoFocus onClick={() => setAsking(false)}>
+              {ACCESS.cancel}
+            </button>
+            <button
+              className="button button-danger"
+              type="button"
+              disabled={busy}
+              onClick={() => void run(() => purge(item.id)).then(() => setAsking(false))}
+            >
+              {T.forever}
+            </button>
+          </div>
+        </Dialog>
+      )}
+    </li>
+  );
+}

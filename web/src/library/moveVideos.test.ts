@@ -1,0 +1,67 @@
+import { QueryClient } from "@tanstack/react-query";
+import { beforeEach, expect, test, vi } from "vitest";
+import { moveVideos, previewMove } from "../api/access";
+import type { MovePreview } from "../api/types";
+import { notify } from "../lib/toasts";
+import { needsConfirmation, planMove, runMove } from "./moveVideos";
+
+vi.mock("../api/access");
+vi.mock("../lib/toasts");
+beforeEach(() => void vi.resetAllMocks());
+
+const TARGET = { id: "coast", name: "Coast", level: "manager" } as const;
+const NOTHING: MovePreview = { videos: [], bins: [], links: [], locked_until: null };
+const video = (id: string, project = "library") => ({ id, filename: id, project });
+const MANY = Array.from({ length: 201 }, (_, number) => video(String(number)));
+const lastToast = () => vi.mocked(notify).mock.lastCall ?? [];
+
+test("the toast counts all versions, and undo returns each video to its own project", async () => {
+  const videos = [video("v1"), video("v2"), video("other", "city")];
+  vi.mocked(previewMove).mockResolvedValue({ ...NOTHING, videos });
+  const plan = await planMove([video("v2"), video("other", "city"), video("there", "coast")], TARGET);
+  expect(needsConfirmation(plan)).toBe(false);
+  await runMove(new QueryClient(), plan);
+  expect(lastToast()[0]).toBe("3 videos moved to Coast.");
+  lastToast()[1]?.action?.run();
+  await vi.waitFor(() =>
+    expect(vi.mocked(moveVideos).mock.calls).toEqual([
+      ["coast", ["v2", "other"]],
+      ["library", ["v1", "v2"]],
+      ["city", ["other"]],
+    ]),
+  );
+});
+
+test("the previews of a large selection are merged", async () => {
+  const bins = [{ id: "bin", name: "Selects" }];
+  vi.mocked(previewMove)
+    .mockResolvedValueOnce({ ...NOTHING, videos: MANY, bins, locked_until: "2031-01-01T00:00:00Z" })
+    .mockResolvedValueOnce({
+      ...NOTHING,
+      videos: MANY.slice(-2),
+      bins,
+      locked_until: "2030-01-01T00:00:00Z",
+    });
+  const plan = await planMove(MANY, TARGET);
+  expect(plan).toMatchObject({ videos: MANY, bins, locked_until: "2031-01-01T00:00:00Z" });
+  expect(moveVideos).not.toHaveBeenCalled();
+});
+
+test("a bin, a review link or a lock needs confirmation", () => {
+  const one = [{ id: "1", name: "One" }];
+  for (const part of [{ bins: one }, { links: one }, { locked_until: "2030-01-01T00:00:00Z" }])
+    expect(needsConfirmation({ ...NOTHING, ...part })).toBe(true);
+});
+
+test("if a move fails halfway, the toast counts only the moved videos", async () => {
+  vi.mocked(previewMove).mockImplementation(async (_project, ids) => ({
+    ...NOTHING,
+    videos: ids.map((id) => video(id)),
+  }));
+  vi.mocked(moveVideos).mockResolvedValueOnce().mockRejectedValueOnce(new Error("The project is full."));
+  await runMove(new QueryClient(), await planMove(MANY, TARGET));
+  expect(vi.mocked(notify).mock.calls.map(([text]) => text)).toEqual([
+    "The project is full.",
+    "200 videos moved to Coast.",
+  ]);
+});

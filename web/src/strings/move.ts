@@ -1,0 +1,17 @@
+// Texts of the dialog that confirms a move to another project.
+
+import { count } from "../lib/format";
+import { texts } from "./language";
+
+export const MOVE = texts("MOVE", {
+  title: (number: number, project: string) => `Move ${count(number, "video")} to ${project}?`,
+  versions: "All versions of a video move together.",
+  links: "These review links will no longer show the moved videos:",
+  bins: "These bins will no longer contain the moved videos:",
+  undoHint: "If you move the videos back, they return to their bins and review links.",
+  locked: (day: string) =>
+    `The deletion lock moves with the videos. Locked originals can’t be deleted permanently until ${day}.`,
+  alreadyThere: (project: string) => `The selected videos are already in ${project}.`,
+  confirm: "Move",
+  cancel: "Cancel",
+} as const);
