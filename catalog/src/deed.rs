@@ -425,12 +425,20 @@ impl Catalog {
                 .is_none_or(|video| video.blob.is_some())
                 .then_some(Action::CardFile)
         };
+        let project = replaced
+            .or(video)
+            .map_or(by.project, |video| *video.project);
+        let other = video
+            .map(|video| *video.project)
+            .filter(|own| *own != project);
         Deed {
             action,
+            also: other
+                .map(|own| (own, Action::CardFile))
+                .into_iter()
+                .collect(),
             subject: format!("{}/{}", file.place.name, file.place.path),
-            project: replaced
-                .or(video)
-                .map_or(by.project, |video| *video.project),
+            project,
             video: replaced.or(video).map(|video| video.id),
             ..Deed::nothing()
         }

@@ -341,9 +341,11 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let mut webhook = self.webhook_or_refuse(id)?;
         check_on(&webhook)?;
-        let queue = self.notify.deliveries.entry(id).or_default();
-        let place = queue.iter().position(|one| one.message == message);
-        let Some(delivery) = place.and_then(|place| queue.remove(place)) else {
+        let found = self.notify.deliveries.get_mut(&id).and_then(|queue| {
+            let place = queue.iter().position(|one| one.message == message)?;
+            Some((queue.remove(place)?, queue))
+        });
+        let Some((delivery, queue)) = found else {
             return Err(Rejection::NotFound {
                 what: format!("message {message}"),
             });
@@ -366,7 +368,9 @@ impl Catalog {
         let Ok(mut webhook) = self.webhook_or_refuse(id) else {
             return Reply::Already;
         };
-        let queue = self.notify.deliveries.entry(id).or_default();
+        let Some(queue) = self.notify.deliveries.get_mut(&id) else {
+            return Reply::Already;
+        };
         // An earlier leader may have sent it too.
         let is_it = |one: &&mut Arc<Delivery>| {
             one.message == message && one.state == DeliveryState::Waiting
@@ -459,7 +463,9 @@ impl Catalog {
     /// Drops the oldest messages above the limits, so that a receiver that is gone does not fill the
     /// catalogue.
     fn trim(&mut self, webhook: &mut Webhook) {
-        let queue = self.notify.deliveries.entry(webhook.id).or_default();
+        let Some(queue) = self.notify.deliveries.get_mut(&webhook.id) else {
+            return;
+        };
         let is_waiting = |one: &Arc<Delivery>| one.state == DeliveryState::Waiting;
         let waiting = queue.iter().filter(|one| is_waiting(one)).count();
         let mut surplus = waiting.saturating_sub(WAITING_MAX);
@@ -481,8 +487,13 @@ impl Catalog {
     }
 
     fn drop_waiting(&mut self, webhook: &mut Webhook) {
-        let queue = self.notify.deliveries.entry(webhook.id).or_default();
-        for delivery in queue {
+        for delivery in self
+            .notify
+            .deliveries
+            .get_mut(&webhook.id)
+            .into_iter()
+            .flatten()
+        {
             if delivery.state == DeliveryState::Waiting {
                 Arc::make_mut(delivery).state = DeliveryState::Dropped;
                 webhook.dropped += 1;

@@ -239,7 +239,12 @@ impl Catalog {
 
     /// Forgets a video that is deleted for good.
     pub(crate) fn forget_version(&mut self, video: VideoId) {
+        let others = self.versions(video);
         self.reviews.stacks.remove(video);
+        // The library lists only the newest version, which may be another one now.
+        for other in others.into_iter().filter(|other| *other != video) {
+            self.index_versions(other);
+        }
         self.forget_carries(video);
     }
 

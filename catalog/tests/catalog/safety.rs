@@ -506,3 +506,18 @@ fn drawings_are_limited_per_video_and_a_refused_one_takes_its_comment_along() {
         assert_eq!(studio.catalog.markers().count() as u64, fit);
     }
 }
+
+#[test]
+fn purging_the_newest_version_leaves_the_one_before_in_the_library() {
+    let mut studio = studio();
+    let [onto, video] = [(); 2].map(|()| studio.upload(OPEN, None));
+    let add = AddVersion {
+        video,
+        onto,
+        stack: StackId::derived(at_ms(0), 1, 1),
+    };
+    studio.must(None, Command::Review(ReviewCommand::AddVersion(Only(add))));
+    studio.must(None, trash(TrashCommand::Put { video }));
+    studio.must(None, trash(TrashCommand::Delete { video }));
+    assert_eq!(catalog::invariant::check(&studio.catalog), []);
+}

@@ -475,6 +475,14 @@ async fn a_sealed_project_is_delivered_only_by_name_and_keeps_its_files() {
     let world = World::new().await;
     let people = async |command| world.cluster.propose(Command::People(Only(command))).await;
     let project = ProjectId::from_uuid(uuid::Uuid::from_u128(7));
+    people(PeopleCommand::CreatePerson(catalog::people::CreatePerson {
+        person: protocol::id::PersonId::from_uuid(uuid::Uuid::from_u128(8)),
+        name: "admin".to_owned(),
+        full_name: String::new(),
+        is_admin: true,
+        invitation: None,
+    }))
+    .await;
     let name = "Secret".to_owned();
     people(PeopleCommand::CreateProject(CreateProject {
         project,

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use catalog::addition::Addition;
 use catalog::by::{By, Who, Writer};
 use catalog::history::Entry;
 use catalog::people::{Member, PeopleCommand};
@@ -11,7 +12,7 @@ use catalog::review::ReviewCommand;
 use catalog::trash::TrashCommand;
 use catalog::{Catalog, Command, Rejection, Reply};
 use protocol::id::{BlobHash, ProjectId, VideoId};
-use protocol::level::Only;
+use protocol::level::{Level, Only};
 use protocol::people::AccessLevel;
 use protocol::share::Download;
 use protocol::time::Timestamp;
@@ -81,7 +82,9 @@ impl Step<'_> {
             Broken::OriginalsOfferedWithoutPermission,
         );
         let entries = self.entries();
-        let is_client = self.by.is_some();
+        // The card file of an unfinished upload is covered by the entry of the upload.
+        let is_upload = matches!(self.command, Command::Card(catalog::card::CardCommand::File(file)) if file.video.and_then(|id| self.before.video(id)).is_some_and(|video| video.blob.is_none()));
+        let is_client = self.by.is_some() && !is_upload;
         for id in self.projects().filter(|id| self.changes(*id)) {
             unless(self.can_change(id), Broken::ChangedWithoutRole);
             // Removing a user aborts their uploads, which the user's entry covers.
@@ -205,10 +208,17 @@ impl Step<'_> {
             Command::People(Only(PeopleCommand::MoveVideos(_)))
         );
         !is_move
-            || self
-                .before
-                .videos()
-                .all(|video| self.before.versions(video.id) == self.after.versions(video.id))
+            || self.before.videos().all(|video| {
+                let versions = self.before.versions(video.id);
+                // At level 2, a version that is restored after a move is in another project already.
+                let is_apart = |id: &VideoId| {
+                    self.before
+                        .video(*id)
+                        .is_some_and(|one| one.project != video.project)
+                };
+                versions == self.after.versions(video.id)
+                    || (self.before.level() < Level::THIRD && versions.iter().any(is_apart))
+            })
     }
 
     fn offers_no_originals(&self) -> bool {
@@ -254,8 +264,17 @@ impl Step<'_> {
                         | ReviewCommand::SetVerdict(_)
                 )
         );
+        let is_in = |video| {
+            self.before
+                .video(video)
+                .is_some_and(|one| *one.project == project)
+        };
+        let has_clip = |one: &Addition| matches!(one, Addition::Clip(clip) if is_in(clip.video));
         let least = match self.command {
             Command::People(_) => AccessLevel::Manager,
+            Command::Add(Only(additions)) if !additions.iter().any(has_clip) => {
+                AccessLevel::Reviewer
+            }
             _ if is_comment => AccessLevel::Reviewer,
             _ => AccessLevel::Editor,
         };

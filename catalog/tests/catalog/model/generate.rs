@@ -407,13 +407,19 @@ impl Generator<'_> {
     fn proxy(&mut self, sample: &ProxyCommand) -> Option<ProxyCommand> {
         Some(match sample {
             ProxyCommand::Create(_) => ProxyCommand::Create(CreateProxy {
-                proxy: proxy_id(self.dice.below(4)),
+                proxy: proxy_id(self.dice.fresh()),
                 video: self.video()?,
                 preset: "prores-proxy".to_owned(),
             }),
-            ProxyCommand::Delete { .. } => ProxyCommand::Delete {
-                proxy: proxy_id(self.dice.below(4)),
-            },
+            ProxyCommand::Delete { .. } => {
+                let proxies = self
+                    .catalog
+                    .videos()
+                    .flat_map(|one| self.catalog.proxies_of_video(one.id));
+                ProxyCommand::Delete {
+                    proxy: self.dice.pick(proxies)?.id,
+                }
+            }
             ProxyCommand::SavePreset { .. }
             | ProxyCommand::DeletePreset { .. }
             | ProxyCommand::SaveLut { .. }

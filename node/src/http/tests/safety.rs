@@ -99,7 +99,7 @@ async fn guests_see_no_email_address() {
         )
         .await;
     let (_, link) = link["url"].as_str().unwrap().split_once("/r/").unwrap();
-    let seen = node.get(&format!("/r/{link}/videos/{video}")).await;
+    let seen = node.get(&format!("/r/{link}/review")).await;
     let seen = String::from_utf8_lossy(&seen.body);
     assert!(
         seen.contains("Ask @eve") && !seen.contains("studio.example"),
@@ -169,9 +169,14 @@ async fn a_closed_project_can_be_reopened_and_hides_no_rule_for_all_projects() {
 #[tokio::test]
 async fn an_import_over_the_limit_creates_nothing() {
     let (node, video) = Node::studio().await;
-    let rows = (0..501).map(|number| format!("Reel é.mov,0,0.4,take {number}\n"));
-    let list: String = std::iter::once("File,Start (s),End (s),Name\n".to_owned())
-        .chain(rows)
+    let at = |frame: u32| format!("01:00:{:02};{:02}", frame / 30, frame % 30);
+    let cuts = (1..=40).flat_map(|end| (0..end).map(move |start| (start, end)));
+    let events = cuts.zip(1..=501).map(|((start, end), number)| {
+        let (start, end) = (at(start), at(end));
+        format!("{number:03}  AX V C {start} {end} {start} {end}\n* FROM CLIP NAME: Reel é.mov\n")
+    });
+    let list: String = std::iter::once("TITLE: cut\n".to_owned())
+        .chain(events)
         .collect();
     let answer = node
         .by("editor", "POST", "/api/v1/clips/import", &list)

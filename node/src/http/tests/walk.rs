@@ -20,9 +20,10 @@ use crate::http::routes;
 const ROLES: [&str; 8] = [
     "admin", "admin", "manager", "manager", "editor", "reviewer", "viewer", "outsider",
 ];
-/// Streams, and operations that would sign the walk's users out or stop the node.
-const SKIPPED: [&str; 6] = [
-    "/events", "/session", "/people/", "/nodes/", "/uploads", "/quic",
+/// Streams, a hint that is stored after the response, and operations that would sign the walk's users
+/// out or stop the node.
+const SKIPPED: [&str; 7] = [
+    "/want", "/events", "/session", "/people/", "/nodes/", "/uploads", "/quic",
 ];
 
 struct Walk {
@@ -245,8 +246,8 @@ impl Walk {
         );
         if route.method != Method::GET && before != after {
             assert!(answer.status.is_success(), "refused, but changed: {step}");
-            // A viewer's hint and a user's choice of email are not audited.
-            let is_audited = !path.ends_with("/want") && !path.ends_with("/me");
+            // A user's choice of email is not audited.
+            let is_audited = !path.ends_with("/me");
             assert!(
                 !is_audited || after.history_len() > before.history_len(),
                 "no entry: {step}"
