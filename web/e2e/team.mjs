@@ -162,6 +162,9 @@ try {
 
   // An administrator who isn't a member seals the project and loses it, until its manager unseals it.
   await ana.goto(`${node.url}/projects`);
+  // She became a member when she created it.
+  await coast.getByRole("button", { name: "Remove ana@studio.example" }).click();
+  await coast.getByLabel("What ana@studio.example may do").waitFor({ state: "detached" });
   await coast.getByRole("button", { name: "Seal project" }).click();
   await dialog.getByText("You will lose access").waitFor();
   assert.equal(await dialog.getByText("no manager").count(), 0);
