@@ -15,23 +15,34 @@ const withoutRawProbes = (videos) => {
   for (const video of Object.values(videos)) delete video["probe/raw"];
 };
 
-/** Reads the entries of the audit log that `then` has. Their wording may change, their seals never. */
-async function auditLog(reader, then) {
+/**
+ * Reads the entries of the audit log that `then` has. Their wording may change, their seals never. Unlike f5b1a520, a
+ * node shows a sealed project's entries only to its managers, and hides the names of removed users.
+ */
+async function auditLog([admin, manager], then) {
   const entries = new Map();
-  for (let cursor = ""; cursor !== null;) {
-    const page = await reader.json(`/api/v1/trail?limit=200${cursor && `&cursor=${cursor}`}`);
-    for (const entry of page.items) entries.set(entry.number, entry);
-    cursor = page.next_cursor;
+  for (const reader of [admin, manager]) {
+    for (let cursor = ""; cursor !== null;) {
+      const page = await reader.json(`/api/v1/trail?limit=200${cursor && `&cursor=${cursor}`}`);
+      for (const entry of page.items) entries.set(entry.number, entry);
+      cursor = page.next_cursor;
+    }
   }
-  return then.map(({ number, text }) => ({ ...entries.get(number), text }));
+  const users = (await admin.json("/api/v1/people")).items.map(({ name }) => name);
+  return then.map(({ number, text, action, subject }) => {
+    const entry = { ...entries.get(number), text };
+    if (!action.startsWith("person.") || users.includes(subject)) return entry;
+    assert.equal(entry.subject, "a removed user");
+    return { ...entry, subject };
+  });
 }
 
 /** Reads what the administrator, the viewer and the guest see, and the delivered files. */
-async function everything(node, notes, work, [admin, viewer], then) {
+async function everything(node, notes, work, [admin, viewer, manager], then) {
   const found = {
     admin: await admin.everything(then.admin),
     viewer: await viewer.everything(then.viewer),
-    history: await auditLog(admin, then.history),
+    history: await auditLog([admin, manager], then.history),
     delivered: await mapEntries(then.delivered, (path) => readFile(join(work, "delivered", path)).then(sha256, String)),
   };
   // f5b1a520 wrongly hides the rules for all projects beside a closed project; `checkHidden` compares all rules.
@@ -50,7 +61,7 @@ async function everything(node, notes, work, [admin, viewer], then) {
 
 async function compare(what, node, notes, work, snapshot) {
   const readers = [];
-  for (const user of ["ana", "vic"]) readers.push(new Reader(node.url, await signIn(node, notes, user)));
+  for (const user of ["ana", "vic", "max"]) readers.push(new Reader(node.url, await signIn(node, notes, user)));
   const { admin, viewer, history, delivered, guest } = snapshot;
   withoutRawProbes(admin.video);
   await holds(what, { admin, viewer, history, delivered, guest }, (then) =>

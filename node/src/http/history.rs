@@ -1,7 +1,7 @@
 //! Serves `/api/v1/trail`: who changed what.
 
 use axum::extract::State;
-use catalog::audit::{Action, REMOVED_USER};
+use catalog::audit::Action;
 use catalog::by::Caller;
 use catalog::by::Who;
 use catalog::history::{Entry, Note};
@@ -279,7 +279,7 @@ pub(super) fn name_of(catalog: &Catalog, who: &Who) -> String {
                 Some(person) => person.shown().to_owned(),
                 None => token.name.clone(),
             },
-            None => REMOVED_USER.to_owned(),
+            None => "somebody who was removed".to_owned(),
         },
     }
 }

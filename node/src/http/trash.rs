@@ -28,9 +28,7 @@ fn shown(catalog: &Catalog, trashed: &Trashed) -> TrashedVideo {
         deleted_by: trashed
             .deleted_by
             .map(|who| history::name_of(catalog, &who)),
-        kept_until: trashed
-            .kept_until
-            .max(catalog.locked_until(&trashed.video).unwrap_or_default()),
+        kept_until: trashed.kept_until,
         project: *trashed.video.project,
     }
 }
