@@ -290,7 +290,7 @@ impl Catalog {
         if self.level() < Level::THIRD {
             self.remove_marker(context, id);
         } else if self.must_keep_thread(context.by, id) {
-            self.withdraw(context, marker);
+            self.withdraw(context, marker)?;
         } else {
             self.trash_thread(context, marker)?;
         }
@@ -309,20 +309,6 @@ impl Catalog {
 
     pub(super) fn has_shared_replies(&self, id: MarkerId) -> bool {
         self.comments_of_marker(id).any(|reply| *reply.is_shared)
-    }
-
-    /// Removes the text and the drawings of a comment's author, and keeps the thread.
-    fn withdraw(&mut self, context: &mut Context, mut marker: Marker) {
-        for stroke in self.take_strokes(marker.id) {
-            if stroke.by != *marker.by {
-                self.put_stroke(stroke);
-            }
-        }
-        WITHDRAWN_TEXT.clone_into(&mut marker.text);
-        marker.edited_at = Some(context.at);
-        // Otherwise guests could tell that it has internal replies.
-        *marker.is_shared &= self.has_shared_replies(marker.id);
-        self.put_marker(context, marker);
     }
 
     pub(super) fn check_number_of_markers(

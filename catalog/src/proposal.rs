@@ -54,7 +54,7 @@ impl Catalog {
                             .to_owned(),
                     });
                 }
-                let videos = plan.videos.into_iter().collect();
+                let videos = self.with_card_files(plan.videos).into_iter().collect();
                 let moved = PeopleCommand::MoveVideos(MoveVideos { videos, to });
                 vec![Command::People(Only(moved))]
             }

@@ -14,7 +14,7 @@ use super::by::{By, Who, Writer};
 use super::card::{AddFile, CardCommand, Slot};
 use super::command::Command;
 use super::outcome::Rejection;
-use super::people::{Act, Rights};
+use super::people::{Act, PeopleCommand, Rights};
 use super::review::ReviewCommand;
 use super::review::share::{ChangeShare, ShareCommand};
 
@@ -33,6 +33,17 @@ impl Catalog {
                     self.card(*card).is_some() && self.files_of_card(*card).next().is_none();
                 let library = is_empty.then_some(ProjectId::LIBRARY);
                 self.require(&rights(), Act::Edit, library)
+            }
+            Command::People(Only(PeopleCommand::RemoveProject { project })) => {
+                // Card files count too: without their project they would lose its lock and its seal.
+                if self.videos().any(|file| *file.project == *project) {
+                    return Err(Rejection::WrongState {
+                        what: "the project".to_owned(),
+                        state: "not empty; move or delete its videos and forget its cards first"
+                            .to_owned(),
+                    });
+                }
+                Ok(())
             }
             Command::Review(command) => self.check_review(by, command),
             Command::Share(Only(ShareCommand::Change(change))) => {

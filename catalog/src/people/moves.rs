@@ -89,7 +89,7 @@ impl Catalog {
         )?;
         let keeps_context = self.level() >= Level::THIRD;
         let moving = if keeps_context {
-            self.with_versions(&videos, to)
+            self.with_card_files(self.with_versions(&videos, to))
         } else {
             let is_elsewhere = |id: &VideoId| self.video(*id).is_some_and(|one| *one.project != to);
             videos.into_iter().filter(is_elsewhere).collect()
@@ -140,6 +140,23 @@ impl Catalog {
         stacks.collect()
     }
 
+    /// Adds the camera proxies and sidecar files of the videos, which would reveal them in the old project.
+    pub(crate) fn with_card_files(&self, mut videos: BTreeSet<VideoId>) -> BTreeSet<VideoId> {
+        let mut files = Vec::new();
+        for video in videos.iter().filter_map(|id| self.video(*id)) {
+            for slot in &video.slots {
+                let on_card = self.files_of_card(slot.card).filter(|(path, file)| {
+                    let is_own = *video.shown_from == Some(file.id)
+                        || (file.slots.len() == 1 && is_named_after(path, &slot.path));
+                    file.is_kept && file.project == video.project && is_own
+                });
+                files.extend(on_card.map(|(_, file)| file.id));
+            }
+        }
+        videos.extend(files);
+        videos
+    }
+
     /// Records the lock and the bins that `video` leaves. Returns the bins that it rejoins in `to`.
     fn remember_move(&mut self, context: &Context, video: &Video, to: ProjectId) -> Vec<BinId> {
         let locked_until = self.locked_until(video).filter(|until| context.at < *until);
@@ -164,4 +181,14 @@ impl Catalog {
         }
         rejoined
     }
+}
+
+/// Whether a file belongs to a recording by its name, as `C0001M01.XML` does to `C0001.MP4`.
+fn is_named_after(path: &str, recording: &str) -> bool {
+    let [name, recording] = [path, recording].map(|path| path.rsplit('/').next().unwrap_or(path));
+    let stem = recording
+        .rsplit_once('.')
+        .map_or(recording, |(stem, _)| stem);
+    let rest = name.strip_prefix(stem).filter(|_| !stem.is_empty());
+    rest.is_some_and(|rest| !rest.starts_with(|next: char| next.is_ascii_digit()))
 }

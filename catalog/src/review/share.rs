@@ -461,6 +461,32 @@ impl Catalog {
         tables.visits.retain(|(share, _), _| *share != id);
     }
 
+    /// Makes the links to the newest version of a video follow its stack when the video is purged.
+    pub(crate) fn hand_over_links(&mut self, video: VideoId) {
+        let mut others = self.versions_with_trashed(video).into_iter();
+        let Some(heir) = others.rfind(|other| *other != video) else {
+            return;
+        };
+        let ids = self
+            .reviews
+            .shares
+            .by_video
+            .get(&video)
+            .cloned()
+            .unwrap_or_default();
+        for id in ids {
+            let Some(mut share) = self.share(id).cloned() else {
+                continue;
+            };
+            for item in &mut share.items {
+                if *item == ShareItem::NewestOf(video) {
+                    *item = ShareItem::NewestOf(heir);
+                }
+            }
+            self.reviews.shares.put(share);
+        }
+    }
+
     /// Removes the links of a project that is removed.
     pub(crate) fn forget_shares_of(&mut self, project: ProjectId) {
         let of_project = self.shares().filter(|share| share.project == project);

@@ -88,7 +88,13 @@ impl Catalog {
         if let Some(project) = project.filter(|project| is_locked(project.locked_until)) {
             return Err(Rejection::WrongState {
                 what: format!("project {:?}", project.name),
-                state: "locked, so that no original of it can be deleted for good".to_owned(),
+                state: match project
+                    .locked_until
+                    .filter(|_| self.level() >= Level::THIRD)
+                {
+                    Some(until) => format!("locked against permanent deletion until {until}"),
+                    None => "locked, so that no original of it can be deleted for good".to_owned(),
+                },
             });
         }
         match self.locked_until(video).filter(|until| at < *until) {
@@ -115,6 +121,9 @@ impl Catalog {
             self.remove_clip(context, clip);
         }
         self.remove_proxies_of_video(context, id);
+        if self.level() >= Level::THIRD {
+            self.hand_over_links(id);
+        }
         self.forget_version(id);
         self.forget_verdicts(id);
         self.forget_awaited(id);

@@ -12,7 +12,7 @@ use crate::Catalog;
 use crate::by::Who;
 use crate::context::Context;
 use crate::limits::count;
-use crate::marker::{Comment, Marker, TEXTS_PER_VIDEO_MAX_BYTES};
+use crate::marker::{Comment, Marker, TEXTS_PER_VIDEO_MAX_BYTES, WITHDRAWN_TEXT};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::review::stroke::Stroke;
 
@@ -84,27 +84,69 @@ impl Catalog {
         context: &mut Context,
         marker: Marker,
     ) -> Result<(), Rejection> {
+        let id = marker.id;
+        let replies = self.comments_of_marker(id).cloned().collect();
+        let drawings = self.strokes(id).cloned().collect();
+        self.put_thread(context, marker, replies, drawings)?;
+        self.remove_marker(context, id);
+        Ok(())
+    }
+
+    /// Moves the text and the drawings of a comment's author to the trash, and keeps the thread.
+    pub(crate) fn withdraw(
+        &mut self,
+        context: &mut Context,
+        mut marker: Marker,
+    ) -> Result<(), Rejection> {
+        let (own, others): (Vec<_>, Vec<_>) = self
+            .strokes(marker.id)
+            .cloned()
+            .partition(|one| one.by == *marker.by);
+        self.put_thread(context, marker.clone(), Vec::new(), own)?;
+        self.take_strokes(marker.id);
+        for drawing in others {
+            self.put_stroke(drawing);
+        }
+        WITHDRAWN_TEXT.clone_into(&mut marker.text);
+        marker.edited_at = Some(context.at);
+        // Otherwise guests could tell that it has internal replies.
+        *marker.is_shared &= self.has_shared_replies(marker.id);
+        self.put_marker(context, marker);
+        Ok(())
+    }
+
+    fn put_thread(
+        &mut self,
+        context: &mut Context,
+        mut marker: Marker,
+        replies: Vec<Comment>,
+        mut drawings: Vec<Stroke>,
+    ) -> Result<(), Rejection> {
         let (video, id) = (marker.video, marker.id);
+        if let Some(withdrawn) = self
+            .trashed_thread(video, id)
+            .filter(|_| marker.text == WITHDRAWN_TEXT)
+        {
+            marker = withdrawn.marker.clone();
+            drawings.extend(withdrawn.drawings.iter().cloned());
+        }
+        if marker.text.is_empty() && replies.is_empty() && drawings.is_empty() {
+            return Ok(());
+        }
         let thread = TrashedThread {
-            replies: self.comments_of_marker(id).cloned().collect(),
-            drawings: self.strokes(id).cloned().collect(),
+            marker,
+            replies,
+            drawings,
             deleted_at: context.at,
             deleted_by: context.by.map(|by| by.who),
             kept_until: context.at + self.settings.trash_kept_for.unwrap_or(KEPT_FOR),
-            marker,
         };
-        let is_empty = thread.marker.text.is_empty()
-            && thread.replies.is_empty()
-            && thread.drawings.is_empty();
-        if !is_empty {
-            // All have one lock, so only the first can be refused.
-            for oldest in self.pushed_out_by(&thread) {
-                self.purge(context, None, Item::Thread(video, oldest))?;
-            }
-            self.trashed_threads.insert((video, id), Arc::new(thread));
-            context.wake(Effect::TrashChanged);
+        // All have one lock, so only the first can be refused.
+        for oldest in self.pushed_out_by(&thread) {
+            self.purge(context, None, Item::Thread(video, oldest))?;
         }
-        self.remove_marker(context, id);
+        self.trashed_threads.insert((video, id), Arc::new(thread));
+        context.wake(Effect::TrashChanged);
         Ok(())
     }
 
@@ -135,11 +177,16 @@ impl Catalog {
             });
         }
         let mut replies = thread.replies.iter();
-        if self.marker(id).is_some() || replies.any(|reply| self.comment(reply.id).is_some()) {
+        let live = self.marker(id);
+        if live.is_some_and(|live| live.text != WITHDRAWN_TEXT)
+            || replies.any(|reply| self.comment(reply.id).is_some())
+        {
             let what = format!("comment {id}");
             return Err(Rejection::Exists { what });
         }
-        self.check_number_of_markers(context, video)?;
+        if live.is_none() {
+            self.check_number_of_markers(context, video)?;
+        }
         let texts = thread.replies.iter().map(|reply| reply.text.as_str());
         let texts: String = texts.chain([thread.marker.text.as_str()]).collect();
         self.check_room(context, video, &texts)?;

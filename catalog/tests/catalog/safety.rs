@@ -269,6 +269,17 @@ fn a_guest_who_deletes_a_comment_leaves_the_replies_of_the_team() {
             (WITHDRAWN_TEXT, false)
         );
         assert!(studio.catalog.comment(comment_id(1)).is_some());
+        if studio.catalog.level() == Level::THIRD {
+            studio.by(MANAGER, delete_comment()).unwrap();
+            studio
+                .by(
+                    MANAGER,
+                    trash(TrashCommand::RestoreThread(Only((video, marker_id(1))))),
+                )
+                .unwrap();
+            assert_eq!(studio.catalog.marker(marker_id(1)).unwrap().text, "n1x");
+            assert!(studio.catalog.comment(comment_id(1)).is_some());
+        }
     }
 }
 
@@ -505,6 +516,44 @@ fn drawings_are_limited_per_video_and_a_refused_one_takes_its_comment_along() {
         assert!(matches!(add(99, 1), Err(Rejection::Limit { .. })));
         assert_eq!(studio.catalog.markers().count() as u64, fit);
     }
+}
+
+#[test]
+fn a_project_with_only_card_files_is_not_empty() {
+    for mut studio in at_both_levels() {
+        studio.upload(LOCKED, Some("A001.braw"));
+        let remove = people(PeopleCommand::RemoveProject {
+            project: project(LOCKED),
+        });
+        assert!(studio.by(MANAGER, remove).is_err());
+    }
+}
+
+#[test]
+fn sidecar_files_move_with_their_video() {
+    for mut studio in at_both_levels() {
+        let [video, own, other] =
+            ["C01.mov", "C01M01.xml", "C010.xml"].map(|path| studio.upload(OPEN, Some(path)));
+        studio.by(MANAGER, move_to(video, SEALED)).unwrap();
+        let projects = [own, other].map(|id| *studio.catalog.video(id).unwrap().project);
+        assert_eq!(projects, [project(SEALED), project(OPEN)]);
+    }
+}
+
+#[test]
+fn a_link_to_the_newest_version_outlives_the_version_that_it_was_created_for() {
+    let mut studio = studio();
+    let [onto, video] = [(); 2].map(|()| studio.upload(OPEN, None));
+    studio.guest(onto);
+    let add = AddVersion {
+        video,
+        onto,
+        stack: StackId::derived(at_ms(0), 1, 1),
+    };
+    studio.must(None, Command::Review(ReviewCommand::AddVersion(Only(add))));
+    studio.must(None, Command::DeleteVideo { video: onto });
+    let link = studio.catalog.shares().next().unwrap();
+    assert_eq!(studio.catalog.shared(link), [(video, None)]);
 }
 
 #[test]

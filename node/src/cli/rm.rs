@@ -29,6 +29,13 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             match client.delete(&format!("/trash/{}", video.id)).await {
                 // Unfinished uploads, and all videos below level 2, do not go into the trash.
                 Err(error) if error.kind() == Kind::NotFound => {}
+                Err(error) if error.kind() == Kind::Refused => {
+                    // A refused command changes nothing, so the video must not stay in the trash.
+                    client
+                        .post(&format!("/videos/{}/restore", video.id))
+                        .await?;
+                    return Err(error);
+                }
                 purged => purged?,
             }
         }

@@ -88,8 +88,20 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         }
         Action::Comments { restore } => comments(shared, &client, restore).await?,
         Action::Empty => {
+            // A locked project must not keep the others' files in the trash.
+            let mut refused = Vec::new();
             for one in &trash.items {
-                remove(shared, &client, one).await?;
+                match remove(shared, &client, one).await {
+                    Err(error) if error.kind() == Kind::Refused => {
+                        refused.push((&one.filename, error));
+                    }
+                    removed => removed?,
+                }
+            }
+            let names: Vec<&str> = refused.iter().map(|(name, _)| name.as_str()).collect();
+            let hint = format!("still in the trash: {}", names.join(", "));
+            if let Some((_, error)) = refused.into_iter().next() {
+                return Err(error.hint(hint));
             }
         }
     }
@@ -195,7 +207,7 @@ pub(crate) async fn trail(shared: &Shared, args: TrailArgs) -> Result<(), Error>
         }
     }
     if entries.is_empty() && !shared.json {
-        println!("Nothing was changed since people sign in.");
+        println!("There are no entries that you can see. Managers see those of their projects.");
     }
     Ok(())
 }

@@ -22,6 +22,7 @@ use protocol::time::Timestamp;
 pub(super) enum Broken {
     OriginalLostWithoutPurge,
     LockedOriginalPurged,
+    OriginalWithoutProject,
     ThreadLostWithoutPurge,
     ReplyOfAnotherDeleted,
     TextOfAnotherEdited,
@@ -73,6 +74,11 @@ impl Step<'_> {
                 unless(!self.is_locked(video.id), Broken::LockedOriginalPurged);
             }
         }
+        let mut originals = self.after.originals_after(None);
+        unless(
+            originals.all(|one| self.after.project(*one.project).is_some()),
+            Broken::OriginalWithoutProject,
+        );
         unless(self.keeps_threads(), Broken::ThreadLostWithoutPurge);
         unless(self.keeps_replies(), Broken::ReplyOfAnotherDeleted);
         unless(self.keeps_texts(), Broken::TextOfAnotherEdited);
@@ -199,7 +205,12 @@ impl Step<'_> {
                 .is_some_and(|new| new.text != old.text)
         });
         let mut authors = markers.map(|one| *one.by).chain(replies.map(|one| *one.by));
-        authors.all(|by| matches!(by, None | Some(Writer::Token(_))) || self.is_author(by))
+        let restores = matches!(
+            self.command,
+            Command::Trash(Only(TrashCommand::RestoreThread(_)))
+        );
+        restores
+            || authors.all(|by| matches!(by, None | Some(Writer::Token(_))) || self.is_author(by))
     }
 
     fn keeps_stacks(&self) -> bool {
