@@ -196,11 +196,18 @@ export class Round {
         ["clip", name, "--in", "5", "--out", "20", "--name", "a part"],
         ["export", name, "--format", "edl"],
         ["apply", config],
-        ["backup", join(folder, "older.backup")],
         ["origin", "check", "--config", config],
         ["rm", name],
       ]) {
         await command(...words);
+      }
+      // The CLI verifies a backup by reading it, which it can't do once the format level has been raised.
+      this.olderLevel ??= level;
+      const backup = command("backup", join(folder, "older.backup"));
+      if (level === this.olderLevel) await backup;
+      else {
+        const message = await backup.then(() => "it succeeded", String);
+        if (!/the record (has version|is of level) \d/.test(message)) throw new Error(`the older backup: ${message}`);
       }
       // Commands that the first release does not have.
       const later = [
