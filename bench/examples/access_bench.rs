@@ -10,23 +10,23 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use anyhow::Context as _;
 use axum::Router;
 use catalog::Command;
-use catalog::access::{AccessCommand, CreateApiToken, Scope};
-use catalog::by::Caller;
+use catalog::access::api_token::{AccessCommand, CreateApiToken, Scope};
+use catalog::access::caller::Caller;
+use catalog::access::users::{CreatePerson, CreateProject, PeopleCommand};
 use catalog::command::CompleteUpload;
-use catalog::people::{CreatePerson, CreateProject, PeopleCommand};
 use catalog::upload::OpenUpload;
 use coordinator::raft::Handle;
 use http_body_util::{BodyExt as _, Empty};
 use hyper::Request;
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
-use node::edge::Edge;
-use node::http::{Api, Live, router};
-use node::origin::Origin;
-use protocol::access::Secret;
+use node_api::{Api, Live, router};
+use node_core::edge::Edge;
+use node_core::origin::Origin;
+use protocol::api_token::Secret;
+use protocol::cluster::format_level::{Only, Since};
 use protocol::id::{BlobHash, NodeId, PersonId, ProjectId, UploadId, VideoId};
-use protocol::level::{Only, Since};
-use protocol::people::AccessLevel;
+use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 use tokio::net::{TcpListener, TcpStream};
 
@@ -135,7 +135,7 @@ async fn main() -> anyhow::Result<()> {
         began.elapsed()
     );
 
-    let blobs = node::blob::Store::open(data.path().join("blobs"))?;
+    let blobs = node_core::blob::Store::open(data.path().join("blobs"))?;
     let edge = Edge::in_memory(Origin::in_memory(), 1 << 20);
     let api = Api::new(
         catalog,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use catalog::Command;
-use catalog::by::Caller;
+use catalog::access::caller::Caller;
 use coordinator::raft::{Handle, NoPeers, Options, open};
 use protocol::id::{NodeId, VideoId};
 use protocol::time::Timestamp;

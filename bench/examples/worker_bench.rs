@@ -9,9 +9,9 @@ use std::time::Instant;
 
 use anyhow::{Context as _, bail};
 use media::verify;
-use protocol::level::Since;
+use protocol::cluster::format_level::Since;
+use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution};
-use protocol::probe::Probe;
 use protocol::worker::{Encoder, LadderTask, Output, Request, StillsTask, Task};
 
 /// The longest time between two key pictures of the small rung.
@@ -93,7 +93,7 @@ fn task(what: &str, probe: &Probe) -> Task {
         gop_frames,
         segment_frames: in_ms(SEGMENT_MS),
         threads: 2,
-        cells: (what == "cells").then(|| worker::sprites::pipeline::plan(probe)),
+        cells: (what == "cells").then(|| worker::thumbnails::sprites::pipeline::plan(probe)),
         encoder: Encoder::X264,
         device: None,
         by_index: false,

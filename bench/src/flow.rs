@@ -10,8 +10,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use bytes::Bytes;
-use node::auth::authority::{self, Identity};
-use protocol::version;
+use node_base::authority::{self, Identity};
+use protocol::cluster::alpn;
 use serde_json::json;
 use socket2::{Domain, Socket, Type};
 
@@ -100,7 +100,7 @@ fn send_tcp(control: &str, length: Duration) -> anyhow::Result<()> {
 
 async fn receive_quic(length: Duration, keys: &Path) -> anyhow::Result<u64> {
     let identity = Identity::open(keys)?;
-    let tls = identity.server_config(version::UPLOAD.names())?;
+    let tls = identity.server_config(alpn::UPLOAD.names())?;
     let address = SocketAddr::new(far().parse()?, QUIC_PORT);
     let endpoint = transport::bind(address, tls, identity.reset_secret())?;
     ready();
@@ -128,10 +128,10 @@ async fn receive_quic(length: Duration, keys: &Path) -> anyhow::Result<u64> {
 
 async fn send_quic(length: Duration, keys: &Path) -> anyhow::Result<()> {
     let identity = Identity::open(keys)?;
-    let tls = authority::client_config(identity.authority_pem(), version::UPLOAD.names())?;
+    let tls = authority::client_config(identity.authority_pem(), alpn::UPLOAD.names())?;
     let address = SocketAddr::new(far().parse()?, QUIC_PORT);
     let endpoint = transport::bind_client(address, tls)?;
-    let connection = endpoint.connect(address, version::SERVER_NAME)?.await?;
+    let connection = endpoint.connect(address, alpn::SERVER_NAME)?.await?;
     let chunk = Bytes::from(vec![7; CHUNK_BYTES]);
     let number = Arc::new(AtomicI32::new(0));
     for _ in 0..STREAMS {

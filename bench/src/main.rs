@@ -83,7 +83,7 @@ fn main() -> anyhow::Result<()> {
         ["__send", kind, seconds, keys] => flow::send(kind, seconds.parse()?, Path::new(keys)),
         ["loopback", program] => {
             let keys = tempfile::tempdir()?;
-            node::auth::authority::Identity::open(keys.path())?;
+            node_base::authority::Identity::open(keys.path())?;
             loopback::measure(&Path::new(program).canonicalize()?, keys.path())
         }
         [] => table(""),
@@ -94,7 +94,7 @@ fn main() -> anyhow::Result<()> {
 
 fn table(wanted: &str) -> anyhow::Result<()> {
     let keys = tempfile::tempdir()?;
-    node::auth::authority::Identity::open(keys.path())?;
+    node_base::authority::Identity::open(keys.path())?;
     println!(
         "{:34} {:>8} {:>9} {:>8}   (Mbit/s in {SECONDS} s)   queue loss  packets lost",
         "link of 200 Mbit/s", "Reelmesh", "TCP cubic", "TCP bbr"

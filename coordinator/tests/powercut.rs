@@ -15,8 +15,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, bail, ensure};
-use catalog::by::Caller;
-use catalog::node::{Node, Role};
+use catalog::access::caller::Caller;
+use catalog::cluster::node::{Node, Role};
 use coordinator::raft::{
     Batch, Durability, Error, NoPeers, OpenError, Options, open, open_storage, types,
 };
@@ -515,7 +515,7 @@ fn announce(id: u64) -> catalog::Command {
             announced_at: Timestamp::default(),
             address: String::new(),
             removed_at: None,
-            no_replica: protocol::level::Since(false),
+            no_replica: protocol::cluster::format_level::Since(false),
         }),
     }
 }

@@ -1,12 +1,9 @@
 //! Tests of the reference configuration, which must equal the defaults, and of a cluster started
 //! from a file.
 
-#[path = "common/cluster.rs"]
-mod cluster;
-
 use std::path::Path;
 
-use node::config::Config;
+use node_base::config::Config;
 
 #[test]
 fn the_reference_file_equals_the_defaults() {

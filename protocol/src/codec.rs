@@ -9,7 +9,7 @@ use bincode::config::{Configuration, Limit, LittleEndian, Varint};
 use bincode::error::DecodeError;
 use bincode::{Decode, Encode};
 
-use crate::level::{Level, Scope, within};
+use crate::cluster::format_level::{Level, Scope, within};
 
 /// Maximum size of an encoded record in bytes, version byte included.
 pub const RECORD_MAX: usize = 1 << 20;

@@ -5,8 +5,8 @@
 
 use bincode::{Decode, Encode};
 
+use crate::cluster::format_level::Level;
 use crate::codec;
-use crate::level::Level;
 
 /// Size of the length prefix in bytes.
 pub const HEADER: usize = 4;

@@ -6,16 +6,19 @@
 use bincode::{Decode, Encode};
 use proptest::prelude::*;
 
-use crate::access::Secret;
+use crate::api_token::Secret;
+use crate::cluster::format_level::Since;
+use crate::cluster::{join, node_status, raft};
 use crate::id::{BlobHash, NodeId, UploadId, VideoId};
-use crate::level::Since;
 use crate::media::FrameRate;
+use crate::media::manifest;
+use crate::media::timecode::Timecode;
 use crate::time::Timestamp;
-use crate::timecode::Timecode;
+use crate::upload::spool;
 use crate::upload::{
     Answer, ChunkHash, ChunkMap, FileKey, Finish, Layout, Opened, Put, Refused, Request,
 };
-use crate::{blob, code, codec, frame, join, manifest, raft, spool, upload, vitals};
+use crate::{blob, codec, error_code, frame, upload};
 
 /// A modification of an encoded record at a byte offset.
 #[derive(Debug, Clone)]
@@ -121,7 +124,7 @@ fn samples() -> Vec<Vec<u8>> {
             copies: 1,
         })),
         record(&Answer::Refused(Refused {
-            code: code::ErrorCode::NoSpace,
+            code: error_code::ErrorCode::NoSpace,
             message: "There is no room. Ünïcode.".to_owned(),
         })),
         record(&Secret::from_bytes([7; 32])),
@@ -135,7 +138,7 @@ fn samples() -> Vec<Vec<u8>> {
             levels: Since::default(),
         }),
         record(&join::Answer::Refused("no".to_owned())),
-        record(&vitals::Vitals {
+        record(&node_status::Vitals {
             node: NodeId(1),
             at: Timestamp::from_millis(1),
             cpu_permille: 500,
@@ -167,7 +170,7 @@ proptest! {
         check_round_trip::<join::Token>(&bytes);
         check_round_trip::<blob::ReadRange>(&bytes);
         check_round_trip::<raft::Request>(&bytes);
-        check_round_trip::<vitals::Vitals>(&bytes);
+        check_round_trip::<node_status::Vitals>(&bytes);
     }
 
     #[test]

@@ -14,38 +14,28 @@ pub mod id;
 pub mod name;
 pub mod time;
 
-pub mod isobmff;
 pub mod media;
-pub mod probe;
-pub mod timecode;
 
-pub mod card;
-pub mod clip;
 pub mod marker;
-pub mod people;
 pub mod preset;
-pub mod share;
+pub mod review_link;
+pub mod role;
+pub mod subclip;
 pub mod webhook;
 
 pub mod failure;
 pub mod job;
-pub mod manifest;
-pub mod vitals;
 pub mod worker;
 
-pub mod access;
+pub mod api_token;
 pub mod blob;
 pub mod chunk_hashes;
-pub mod code;
 pub mod codec;
+pub mod error_code;
 pub mod frame;
-pub mod join;
-pub mod level;
-pub mod raft;
-pub mod spool;
 pub mod upload;
-pub mod version;
 
+pub mod cluster;
 pub mod http;
 
 #[cfg(test)]

@@ -17,13 +17,13 @@ use std::ops::Range;
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-use crate::clip::Mode;
 use crate::codec;
 use crate::failure::Failure;
 use crate::job::Progress;
+use crate::media::probe::Probe;
 use crate::media::{FrameRange, Rendition, Resolution};
 use crate::preset::{Lut, Preset};
-use crate::probe::Probe;
+use crate::subclip::Mode;
 
 /// Maximum size of a record that a blocking pipe takes: a task with the largest LUT.
 const PIPE_MAX: usize = 4 << 20;
@@ -445,7 +445,7 @@ fn size_up_to(header: [u8; 4], max: usize) -> Result<usize, Error> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::level::Since;
+    use crate::cluster::format_level::Since;
     use crate::preset::LUT_SIZE_MAX;
 
     #[test]

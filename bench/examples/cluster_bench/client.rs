@@ -9,15 +9,15 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
 use bincode::Decode;
-use catalog::session::{RequestId, SessionId};
+use catalog::request_dedup::{RequestId, SessionId};
 use catalog::{Rejection, Reply, Request};
 use coordinator::raft::{Network, Peer, gather};
-use node::auth::authority::Identity;
-use node::raft_net;
+use node_base::authority::Identity;
+use node_core::cluster;
+use protocol::cluster::alpn::RAFT;
+use protocol::cluster::raft::{Answer, Kind};
 use protocol::codec;
 use protocol::id::NodeId;
-use protocol::raft::{Answer, Kind};
-use protocol::version::RAFT;
 use tokio::sync::{mpsc, oneshot};
 use transport::{Pool, Threads, endpoint};
 
@@ -43,7 +43,7 @@ type Wish = (Request, oneshot::Sender<()>);
 
 /// Takes what is asked to the leader, one question at a time.
 struct Way {
-    network: raft_net::Client,
+    network: cluster::Client,
     leader: Peer,
 }
 
@@ -66,7 +66,7 @@ impl Way {
     async fn ask(&self, requests: &[Request]) -> anyhow::Result<()> {
         let commands = requests.iter().map(codec::encode);
         let commands: Vec<Vec<u8>> = commands.collect::<Result<_, _>>()?;
-        let question = protocol::raft::Request {
+        let question = protocol::cluster::raft::Request {
             kind: Kind::Propose,
             body: codec::encode(&commands)?,
         };
@@ -90,7 +90,7 @@ pub(crate) async fn run(dir: &Path, leader: &str) -> anyhow::Result<()> {
     let secret = identity.reset_secret();
     let endpoint = endpoint::bind_on(&threads, "127.0.0.1:0".parse()?, tls, secret)?;
     let pool = Pool::new(endpoint, identity.peer_config(RAFT.names())?)?;
-    let (network, _trouble) = raft_net::Client::new(pool, identity.cluster());
+    let (network, _trouble) = cluster::Client::new(pool, identity.cluster());
     let way = Way {
         network,
         leader: Peer {
@@ -154,7 +154,7 @@ async fn load(
                     answered_below: number,
                 };
                 let request = Request {
-                    by: protocol::level::Since(None),
+                    by: protocol::cluster::format_level::Since(None),
                     id: Some(id),
                     once: None,
                     command: story::change(client, number),

@@ -11,11 +11,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
 use coordinator::raft::{self, Change, Handle};
-use node::auth::authority::{self, Identity};
-use node::raft_net;
+use node_base::authority::{self, Identity};
+use node_core::cluster;
+use protocol::cluster::alpn::RAFT;
+use protocol::cluster::join::Admission;
 use protocol::id::NodeId;
-use protocol::join::Admission;
-use protocol::version::RAFT;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use transport::{Pool, Router, Threads, endpoint};
@@ -36,7 +36,7 @@ pub(crate) fn prepare(dir: &Path) -> anyhow::Result<()> {
             certificate_pem: founder.certify(NodeId(node), &public_key)?,
             authority_pem: founder.authority_pem().to_owned(),
             authority_key_pem: None,
-            level: protocol::level::Since::default(),
+            level: protocol::cluster::format_level::Since::default(),
         };
         Identity::keep(&tls, &admission)?;
     }
@@ -55,7 +55,7 @@ pub(crate) async fn run(dir: &Path) -> anyhow::Result<()> {
     let threads = Threads::start()?;
     let endpoint = endpoint::bind_on(&threads, address.parse()?, tls, identity.reset_secret())?;
     let pool = Pool::new(endpoint.clone(), identity.peer_config(RAFT.names())?)?;
-    let (client, _trouble) = raft_net::Client::new(pool, identity.cluster());
+    let (client, _trouble) = cluster::Client::new(pool, identity.cluster());
     let options = raft::Options {
         cluster: Some(identity.cluster()),
         address,
@@ -64,12 +64,11 @@ pub(crate) async fn run(dir: &Path) -> anyhow::Result<()> {
         ..raft::Options::new(dir, identity.node(), Arc::new(story::now))
     };
     let (catalog, service) = raft::open(options, client).await?;
-    let peers = raft_net::Peers {
+    let peers = cluster::Peers {
         cluster: identity.cluster(),
         catalog: catalog.clone(),
     };
-    let router =
-        Router::default().route(RAFT.names(), Arc::new(raft_net::Server::new(peers)), 1000);
+    let router = Router::default().route(RAFT.names(), Arc::new(cluster::Server::new(peers)), 1000);
     let stop = CancellationToken::new();
     tokio::spawn(router.run(endpoint, stop.clone()));
     tokio::spawn(service.run(stop));

@@ -1,22 +1,22 @@
 //! What is written and read: notes on a video, each of 256 bytes, each client his own.
 
-use catalog::by::Caller;
+use catalog::access::caller::Caller;
 use catalog::command::{AssignJob, CompleteUpload, FinishJob};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::Context;
 use catalog::Command;
+use catalog::cluster::node::{Node, Role};
 use catalog::command::JobResult;
-use catalog::marker::{ChangeMarker, CreateMarker};
-use catalog::node::{Node, Role};
 use catalog::review::ReviewCommand;
+use catalog::review::comment::{ChangeMarker, CreateMarker};
 use catalog::upload::OpenUpload;
 use coordinator::raft::Handle;
+use protocol::cluster::format_level::Since;
 use protocol::id::{BlobHash, MarkerId, NodeId, UploadId, VideoId};
-use protocol::level::Since;
 use protocol::marker::Colour;
+use protocol::media::probe::{Probe, VideoTrack, Web};
 use protocol::media::{FrameRange, FrameRate, Resolution};
-use protocol::probe::{Probe, VideoTrack, Web};
 use protocol::time::{Span, Timestamp};
 
 /// Clients at most.
@@ -151,14 +151,14 @@ fn probe() -> anyhow::Result<Probe> {
             chroma: "4:2:0".to_owned(),
             field_order: "progressive".to_owned(),
             colorimetry: "bt709".to_owned(),
-            colour: protocol::probe::Colour::default(),
+            colour: protocol::media::probe::Colour::default(),
             hdr: false,
             random_access: true,
         },
         audio: Vec::new(),
         timecode: None,
         reel: None,
-        found: protocol::probe::Found::default(),
+        found: protocol::media::probe::Found::default(),
         remarks: Vec::new(),
         subtitles: Vec::new(),
     })

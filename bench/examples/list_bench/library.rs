@@ -3,17 +3,17 @@
 use std::collections::BTreeSet;
 
 use catalog::command::UnitTotals;
-use catalog::generation::{Generation, Stage, UnitState};
-use catalog::labels::Labels;
+use catalog::library::tags::Labels;
+use catalog::library::video::{Status, Video};
+use catalog::render::generation::{Generation, Stage, UnitState};
 use catalog::snapshot::Record;
 use catalog::sorted_set::SortedSet;
-use catalog::video::{Status, Video};
+use protocol::cluster::format_level::Since;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, GenerationId, NodeId, VideoId};
 use protocol::job::Unit;
-use protocol::level::Since;
+use protocol::media::probe::{AudioTrack, Probe, VideoTrack};
 use protocol::media::{FrameRange, FrameRate, Rendition, Resolution};
-use protocol::probe::{AudioTrack, Probe, VideoTrack};
 use protocol::time::Timestamp;
 
 /// So many films of a minute, with what rendering them has left.
@@ -193,7 +193,7 @@ fn probe() -> Probe {
     };
     Probe {
         container: "mov".to_owned(),
-        web: protocol::probe::Web::default(),
+        web: protocol::media::probe::Web::default(),
         video: VideoTrack {
             codec: "prores".to_owned(),
             coded: size,
@@ -208,7 +208,7 @@ fn probe() -> Probe {
             chroma: "4:2:2".to_owned(),
             field_order: "progressive".to_owned(),
             colorimetry: "bt709".to_owned(),
-            colour: protocol::probe::Colour::default(),
+            colour: protocol::media::probe::Colour::default(),
             hdr: false,
             random_access: true,
         },
@@ -224,7 +224,7 @@ fn probe() -> Probe {
         }],
         timecode: None,
         reel: None,
-        found: protocol::probe::Found::default(),
+        found: protocol::media::probe::Found::default(),
         remarks: Vec::new(),
         subtitles: Vec::new(),
     }

@@ -18,8 +18,8 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use catalog::Catalog;
-use catalog::query::{VideoCursor, VideoOrder, VideoQuery};
-use catalog::video::Status;
+use catalog::library::query::{VideoCursor, VideoOrder, VideoQuery};
+use catalog::library::video::Status;
 use coordinator::raft::{Backup, Handle, Options};
 use protocol::id::NodeId;
 use protocol::media::FrameRate;
@@ -82,7 +82,11 @@ fn write_data_folder(folder: &Path, videos: u64) -> anyhow::Result<()> {
     let node = NodeId(1);
     let mut backup = Backup::of(&Handle::in_memory(node));
     backup.catalog = Catalog::from_records(library::records(videos, reel));
-    Ok(backup.found(&Options::new(folder, node, Arc::new(node::runtime::now)))?)
+    Ok(backup.found(&Options::new(
+        folder,
+        node,
+        Arc::new(node_base::runtime::now),
+    ))?)
 }
 
 fn load(videos: u64, name: fn(u64) -> String) -> Catalog {

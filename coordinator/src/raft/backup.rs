@@ -18,7 +18,7 @@ use tokio::task::spawn_blocking;
 use catalog::Catalog;
 
 use super::error::OpenError;
-use super::snapshots::{self, Snapshots};
+use super::storage::snapshots::{self, Snapshots};
 use super::types::{LeaderId, LogId, Membership, SnapshotMeta, StoredMembership};
 use super::{Handle, Options, open_storage};
 

@@ -13,8 +13,8 @@ use openraft::async_runtime::watch::WatchReceiver;
 use openraft::error::{ClientWriteError, Fatal, ForwardReason, ForwardToLeader, RaftError};
 use openraft::type_config::TypeConfigExt;
 use openraft::{BasicNode, Instant as _, RaftState};
+use protocol::cluster::raft::Kind;
 use protocol::id::NodeId;
-use protocol::raft::Kind;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, timeout};
 
@@ -22,13 +22,14 @@ use catalog::{Catalog, Rejection, Reply};
 
 use super::clock::Clocks;
 use super::error::Error;
-use super::machine::Replica;
 use super::membership;
+use super::network::wire;
+use super::network::wire::Failed;
 use super::network::{CallError, Network, Peer, ask};
-use super::record::{COMMAND_OVERHEAD, COMMANDS_MAX};
+use super::state_machine::Replica;
+use super::storage::record::{COMMAND_OVERHEAD, COMMANDS_MAX};
 use super::types::{Batch, Commands, Raft, TypeConfig};
-use super::wire::Failed;
-use super::{COMMIT_WITHIN, Pace, wire};
+use super::{COMMIT_WITHIN, Pace};
 
 /// Most commands in one entry: an entry is applied as a whole, and blocks readers meanwhile.
 const ENTRY_MAX_COMMANDS: usize = 512;

@@ -19,7 +19,7 @@ use super::Clock;
 const TOLERANCE: Span = Span::from_secs(30);
 
 /// The clocks of the cluster as known to this node.
-pub(super) struct Clocks {
+pub(crate) struct Clocks {
     me: NodeId,
     own: Clock,
     began: Instant,

@@ -9,35 +9,35 @@ use std::time::Duration;
 use bincode::Encode;
 use futures::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver;
+use protocol::cluster::format_level::{Level, Levels, Only, Since};
+use protocol::cluster::raft::Kind;
 use protocol::codec;
 use protocol::id::{ClusterId, NodeId};
-use protocol::level::{Level, Levels, Only, Since};
-use protocol::raft::Kind;
 use protocol::time::Timestamp;
 use tokio::runtime::Runtime;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::{error, info};
 
-use catalog::by::Caller;
+use catalog::access::caller::Caller;
 use catalog::{Catalog, Command, Effect, Rejection, Reply, Request};
 
 use super::batcher::{self, Proposal};
 use super::blocking::blocking;
 use super::clock::{ClockOff, Clocks};
 use super::contact::Contact;
-use super::keyed;
-use super::level::Promise;
-use super::log_store::LogStore;
-use super::machine::Replica;
+use super::format_level::Promise;
+use super::idempotency;
 use super::membership::{self, Change, Member};
+use super::network::wire::Failed;
 use super::network::{CallError, Network, Peer, ask};
 use super::read_index;
-use super::remote::{self, Remote};
 use super::request_ids::RequestIds;
-use super::snapshots::Snapshots;
+use super::state_machine::Replica;
+use super::storage::log_store::LogStore;
+use super::storage::snapshots::Snapshots;
+use super::thin_worker::remote::{self, Remote};
 use super::types::Raft;
-use super::wire::Failed;
 use super::{COMMIT_WITHIN, Clock, Pace};
 
 pub use super::error::Error;
@@ -231,7 +231,7 @@ impl Handle {
             let mut reply = Reply::Already;
             for command in self.read(|catalog| catalog.proposals(caller, command))? {
                 reply = self.commit(caller, command).await?;
-                keyed::note_commit();
+                idempotency::note_commit();
             }
             Ok(reply)
         })
@@ -248,7 +248,7 @@ impl Handle {
             let open = asking.map(RequestIds::open);
             let request = Request {
                 id: open.as_ref().map(|open| open.id),
-                once: keyed::next(),
+                once: idempotency::next(),
                 by: Since(caller.by()),
                 command,
             };

@@ -11,41 +11,30 @@
 pub mod error;
 pub mod handle;
 
-pub mod driver;
+pub mod scheduling;
 
 mod batcher;
 mod clock;
 mod clock_watch;
 mod contact;
-pub mod keyed;
-pub mod level;
-mod machine;
+pub mod format_level;
+pub mod idempotency;
+pub mod proxy_rules;
 mod read_index;
 mod request_ids;
 mod restart;
-mod rpc_server;
-pub mod rules;
+mod state_machine;
 
 pub mod membership;
 pub mod network;
-mod own_work;
-mod remote;
-mod wire;
-mod worker;
-
-mod log_store;
-mod snapshots;
+mod worker_commands;
 
 mod backup;
 
 mod blocking;
-pub mod disk;
-mod files;
-mod journal;
-mod keys;
-mod record;
+pub mod storage;
+pub(crate) mod thin_worker;
 pub mod types;
-mod writer;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -55,8 +44,8 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use openraft::{BasicNode, Config, SnapshotPolicy};
+use protocol::cluster::format_level::Levels;
 use protocol::id::{ClusterId, NodeId};
-use protocol::level::Levels;
 use protocol::time::Timestamp;
 use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
@@ -69,22 +58,22 @@ use handle::{Consensus, Threads};
 use network::{Links, Members};
 use read_index::Reading;
 use request_ids::RequestIds;
-use writer::Writer;
+use storage::writer::Writer;
 
 pub use backup::Backup;
 pub use batcher::gather;
 pub use clock::ClockOff;
-pub use disk::{Disk, Durability};
 pub use error::{Error, OpenError};
+pub use format_level::{Promise, is_unused};
 pub use handle::Handle;
-pub use level::{Promise, is_unused};
-pub use log_store::LogStore;
-pub use machine::Machine;
 pub use membership::{Change, Member, Refusal};
 pub use network::{CallError, Network, NoPeers, Peer};
-pub use record::ENTRY_MAX;
-pub use remote::{Remember, RemoteOptions};
-pub use snapshots::{SnapshotFile, Snapshots};
+pub use state_machine::Machine;
+pub use storage::disk::{Disk, Durability};
+pub use storage::log_store::LogStore;
+pub use storage::record::ENTRY_MAX;
+pub use storage::snapshots::{SnapshotFile, Snapshots};
+pub use thin_worker::remote::{Remember, RemoteOptions};
 pub use types::{Batch, Raft, Replies, TypeConfig};
 
 /// The time of day by this machine's clock.
@@ -213,14 +202,14 @@ type Storage = (LogStore, Machine, Arc<Snapshots>);
 
 /// Loads and checks the log and the state machine. Blocks.
 pub fn open_storage(options: &Options) -> Result<Storage, OpenError> {
-    let database = disk::open_database(&options.dir.join("raft"), options.durability)?;
+    let database = storage::disk::open_database(&options.dir.join("raft"), options.durability)?;
     load_storage(options, Box::new(database), Writer::start)
 }
 
 fn load_storage(
     options: &Options,
     disk: Box<dyn Disk>,
-    write: impl FnOnce(Box<dyn Disk>, writer::Position) -> io::Result<Writer>,
+    write: impl FnOnce(Box<dyn Disk>, storage::writer::Position) -> io::Result<Writer>,
 ) -> Result<Storage, OpenError> {
     let (snapshots, loaded) = Snapshots::open(&options.dir.join("snap"))?;
     let snapshots = Arc::new(snapshots);
@@ -327,7 +316,7 @@ async fn start_here(
 
 /// Opens the catalogue of a worker that keeps no copy of it. It is empty until a voter has answered.
 pub fn open_remote(options: RemoteOptions, network: impl Network) -> (Handle, Service) {
-    let remote = remote::Remote::new(options, Arc::new(network));
+    let remote = thin_worker::remote::Remote::new(options, Arc::new(network));
     let handle = Handle::new_remote(remote);
     let service = Service {
         handle: handle.clone(),
@@ -337,7 +326,7 @@ pub fn open_remote(options: RemoteOptions, network: impl Network) -> (Handle, Se
 
 struct Started {
     raft: Raft,
-    replica: Arc<machine::Replica>,
+    replica: Arc<state_machine::Replica>,
     proposals: mpsc::Sender<batcher::Proposal>,
     reads: mpsc::Sender<read_index::Waiting>,
     log: LogStore,

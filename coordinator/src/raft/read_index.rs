@@ -11,16 +11,16 @@ use std::time::Duration;
 use openraft::ReadPolicy;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::error::{LinearizableReadError, RaftError};
-use protocol::raft::Kind;
+use protocol::cluster::raft::Kind;
 use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::COMMIT_WITHIN;
 use super::batcher::{LEADER_WITHIN, leader_of};
 use super::error::Error;
+use super::network::wire::Failed;
 use super::network::{CallError, Network, Peer, ask};
 use super::types::Raft;
-use super::wire::Failed;
 
 /// Reads that wait for a round; further readers block until the queue has space.
 pub(super) const QUEUE: usize = 4096;

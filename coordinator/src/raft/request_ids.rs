@@ -7,11 +7,11 @@ use std::sync::Mutex;
 
 use protocol::id::NodeId;
 
-use catalog::session::{RequestId, SessionId};
+use catalog::request_dedup::{RequestId, SessionId};
 
 /// One run of this node, within which numbers are unique.
 #[derive(Debug)]
-pub(super) struct RequestIds {
+pub(crate) struct RequestIds {
     session: SessionId,
     numbers: Mutex<Numbers>,
 }

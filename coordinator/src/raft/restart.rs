@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use catalog::Rejection;
 use futures::future::BoxFuture;
+use protocol::cluster::raft::Kind;
 use protocol::id::NodeId;
-use protocol::raft::Kind;
 use tokio::sync::watch;
 use tokio::time::Instant;
 

@@ -5,14 +5,14 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
+use protocol::cluster::format_level::Level;
 use protocol::codec;
-use protocol::level::Level;
 use protocol::time::Timestamp;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use catalog::{Rejection, Reply};
 
-use super::snapshots::SnapshotFile;
+use super::storage::snapshots::SnapshotFile;
 
 openraft::declare_raft_types!(
     /// Raft types of this cluster.
@@ -29,7 +29,7 @@ pub type Membership = openraft::Membership<u64, openraft::BasicNode>;
 pub type StoredMembership = openraft::alias::StoredMembershipOf<TypeConfig>;
 pub type SnapshotMeta = openraft::alias::SnapshotMetaOf<TypeConfig>;
 pub type Snapshot = openraft::alias::SnapshotOf<TypeConfig, SnapshotFile>;
-pub type Raft = openraft::Raft<TypeConfig, super::machine::Machine>;
+pub type Raft = openraft::Raft<TypeConfig, super::state_machine::Machine>;
 
 /// Contents of one log entry: the encoded commands of several proposers, and the time of the
 /// proposal.

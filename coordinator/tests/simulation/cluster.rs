@@ -8,26 +8,26 @@ use std::sync::atomic::{AtomicI64, AtomicU8, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use catalog::by::Caller;
-use catalog::node::{Node, Role};
+use catalog::access::caller::Caller;
+use catalog::cluster::node::{Node, Role};
 use catalog::{Catalog, Command, invariant};
-use coordinator::raft::driver;
+use coordinator::raft::scheduling;
 use coordinator::raft::{
     Change, Clock, Error, Handle, Options, Peer, RemoteOptions, Service, open_here, open_remote,
 };
+use protocol::cluster::format_level::{Level, Levels, Since, Version};
+use protocol::cluster::node_status::Vitals;
 use protocol::codec;
 use protocol::id::NodeId;
-use protocol::level::{Level, Levels, Since, Version};
 use protocol::time::Timestamp;
-use protocol::vitals::Vitals;
 use tempfile::TempDir;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use super::chance::Shared;
 use super::disk::Platter;
 use super::net::{Alive, Net};
+use super::random::Shared;
 use super::work::{self, Outbox};
 
 /// Approximate initial time of the nodes' clocks.
@@ -301,7 +301,7 @@ impl Cluster {
         let (fleet, reports) = watch::channel(Arc::default());
         self.net
             .enter(id, handle.clone(), alive.clone(), address.clone());
-        let driver = driver::Service::new(driver::Options {
+        let driver = scheduling::Service::new(scheduling::Options {
             catalog: handle.clone(),
             fleet: reports,
             clock,

@@ -7,10 +7,10 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use coordinator::raft::Disk;
-use coordinator::raft::disk::Record;
+use coordinator::raft::storage::disk::Record;
 use tokio::time::Instant;
 
-use super::chance::Shared;
+use super::random::Shared;
 
 #[derive(Default, Clone)]
 struct Content {

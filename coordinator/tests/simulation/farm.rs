@@ -3,19 +3,19 @@
 
 use std::time::Duration;
 
+use catalog::cluster::settings::Settings;
 use catalog::command::{AssignJob, CompleteUpload, FinishJob, JobResult};
-use catalog::job::{Job, Kind, Phase, State};
-use catalog::priority::{PriorityCommand, SetPriority};
-use catalog::scheduler::{self, View};
-use catalog::settings::Settings;
+use catalog::render::job::{Job, Kind, Phase, State};
+use catalog::render::priority::{PriorityCommand, SetPriority};
+use catalog::render::scheduler::{self, View};
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command};
 use protocol::id::{JobId, NodeId, VideoId};
 use protocol::job::Priority;
 use tokio::time::{Instant, sleep};
 
-use super::chance::Shared;
 use super::cluster::Cluster;
+use super::random::Shared;
 use super::{insist, leader_of, raise_level, system, tell, world};
 
 /// Frames of a film of five hours, in pieces of a few seconds.

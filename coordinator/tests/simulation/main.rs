@@ -7,40 +7,40 @@
 
 #![allow(unreachable_pub, reason = "one test program of several files")]
 
-mod chance;
 mod cluster;
 mod disk;
 mod farm;
 mod faults;
 mod history;
 mod net;
-mod rights;
+mod permissions;
+mod random;
 mod system;
 mod work;
 
-#[path = "../../../catalog/tests/catalog/world/mod.rs"]
+#[path = "../../../crates/catalog/tests/catalog/world.rs"]
 mod world;
 
-use catalog::by::Caller;
+use catalog::access::caller::Caller;
 use catalog::command::{CompleteUpload, RenameVideo};
 use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use catalog::level::RaiseLevel;
-use catalog::settings::Settings;
+use catalog::cluster::format_level::RaiseLevel;
+use catalog::cluster::settings::Settings;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command};
 use coordinator::raft::{Change, Error};
+use protocol::cluster::format_level::{Level, Only};
 use protocol::id::{NodeId, UploadId, VideoId};
-use protocol::level::{Level, Only};
 use protocol::time::{Span, Timestamp};
 use tokio::time::{Instant, sleep, timeout};
 
-use chance::{Chance, Shared};
 use cluster::{Cluster, Contact};
 use history::{Event, Operation, Told};
+use random::{Chance, Shared};
 
 /// Number of registers that the clients share. The value of a register is the name of a video.
 const REGISTERS: u64 = 3;
@@ -240,9 +240,9 @@ async fn play(shared: &Shared, plot: Plot, history: &History) -> u64 {
 }
 
 async fn lost_rights(cluster: &Cluster) -> u64 {
-    rights::prepare(cluster).await;
+    permissions::prepare(cluster).await;
     let end = Instant::now() + BUSY;
-    let (counted, ()) = tokio::join!(rights::run(cluster, end), faults::run(cluster, end));
+    let (counted, ()) = tokio::join!(permissions::run(cluster, end), faults::run(cluster, end));
     cluster.heal().await;
     counted
 }

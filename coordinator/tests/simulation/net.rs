@@ -8,12 +8,12 @@ use std::time::Duration;
 
 use coordinator::raft::{CallError, Handle, Network, Peer};
 use futures::future::BoxFuture;
+use protocol::cluster::raft::{Answer, Request};
 use protocol::id::NodeId;
-use protocol::raft::{Answer, Request};
 use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 
-use super::chance::Shared;
+use super::random::Shared;
 
 #[derive(Default)]
 struct State {

@@ -1,14 +1,14 @@
 //! Simulated work of a node: workers that take time, an outbox, and the origin.
 
-use catalog::by::Caller;
+use catalog::access::caller::Caller;
 use catalog::command::{FailJob, FinishJob, LoseUnit, PublishUnit, RenewLease};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use catalog::generation::{Stage, UnitState};
-use catalog::job::Job;
-use catalog::video::Status;
+use catalog::library::video::Status;
+use catalog::render::generation::{Stage, UnitState};
+use catalog::render::job::Job;
 use catalog::{Catalog, Command, Rejection, Reply};
 use coordinator::raft::{Error, Handle};
 use protocol::failure::FailureClass;
@@ -17,7 +17,7 @@ use protocol::job::{Progress, Unit};
 use protocol::time::Span;
 use tokio::time::sleep;
 
-use super::chance::Shared;
+use super::random::Shared;
 use super::world;
 
 type Made = (GenerationId, Unit, u32);
@@ -96,7 +96,7 @@ async fn attempt(here: Here, job: Arc<Job>) {
             failure: world::failure(FailureClass::Crashed),
         })
     } else {
-        if let catalog::job::Kind::Unit { generation, unit } = job.kind {
+        if let catalog::render::job::Kind::Unit { generation, unit } = job.kind {
             let mut outbox = here.outbox.0.lock().expect("no panic");
             outbox.insert((generation, unit, job.epoch));
         }
@@ -190,7 +190,7 @@ pub fn dangling(catalog: &Catalog, origin: &Origin) -> Vec<String> {
         for (unit, state) in &generation.units {
             let job = catalog.jobs_of_video(generation.video).find(|job| {
                 job.kind
-                    == catalog::job::Kind::Unit {
+                    == catalog::render::job::Kind::Unit {
                         generation: generation.id,
                         unit: *unit,
                     }

@@ -1,6 +1,6 @@
 //! Tests of backups: exporting the catalogue to a file, and starting a new cluster from it.
 
-use catalog::by::Caller;
+use catalog::access::caller::Caller;
 use catalog::command::CompleteUpload;
 use catalog::upload::OpenUpload;
 use std::path::Path;
@@ -35,7 +35,7 @@ async fn upload(handle: &Handle, number: u64) {
 }
 
 fn names(handle: &Handle) -> Vec<String> {
-    let name = |video: &Arc<catalog::video::Video>| video.filename.clone();
+    let name = |video: &Arc<catalog::library::video::Video>| video.filename.clone();
     handle.read(|catalog| catalog.videos_after(None).map(name).collect())
 }
 

@@ -5,13 +5,13 @@ mod backup;
 mod cluster;
 mod released;
 
-use catalog::by::Caller;
+use catalog::access::caller::Caller;
 use catalog::command::RenameVideo;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 
-use catalog::node::{Node, Role};
+use catalog::cluster::node::{Node, Role};
 use catalog::{Command, Rejection};
 use coordinator::raft::{
     ENTRY_MAX, Error, Handle, LogStore, Machine, NoPeers, OpenError, Options, Service,
@@ -64,7 +64,7 @@ fn announce(id: u64) -> Command {
             announced_at: Timestamp::default(),
             address: String::new(),
             removed_at: None,
-            no_replica: protocol::level::Since(false),
+            no_replica: protocol::cluster::format_level::Since(false),
         }),
     }
 }
@@ -97,15 +97,17 @@ async fn a_node_alone_is_ready_at_once_and_after_every_start() {
 async fn the_first_settings_of_a_new_cluster_wait_for_the_level_that_they_need() {
     let dir = TempDir::new().expect("a folder");
     let (handle, _service) = start(options(dir.path())).await;
-    let mut settings = catalog::settings::Settings::default();
-    settings.ladder.av1 = protocol::level::Since(true);
+    let mut settings = catalog::cluster::settings::Settings::default();
+    settings.ladder.av1 = protocol::cluster::format_level::Since(true);
     let begin = async {
         let mut announce = announce(1);
         if let Command::AnnounceNode { node } = &mut announce {
             "0.1.0 (levels 1-2)".clone_into(&mut node.version);
         }
         handle.propose(Caller::Node, announce).await.expect("new");
-        handle.raise_level(protocol::level::Level::new(2)).await
+        handle
+            .raise_level(protocol::cluster::format_level::Level::new(2))
+            .await
     };
     // The settings are proposed before the node has announced itself.
     let (set, raised) = tokio::join!(

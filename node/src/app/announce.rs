@@ -3,17 +3,16 @@
 use std::time::Duration;
 
 use catalog::Command;
-use catalog::by::Caller;
-use catalog::node::{Node, Role};
+use catalog::access::caller::Caller;
+use catalog::cluster::node::{Node, Role};
 use coordinator::raft::{Error, Handle};
-use protocol::level::{Levels, Since, Version};
+use node_base::config;
+use node_render::Abilities;
+use protocol::cluster::format_level::{Levels, Since, Version};
 use protocol::time::Timestamp;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
-
-use crate::config;
-use crate::jobs::Abilities;
 
 /// Pause before another attempt after the catalogue was unavailable.
 const RETRY: Duration = Duration::from_secs(1);

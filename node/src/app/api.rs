@@ -3,32 +3,36 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use node_base::authority::Identity;
+use node_base::config::{Config, Node};
+use node_core::auth::{key_rotation, oidc};
+use node_ingest::upload;
+use node_publish::sweep::Sweeper;
 use protocol::id::UploadId;
 use tokio::sync::watch;
 
-use crate::auth::authority::Identity;
-use crate::auth::{key_rotation, oidc};
-use crate::config::{Config, Node};
-use crate::http;
-use crate::publish::sweep::Sweeper;
-use crate::upload;
-
 /// Takes over what the configuration says, and whether this node can admit others.
-pub(super) fn configure(api: &mut http::Api, config: &Config, identity: &Identity) {
+pub(super) fn configure(api: &mut node_api::Api, config: &Config, identity: &Identity) {
     api.disk_floor_bytes = config.limits.disk_reserve.as_bytes();
-    api.delivery = key_rotation::options(config, identity.signing_seed().ok());
+    api.delivery = key_rotation::options(
+        config,
+        identity
+            .signing_seed()
+            .ok()
+            .map(node_core::auth::rotation::Seed::new),
+    );
     api.stale_for = config.auth.stale.into();
     api.oidc = oidc::Provider::new(config.oidc.clone());
     api.mailer = super::mailer(config, &super::environment);
     api.raise_level_after = config.cluster.raise_level_after();
     let page = |node: &Node| Some((node.name.clone(), node.page_url()?));
-    let pages = http::Pages::new(config.nodes.iter().filter_map(page));
+    let pages = node_api::Pages::new(config.nodes.iter().filter_map(page));
     api.pages = pages.behind(config.http.public_url.clone());
-    api.membership = Some(http::cluster::Membership {
+    api.membership = Some(node_api::cluster::membership::Membership {
         authority: identity.authority_hash(),
         admits: identity.authority_key_pem().is_ok(),
     });
-    api.sweeping = http::origin::Sweeping {
+    api.sweeping = node_api::cluster::origin_sweep::Sweeping {
         sweeper: Sweeper::default(),
         grace: config.origin.sweep_grace.into(),
     };

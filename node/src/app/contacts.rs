@@ -6,11 +6,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use coordinator::raft::{Peer, Remember};
+use node_base::config::{self, Config};
+use node_core::cluster::ANY;
 use protocol::id::NodeId;
 use tracing::warn;
-
-use crate::config::{self, Config};
-use crate::raft_net::ANY;
 
 /// File with a line for each node: its number and its address.
 const FILE: &str = "contacts";

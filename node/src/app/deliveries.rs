@@ -3,15 +3,14 @@
 use std::path::{Path, PathBuf};
 
 use coordinator::raft::Handle;
+use node_base::config::{self, Config, DeliveryFolder};
+use node_core::blob;
+use node_core::node_status::Table;
+use node_core::origin::Origin;
+use node_publish::folder_delivery::folder::Location;
+use node_publish::folder_delivery::{Options, Service};
 use protocol::id::{BlobHash, ClusterId};
 use tokio::sync::watch;
-
-use crate::blob;
-use crate::config::{self, Config, DeliveryFolder};
-use crate::deliver::folder::Location;
-use crate::deliver::{Options, Service};
-use crate::origin::Origin;
-use crate::vitals::Table;
 
 /// What the services work with.
 pub(super) struct Parts<'a> {

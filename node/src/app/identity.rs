@@ -10,21 +10,21 @@ use std::time::SystemTime;
 
 use anyhow::Context;
 use coordinator::raft;
+use node_base::authority::Identity;
+use node_base::config::{self, Config};
+use node_base::runtime::now;
+use node_core::cluster;
+use protocol::cluster::join::Token;
 use protocol::id::{ClusterId, NodeId};
-use protocol::join::Token;
+use transport::Threads;
 
 use super::contacts;
-use super::folder::DataFolder;
-use crate::auth::authority::Identity;
-use crate::config::{self, Config};
-use crate::raft_net;
-use crate::runtime::now;
-use transport::Threads;
+use super::data_folder::DataFolder;
 
 /// A join token as given by the user. It is parsed only if the machine has to join: a node that has
 /// joined starts with any token, even an invalid one.
 #[derive(Clone)]
-pub struct JoinToken(String);
+pub(crate) struct JoinToken(String);
 
 impl FromStr for JoinToken {
     type Err = Infallible;
@@ -70,7 +70,7 @@ pub(super) async fn identify(
 ///
 /// # Errors
 /// The folder is in use, or already belongs to a node.
-pub fn found(node: &config::Node) -> anyhow::Result<ClusterId> {
+pub(crate) fn found(node: &config::Node) -> anyhow::Result<ClusterId> {
     let folder = DataFolder::open(&node.data_dir)?;
     let data_dir = folder.path();
     let tls = data_dir.join("tls");
@@ -89,7 +89,7 @@ pub fn found(node: &config::Node) -> anyhow::Result<ClusterId> {
 ///
 /// # Errors
 /// The folder already belongs to a node, or the cluster rejects the machine.
-pub async fn join_only(node: &config::Node, token: &Token) -> anyhow::Result<NodeId> {
+pub(crate) async fn join_only(node: &config::Node, token: &Token) -> anyhow::Result<NodeId> {
     let folder = DataFolder::open(&node.data_dir)?;
     let data_dir = folder.path();
     if let Some(identity) = Identity::load(&data_dir.join("tls"))? {
@@ -114,12 +114,12 @@ async fn join(node: &config::Node, folder: &DataFolder, token: &Token) -> anyhow
     let address = node.peer_address().context(
         "node.quic listens on all addresses; set node.peer to the address at which other nodes reach this one",
     )?;
-    let machine = raft_net::join::Machine {
+    let machine = cluster::join::Machine {
         name: node.name.clone(),
         site: node.site.clone(),
         address,
     };
-    let joined = raft_net::join::join(&data_dir.join("tls"), token, &machine, now()).await;
+    let joined = cluster::join::join(&data_dir.join("tls"), token, &machine, now()).await;
     let (identity, level) = joined.context("cannot join the cluster")?;
     contacts::begin(data_dir, &token.addresses)
         .with_context(|| format!("cannot write to {}", data_dir.display()))?;

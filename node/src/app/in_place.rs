@@ -5,16 +5,15 @@ use std::path::Path;
 use std::time::Duration;
 
 use coordinator::raft::Handle;
+use node_base::config::{self, Config, Role};
+use node_core::blob::Fetcher;
+use node_core::blob::in_place::InPlace;
+use node_core::node_status::Table;
+use node_core::origin::{self, Origin};
+use node_ingest::in_place::{Bucket, Folder, Options, Service, Source, forget_others};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
-
-use crate::blob::Fetcher;
-use crate::blob::in_place::InPlace;
-use crate::config::{self, Config, Role};
-use crate::in_place::{Bucket, Folder, Options, Service, Source, forget_others};
-use crate::origin::{self, Origin};
-use crate::vitals::Table;
 
 /// Time until the next attempt if the cluster has no leader.
 const RETRY: Duration = Duration::from_secs(10);

@@ -3,18 +3,18 @@
 
 mod announce;
 mod api;
+pub(crate) mod binary_upgrade;
 mod contacts;
+mod data_folder;
 mod deliveries;
-mod early;
-mod examine;
-mod folder;
+mod doctor;
 mod identity;
 mod in_place;
 mod net;
-pub mod program;
-pub mod recover;
+mod preview;
+pub(crate) mod recover;
 mod reload;
-pub mod restore;
+pub(crate) mod restore;
 mod services;
 mod settings;
 mod slots;
@@ -26,46 +26,39 @@ use std::time::SystemTime;
 
 use anyhow::Context;
 use coordinator::raft;
-use protocol::vitals::PauseReason;
+use data_folder::DataFolder;
+pub(crate) use data_folder::TooNew;
+pub(crate) use doctor::examine;
+pub(crate) use identity::{JoinToken, found, join_only};
+use identity::{identify, note_log, raft_options};
+use net::Net;
+use node_base::config::{self, Config};
+use node_base::local_socket::Socket;
+use node_base::runtime::{Reading, now};
+use node_core::auth::public_certificate::HTTP3;
+use node_core::auth::{cdn_check, key_rotation, password};
+use node_core::blob;
+use node_core::cluster;
+use node_core::edge;
+use node_core::edge::Edge;
+use node_core::node_status;
+use node_core::node_status::sample::memory;
+use node_core::origin::{Environment, Origin};
+use node_core::telemetry::metrics;
+use node_ingest::upload;
+use protocol::cluster::node_status::PauseReason;
+pub(crate) use restore::restore;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use services::Services;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 use tracing::{info, warn};
-
-use crate::auth::public::HTTP3;
-use crate::auth::socket::Socket;
-use crate::auth::{cdn_check, key_rotation, password};
-use crate::blob;
-use crate::config::{self, Config};
-use crate::edge;
-use crate::edge::Edge;
-use crate::http;
-use crate::jobs;
-use crate::notify;
-use crate::origin::{Environment, Origin};
-use crate::publish;
-use crate::raft_net;
-use crate::runtime::{Reading, now};
-use crate::telemetry::metrics;
-use crate::upload;
-use crate::vitals;
-use crate::vitals::sample::memory;
 use transport::Threads;
-
-use folder::DataFolder;
-use identity::{identify, note_log, raft_options};
-use net::Net;
-use services::Services;
-
-pub use examine::examine;
-pub use folder::TooNew;
-pub use identity::{JoinToken, found, join_only};
-pub use restore::restore;
 
 /// Start options in addition to the machine's section of the configuration file.
 #[derive(Debug, Clone, Default)]
-pub struct Start {
+pub(crate) struct Start {
     /// Path of the configuration file, which is read again on SIGHUP.
     pub file: Option<PathBuf>,
     /// Join token, for a machine that has not joined yet.
@@ -74,7 +67,7 @@ pub struct Start {
 
 /// An assembled node.
 #[derive(Debug)]
-pub struct App {
+pub(crate) struct App {
     parts: Services,
     catalog: raft::Handle,
     file: Option<PathBuf>,
@@ -94,7 +87,11 @@ impl App {
         clippy::too_many_lines,
         reason = "a single list of all services, in order of start"
     )]
-    pub async fn load(config: Config, node: config::Node, start: Start) -> anyhow::Result<Self> {
+    pub(crate) async fn load(
+        config: Config,
+        node: config::Node,
+        start: Start,
+    ) -> anyhow::Result<Self> {
         allow_open_files();
         let listener = TcpListener::bind(node.http).await.with_context(|| {
             format!(
@@ -102,7 +99,7 @@ impl App {
                 node.http
             )
         })?;
-        let acceptor = http::Acceptor::start(listener).context("cannot accept connections")?;
+        let acceptor = node_api::Acceptor::start(listener).context("cannot accept connections")?;
         let address = acceptor.address();
         // Open the socket together with the port: a command that comes while the node starts waits
         // at either.
@@ -119,7 +116,7 @@ impl App {
         let net = Net::open(&identity, &node)?;
 
         let (client, trouble) =
-            raft_net::Client::new(net.pool(protocol::version::RAFT)?, identity.cluster());
+            cluster::Client::new(net.pool(protocol::cluster::alpn::RAFT)?, identity.cluster());
         let has_all = node.catalogue == config::Catalogue::All;
         let (catalog, raft_service) = if has_all {
             let options = raft_options(&node, &folder, &identity, &net.threads)?;
@@ -137,7 +134,7 @@ impl App {
             };
             raft::open_remote(options, client)
         };
-        let peers = raft_net::Peers {
+        let peers = cluster::Peers {
             cluster: identity.cluster(),
             catalog: catalog.clone(),
         };
@@ -150,7 +147,7 @@ impl App {
             blobs.clone(),
             catalog.clone(),
             identity.cluster(),
-            net.pool(protocol::version::BLOB)?,
+            net.pool(protocol::cluster::alpn::BLOB)?,
             reserve_bytes,
         )
         .context("cannot open the originals")?;
@@ -160,10 +157,10 @@ impl App {
             .context("cannot open the cache")?;
         let (replaced, installed) = watch::channel(None);
         let passwords = password::Passwords::default();
-        let (vitals_service, vitals) = vitals::Service::new(vitals::Options {
+        let (vitals_service, vitals) = node_status::Service::new(node_status::Options {
             catalog: catalog.clone(),
             cluster: identity.cluster(),
-            pool: net.pool(protocol::version::VITALS)?,
+            pool: net.pool(protocol::cluster::alpn::VITALS)?,
             data_dir: data_dir.clone(),
             reserve_bytes,
             link: originals.link(),
@@ -184,7 +181,7 @@ impl App {
         });
         let others = upload::Peers {
             cluster: identity.cluster(),
-            pool: net.pool(protocol::version::SPOOL)?,
+            pool: net.pool(protocol::cluster::alpn::SPOOL)?,
             fleet: vitals.watch(),
             originals: originals.clone(),
             http_port: address.port(),
@@ -204,32 +201,34 @@ impl App {
             slots: slots::bounded(node.slots, cores, memory::total_bytes()),
             ..node
         };
-        let (early_videos, early) = jobs::early::channel();
+        let (early_videos, early) = node_render::preview::uploading::channel();
         let rendering = media_options(&config, &node, &data_dir, cores, vitals.rest());
-        let rendering = jobs::Options {
+        let rendering = node_render::Options {
             // It takes no uploads that it could render early.
             early: if has_all {
                 early.clone()
             } else {
-                jobs::early::Handle::none()
+                node_render::preview::uploading::Handle::none()
             },
             ..rendering
         };
-        let notes = jobs::notes::Service::new(&rendering, catalog.clone(), origin.clone())
-            .context("cannot prepare the comparison of versions")?;
-        let sounds = jobs::synced_sound::Service::new(&rendering, catalog.clone(), origin.clone())
-            .context("cannot prepare the search for recorded sound")?;
+        let notes =
+            node_render::carry_comments::Service::new(&rendering, catalog.clone(), origin.clone())
+                .context("cannot prepare the comparison of versions")?;
+        let sounds =
+            node_render::audio_sync::Service::new(&rendering, catalog.clone(), origin.clone())
+                .context("cannot prepare the search for recorded sound")?;
         let so_far = rendering.so_far.clone();
         let (media_service, media) =
-            jobs::Service::new(rendering.clone(), catalog.clone(), originals.clone())
+            node_render::Service::new(rendering.clone(), catalog.clone(), originals.clone())
                 .context("cannot prepare rendering")?;
         let received = api::received_bytes(&uploads);
-        let early_service = jobs::early::Service::new(
+        let early_service = node_render::preview::uploading::Service::new(
             &rendering,
             catalog.clone(),
             media.progress(),
             received.clone(),
-            early::find(&uploads),
+            preview::find(&uploads),
             early_videos,
         )
         .context("cannot prepare rendering")?;
@@ -237,7 +236,7 @@ impl App {
         let mut router = net.router(&peers, &uploads, &vitals, &blobs, media.logs());
 
         let watches = watches::open(&config, &node, &data_dir, &uploads)?;
-        let live = http::Live {
+        let live = node_api::Live {
             uploads: received,
             jobs: media.progress(),
             vitals: vitals.watch(),
@@ -246,7 +245,7 @@ impl App {
             so_far,
         };
         let made = edge.clone();
-        let mut api = http::Api::new(
+        let mut api = node_api::Api::new(
             catalog.clone(),
             edge,
             blobs.clone(),
@@ -255,10 +254,10 @@ impl App {
             config.auth.require_token,
         );
         api.metrics = Some(recorder);
-        api.logs = jobs::log::Reader {
+        api.logs = node_render::job_log::Reader {
             logs: media.logs().clone(),
             catalog: catalog.clone(),
-            peers: Some((identity.cluster(), net.pool(protocol::version::LOG)?)),
+            peers: Some((identity.cluster(), net.pool(protocol::cluster::alpn::LOG)?)),
         };
         api::configure(&mut api, &config, &identity);
         api.originals = originals.clone();
@@ -294,12 +293,12 @@ impl App {
         api.trouble = trouble;
         let sweeper = api.sweeping.sweeper.clone();
         let store = origin.clone();
-        let publish = publish::Service::new(
-            publish::Options {
+        let publish = node_publish::Service::new(
+            node_publish::Options {
                 outbox: data_dir.join("outbox"),
                 retired_grace: config.origin.retired_grace.into(),
                 growing: config.origin.growing_playlists,
-                keep: publish::OnWritten::new(move |key, bytes| made.keep(key, bytes)),
+                keep: node_publish::OnWritten::new(move |key, bytes| made.keep(key, bytes)),
             },
             catalog.clone(),
             origin,
@@ -325,24 +324,24 @@ impl App {
             abilities: media.abilities(),
             node,
         };
-        let driver = raft::driver::Service::new(raft::driver::Options {
+        let driver = raft::scheduling::Service::new(raft::scheduling::Options {
             catalog: catalog.clone(),
             fleet: vitals.watch(),
             clock: Arc::new(now),
         });
         let loopback = address.ip().is_loopback();
-        let pages = http::tus::router(uploads.clone());
+        let pages = node_api::upload::tus::router(uploads.clone());
         let routes = if has_all {
-            http::router(
+            node_api::router(
                 api.clone(),
                 pages,
-                http::quic::router(net.quic()?),
+                node_api::upload::quic::router(net.quic()?),
                 loopback,
             )
         } else {
-            http::worker::router(api.clone())
+            node_api::server::thin_worker::router(api.clone())
         };
-        let server = http::Server {
+        let server = node_api::Server {
             acceptor,
             socket,
             api,
@@ -353,7 +352,7 @@ impl App {
         if public.is_some() {
             router = router.route(
                 vec![HTTP3.to_vec()],
-                Arc::new(http::h3::Server::new(routes)),
+                Arc::new(node_api::server::h3::Server::new(routes)),
                 net::PAGES_MAX,
             );
         }
@@ -365,24 +364,26 @@ impl App {
         parts.add("quic", |stop| router.run(net.endpoint, stop));
         parts.add("catalogue", |stop| raft_service.run(stop));
         parts.add("members", |stop| {
-            raft_net::members::run(catalog.clone(), stop)
+            cluster::members::run(catalog.clone(), stop)
         });
         let after = config.cluster.raise_level_after();
         parts.add("level", |stop| {
-            raft_net::level::run(catalog.clone(), after, stop)
+            cluster::format_level::run(catalog.clone(), after, stop)
         });
         parts.add("vitals", |stop| vitals_service.run(stop));
-        parts.add("program", |stop| program::watch(replaced, stop));
+        parts.add("program", |stop| binary_upgrade::watch(replaced, stop));
         if config.cluster.restart_after_upgrade {
             let fleet = vitals.watch();
             parts.add("restarts", |stop| {
-                raft_net::restart::run(catalog.clone(), fleet, stop)
+                cluster::restart::run(catalog.clone(), fleet, stop)
             });
         }
         parts.add("announce", |stop| announce.run(stop));
         parts.add("settings", |stop| settings.run(stop));
         parts.add("scheduler", |stop| driver.run(stop));
-        parts.add("rules", |stop| raft::rules::run(catalog.clone(), stop));
+        parts.add("rules", |stop| {
+            raft::proxy_rules::run(catalog.clone(), stop)
+        });
         let held = originals.clone();
         parts.add("scrub", |stop| {
             blob::scrub::run(catalog.clone(), held, now, stop)
@@ -409,7 +410,7 @@ impl App {
         });
         let fleet = vitals.watch();
         parts.add("trash", |stop| {
-            blob::trash::run(catalog.clone(), fleet, stop)
+            node_core::empty_trash::run(catalog.clone(), fleet, stop)
         });
         parts.add("uploads", |stop| upload::Service::new(uploads).run(stop));
         for (watch, _) in watches {
@@ -429,28 +430,36 @@ impl App {
         let machines = machines.flat_map(|node| [node.http.to_string(), node.quic.to_string()]);
         let private = config.notify.private_targets.iter();
         let private = private.map(|network| network.0);
-        let sender = notify::Sender::new(catalog.clone(), machines.collect(), private.collect());
+        let sender =
+            node_notify::Sender::new(catalog.clone(), machines.collect(), private.collect());
         let page = config.http.public_url.clone();
         parts.add("webhooks", |stop| {
-            notify::run(catalog.clone(), sender, page, stop)
+            node_notify::run(catalog.clone(), sender, page, stop)
         });
         let mailer = mailer(&config, &environment);
         if mailer.is_none() && config.mail.address().is_some() {
             warn!("there is no mail without public_url under [http], since its links need it");
         }
         parts.add("mail", |stop| {
-            notify::mail::Service::new(catalog.clone(), mailer).run(stop)
+            node_notify::mail::Service::new(catalog.clone(), mailer).run(stop)
         });
         let kept_for = Some(config.limits.history.into());
         let kept_for = kept_for.filter(|span: &protocol::time::Span| span.as_millis() > 0);
         let old = store.clone();
         parts.add("history", |stop| {
-            publish::archive::run(catalog.clone(), old, kept_for, stop)
+            node_publish::audit_archive::run(catalog.clone(), old, kept_for, stop)
         });
         let (every, grace) = (config.origin.sweep_every, config.origin.sweep_grace);
         parts.add("sweep", |stop| {
             let catalog = catalog.clone();
-            publish::sweep::regularly(sweeper, store, catalog, every.into(), grace.into(), stop)
+            node_publish::sweep::regularly(
+                sweeper,
+                store,
+                catalog,
+                every.into(),
+                grace.into(),
+                stop,
+            )
         });
         if let Some(public) = public {
             parts.add("certificate", |stop| {
@@ -459,7 +468,7 @@ impl App {
         }
         let purge = config.delivery.purge_command.clone();
         parts.add("purge", |stop| {
-            publish::purge::run(catalog.clone(), purge, stop)
+            node_publish::cdn_purge::run(catalog.clone(), purge, stop)
         });
         parts.add("keys", |stop| {
             key_rotation::keys(catalog.clone(), signing, now, stop)
@@ -486,7 +495,7 @@ impl App {
     ///
     /// # Errors
     /// A service of the node failed.
-    pub async fn run(self) -> anyhow::Result<Ended> {
+    pub(crate) async fn run(self) -> anyhow::Result<Ended> {
         let mut terminate = signal(SignalKind::terminate()).context("cannot handle SIGTERM")?;
         let mut interrupt = signal(SignalKind::interrupt()).context("cannot handle SIGINT")?;
         let mut hang_up = signal(SignalKind::hangup()).context("cannot handle SIGHUP")?;
@@ -530,7 +539,7 @@ impl App {
 
 /// Why a node ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Ended {
+pub(crate) enum Ended {
     Stopped,
     /// The installed program takes over.
     Restart,
@@ -591,20 +600,20 @@ fn media_options(
     data_dir: &Path,
     cores: u16,
     rest: watch::Receiver<Option<PauseReason>>,
-) -> jobs::Options {
+) -> node_render::Options {
     let slots = node.slots.count(cores);
-    let limits = jobs::sandbox::Limits {
+    let limits = node_render::sandbox::Limits {
         address_space_bytes: config.render.worker_memory.as_bytes(),
-        ..jobs::sandbox::Limits::default()
+        ..node_render::sandbox::Limits::default()
     };
-    jobs::Options {
+    node_render::Options {
         data_dir: data_dir.to_owned(),
-        process: jobs::process::Options {
-            program: PathBuf::from(program::OWN),
+        process: node_render::process::Options {
+            program: PathBuf::from(binary_upgrade::OWN),
             registry: data_dir.join("gstreamer.registry"),
             enforcement: match config.render.sandbox {
-                config::Sandbox::Strict => jobs::sandbox::Enforcement::Required,
-                config::Sandbox::BestEffort => jobs::sandbox::Enforcement::BestEffort,
+                config::Sandbox::Strict => node_render::sandbox::Enforcement::Required,
+                config::Sandbox::BestEffort => node_render::sandbox::Enforcement::BestEffort,
             },
             limits,
         },
@@ -616,15 +625,15 @@ fn media_options(
         yields: node.yields,
         hardware: config.render.hardware == config::Hardware::Auto,
         keep_location: config.render.keep_location,
-        early: jobs::early::Handle::none(),
-        so_far: jobs::so_far::Handle::default(),
+        early: node_render::preview::uploading::Handle::none(),
+        so_far: node_render::preview::rendering::Handle::default(),
     }
 }
 
 /// Sends mail, if `cluster.toml` has a server and the address of the page.
-fn mailer(config: &Config, environment: Environment<'_>) -> Option<notify::Mailer> {
+fn mailer(config: &Config, environment: Environment<'_>) -> Option<node_notify::Mailer> {
     let password = environment("REELMESH_MAIL_PASSWORD");
-    notify::Mailer::new(&config.mail, password, config.http.public_url.as_ref())
+    node_notify::Mailer::new(&config.mail, password, config.http.public_url.as_ref())
 }
 
 /// Reads an environment variable; an empty one counts as unset.

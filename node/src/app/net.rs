@@ -3,18 +3,15 @@
 use std::sync::Arc;
 
 use anyhow::Context;
-use protocol::http::quic::Quic;
-use protocol::version::Protocol;
-
-use crate::auth::authority::Identity;
-use crate::auth::public::{Certificate, HTTP3};
-use crate::blob;
-use crate::config;
-use crate::http;
-use crate::jobs;
-use crate::raft_net;
-use crate::upload;
-use crate::vitals;
+use node_base::authority::Identity;
+use node_base::config;
+use node_core::auth::public_certificate::{Certificate, HTTP3};
+use node_core::blob;
+use node_core::cluster;
+use node_core::node_status;
+use node_ingest::upload;
+use protocol::cluster::alpn::Protocol;
+use protocol::http::upload::quic::Quic;
 use transport::Threads;
 
 /// Most concurrent connections for uploads: each client has one.
@@ -36,7 +33,7 @@ pub(super) struct Net {
 
 impl Net {
     pub(super) fn open(identity: &Arc<Identity>, node: &config::Node) -> anyhow::Result<Self> {
-        use protocol::version::{BLOB, JOIN, LOG, RAFT, SPOOL, UPLOAD, VITALS};
+        use protocol::cluster::alpn::{BLOB, JOIN, LOG, RAFT, SPOOL, UPLOAD, VITALS};
         let address = node.quic;
         let protocols = [UPLOAD, RAFT, BLOB, VITALS, JOIN, SPOOL, LOG].map(Protocol::names);
         let mut tls = identity
@@ -64,11 +61,11 @@ impl Net {
     }
 
     /// TLS settings for HTTP, or `None` for plain HTTP.
-    pub(super) fn http_tls(&self) -> anyhow::Result<Option<http::Tls>> {
+    pub(super) fn http_tls(&self) -> anyhow::Result<Option<node_api::Tls>> {
         let Some(public) = &self.public else {
             return Ok(None);
         };
-        Ok(Some(http::Tls {
+        Ok(Some(node_api::Tls {
             config: Arc::new(public.server_config()?),
             quic_port: self.quic()?.port,
         }))
@@ -83,13 +80,13 @@ impl Net {
     /// Maps each protocol to the service that handles it.
     pub(super) fn router(
         &self,
-        peers: &raft_net::Peers,
+        peers: &cluster::Peers,
         uploads: &upload::Handle,
-        vitals: &vitals::Handle,
+        vitals: &node_status::Handle,
         blobs: &blob::Store,
-        logs: &jobs::log::Logs,
+        logs: &node_render::job_log::Logs,
     ) -> transport::Router {
-        use protocol::version::{BLOB, JOIN, LOG, RAFT, SPOOL, UPLOAD, VITALS};
+        use protocol::cluster::alpn::{BLOB, JOIN, LOG, RAFT, SPOOL, UPLOAD, VITALS};
         let admit = || {
             let peers = peers.clone();
             Box::new(move |connection: &quinn::Connection| peers.admit(connection))
@@ -102,7 +99,7 @@ impl Net {
             )
             .route(
                 RAFT.names(),
-                Arc::new(raft_net::Server::new(peers.clone())),
+                Arc::new(cluster::Server::new(peers.clone())),
                 PEERS_MAX,
             )
             .route(
@@ -123,7 +120,7 @@ impl Net {
             )
             .route(
                 VITALS.names(),
-                Arc::new(vitals::Server {
+                Arc::new(node_status::Server {
                     handle: vitals.clone(),
                     catalog: peers.catalog.clone(),
                     admit: admit(),
@@ -132,7 +129,7 @@ impl Net {
             )
             .route(
                 LOG.names(),
-                Arc::new(jobs::log::Server {
+                Arc::new(node_render::job_log::Server {
                     logs: logs.clone(),
                     admit: admit(),
                 }),
@@ -140,7 +137,7 @@ impl Net {
             )
             .route(
                 JOIN.names(),
-                Arc::new(raft_net::join::Server {
+                Arc::new(cluster::join::Server {
                     identity: Arc::clone(&self.identity),
                     catalog: peers.catalog.clone(),
                 }),
@@ -157,7 +154,7 @@ impl Net {
         Ok(Quic {
             port: bound.port(),
             listens_on: Some(bound.ip()).filter(|ip| !ip.is_unspecified()),
-            server_name: protocol::version::SERVER_NAME.to_owned(),
+            server_name: protocol::cluster::alpn::SERVER_NAME.to_owned(),
             authority_pem: self.identity.authority_pem().to_owned(),
         })
     }

@@ -10,24 +10,24 @@ use std::sync::Arc;
 use anyhow::Context;
 use coordinator::raft::{self, Backup};
 use futures::future::join_all;
+use node_base::authority::Identity;
+use node_base::config::{self, Config};
+use node_base::runtime::now;
+use node_core::blob;
+use protocol::cluster::alpn::{RAFT, peer_name};
 use protocol::id::{BlobHash, NodeId};
 use protocol::time::Timestamp;
-use protocol::version::{RAFT, peer_name};
-
-use super::folder::DataFolder;
-use super::restore::{self, Holds, Restored, restore};
-use crate::auth::authority::Identity;
-use crate::blob;
-use crate::config::{self, Config};
-use crate::runtime::now;
 use transport::{DialError, Pool, bind_client};
+
+use super::data_folder::DataFolder;
+use super::restore::{self, Holds, Restored, restore};
 
 /// Largest number of missing items to list by name.
 const NAMED_MAX: usize = 20;
 
 /// What the remaining node has, and what may be missing.
 #[derive(Debug)]
-pub struct Remaining {
+pub(crate) struct Remaining {
     backup: Backup,
     pub holds: Holds,
     /// Time of the newest change that had reached this node.
@@ -40,7 +40,7 @@ pub struct Remaining {
 
 /// The number of items, and the names of the first ones.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Named {
+pub(crate) struct Named {
     pub count: usize,
     pub names: Vec<String>,
 }
@@ -64,7 +64,7 @@ impl Remaining {
     /// # Errors
     /// Another node of the cluster responds, this node is the only voter, or its folder cannot be
     /// read.
-    pub async fn look(node: &config::Node) -> Result<Self, restore::Error> {
+    pub(crate) async fn look(node: &config::Node) -> Result<Self, restore::Error> {
         let folder = DataFolder::open(&node.data_dir)?;
         let data_dir = folder.path().to_owned();
         restore::finish(&data_dir)?;
@@ -116,7 +116,7 @@ impl Remaining {
     ///
     /// # Errors
     /// The disk fails.
-    pub async fn begin_anew(
+    pub(crate) async fn begin_anew(
         self,
         config: &Config,
         node: &config::Node,

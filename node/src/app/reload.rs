@@ -3,14 +3,13 @@
 use std::path::Path;
 
 use anyhow::Context;
-use catalog::by::Caller;
-use catalog::cluster::Wanted;
+use catalog::access::caller::Caller;
+use catalog::cluster::membership::Wanted;
 use coordinator::raft;
+use node_base::config::Config;
 use tracing::{info, warn};
 
 use super::announce;
-use crate::config::{self, Config};
-use crate::http;
 
 /// Reads the file again and applies it to the cluster.
 pub(super) async fn apply_file(catalog: &raft::Handle, file: Option<&Path>) {
@@ -22,8 +21,9 @@ pub(super) async fn apply_file(catalog: &raft::Handle, file: Option<&Path>) {
         let config = Config::load(Some(file))?;
         let wanted = wanted(&config)?;
         let mut sentences =
-            config::settings::apply(catalog, Caller::Node, &config.shared()).await?;
-        sentences.extend(http::cluster::apply(catalog, Caller::Node, &wanted).await?);
+            node_core::cluster::settings::apply(catalog, Caller::Node, &config.shared()).await?;
+        sentences
+            .extend(node_api::cluster::membership::apply(catalog, Caller::Node, &wanted).await?);
         anyhow::Ok(sentences)
     };
     match applied.await {

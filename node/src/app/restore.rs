@@ -14,20 +14,20 @@ use std::sync::Arc;
 use anyhow::Context;
 use catalog::Catalog;
 use catalog::Command;
-use catalog::by::Caller;
-use catalog::delivery::DeliveryCommand;
-use catalog::generation::{Generation, Stage};
+use catalog::access::caller::Caller;
+use catalog::playback::DeliveryCommand;
+use catalog::render::generation::{Generation, Stage};
 use coordinator::raft::{self, Backup, NoPeers};
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
+use node_base::authority::Identity;
+use node_base::config::{self, Config};
+use node_base::runtime::now;
+use node_core::blob;
+use node_core::origin::{self, Origin};
+use node_publish::mounted::last_written;
 use protocol::id::{BlobHash, ClusterId, GenerationId};
 
-use super::folder::DataFolder;
-use crate::auth::authority::Identity;
-use crate::blob;
-use crate::config::{self, Config};
-use crate::origin::{self, Origin};
-use crate::publish::mounted::last_written;
-use crate::runtime::now;
+use super::data_folder::DataFolder;
 
 /// Folder in which the new node is prepared.
 const BESIDE: &str = "restoring";
@@ -41,7 +41,7 @@ const ASKED_AT_ONCE: usize = 16;
 
 /// Result of a restore.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Restored {
+pub(crate) struct Restored {
     pub cluster: ClusterId,
     pub holds: Holds,
     /// Number of distinct originals.
@@ -57,7 +57,7 @@ pub struct Restored {
 
 /// Number of items in a catalogue that users added.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Holds {
+pub(crate) struct Holds {
     pub videos: usize,
     pub clips: usize,
     /// Files of cards that are not videos.
@@ -65,7 +65,7 @@ pub struct Holds {
 }
 
 impl Holds {
-    pub fn of(catalog: &Catalog) -> Self {
+    pub(crate) fn of(catalog: &Catalog) -> Self {
         let all = catalog.videos_after(None);
         let (kept, videos): (Vec<_>, Vec<_>) = all.partition(|video| video.is_kept);
         Self {
@@ -77,7 +77,7 @@ impl Holds {
 }
 
 #[derive(Debug, thiserror::Error)]
-pub enum Error {
+pub(crate) enum Error {
     /// The folder is in use; nothing was changed.
     #[error("{} {why}; nothing was changed", path.display())]
     InUse { path: PathBuf, why: String },
@@ -90,7 +90,7 @@ pub enum Error {
 ///
 /// # Errors
 /// A running node uses the folder, the folder has a catalogue with videos, or the disk fails.
-pub async fn restore(
+pub(crate) async fn restore(
     config: &Config,
     node: &config::Node,
     backup: Backup,
@@ -280,9 +280,10 @@ fn remove(folder: &Path) -> anyhow::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use node_base::config::Config;
+    use node_publish::fixture;
+
     use super::*;
-    use crate::config::Config;
-    use crate::publish::fixture;
 
     #[tokio::test]
     async fn an_old_catalogue_is_kept_whether_or_not_it_is_replaced() {

@@ -12,15 +12,15 @@ use std::time::Duration;
 
 use catalog::Catalog;
 use coordinator::raft::{self, Handle};
+use node_base::config::Config;
+use node_base::config::shared::{self, RULES, Shared};
+use node_core::cluster::settings;
 use protocol::id::ClusterId;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
-
-use crate::config::shared::{self, RULES, Shared};
-use crate::config::{Config, settings};
 
 /// File name in the data folder.
 const RECORD: &str = "settings.json";
@@ -161,7 +161,13 @@ impl Service {
             None if self.catalog.is_leader() => self.config.clone(),
             None => Shared::new(),
         };
-        match settings::apply(&self.catalog, catalog::by::Caller::Node, &changed).await {
+        match settings::apply(
+            &self.catalog,
+            catalog::access::caller::Caller::Node,
+            &changed,
+        )
+        .await
+        {
             Ok(sentences) => {
                 for sentence in &sentences {
                     info!("from this node's file: {sentence}");
@@ -317,7 +323,7 @@ mod tests {
             record.save(machine.dir.path()).unwrap();
             let change = chosen.map(|ladder| ("render.ladder".to_owned(), ladder));
             let change: Shared = change.into_iter().collect();
-            settings::apply(&catalog, catalog::by::Caller::Node, &change)
+            settings::apply(&catalog, catalog::access::caller::Caller::Node, &change)
                 .await
                 .unwrap();
             machine.restart().await;
@@ -335,7 +341,7 @@ mod tests {
         let machine = Machine::new(&catalog);
         machine.write(PRIVATE);
         let change = Shared::from([("delivery.private".to_owned(), json!(true))]);
-        settings::apply(&catalog, catalog::by::Caller::Node, &change)
+        settings::apply(&catalog, catalog::access::caller::Caller::Node, &change)
             .await
             .unwrap();
         machine.look().await;

@@ -3,9 +3,8 @@
 
 use std::num::NonZeroU16;
 
+use node_base::config::Slots;
 use tracing::info;
-
-use crate::config::Slots;
 
 /// Memory of one render with a margin: the ladder of an Ultra HD film took 632 MiB.
 const MEMORY_BYTES: u64 = 1 << 30;

@@ -4,13 +4,12 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context;
+use node_base::config::{self, Config};
+use node_ingest::upload;
+use node_ingest::watch_folder::{Options, Service, Status};
 use protocol::id::BlobHash;
 use protocol::time::Span;
 use tokio::sync::watch;
-
-use crate::config::{self, Config};
-use crate::upload;
-use crate::upload::watch::{Options, Service, Status};
 
 /// Creates one service for each folder, with its status.
 pub(super) fn open(

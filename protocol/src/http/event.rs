@@ -6,10 +6,15 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{clip::Clip, job::Job, node::Node, proxy::Proxy, review::Marker, video::Video};
+use super::cluster::node::Node;
+use super::editing::proxy::Proxy;
+use super::editing::subclip::Clip;
+use super::job::Job;
+use super::library::video::Video;
+use super::review::Marker;
 use crate::id::{ClipId, MarkerId, ProxyId, VideoId};
-use crate::people::Concern;
-use crate::share::Decision;
+use crate::review_link::Decision;
+use crate::role::Concern;
 
 /// Something that concerns the person who follows.
 #[derive(Debug, Clone, Serialize, Deserialize)]

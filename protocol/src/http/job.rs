@@ -81,3 +81,32 @@ pub struct LogLine {
     pub at: Timestamp,
     pub text: String,
 }
+
+/// What to render again.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(default, deny_unknown_fields)]
+pub struct RenderAgain {
+    /// Only render what is missing from the origin: renditions, files of subclips, edit proxies.
+    /// Otherwise the renditions are rendered in any case, and nothing else.
+    pub missing: bool,
+}
+
+/// What will be rendered again.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct RenderedAgain {
+    /// Whether the renditions for playback are rendered.
+    pub renditions: bool,
+    /// Number of subclip files.
+    pub clips: u32,
+    /// Number of edit proxies.
+    pub proxies: u32,
+}
+
+impl RenderedAgain {
+    /// Whether nothing was missing.
+    pub fn is_nothing(self) -> bool {
+        self == Self::default()
+    }
+}

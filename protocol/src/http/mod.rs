@@ -3,30 +3,15 @@
 //! Names are snake case, times RFC 3339, frame rates fractions.
 
 pub mod access;
-pub mod card;
-pub mod clip;
 pub mod cluster;
-pub mod delivery;
+pub mod editing;
 pub mod event;
-pub mod folder;
-pub mod import;
 pub mod job;
-pub mod look;
-pub mod marker_list;
-pub mod node;
-pub mod origin;
-pub mod people;
+pub mod library;
+pub mod playback;
 pub mod problem;
-pub mod proxy;
-pub mod quic;
 pub mod review;
-pub mod rule;
-pub mod scrub;
-pub mod share;
-pub mod sound;
-pub mod trash;
 pub mod upload;
-pub mod video;
 pub mod webhook;
 
 use serde::{Deserialize, Serialize};

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::fmt::{Debug, Write as _};
 
 use bincode::{Decode, Encode};
+use protocol::cluster::format_level::Level;
 use protocol::codec;
 use protocol::id::BlobHash;
-use protocol::level::Level;
 
 /// The bytes of all samples at all levels.
 ///

@@ -3,15 +3,16 @@
 mod golden;
 
 use golden::Golden;
-use protocol::access::Secret;
+use protocol::api_token::Secret;
 use protocol::blob::{Have, ReadRange};
-use protocol::code::ErrorCode;
+use protocol::cluster::format_level::Since;
+use protocol::cluster::node_status::{Link, PauseReason, Vitals, VitalsReply};
+use protocol::cluster::{join, raft};
+use protocol::error_code::ErrorCode;
 use protocol::id::{BlobHash, CardId, NodeId, UploadId, VideoId};
-use protocol::level::Since;
 use protocol::time::Timestamp;
 use protocol::upload::{self, ChunkHash, ChunkMap, FileKey, Proof, Refused};
-use protocol::vitals::{Link, PauseReason, Vitals, VitalsReply};
-use protocol::{card, join, raft, spool};
+use protocol::upload::{card, spool};
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/messages/golden");
 

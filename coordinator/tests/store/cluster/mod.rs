@@ -1,7 +1,7 @@
 //! Tests with several replicas in one process, over a network that can be partitioned, lossy and
 //! slow.
 
-mod last_one;
+mod recovery;
 mod worker;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,15 +11,15 @@ use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use catalog::by::Caller;
+use catalog::access::caller::Caller;
 use catalog::{Command, Rejection, Reply};
 use coordinator::raft::{
     CallError, Change, Durability, Error, Handle, Network, Options, Pace, Peer, Refusal, Service,
     open,
 };
 use futures::future::BoxFuture;
+use protocol::cluster::raft::{Answer, Kind, Request};
 use protocol::id::{NodeId, VideoId};
-use protocol::raft::{Answer, Kind, Request};
 use protocol::time::Timestamp;
 use tempfile::TempDir;
 use tokio::time::{Instant, sleep};

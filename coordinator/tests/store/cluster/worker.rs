@@ -1,13 +1,13 @@
 //! What the leader takes from a worker.
 
-use catalog::by::Caller;
-use catalog::node::{Node, Role};
-use catalog::people::{CreatePerson, PeopleCommand};
+use catalog::access::caller::Caller;
+use catalog::access::users::{CreatePerson, PeopleCommand};
+use catalog::cluster::node::{Node, Role};
 use catalog::{Command, Rejection};
 use coordinator::raft::Error;
+use protocol::cluster::format_level::{Level, Levels, Only, Version};
+use protocol::cluster::raft::{Answer, Kind, Request};
 use protocol::id::{NodeId, PersonId};
-use protocol::level::{Level, Levels, Only, Version};
-use protocol::raft::{Answer, Kind, Request};
 use protocol::time::Timestamp;
 
 use super::{Cluster, PATIENT, announce, eventually};

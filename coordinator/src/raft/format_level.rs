@@ -1,0 +1,225 @@
+//! Raises the level of the cluster, so that nodes may write what older programs cannot read.
+//!
+//! First every member promises to support the new level: it notes in its data folder that no older
+//! program may open it any more. Only then is the command committed. So whatever fails in between,
+//! no node ever finds something in its log that its program does not know.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use catalog::access::caller::Caller;
+use catalog::cluster::format_level::RaiseLevel;
+use catalog::{Catalog, Command, Rejection};
+use futures::future::{BoxFuture, try_join_all};
+use protocol::cluster::format_level::{Level, Levels, Only};
+use protocol::cluster::raft::Kind;
+use protocol::codec;
+use protocol::id::NodeId;
+use tokio::time::timeout;
+
+use super::batcher;
+use super::blocking::blocking;
+use super::error::Error;
+use super::handle::{Consensus, Handle};
+use super::membership::{Member, unwell};
+use super::network::{CallError, Peer, ask};
+
+/// Notes durably that only programs that support this level may open the data folder. Blocks.
+pub type Promise = Arc<dyn Fn(Level) -> io::Result<()> + Send + Sync>;
+
+/// Time limit for a member to write its promise to disk.
+const PROMISE_WITHIN: Duration = Duration::from_secs(5);
+/// Time for this node to apply the entry that raised the level.
+const APPLIED_WITHIN: Duration = Duration::from_secs(2);
+/// Time in which a new cluster begins the newest level by itself.
+const NEW_WITHIN: Duration = Duration::from_secs(8);
+
+/// Whether the cluster has no videos, uploads or users yet. It then has no reason to roll back, and
+/// raises its format level without a delay.
+pub fn is_unused(catalog: &Catalog) -> bool {
+    catalog.videos().next().is_none()
+        && catalog.trash().next().is_none()
+        && catalog.uploads().next().is_none()
+        && !catalog.has_people()
+}
+
+impl Handle {
+    /// The level of the cluster, as far as this node has applied the log.
+    pub fn level(&self) -> Level {
+        self.read(Catalog::level)
+    }
+
+    /// Why the cluster cannot go to the next level now, by node. Only the leader knows which members
+    /// do not answer.
+    pub fn obstacles(&self) -> Vec<(NodeId, String)> {
+        let members = self.members();
+        self.read(|catalog| obstacles(catalog, &members, catalog.level().next()))
+    }
+
+    /// Raises the level of the cluster to `to`, the next one, through whichever node leads. There is
+    /// no way back.
+    ///
+    /// # Errors
+    /// [`Error::Rejected`] names a member that does not support it or does not answer.
+    pub fn raise_level(&self, to: Level) -> BoxFuture<'_, Result<(), Error>> {
+        Box::pin(async move {
+            if to <= self.level() {
+                return Ok(());
+            }
+            if to != self.level().next() {
+                return Err(refused(to, "not the next one"));
+            }
+            if let Some((_, why)) = self.obstacles().into_iter().next() {
+                return Err(refused(to, &format!("not possible yet ({why})")));
+            }
+            if self.remote().is_some() {
+                return Err(refused(to, "not raised by a worker"));
+            }
+            let Some(consensus) = self.consensus() else {
+                let nodes = BTreeSet::from([self.node()]);
+                return self.propose_level(to, nodes).await;
+            };
+            if self.is_leader() {
+                return lead(self, consensus, to).await;
+            }
+            self.ask_leader(consensus, Kind::RaiseLevel, &to).await?;
+            // The caller may go on to the next level, which it reads from this replica.
+            self.linearize().await
+        })
+    }
+
+    async fn propose_level(&self, to: Level, nodes: BTreeSet<NodeId>) -> Result<(), Error> {
+        let raise = Command::RaiseLevel(Only(RaiseLevel { to, nodes }));
+        self.propose(Caller::Node, raise).await.map(drop)
+    }
+
+    /// Waits for a level that a new cluster is about to begin, so that its first commands are not
+    /// refused. `false` if it does not begin.
+    pub(super) async fn begins_soon(&self, needed: Level) -> bool {
+        let is_new = self.read(|catalog| {
+            // The first node may propose its settings before it has announced itself.
+            let is_unannounced = catalog.members().next().is_none();
+            is_unused(catalog) && (is_unannounced || catalog.supports_since(needed).is_some())
+        });
+        let mut changes = self.changes();
+        let begun = changes.wait_for(|_| self.level() >= needed);
+        is_new && matches!(timeout(NEW_WITHIN, begun).await, Ok(Ok(_)))
+    }
+
+    /// Refuses commands of another node that some member could not read.
+    pub(super) async fn check_readable(&self, commands: &[Vec<u8>]) -> Result<(), Error> {
+        let refused = |why: String| {
+            Error::Rejected(Rejection::WrongState {
+                what: "a forwarded command".to_owned(),
+                state: why,
+            })
+        };
+        for command in commands {
+            let request: catalog::Request =
+                codec::decode(command).map_err(|error| refused(format!("unreadable ({error})")))?;
+            let needed = match &request.command {
+                Command::RaiseLevel(Only(_)) => continue,
+                _ => codec::level_of(command).unwrap_or_default(),
+            };
+            if needed <= self.level() {
+                continue;
+            }
+            // The other node may have applied the raise before this one.
+            let mut changes = self.changes();
+            let raised = changes.wait_for(|_| self.level() >= needed);
+            if !matches!(timeout(APPLIED_WITHIN, raised).await, Ok(Ok(_))) {
+                let level = self.level();
+                return Err(refused(format!(
+                    "of level {needed}, and the cluster is at level {level}"
+                )));
+            }
+        }
+        Ok(())
+    }
+}
+
+fn refused(to: Level, state: &str) -> Error {
+    Error::Rejected(Rejection::WrongState {
+        what: format!("level {to}"),
+        state: state.to_owned(),
+    })
+}
+
+/// What stands in the way of level `to`, by node.
+fn obstacles(catalog: &Catalog, members: &[Member], to: Level) -> Vec<(NodeId, String)> {
+    let mut found: Vec<(NodeId, String)> = catalog
+        .lack_level(to)
+        .map(|node| {
+            let program = node.version().program;
+            let why = if program.is_empty() {
+                format!("{} has not started yet", node.name)
+            } else {
+                format!("{} runs {program}, which does not support it", node.name)
+            };
+            (node.id, why)
+        })
+        .collect();
+    found.extend(unwell(catalog, members));
+    // The first reason for each node.
+    found.sort_by_key(|(id, _)| *id);
+    found.dedup_by_key(|(id, _)| *id);
+    found
+}
+
+/// Raises the level, on the leader.
+pub(super) async fn lead(handle: &Handle, consensus: &Consensus, to: Level) -> Result<(), Error> {
+    batcher::check_running(&consensus.raft)?;
+    handle.linearize().await?;
+    if to <= handle.level() {
+        return Ok(());
+    }
+    if let Some((_, why)) = handle.obstacles().into_iter().next() {
+        return Err(refused(to, &format!("not possible yet ({why})")));
+    }
+    let members = handle.members();
+    let others = members
+        .iter()
+        .filter(|member| member.node != handle.node())
+        .map(|member| async move {
+            let peer = Peer {
+                node: member.node,
+                address: member.address.clone(),
+            };
+            let asked = ask(
+                &*consensus.network,
+                &peer,
+                Kind::PromiseLevel,
+                &to,
+                PROMISE_WITHIN,
+            );
+            let promised: Result<(), CallError> = asked.await;
+            promised.map_err(|error| {
+                refused(to, &format!("not promised by node {} ({error})", peer.node))
+            })
+        });
+    try_join_all(others).await?;
+    promise(consensus, to)
+        .await
+        .map_err(|why| refused(to, &format!("not possible on this node ({why})")))?;
+    let mut nodes: BTreeSet<NodeId> = members.iter().map(|member| member.node).collect();
+    // Workers without a copy of the catalogue have nothing on disk that an older program could misread.
+    handle.read(|catalog| {
+        let apart = catalog.members().filter(|node| *node.no_replica);
+        nodes.extend(apart.map(|node| node.id));
+    });
+    handle.propose_level(to, nodes).await
+}
+
+/// Promises to support level `to` from now on.
+pub(super) async fn promise(consensus: &Consensus, to: Level) -> Result<(), String> {
+    let Levels { oldest, newest } = consensus.levels;
+    if !consensus.levels.contains(to) {
+        return Err(format!("it supports levels {oldest} to {newest}"));
+    }
+    let promise = Arc::clone(&consensus.promise);
+    blocking(move || promise(to))
+        .await
+        .map_err(|error| format!("its data folder cannot be written: {error}"))
+}

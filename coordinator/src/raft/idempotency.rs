@@ -1,0 +1,75 @@
+//! Attaches the idempotency key of an HTTP request to the commands proposed while it is served.
+//!
+//! The key is stored in a task-local variable, so modules that propose commands need not pass it
+//! on.
+
+use std::cell::Cell;
+use std::future::Future;
+
+use protocol::id::BlobHash;
+
+use catalog::idempotency::IdempotencyKey;
+
+struct Served {
+    key: BlobHash,
+    request: BlobHash,
+    /// Number of commands proposed, and of ids generated, so far.
+    commands: Cell<u16>,
+    ids: Cell<u16>,
+}
+
+tokio::task_local! {
+    static SERVED: Served;
+static HAS_COMMITTED: Cell<bool>;
+}
+
+/// Runs `work`; its commands are carried out only once for this `key`, which is valid for this
+/// `request`.
+pub async fn served<T>(key: BlobHash, request: BlobHash, work: impl Future<Output = T>) -> T {
+    let served = Served {
+        key,
+        request,
+        commands: Cell::new(0),
+        ids: Cell::new(0),
+    };
+    SERVED.scope(served, work).await
+}
+
+/// Runs `work`, and also returns whether a command that it proposed was accepted.
+pub async fn noting_commits<T>(work: impl Future<Output = T>) -> (T, bool) {
+    let noted = async { (work.await, HAS_COMMITTED.with(Cell::get)) };
+    HAS_COMMITTED.scope(Cell::new(false), noted).await
+}
+
+pub(super) fn note_commit() {
+    // Outside of a request there is no flag to set.
+    HAS_COMMITTED
+        .try_with(|flag| flag.set(true))
+        .unwrap_or_default();
+}
+
+/// Bytes for a new id, the same each time the request is repeated; `None` without a key.
+pub fn id_bytes() -> Option<[u8; 16]> {
+    let found = SERVED.try_with(|served| {
+        let number = served.ids.replace(served.ids.get().saturating_add(1));
+        let mut hasher = blake3::Hasher::new_derive_key("reelmesh 2026 ids of a keyed request v1");
+        hasher.update(served.key.as_bytes());
+        hasher.update(&number.to_be_bytes());
+        let mut bytes = [0; 16];
+        hasher.finalize_xof().fill(&mut bytes);
+        bytes
+    });
+    found.ok()
+}
+
+/// Key for the next command.
+pub(super) fn next() -> Option<IdempotencyKey> {
+    let found = SERVED.try_with(|served| IdempotencyKey {
+        key: served.key,
+        request: served.request,
+        number: served
+            .commands
+            .replace(served.commands.get().saturating_add(1)),
+    });
+    found.ok()
+}

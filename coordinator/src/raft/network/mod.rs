@@ -1,0 +1,422 @@
+//! Network of openraft: encodes Raft messages and sends them to other nodes.
+//!
+//! The program provides a [`Network`], which transports opaque requests and answers. A snapshot is
+//! sent in chunks: the receiver reports how much it already has, so that an interrupted transfer
+//! resumes, and verifies the hash of the whole.
+
+pub(crate) mod rpc_server;
+pub(crate) mod wire;
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::future::Future;
+use std::io;
+use std::os::unix::fs::FileExt;
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
+
+use bincode::{Decode, Encode};
+use futures::future::BoxFuture;
+use openraft::async_runtime::watch::WatchReceiver;
+use openraft::error::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
+use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
+use openraft::raft::{
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
+};
+use openraft::type_config::alias::WatchReceiverOf;
+use openraft::{BasicNode, OptionalSend, RaftMetrics};
+use protocol::cluster::raft::{Answer, Kind, Request};
+use protocol::codec;
+use protocol::id::{BlobHash, NodeId};
+use tracing::{debug, error};
+
+use super::blocking::blocking;
+use super::storage::record;
+use super::storage::snapshots::SnapshotFile;
+use super::types::{Snapshot, TypeConfig, Vote};
+
+/// Destination of a request.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Peer {
+    pub node: NodeId,
+    /// Address from the membership.
+    pub address: String,
+}
+
+/// Why a request has no answer.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum CallError {
+    /// The request did not reach the peer, so it had no effect.
+    #[error("{0}")]
+    Unreachable(String),
+    /// It is unknown whether the peer carried out the request.
+    #[error("{0}")]
+    Lost(String),
+}
+
+/// Transports requests between nodes.
+pub trait Network: Send + Sync + 'static {
+    /// Sends `request` to `peer` and returns the answer, within `deadline`.
+    fn call(
+        &self,
+        peer: Peer,
+        request: Request,
+        deadline: Duration,
+    ) -> BoxFuture<'static, Result<Answer, CallError>>;
+}
+
+/// Network of a single node, without peers.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct NoPeers;
+
+impl Network for NoPeers {
+    fn call(
+        &self,
+        _peer: Peer,
+        _request: Request,
+        _deadline: Duration,
+    ) -> BoxFuture<'static, Result<Answer, CallError>> {
+        let why = "this node has no network to its peers".to_owned();
+        Box::pin(std::future::ready(Err(CallError::Unreachable(why))))
+    }
+}
+
+/// Bytes of a snapshot in one request.
+const CHUNK_BYTES: usize = 512 << 10;
+/// Time limit for a busy follower to store entries.
+const ENTRIES_WITHIN: Duration = Duration::from_secs(3);
+/// Time limit for one chunk over a slow link, and for installing a snapshot of a million videos.
+const CHUNK_WITHIN: Duration = Duration::from_secs(30);
+const INSTALL_WITHIN: Duration = Duration::from_mins(2);
+
+/// Encodes and sends a request, and decodes its answer.
+pub(super) async fn ask<Q: Encode, A: Decode<()>>(
+    network: &dyn Network,
+    peer: &Peer,
+    kind: Kind,
+    question: &Q,
+    deadline: Duration,
+) -> Result<A, CallError> {
+    let body = codec::encode(question).map_err(|e| CallError::Unreachable(e.to_string()))?;
+    let request = Request { kind, body };
+    match network.call(peer.clone(), request, deadline).await? {
+        Answer::Body(body) => codec::decode(&body).map_err(|e| CallError::Lost(e.to_string())),
+        Answer::Failed(why) => Err(CallError::Lost(why)),
+    }
+}
+
+/// Creates openraft's connections to peers.
+pub(super) struct Links {
+    network: Arc<dyn Network>,
+    acked: Arc<Acked>,
+    members: Members,
+}
+
+/// Current addresses of the members. Needed because openraft keeps a connection for as long as the
+/// peer is a member, even if its address changes. Empty until openraft has started.
+pub(super) type Members = Arc<OnceLock<WatchReceiverOf<TypeConfig, RaftMetrics<TypeConfig>>>>;
+
+/// Last entry that each peer acknowledged while this node was leader.
+#[derive(Debug, Default)]
+struct Acked(Mutex<BTreeMap<u64, AckedEntry>>);
+
+/// An acknowledged entry. A peer that no longer has it has lost data that others rely on.
+#[derive(Debug, Clone, Copy)]
+struct AckedEntry {
+    /// Leader's vote for the term of `last`: within one term, no other leader can remove an entry.
+    vote: record::Vote,
+    last: u64,
+    /// Index of the last acknowledged entry that is committed, so that no leader can remove it.
+    committed: u64,
+}
+
+impl Acked {
+    fn note(&self, peer: u64, request: &wire::Append) {
+        let Some(last) = request.last() else { return };
+        let committed = request.committed().map_or(0, |index| index.min(last));
+        let new = AckedEntry {
+            vote: request.vote,
+            last,
+            committed,
+        };
+        let mut acked = self.0.lock().expect("never poisoned");
+        let known = acked.entry(peer).or_insert(new);
+        known.committed = known.committed.max(committed);
+        if known.vote != new.vote || known.last < last {
+            (known.vote, known.last) = (new.vote, last);
+        }
+    }
+
+    /// Returns the entry that `peer` had acknowledged, if it now reports that it lacks the entry
+    /// before those in `request`.
+    fn lost_entry(&self, peer: u64, missing: u64, vote: record::Vote) -> Option<u64> {
+        let acked = self.0.lock().expect("never poisoned");
+        let known = acked.get(&peer)?;
+        let last = if known.vote == vote { known.last } else { 0 };
+        let promised = last.max(known.committed);
+        (missing <= promised).then_some(promised)
+    }
+}
+
+impl Links {
+    pub(super) fn new(network: Arc<dyn Network>, members: Members) -> Self {
+        Self {
+            network,
+            acked: Arc::default(),
+            members,
+        }
+    }
+}
+
+impl RaftNetworkFactory<TypeConfig> for Links {
+    type Network = Link;
+
+    async fn new_client(&mut self, target: u64, node: &BasicNode) -> Link {
+        Link {
+            peer: Peer {
+                node: NodeId(target),
+                address: node.addr.clone(),
+            },
+            network: Arc::clone(&self.network),
+            acked: Arc::clone(&self.acked),
+            members: Arc::clone(&self.members),
+        }
+    }
+}
+
+/// The connection to one peer.
+pub(super) struct Link {
+    /// The peer as it was when the connection was created.
+    peer: Peer,
+    network: Arc<dyn Network>,
+    acked: Arc<Acked>,
+    members: Members,
+}
+
+impl Link {
+    fn peer(&self) -> Peer {
+        let moved = self.members.get().and_then(|metrics| {
+            let metrics = metrics.borrow_watched();
+            let members = metrics.membership_config.membership();
+            let member = members.get_node(&self.peer.node.0)?;
+            Some(member.addr.clone())
+        });
+        Peer {
+            node: self.peer.node,
+            address: moved.unwrap_or_else(|| self.peer.address.clone()),
+        }
+    }
+
+    async fn ask<Q: Encode, A: Decode<()>>(
+        &self,
+        kind: Kind,
+        question: &Q,
+        deadline: Duration,
+    ) -> Result<A, CallError> {
+        let answer = ask(&*self.network, &self.peer(), kind, question, deadline).await;
+        if let Err(error) = &answer {
+            debug!(peer = %self.peer.node, ?kind, %error, "no answer");
+        }
+        answer
+    }
+
+    fn failed(&self, error: &CallError) -> RPCError<TypeConfig> {
+        let text = format!("node {}: {error}", self.peer.node);
+        match error {
+            // openraft pauses before it retries.
+            CallError::Unreachable(_) => Unreachable::from_string(text).into(),
+            CallError::Lost(_) => NetworkError::from_string(text).into(),
+        }
+    }
+
+    /// Called when a peer lacks the entry before those it was sent. If it had acknowledged that
+    /// entry, its disk was reset to an older state, and it must neither vote nor count towards a
+    /// majority again.
+    async fn check_for_lost_entry(
+        &self,
+        request: &wire::Append,
+    ) -> Result<(), RPCError<TypeConfig>> {
+        let Some(missing) = request.prev else {
+            return Ok(());
+        };
+        let lost_entry = self
+            .acked
+            .lost_entry(self.peer.node.0, missing.index, request.vote);
+        let Some(acked) = lost_entry else {
+            return Ok(());
+        };
+        let node = self.peer.node;
+        let why = format!(
+            "node {node} acknowledged entry {acked} and no longer has entry {}: its data folder is an older copy",
+            missing.index
+        );
+        error!(%node, "{why}; the node is quarantined");
+        let told: Result<(), CallError> = self
+            .ask(Kind::Quarantine, &why, Duration::from_secs(1))
+            .await;
+        drop(told);
+        Err(Unreachable::from_string(why).into())
+    }
+
+    async fn send_snapshot(
+        &self,
+        vote: Vote,
+        snapshot: Snapshot,
+    ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
+        let lost = |error: CallError| StreamingError::from(self.failed(&error));
+        let broken = |error: io::Error| {
+            StreamingError::from(RPCError::Network(NetworkError::from_string(error)))
+        };
+        let Snapshot { meta, snapshot } = snapshot;
+        let file = Arc::new(snapshot.file);
+        let read = Arc::clone(&file);
+        let (hash, size_bytes) = blocking(move || hash_of(&read)).await.map_err(broken)?;
+        let offer = wire::Offer {
+            vote: vote.into(),
+            hash,
+            size_bytes,
+        };
+        let mut held: wire::SnapshotProgress = self
+            .ask(Kind::SnapshotOffer, &offer, CHUNK_WITHIN)
+            .await
+            .map_err(lost)?;
+        loop {
+            let offset = match held {
+                wire::SnapshotProgress::HigherVote(vote) => {
+                    return Ok(SnapshotResponse::new(vote.into()));
+                }
+                wire::SnapshotProgress::Bytes(offset) if offset >= size_bytes => break,
+                wire::SnapshotProgress::Bytes(offset) => offset,
+            };
+            let read = Arc::clone(&file);
+            let bytes = blocking(move || chunk_of(&read, offset, size_bytes))
+                .await
+                .map_err(broken)?;
+            let chunk = wire::Chunk {
+                hash,
+                offset,
+                bytes,
+            };
+            held = self
+                .ask(Kind::SnapshotChunk, &chunk, CHUNK_WITHIN)
+                .await
+                .map_err(lost)?;
+        }
+        let install = wire::Install {
+            vote: vote.into(),
+            hash,
+            last: meta.last_log_id.map(Into::into),
+            membership: (&meta.last_membership).into(),
+        };
+        let installed: wire::Installed = self
+            .ask(Kind::SnapshotInstall, &install, INSTALL_WITHIN)
+            .await
+            .map_err(lost)?;
+        Ok(SnapshotResponse::new(installed.vote.into()))
+    }
+}
+
+impl RaftNetworkV2<TypeConfig> for Link {
+    type SnapshotData = SnapshotFile;
+
+    async fn append_entries(
+        &mut self,
+        request: AppendEntriesRequest<TypeConfig>,
+        option: RPCOption,
+    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
+        // Heartbeats are answered at once or not at all; entries wait for the follower's disk.
+        let deadline = if request.entries.is_empty() {
+            option.soft_ttl()
+        } else {
+            ENTRIES_WITHIN
+        };
+        let request = wire::Append::from(&request);
+        let answer: wire::Appended = self
+            .ask(Kind::Append, &request, deadline)
+            .await
+            .map_err(|error| self.failed(&error))?;
+        match &answer {
+            wire::Appended::Success => {
+                self.acked.note(self.peer.node.0, &request);
+            }
+            wire::Appended::Conflict => self.check_for_lost_entry(&request).await?,
+            wire::Appended::Partial(_) | wire::Appended::HigherVote(_) => {}
+        }
+        Ok(answer.into())
+    }
+
+    async fn vote(
+        &mut self,
+        request: VoteRequest<TypeConfig>,
+        option: RPCOption,
+    ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
+        let ballot = wire::Ballot::from(request);
+        let voted: wire::Voted = self
+            .ask(Kind::Vote, &ballot, option.soft_ttl())
+            .await
+            .map_err(|error| self.failed(&error))?;
+        Ok(voted.into())
+    }
+
+    async fn pre_vote(
+        &mut self,
+        request: VoteRequest<TypeConfig>,
+        option: RPCOption,
+    ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
+        let ballot = wire::Ballot::from(request);
+        let voted: wire::Voted = self
+            .ask(Kind::PreVote, &ballot, option.soft_ttl())
+            .await
+            .map_err(|error| self.failed(&error))?;
+        Ok(voted.into())
+    }
+
+    async fn full_snapshot(
+        &mut self,
+        vote: Vote,
+        snapshot: Snapshot,
+        cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
+        _option: RPCOption,
+    ) -> Result<SnapshotResponse<TypeConfig>, StreamingError<TypeConfig>> {
+        tokio::select! {
+            sent = self.send_snapshot(vote, snapshot) => sent,
+            closed = cancel => Err(StreamingError::Closed(closed)),
+        }
+    }
+
+    async fn transfer_leader(
+        &mut self,
+        request: TransferLeaderRequest<TypeConfig>,
+        option: RPCOption,
+    ) -> Result<TransferLeaderResponse<TypeConfig>, RPCError<TypeConfig>> {
+        let transfer = wire::Transfer::from(&request);
+        let answer: wire::Transferred = self
+            .ask(Kind::TransferLeader, &transfer, option.soft_ttl())
+            .await
+            .map_err(|error| self.failed(&error))?;
+        Ok(answer.into())
+    }
+}
+
+/// Hash and length of a whole file.
+pub(super) fn hash_of(file: &File) -> io::Result<(BlobHash, u64)> {
+    let mut hasher = blake3::Hasher::new();
+    let mut buffer = vec![0; CHUNK_BYTES];
+    let mut offset = 0;
+    loop {
+        let count = file.read_at(&mut buffer, offset)?;
+        if count == 0 {
+            return Ok((hasher.finalize().into(), offset));
+        }
+        hasher.update(&buffer[..count]);
+        offset += count as u64;
+    }
+}
+
+fn chunk_of(file: &File, offset: u64, size_bytes: u64) -> io::Result<Vec<u8>> {
+    let length = (size_bytes - offset).min(CHUNK_BYTES as u64);
+    let mut bytes = vec![0; usize::try_from(length).expect("at most a chunk")];
+    file.read_exact_at(&mut bytes, offset)?;
+    Ok(bytes)
+}

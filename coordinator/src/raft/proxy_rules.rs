@@ -1,0 +1,93 @@
+//! Applies the rules for edit proxies: asks the catalogue on the leader which videos they concern, and
+//! proposes that.
+
+use std::time::Duration;
+
+use catalog::access::caller::Caller;
+use catalog::editing::proxy_rule::RuleCommand;
+use catalog::{Catalog, Command};
+use futures::future::BoxFuture;
+use protocol::cluster::format_level::Only;
+use tokio::time::{Instant, sleep};
+use tokio_util::sync::CancellationToken;
+use tracing::{debug, warn};
+
+use super::{Error, Handle};
+
+/// Shortest and longest pause between two searches. It is twenty times as long as the search, which
+/// takes a while in a large library.
+const PAUSE: (Duration, Duration) = (Duration::from_secs(1), Duration::from_mins(1));
+
+/// Runs until `shutdown`, or until the catalogue is closed; idle unless the node leads.
+pub fn run(catalog: Handle, shutdown: CancellationToken) -> BoxFuture<'static, ()> {
+    Box::pin(async move {
+        shutdown.run_until_cancelled(look(catalog)).await;
+    })
+}
+
+async fn look(catalog: Handle) {
+    let mut changes = catalog.changes();
+    loop {
+        // Changes from here on lead to another search.
+        changes.mark_unchanged();
+        let began = Instant::now();
+        if catalog.is_leader()
+            && let Err(error) = apply(&catalog).await
+        {
+            debug!(%error, "cannot apply the rules for edit proxies now");
+        }
+        let (least, most) = PAUSE;
+        sleep((began.elapsed() * 20).clamp(least, most)).await;
+        if changes.changed().await.is_err() {
+            return;
+        }
+    }
+}
+
+async fn apply(catalog: &Handle) -> Result<(), Error> {
+    for due in catalog.read(Catalog::due_by_rules) {
+        let command = Command::Rule(Only(RuleCommand::Apply(due)));
+        match catalog.propose(Caller::Node, command).await {
+            Ok(_) => {}
+            // The rule was changed meanwhile; the next search sees that.
+            Err(Error::Rejected(rejection)) => warn!(%rejection, "a rule was not applied"),
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use catalog::editing::proxy_rule::PutRule;
+    use protocol::id::{NodeId, RuleId};
+    use protocol::job::Priority;
+    use protocol::time::Timestamp;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_rule_that_concerns_nothing_proposes_nothing() {
+        let catalog = Handle::in_memory(NodeId(1));
+        tokio::spawn(run(catalog.clone(), CancellationToken::new()));
+        let put = RuleCommand::Put(Box::new(PutRule {
+            rule: RuleId::derived(Timestamp::default(), 1, 0),
+            name: "Dailies".to_owned(),
+            project: None,
+            filter: BTreeMap::new(),
+            preset: "prores-proxy".to_owned(),
+            is_on: true,
+            is_for_past: true,
+            priority: Priority::Low,
+        }));
+        catalog
+            .propose(Caller::Node, Command::Rule(Only(put)))
+            .await
+            .unwrap();
+        let before = *catalog.changes().borrow();
+        sleep(Duration::from_mins(5)).await;
+        assert_eq!(*catalog.changes().borrow(), before);
+    }
+}

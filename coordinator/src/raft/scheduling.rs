@@ -1,0 +1,335 @@
+//! Scheduler loop on the leader: reads the catalogue, asks the scheduler for decisions, and
+//! proposes them.
+//!
+//! A late wake-up only adds latency, since every round examines the whole state.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use catalog::access::caller::Caller;
+use futures::future::BoxFuture;
+use futures::{StreamExt, stream};
+use protocol::cluster::node_status::Vitals;
+use protocol::id::NodeId;
+use protocol::time::{Span, Timestamp};
+use tokio::sync::watch;
+use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
+use tokio_util::sync::CancellationToken;
+use tracing::{debug, info, warn};
+
+use catalog::Command;
+use catalog::render::scheduler::{self, Decision, View};
+
+use super::{Clock, Error, Handle};
+
+/// Latest report of every node.
+pub type ReportWatch = watch::Receiver<Reports>;
+
+pub type Reports = Arc<BTreeMap<NodeId, Vitals>>;
+
+/// Interval without changes in the catalogue: leases expire and back-offs end without an event.
+const TICK: Duration = Duration::from_secs(1);
+/// Shortest and longest pause between rounds. The pause is four times the duration of the last
+/// round, so that expensive rounds handle several changes at once, while cheap rounds add no delay.
+const PAUSE: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(20));
+/// Concurrent proposals; they share log entries.
+const AT_ONCE: usize = 256;
+
+/// Dependencies of the driver.
+pub struct Options {
+    pub catalog: Handle,
+    pub fleet: ReportWatch,
+    /// Clock that dated the reports.
+    pub clock: Clock,
+}
+
+impl fmt::Debug for Options {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Options").finish_non_exhaustive()
+    }
+}
+
+/// Background task on every node; idle unless the node leads.
+pub struct Service {
+    options: Options,
+    /// Time at which this node became leader.
+    leading_since: Option<Instant>,
+}
+
+impl fmt::Debug for Service {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Service").finish_non_exhaustive()
+    }
+}
+
+impl Service {
+    pub fn new(options: Options) -> Self {
+        Self {
+            options,
+            leading_since: None,
+        }
+    }
+
+    /// Runs until `shutdown`, or until the catalogue is closed.
+    pub fn run(self, shutdown: CancellationToken) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            shutdown.run_until_cancelled(self.drive()).await;
+        })
+    }
+
+    async fn drive(mut self) {
+        let mut changes = self.options.catalog.changes();
+        let mut tick = interval(TICK);
+        tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        loop {
+            tokio::select! {
+                biased;
+                _ = tick.tick() => {}
+                changed = changes.changed() => if changed.is_err() { return },
+                changed = self.options.fleet.changed() => if changed.is_err() { return },
+            }
+            // Changes from here on trigger another round.
+            changes.mark_unchanged();
+            let began = Instant::now();
+            if self.options.catalog.is_leader() {
+                match self.round().await {
+                    Ok(()) => {}
+                    Err(Error::Closed) => return,
+                    Err(Error::NotLeader { .. }) => debug!("no longer the leader"),
+                    Err(error) => warn!(%error, "scheduling failed, trying again"),
+                }
+            } else {
+                self.leading_since = None;
+            }
+            let (least, most) = PAUSE;
+            sleep((began.elapsed() * 4).clamp(least, most)).await;
+        }
+    }
+
+    /// Makes one set of decisions and proposes them.
+    async fn round(&mut self) -> Result<(), Error> {
+        // A new leader may not have applied the decisions of its predecessor yet.
+        self.options.catalog.linearize().await?;
+        let catalog = &self.options.catalog;
+        let now = catalog.now();
+        let reports = Arc::clone(&self.options.fleet.borrow_and_update());
+        let reports = date(reports, (self.options.clock)(), now);
+        let mut view = catalog.read(|catalog| View::of(catalog, &reports, now));
+        if self.leading_since.is_none() {
+            info!(node = %catalog.node(), "this node leads the cluster");
+        }
+        let leading = self
+            .leading_since
+            .get_or_insert_with(Instant::now)
+            .elapsed();
+        // Computed from a duration, because the catalogue's time may jump once other clocks are
+        // known.
+        view.looking_since = now - Span::from_millis(millis(leading));
+        let decisions = stream::iter(scheduler::plan(&view, now));
+        let mut proposed = decisions
+            .map(|decision| propose(catalog, decision))
+            .buffer_unordered(AT_ONCE);
+        while let Some(result) = proposed.next().await {
+            result?;
+        }
+        Ok(())
+    }
+}
+
+/// Converts `reports` from a clock that shows `own` to the catalogue's time `now`, which decides
+/// when something is due and may differ a lot from the time of day.
+pub fn date(mut reports: Reports, own: Timestamp, now: Timestamp) -> Reports {
+    for report in Arc::make_mut(&mut reports).values_mut() {
+        report.at = now - own.since(report.at);
+    }
+    reports
+}
+
+fn millis(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}
+
+async fn propose(catalog: &Handle, decision: Decision) -> Result<(), Error> {
+    match catalog
+        .propose(Caller::Node, Command::from(decision.clone()))
+        .await
+    {
+        Ok(_) => {
+            debug!(?decision, "decided");
+            Ok(())
+        }
+        // The state has changed since the decision; the next round decides again.
+        Err(Error::Rejected(rejection)) => {
+            debug!(?decision, %rejection, "outdated decision refused");
+            Ok(())
+        }
+        Err(error) => Err(error),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicI64, Ordering};
+
+    use protocol::id::{BlobHash, JobId, UploadId, VideoId};
+
+    use catalog::cluster::node::{Node, Role};
+    use catalog::render::job::State;
+    use catalog::upload::OpenUpload;
+
+    use super::*;
+    use catalog::command::CompleteUpload;
+
+    const NODE: NodeId = NodeId(1);
+
+    struct World {
+        handle: Handle,
+        now: Arc<AtomicI64>,
+        fleet: watch::Sender<Arc<BTreeMap<NodeId, Vitals>>>,
+    }
+
+    impl World {
+        fn new() -> Self {
+            let now = Arc::new(AtomicI64::new(1_795_377_600_000));
+            let told = Arc::clone(&now);
+            let clock: Clock =
+                Arc::new(move || Timestamp::from_millis(told.load(Ordering::Relaxed)));
+            let handle = Handle::in_memory_at(NODE, Arc::clone(&clock));
+            let (fleet, reports) = watch::channel(Arc::default());
+            let service = Service::new(Options {
+                catalog: handle.clone(),
+                fleet: reports,
+                clock,
+            });
+            tokio::spawn(service.run(CancellationToken::new()));
+            Self { handle, now, fleet }
+        }
+
+        fn report(&self) {
+            let vitals = Vitals {
+                node: NODE,
+                at: Timestamp::from_millis(self.now.load(Ordering::Relaxed)),
+                cpu_permille: 0,
+                memory_total_bytes: 1 << 30,
+                memory_used_bytes: 0,
+                disk_total_bytes: 1 << 40,
+                disk_free_bytes: 1 << 39,
+                applied: 0,
+                disk_reserve_bytes: 1 << 30,
+                link_bytes_per_s: 0,
+                rest: None,
+                links: Vec::new(),
+                cache_bytes: 0,
+                scratch_bytes: 0,
+                installed: protocol::cluster::format_level::Since::default(),
+                wrong_passwords: protocol::cluster::format_level::Since::default(),
+            };
+            self.fleet
+                .send_replace(Arc::new(BTreeMap::from([(NODE, vitals)])));
+        }
+
+        async fn propose(&self, command: Command) {
+            self.handle
+                .propose(Caller::Node, command)
+                .await
+                .expect("accepted");
+        }
+
+        /// Adds a node, and a video whose original is stored on it.
+        async fn fill(&self) {
+            let at = Timestamp::from_millis(1);
+            let upload = UploadId::derived(at, 1, 0);
+            self.propose(Command::AnnounceNode {
+                node: Box::new(Node {
+                    id: NODE,
+                    name: "one".to_owned(),
+                    site: String::new(),
+                    role: Role::Voter,
+                    version: String::new(),
+                    slots: 2,
+                    cpu_cores: 2,
+                    encoders: vec!["x264enc".to_owned()],
+                    sandbox: "full".to_owned(),
+                    draining: false,
+                    announced_at: Timestamp::default(),
+                    address: String::new(),
+                    removed_at: None,
+                    no_replica: protocol::cluster::format_level::Since(false),
+                }),
+            })
+            .await;
+            self.propose(Command::OpenUpload(OpenUpload {
+                upload,
+                video: VideoId::derived(at, 2, 0),
+                filename: "a.mov".to_owned(),
+                size_bytes: 10,
+                node: NODE,
+            }))
+            .await;
+            self.propose(Command::CompleteUpload(CompleteUpload {
+                upload,
+                blob: BlobHash::of(b"a"),
+                node: NODE,
+            }))
+            .await;
+        }
+
+        fn job(&self) -> (JobId, State, u32) {
+            self.handle.read(|catalog| {
+                let job = catalog.jobs().next().expect("a probe");
+                (job.id, job.state.clone(), job.epoch)
+            })
+        }
+
+        /// Waits for a state of the job. Time is virtual, so this takes no real time.
+        async fn until(&self, wished: impl Fn(&State, u32) -> bool) {
+            for _ in 0..100 {
+                let (_, state, epoch) = self.job();
+                if wished(&state, epoch) {
+                    return;
+                }
+                sleep(Duration::from_millis(20)).await;
+            }
+            panic!("{:?}", self.job());
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_waiting_job_goes_to_a_node_that_reports() {
+        let world = World::new();
+        world.fill().await;
+        sleep(3 * TICK).await;
+        assert_eq!(world.job().1, State::Waiting);
+        world.report();
+        world
+            .until(|state, _| matches!(state, State::Running { node, .. } if *node == NODE))
+            .await;
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_clock_set_back_delays_no_job() {
+        let world = World::new();
+        world.fill().await;
+        world.now.fetch_sub(3_600_000, Ordering::Relaxed);
+        world.report();
+        world
+            .until(|state, _| matches!(state, State::Running { .. }))
+            .await;
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_expired_lease_is_found_without_a_change_in_the_catalogue() {
+        let world = World::new();
+        world.fill().await;
+        world.report();
+        world.until(|_, epoch| epoch == 1).await;
+        world.now.fetch_add(3_600_000, Ordering::Relaxed);
+        world
+            .until(|state, _| matches!(state, State::Waiting))
+            .await;
+        world.report();
+        world.until(|_, epoch| epoch == 2).await;
+    }
+}

@@ -1,0 +1,230 @@
+//! State machine of openraft: applies log entries to the catalogue.
+
+use std::io;
+use std::sync::{Arc, RwLock};
+
+use futures::{Stream, TryStreamExt};
+use openraft::storage::{EntryResponder, RaftStateMachine};
+use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder};
+use protocol::cluster::format_level::Level;
+use protocol::codec;
+use tokio::sync::{broadcast, watch};
+
+use catalog::{Catalog, Effect, Rejection, Reply, Request, Stamp};
+
+use super::blocking::blocking;
+use super::storage::snapshots::{Loaded, SnapshotFile, Snapshots};
+use super::types::{Batch, LogId, Replies, Snapshot, SnapshotMeta, StoredMembership, TypeConfig};
+
+/// Effects that are queued for a slow receiver. One that falls further behind must read the state
+/// instead.
+const EFFECTS: usize = 1024;
+
+/// The catalogue of this node, with the channels that announce its changes.
+#[derive(Debug)]
+pub(crate) struct Replica {
+    catalog: RwLock<Catalog>,
+    changes: watch::Sender<u64>,
+    effects: broadcast::Sender<Effect>,
+}
+
+impl Replica {
+    pub(super) fn new(catalog: Catalog, index: u64) -> Self {
+        Self {
+            catalog: RwLock::new(catalog),
+            changes: watch::channel(index).0,
+            effects: broadcast::channel(EFFECTS).0,
+        }
+    }
+
+    pub(super) fn read<T>(&self, look: impl FnOnce(&Catalog) -> T) -> T {
+        look(&self.catalog.read().expect("apply never panics"))
+    }
+
+    pub(super) fn changes(&self) -> watch::Receiver<u64> {
+        self.changes.subscribe()
+    }
+
+    pub(super) fn effects(&self) -> broadcast::Receiver<Effect> {
+        self.effects.subscribe()
+    }
+
+    /// Applies the requests of one entry, then notifies the receivers.
+    pub(super) fn apply(
+        &self,
+        index: u64,
+        at: protocol::time::Timestamp,
+        requests: Vec<Request>,
+    ) -> Vec<Result<Reply, Rejection>> {
+        let mut effects = Vec::new();
+        let mut replies = Vec::with_capacity(requests.len());
+        let mut catalog = self.catalog.write().expect("apply never panics");
+        for (request, sequence) in requests.into_iter().zip(0..) {
+            let stamp = Stamp {
+                index,
+                sequence,
+                at,
+            };
+            let outcome = catalog.apply_once(stamp, request);
+            effects.extend(outcome.effects);
+            replies.push(outcome.reply);
+        }
+        drop(catalog);
+        for effect in effects {
+            // Fails only if there are no receivers.
+            drop(self.effects.send(effect));
+        }
+        self.changes.send_replace(index);
+        replies
+    }
+
+    pub(super) fn replace(&self, catalog: Catalog, index: u64) {
+        *self.catalog.write().expect("apply never panics") = catalog;
+        self.changes.send_replace(index);
+    }
+}
+
+/// State machine that openraft applies entries to.
+#[derive(Debug)]
+pub struct Machine {
+    replica: Arc<Replica>,
+    snapshots: Arc<Snapshots>,
+    applied: Option<LogId>,
+    membership: StoredMembership,
+    /// The newest level that this program supports.
+    newest: Level,
+}
+
+impl Machine {
+    pub(super) fn new(snapshots: Arc<Snapshots>, loaded: Option<Loaded>, newest: Level) -> Self {
+        let (meta, catalog) =
+            loaded.map_or_else(Default::default, |loaded| (loaded.meta, loaded.catalog));
+        let index = meta.last_log_id.map_or(0, |id| id.index);
+        Self {
+            replica: Arc::new(Replica::new(catalog, index)),
+            snapshots,
+            applied: meta.last_log_id,
+            membership: meta.last_membership,
+            newest,
+        }
+    }
+
+    pub(super) fn replica(&self) -> Arc<Replica> {
+        Arc::clone(&self.replica)
+    }
+
+    /// Id of the last applied entry.
+    pub(super) fn applied(&self) -> Option<LogId> {
+        self.applied
+    }
+}
+
+/// Decodes committed requests. A node that cannot decode one must stop: skipping it would make its
+/// catalogue differ from the others.
+fn decode(index: u64, requests: &[Vec<u8>], newest: Level) -> io::Result<Vec<Request>> {
+    let decode = |bytes: &Vec<u8>| match codec::level_of(bytes) {
+        Some(found) if found > newest => Err(codec::Error::Newer { found }),
+        _ => codec::decode(bytes),
+    };
+    requests
+        .iter()
+        .map(decode)
+        .collect::<Result<_, _>>()
+        .map_err(|error| io::Error::other(format!("entry {index} cannot be applied: {error}")))
+}
+
+impl RaftStateMachine<TypeConfig> for Machine {
+    type SnapshotData = SnapshotFile;
+    type SnapshotBuilder = Builder;
+
+    async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
+        Ok((self.applied, self.membership.clone()))
+    }
+
+    async fn apply<S>(&mut self, mut entries: S) -> io::Result<()>
+    where
+        S: Stream<Item = io::Result<EntryResponder<TypeConfig>>> + Unpin + OptionalSend,
+    {
+        while let Some((entry, responder)) = entries.try_next().await? {
+            let id = entry.log_id;
+            let mut replies = Replies::default();
+            match entry.payload {
+                EntryPayload::Normal(Batch { at, commands }) => {
+                    let requests = decode(id.index, &commands, self.newest)?;
+                    replies.0 = self.replica.apply(id.index, at, requests);
+                }
+                EntryPayload::Membership(membership) => {
+                    self.membership = StoredMembership::new(Some(id), membership);
+                }
+                EntryPayload::Blank => {}
+            }
+            self.applied = Some(id);
+            if let Some(responder) = responder {
+                responder.send(replies);
+            }
+        }
+        Ok(())
+    }
+
+    async fn get_snapshot_builder(&mut self) -> Builder {
+        Builder {
+            snapshots: Arc::clone(&self.snapshots),
+            meta: SnapshotMeta {
+                last_log_id: self.applied,
+                last_membership: self.membership.clone(),
+            },
+            // Copies references to the records, so the cost depends on their number and not on
+            // their size.
+            catalog: Arc::new(self.replica.read(Catalog::records_alone)),
+        }
+    }
+
+    async fn install_snapshot(
+        &mut self,
+        meta: &SnapshotMeta,
+        snapshot: SnapshotFile,
+    ) -> io::Result<()> {
+        let snapshots = Arc::clone(&self.snapshots);
+        let loaded = blocking(move || snapshots.install(&snapshot)).await?;
+        if loaded.meta.last_log_id != meta.last_log_id {
+            return Err(io::Error::other(
+                "the snapshot does not match its announced metadata",
+            ));
+        }
+        self.replica.replace(
+            loaded.catalog,
+            loaded.meta.last_log_id.map_or(0, |id| id.index),
+        );
+        self.applied = loaded.meta.last_log_id;
+        self.membership = loaded.meta.last_membership;
+        Ok(())
+    }
+
+    async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
+        let snapshots = Arc::clone(&self.snapshots);
+        let newest = blocking(move || snapshots.newest()).await?;
+        Ok(newest.map(|(meta, snapshot)| Snapshot { meta, snapshot }))
+    }
+}
+
+/// An immutable copy of the catalogue, to be written as a snapshot.
+#[derive(Debug)]
+pub struct Builder {
+    snapshots: Arc<Snapshots>,
+    meta: SnapshotMeta,
+    catalog: Arc<Catalog>,
+}
+
+impl RaftSnapshotBuilder<TypeConfig> for Builder {
+    type SnapshotData = SnapshotFile;
+
+    async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
+        let (snapshots, meta) = (Arc::clone(&self.snapshots), self.meta.clone());
+        let catalog = Arc::clone(&self.catalog);
+        let snapshot = blocking(move || snapshots.write(&meta, &catalog)).await?;
+        Ok(Snapshot {
+            meta: self.meta.clone(),
+            snapshot,
+        })
+    }
+}

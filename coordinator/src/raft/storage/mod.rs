@@ -1,0 +1,10 @@
+//! Durable storage of the Raft log and its snapshots.
+
+pub mod disk;
+pub(crate) mod files;
+pub(crate) mod journal;
+pub(crate) mod keys;
+pub(crate) mod log_store;
+pub(crate) mod record;
+pub(crate) mod snapshots;
+pub(crate) mod writer;

@@ -1,0 +1,119 @@
+//! Tells workers without a copy of the catalogue what concerns them.
+//!
+//! A worker names the records that it has by their hashes, and gets those that it lacks. The answer
+//! waits until there is news.
+
+use std::time::Duration;
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::Level;
+use protocol::codec;
+use protocol::id::{BlobHash, NodeId};
+use protocol::time::Timestamp;
+use tokio::time::{Instant, sleep, timeout};
+
+use catalog::cluster::thin_worker::OwnWork;
+
+use crate::raft::handle::Handle;
+
+/// An answer without news comes after this time.
+pub(crate) const NEWS_WITHIN: Duration = Duration::from_secs(2);
+/// Interval at which the leader is looked at, whose change alone wakes nobody.
+const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// Changes that follow each other closely are told together.
+const GATHER: Duration = Duration::from_millis(5);
+/// Most bytes of records in one answer, unless a single one is larger.
+const BYTES_MAX: usize = 512 << 10;
+
+/// What a worker asks.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub(crate) struct Question {
+    /// Hashes of the records that it has, in the order in which it got them.
+    pub(crate) has: Vec<BlobHash>,
+    pub(crate) leader: Option<NodeId>,
+    /// Log index of the last answer.
+    pub(crate) index: u64,
+    /// Log index that the worker waits for.
+    pub(crate) wants: u64,
+}
+
+/// What concerns a worker.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub(crate) struct News {
+    pub(crate) index: u64,
+    pub(crate) at: Timestamp,
+    pub(crate) leader: Option<NodeId>,
+    /// Hashes of all records, in their order.
+    pub(crate) records: Vec<BlobHash>,
+    /// Encoded records that the worker lacks; the others follow if there are too many.
+    pub(crate) new: Vec<Vec<u8>>,
+}
+
+/// Records with their hashes.
+type Encoded = Vec<(BlobHash, Vec<u8>)>;
+
+fn encode(level: Level, work: &OwnWork) -> Result<Encoded, codec::Error> {
+    let records = work.records().into_iter();
+    let encoded = records.map(|record| {
+        let bytes = codec::encode_at(level, &record)?;
+        Ok((BlobHash::of(&bytes), bytes))
+    });
+    encoded.collect()
+}
+
+impl Handle {
+    /// Answers `node` as soon as something that concerns it has changed.
+    pub(crate) async fn tell_own_work(
+        &self,
+        node: NodeId,
+        question: Question,
+    ) -> Result<News, String> {
+        let end = Instant::now() + NEWS_WITHIN;
+        let mut changes = self.changes();
+        let mut seen = None;
+        let mut known = OwnWork::default();
+        let mut records = Encoded::new();
+        loop {
+            if !self.has_majority() {
+                return Err("this node does not reach a majority of the voters".to_owned());
+            }
+            let index = *changes.borrow_and_update();
+            if seen != Some(index) {
+                seen = Some(index);
+                let work = self.read(|catalog| catalog.own_work(node));
+                if work != known || records.is_empty() {
+                    records = encode(self.level(), &work).map_err(|error| error.to_string())?;
+                    known = work;
+                }
+            }
+            let leader = self.leader();
+            let is_seen = question.wants > question.index && index >= question.wants;
+            let is_news = leader != question.leader
+                || !records.iter().map(|(hash, _)| hash).eq(&question.has);
+            if is_seen || is_news || Instant::now() >= end {
+                return Ok(News {
+                    index,
+                    at: self.read(catalog::Catalog::at),
+                    leader,
+                    records: records.iter().map(|(hash, _)| *hash).collect(),
+                    new: lacking(records, &question.has),
+                });
+            }
+            if matches!(timeout(LOOK_EVERY, changes.changed()).await, Ok(Ok(()))) {
+                sleep(GATHER).await;
+            }
+        }
+    }
+}
+
+/// The records that are not in `has`, as many as fit into an answer.
+fn lacking(records: Encoded, has: &[BlobHash]) -> Vec<Vec<u8>> {
+    let mut size_bytes = 0;
+    let lacking = records.into_iter().filter(|(hash, _)| !has.contains(hash));
+    let lacking = lacking.map(|(_, bytes)| bytes).take_while(|bytes| {
+        let is_first = size_bytes == 0;
+        size_bytes += bytes.len();
+        is_first || size_bytes <= BYTES_MAX
+    });
+    lacking.collect()
+}

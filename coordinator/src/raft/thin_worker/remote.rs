@@ -1,0 +1,358 @@
+//! The catalogue of a worker without a copy of it: a voter tells it what concerns its own work, and
+//! commands go to the leader.
+//!
+//! Such a worker costs the leader no log entries and no heartbeats, so a cluster can have hundreds.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+
+use catalog::cluster::node::Role;
+use catalog::snapshot::Record;
+use catalog::{Catalog, Rejection, Reply};
+use futures::future::BoxFuture;
+use protocol::cluster::raft::Kind;
+use protocol::codec;
+use protocol::id::{BlobHash, ClusterId, NodeId};
+use tokio::sync::{Notify, watch};
+use tokio::time::{Instant, sleep, timeout};
+use tracing::debug;
+
+use super::feed::{NEWS_WITHIN, News, Question};
+use crate::raft::batcher::{self, APPLIED_WITHIN, Committed, LEADER_WITHIN};
+use crate::raft::clock::Clocks;
+use crate::raft::error::Error;
+use crate::raft::membership::Member;
+use crate::raft::network::wire::Failed;
+use crate::raft::network::{CallError, Network, Peer, ask};
+use crate::raft::request_ids::RequestIds;
+use crate::raft::state_machine::Replica;
+use crate::raft::{COMMIT_WITHIN, Clock};
+
+/// Time for an answer to arrive after it is due.
+const LATE_MAX: Duration = Duration::from_secs(1);
+/// Time until another node is asked.
+const RETRY: Duration = Duration::from_millis(100);
+/// Shortest and longest pause between attempts to reach the leader.
+const PAUSE: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(200));
+
+/// Keeps the addresses of the voters for the next start.
+pub type Remember = Arc<dyn Fn(&[Peer]) + Send + Sync>;
+
+/// Options for a worker without a copy of the catalogue.
+#[derive(Clone)]
+pub struct RemoteOptions {
+    pub node: NodeId,
+    pub cluster: Option<ClusterId>,
+    pub clock: Clock,
+    /// Nodes to ask first. Node 0 stands for whichever has the address.
+    pub contacts: Vec<Peer>,
+    pub remember: Remember,
+}
+
+impl fmt::Debug for RemoteOptions {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RemoteOptions")
+            .field("node", &self.node)
+            .finish_non_exhaustive()
+    }
+}
+
+/// The link of a worker to the cluster.
+pub(crate) struct Remote {
+    pub(crate) options: RemoteOptions,
+    pub(crate) clocks: Clocks,
+    pub(crate) asking: RequestIds,
+    /// Whether the cluster wants this node to restart.
+    pub(crate) restarts: watch::Sender<bool>,
+    network: Arc<dyn Network>,
+    leader: watch::Sender<Option<NodeId>>,
+    state: Mutex<State>,
+    /// Ends the wait for news, since some are wanted at once.
+    hurry: Notify,
+}
+
+#[derive(Debug)]
+struct State {
+    began: Instant,
+    answered: Option<Instant>,
+    /// Log index that somebody waits for.
+    wants: u64,
+}
+
+impl fmt::Debug for Remote {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Remote").finish_non_exhaustive()
+    }
+}
+
+impl Remote {
+    pub(crate) fn new(options: RemoteOptions, network: Arc<dyn Network>) -> Self {
+        Self {
+            clocks: Clocks::new(options.node, Arc::clone(&options.clock)),
+            asking: RequestIds::new(options.node),
+            restarts: watch::channel(false).0,
+            network,
+            leader: watch::channel(None).0,
+            state: Mutex::new(State {
+                began: Instant::now(),
+                answered: None,
+                wants: 0,
+            }),
+            hurry: Notify::new(),
+            options,
+        }
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().expect("never poisoned")
+    }
+
+    pub(crate) fn leader(&self) -> Option<NodeId> {
+        *self.leader.borrow()
+    }
+
+    /// How long the cluster has not answered.
+    pub(crate) fn silent_for(&self) -> Duration {
+        let state = self.state();
+        state.answered.unwrap_or(state.began).elapsed()
+    }
+
+    pub(crate) fn has_heard(&self) -> bool {
+        self.state().answered.is_some()
+    }
+
+    /// Follows the cluster. Never ends.
+    pub(crate) async fn follow(&self, replica: &Replica) {
+        let mut records = BTreeMap::new();
+        let mut has = Vec::new();
+        let mut voters = Vec::new();
+        let mut turn = usize::try_from(self.options.node.0).unwrap_or(0);
+        loop {
+            let peers = self.peers(replica);
+            let Some(peer) = peers.get(turn % peers.len().max(1)) else {
+                sleep(RETRY).await;
+                continue;
+            };
+            let question = Question {
+                has: has.clone(),
+                leader: self.leader(),
+                index: *replica.changes().borrow(),
+                wants: self.state().wants,
+            };
+            let within = NEWS_WITHIN + LATE_MAX;
+            let asked = ask(&*self.network, peer, Kind::OwnWork, &question, within);
+            let news: Result<News, CallError> = tokio::select! {
+                biased;
+                news = asked => news,
+                () = self.hurry.notified() => continue,
+            };
+            let why = match news {
+                Ok(news) if news.index < question.index => "it is behind".to_owned(),
+                Ok(news) => match self.take(replica, &mut records, news) {
+                    Ok(now) => {
+                        has = now;
+                        let known = voters_of(replica);
+                        if known != voters && !known.is_empty() {
+                            (self.options.remember)(&known);
+                            voters = known;
+                        }
+                        continue;
+                    }
+                    Err(error) => error.to_string(),
+                },
+                Err(error) => error.to_string(),
+            };
+            debug!(peer = %peer.node, why, "a node does not tell what concerns this one, asking another");
+            turn += 1;
+            sleep(RETRY).await;
+        }
+    }
+
+    /// Replaces what this worker knows, once it has all records. Returns the hashes of those that it
+    /// has.
+    fn take(
+        &self,
+        replica: &Replica,
+        records: &mut BTreeMap<BlobHash, Record>,
+        news: News,
+    ) -> Result<Vec<BlobHash>, codec::Error> {
+        for bytes in news.new {
+            records.insert(BlobHash::of(&bytes), codec::decode(&bytes)?);
+        }
+        let wanted: BTreeSet<BlobHash> = news.records.iter().copied().collect();
+        records.retain(|hash, _| wanted.contains(hash));
+        let all: Option<Vec<Record>> = (news.records.iter())
+            .map(|hash| records.get(hash).cloned())
+            .collect();
+        let Some(all) = all else {
+            return Ok(records.keys().copied().collect());
+        };
+        self.state().answered = Some(Instant::now());
+        self.leader.send_if_modified(|known| {
+            let is_new = *known != news.leader;
+            *known = news.leader;
+            is_new
+        });
+        replica.replace(Catalog::from_records(all).dated(news.at), news.index);
+        Ok(news.records)
+    }
+
+    /// Nodes that may answer. The leader comes last: when it fails, this worker learns of the next one
+    /// from the others.
+    fn peers(&self, replica: &Replica) -> Vec<Peer> {
+        let voters = voters_of(replica);
+        if voters.is_empty() {
+            return self.options.contacts.clone();
+        }
+        let leader = self.leader();
+        let is_other = |peer: &&Peer| Some(peer.node) != leader;
+        let others: Vec<Peer> = voters.iter().filter(is_other).cloned().collect();
+        if self.silent_for() > NEWS_WITHIN + LATE_MAX {
+            // They may have moved.
+            return [voters, self.options.contacts.clone()].concat();
+        }
+        if others.is_empty() { voters } else { others }
+    }
+
+    fn leader_peer(&self, replica: &Replica) -> Option<Peer> {
+        let leader = self.leader()?;
+        voters_of(replica)
+            .into_iter()
+            .find(|peer| peer.node == leader)
+    }
+
+    /// Has the leader commit commands, and waits until this worker sees their effect. Repeating is safe,
+    /// since each request is carried out only once.
+    pub(crate) async fn commit(
+        &self,
+        replica: &Replica,
+        commands: Vec<Vec<u8>>,
+    ) -> Result<Vec<Result<Reply, Rejection>>, Error> {
+        let forward = |leader: Peer| -> BoxFuture<'_, Result<Committed, Error>> {
+            let commands = &commands;
+            Box::pin(async move {
+                let asked = ask(
+                    &*self.network,
+                    &leader,
+                    Kind::Propose,
+                    commands,
+                    COMMIT_WITHIN,
+                );
+                let answer = self.unless_replaced(leader.node, asked).await;
+                batcher::outcome(answer, commands.len())
+            })
+        };
+        let Committed { index, replies } = self.lead(replica, forward).await?;
+        self.see(replica, index).await?;
+        Ok(replies)
+    }
+
+    /// Returns once this worker knows everything that was acknowledged before the call.
+    pub(crate) async fn linearize(&self, replica: &Replica) -> Result<(), Error> {
+        let read = |leader: Peer| -> BoxFuture<'_, Result<u64, Error>> {
+            Box::pin(async move {
+                let asked = ask(&*self.network, &leader, Kind::ReadIndex, &(), COMMIT_WITHIN);
+                let index: Result<Result<u64, Failed>, CallError> =
+                    self.unless_replaced(leader.node, asked).await;
+                match index {
+                    Ok(index) => index.map_err(Error::from),
+                    // Asking again has no effect.
+                    Err(_) => Err(Error::NotLeader { leader: None }),
+                }
+            })
+        };
+        let index = self.lead(replica, read).await?;
+        self.see(replica, index).await
+    }
+
+    /// Asks the leader, and the next one if it has changed.
+    async fn lead<'a, T>(
+        &self,
+        replica: &Replica,
+        ask: impl Fn(Peer) -> BoxFuture<'a, Result<T, Error>>,
+    ) -> Result<T, Error> {
+        let began = Instant::now();
+        let (mut pause, most) = PAUSE;
+        let mut is_unsure = false;
+        loop {
+            let asked = match self.leader_peer(replica) {
+                Some(leader) => ask(leader).await,
+                None => Err(Error::NotLeader { leader: None }),
+            };
+            let error = match asked {
+                Err(error @ (Error::NotLeader { .. } | Error::Timeout)) => error,
+                done => return done,
+            };
+            is_unsure |= matches!(error, Error::Timeout);
+            let waited = began.elapsed();
+            if is_unsure && waited > COMMIT_WITHIN {
+                return Err(Error::Timeout);
+            }
+            if !is_unsure && waited > LEADER_WITHIN {
+                return Err(error);
+            }
+            sleep(pause).await;
+            pause = (pause * 2).min(most);
+        }
+    }
+
+    /// The answer of `leader`, unless another one takes over: then it may never answer.
+    async fn unless_replaced<T>(
+        &self,
+        leader: NodeId,
+        answer: impl Future<Output = Result<T, CallError>>,
+    ) -> Result<T, CallError> {
+        let mut leads = self.leader.subscribe();
+        let replaced = leads.wait_for(|now| now.is_some_and(|now| now != leader));
+        tokio::select! {
+            biased;
+            answer = answer => answer,
+            _ = replaced => Err(CallError::Lost("another node leads".to_owned())),
+        }
+    }
+
+    /// Waits until this worker has seen the entry `index`; [`Error::Timeout`] if that takes too long.
+    async fn see(&self, replica: &Replica, index: u64) -> Result<(), Error> {
+        let mut changes = replica.changes();
+        if *changes.borrow_and_update() >= index {
+            return Ok(());
+        }
+        {
+            let mut state = self.state();
+            state.wants = state.wants.max(index);
+        }
+        self.hurry.notify_one();
+        let seen = changes.wait_for(|seen| *seen >= index);
+        match timeout(APPLIED_WITHIN, seen).await {
+            Ok(Ok(_)) => Ok(()),
+            _ => Err(Error::Timeout),
+        }
+    }
+}
+
+/// The voters, as far as `replica` knows them.
+fn voters_of(replica: &Replica) -> Vec<Peer> {
+    replica.read(|catalog| {
+        let voters = catalog.members().filter(|node| node.role == Role::Voter);
+        let voters = voters.filter(|node| !node.address.is_empty());
+        let peers = voters.map(|node| Peer {
+            node: node.id,
+            address: node.address.clone(),
+        });
+        peers.collect()
+    })
+}
+
+/// The voters as members. The others are not known.
+pub(crate) fn members(replica: &Replica) -> Vec<Member> {
+    let members = voters_of(replica).into_iter().map(|peer| Member {
+        node: peer.node,
+        address: peer.address,
+        voter: true,
+        behind: None,
+        answers: None,
+    });
+    members.collect()
+}

@@ -1,0 +1,71 @@
+//! Limits what this node takes from a worker, which may be a laptop.
+
+use std::collections::BTreeMap;
+
+use catalog::cluster::node::Role;
+use catalog::{Catalog, Rejection};
+use protocol::cluster::format_level::Only;
+use protocol::cluster::raft::Kind;
+use protocol::codec;
+use protocol::id::NodeId;
+
+use super::handle::{Consensus, Handle};
+use super::membership;
+
+impl Handle {
+    fn is_worker(&self, node: NodeId) -> bool {
+        let role = |catalog: &Catalog| catalog.node(node).map(|node| node.role);
+        self.read(role) == Some(Role::Worker)
+    }
+
+    /// Refuses requests that a worker never sends: it neither leads nor votes. Once there are people,
+    /// it does not manage the cluster either.
+    pub(super) fn check_worker(&self, from: NodeId, kind: Kind) -> Result<(), String> {
+        let is_allowed = match kind {
+            Kind::Propose | Kind::ReadIndex | Kind::OwnWork => true,
+            Kind::Change | Kind::RaiseLevel | Kind::RestartNode => !self.read(Catalog::has_people),
+            _ => self.may_vote(from),
+        };
+        if is_allowed || !self.is_worker(from) {
+            return Ok(());
+        }
+        Err(format!("node {from} is a worker, which only renders"))
+    }
+
+    /// Whether a node may be a voter, whatever its role. This node may have missed that it became one,
+    /// and learns of it only from the others.
+    fn may_vote(&self, node: NodeId) -> bool {
+        let is_voter = |consensus: &Consensus| membership::voters(&consensus.raft).contains(&node);
+        !self.has_majority() || self.consensus().is_some_and(is_voter)
+    }
+
+    /// Takes out the commands by which a worker would do more than hand in its results. Returns why, by
+    /// their place.
+    pub(super) fn take_forbidden(
+        &self,
+        from: NodeId,
+        commands: &mut Vec<Vec<u8>>,
+    ) -> BTreeMap<usize, Rejection> {
+        let mut forbidden = BTreeMap::new();
+        if !self.read(Catalog::has_people) || !self.is_worker(from) {
+            return forbidden;
+        }
+        let name = self.read(|catalog| catalog.node(from).map(|node| node.name.clone()));
+        let why = format!(
+            "node {} is a worker, which only renders; use another node",
+            name.unwrap_or_default()
+        );
+        let mut place = 0;
+        commands.retain(|command| {
+            let request = codec::decode::<catalog::Request>(command);
+            let is_allowed = request
+                .is_ok_and(|request| self.read(|catalog| catalog.may_propose(from, &request)));
+            if !is_allowed {
+                forbidden.insert(place, Rejection::Denied(Only(why.clone())));
+            }
+            place += 1;
+            is_allowed
+        });
+        forbidden
+    }
+}

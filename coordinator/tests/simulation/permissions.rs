@@ -1,0 +1,197 @@
+//! People who lose their rights while they work. What they ask for afterwards must be refused, also
+//! at a node that does not know of the loss yet.
+
+use std::time::Duration;
+
+use catalog::access::caller::{By, Caller, Who};
+use catalog::access::users::{
+    Act, ChangePerson, CreatePerson, CreateProject, Member, MoveVideos, PeopleCommand, SetMember,
+    account_of,
+};
+use catalog::command::RenameVideo;
+use catalog::upload::OpenUpload;
+use catalog::{Catalog, Command, Rejection};
+use coordinator::raft::Error;
+use protocol::cluster::format_level::{Level, Only};
+use protocol::id::{NodeId, PersonId, ProjectId, VideoId};
+use protocol::role::AccessLevel;
+use protocol::time::Timestamp;
+use tokio::time::{Instant, sleep};
+
+use super::cluster::{Cluster, Contact};
+use super::{insist, world};
+
+/// Number of the only video of the project, beyond those of the registers.
+const VIDEO: u64 = 1000;
+/// Begins the names that are given after the loss, which no catalogue may ever have.
+const TOO_LATE: &str = "too late";
+
+fn project() -> ProjectId {
+    ProjectId::derived(Timestamp::from_millis(1), 1, 2)
+}
+
+fn video() -> VideoId {
+    world::video_id(VIDEO)
+}
+
+fn people(command: PeopleCommand) -> Command {
+    Command::People(Only(command))
+}
+
+fn create(person: PersonId, name: String, is_admin: bool) -> Command {
+    people(PeopleCommand::CreatePerson(CreatePerson {
+        person,
+        name,
+        full_name: String::new(),
+        is_admin,
+        invitation: None,
+    }))
+}
+
+fn member(person: PersonId, level: Option<AccessLevel>) -> Command {
+    people(PeopleCommand::SetMember(SetMember {
+        project: project(),
+        member: Member::Person(person),
+        level,
+    }))
+}
+
+/// Creates a project with a video, and an administrator, so that rights apply.
+pub async fn prepare(cluster: &Cluster) {
+    while cluster
+        .leader()
+        .is_none_or(|leader| leader.handle.level() < Level::NEWEST)
+    {
+        if let Some(leader) = cluster.leader() {
+            let next = leader.handle.level().next();
+            drop(leader.handle.raise_level(next).await);
+        }
+        sleep(Duration::from_millis(100)).await;
+    }
+    let open = OpenUpload {
+        upload: world::upload_id(VIDEO),
+        video: video(),
+        filename: "first.mov".to_owned(),
+        size_bytes: 1,
+        node: NodeId(1),
+    };
+    let new = CreateProject {
+        project: project(),
+        name: "Film".to_owned(),
+    };
+    let moved = MoveVideos {
+        videos: vec![video()],
+        to: project(),
+    };
+    for command in [
+        Command::OpenUpload(open),
+        create(person(0), "admin".to_owned(), true),
+        people(PeopleCommand::CreateProject(new)),
+        people(PeopleCommand::MoveVideos(moved)),
+    ] {
+        insist(cluster, command).await;
+    }
+}
+
+fn person(number: u64) -> PersonId {
+    PersonId::derived(Timestamp::from_millis(1), number, 1)
+}
+
+/// Lets one person after another in and out until `end`. Returns how many changes were refused
+/// although the node that was asked still permitted them.
+pub async fn run(cluster: &Cluster, end: Instant) -> u64 {
+    let mut late = 0;
+    let mut number = 0;
+    while Instant::now() < end {
+        number += 1;
+        late += one(cluster, person(number), number).await;
+        let pause = cluster.shared.chance(|c| c.millis(1..100));
+        sleep(pause).await;
+    }
+    late
+}
+
+async fn one(cluster: &Cluster, person: PersonId, number: u64) -> u64 {
+    // Proposed only once, since a repeated command could arrive after the loss.
+    for command in [
+        create(person, format!("person {number}"), false),
+        member(person, Some(AccessLevel::Editor)),
+    ] {
+        let Some(leader) = cluster.leader() else {
+            return 0;
+        };
+        let proposed = leader.handle.propose(Caller::Node, command);
+        if !matches!(leader.stop.run_until_cancelled(proposed).await, Some(Ok(_))) {
+            return 0;
+        }
+    }
+    let before = format!("by person {number}.mov");
+    rename_everywhere(cluster, person, &before).await;
+    let loss = match cluster.shared.chance(|c| c.within(0..3)) {
+        0 => member(person, None),
+        1 => member(person, Some(AccessLevel::Viewer)),
+        _ => people(PeopleCommand::ChangePerson(ChangePerson {
+            person,
+            name: None,
+            full_name: None,
+            is_admin: None,
+            is_disabled: Some(true),
+        })),
+    };
+    insist(cluster, loss).await;
+    cluster.note(&format!("person {number} has lost the right"));
+    let late = rename_everywhere(cluster, person, &format!("{TOO_LATE} {number}.mov")).await;
+    for id in cluster.running() {
+        let Some(contact) = cluster.contact(id) else {
+            continue;
+        };
+        let name = contact.handle.read(name_of);
+        if name.is_some_and(|name| name.starts_with(TOO_LATE)) {
+            let what = format!("node {id} has a change of person {number} after the loss");
+            cluster.shared.violation(what);
+        }
+    }
+    late
+}
+
+fn name_of(catalog: &Catalog) -> Option<String> {
+    catalog.video(video()).map(|video| video.filename.clone())
+}
+
+/// Asks all nodes at once to rename the video on behalf of `person`. Returns how many of them
+/// permitted it by their own copy, and were refused.
+async fn rename_everywhere(cluster: &Cluster, person: PersonId, name: &str) -> u64 {
+    let contacts = cluster.running().into_iter();
+    let contacts = contacts.filter_map(|id| cluster.contact(id));
+    let asked = contacts.map(|contact| rename(cluster, contact, person, name));
+    let refused = futures::future::join_all(asked).await;
+    refused.into_iter().map(u64::from).sum()
+}
+
+async fn rename(cluster: &Cluster, contact: Contact, person: PersonId, name: &str) -> bool {
+    let account = account_of(person);
+    let permits = contact
+        .handle
+        .read(|catalog| catalog.permits(&catalog.rights(&account), Act::Edit, project()));
+    let by = By {
+        who: Who::Account(account),
+        project: project(),
+    };
+    let command = Command::RenameVideo(RenameVideo {
+        video: video(),
+        filename: name.to_owned(),
+    });
+    let proposed = contact.handle.propose(Caller::Client(by), command);
+    let answer = contact.stop.run_until_cancelled(proposed).await;
+    match answer {
+        Some(Ok(_)) if name.starts_with(TOO_LATE) => {
+            let node = contact.handle.node();
+            cluster
+                .shared
+                .violation(format!("node {node} accepted {name}"));
+            false
+        }
+        Some(Err(Error::Rejected(Rejection::Denied(_)))) => permits,
+        _ => false,
+    }
+}

@@ -1,0 +1,180 @@
+//! Pure: the places at which the energy of two sounds changes alike.
+
+#![allow(
+    clippy::cast_possible_truncation,
+    clippy::cast_possible_wrap,
+    clippy::cast_precision_loss,
+    clippy::cast_sign_loss,
+    reason = "fewer frames than a float counts"
+)]
+
+use realfft::num_complex::Complex;
+
+use crate::bands::{BANDS, BINS, BLOCK, Bands, HOP};
+use crate::coverage::least_likeness;
+use crate::fourier::Fourier;
+
+/// Most places that are given.
+const MOST: usize = 3;
+/// How far a place has to stand out, in tenths of the standard deviation over all places.
+const PROMINENCE_MIN: u32 = 50;
+/// Least overlap of two sounds in frames: three seconds.
+const OVERLAP_MIN: usize = 120;
+/// Other places with which a candidate is compared.
+const RIVALS: usize = 2;
+/// Frames around a place that belong to it.
+const NEAR: usize = 12;
+
+/// A place at which both are alike.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Candidate {
+    /// Sample of the recording at which the video begins; negative if the video began first.
+    pub start: i64,
+    /// How far it stands out from other places, in tenths of their standard deviation.
+    pub prominence: u32,
+    /// Sample at the middle of the video.
+    pub middle: u64,
+    /// How alike both are where they are least alike, in hundredths: a film that was cut from several takes
+    /// has only a part of the recording.
+    pub least_percent: i32,
+}
+
+/// The most likely places of `video` in `recording`, best first, at most three; none if nothing stands out.
+pub fn places(recording: &Bands, video: &Bands) -> Vec<Candidate> {
+    let mut scores = Scores::new(recording, video);
+    std::iter::from_fn(|| scores.next())
+        .take_while(|candidate| candidate.prominence >= PROMINENCE_MIN)
+        .take(MOST)
+        .map(|candidate| {
+            let frame = (candidate.start as f64 / HOP as f64).round() as i64;
+            let least = least_likeness(recording, video, frame);
+            Candidate {
+                least_percent: (least * 100.0) as i32,
+                ..candidate
+            }
+        })
+        .collect()
+}
+
+/// The best places beside `candidate`, which are as good if a song repeats its bars.
+pub(crate) fn rivals(recording: &Bands, video: &Bands, candidate: &Candidate) -> Vec<Candidate> {
+    let mut scores = Scores::new(recording, video);
+    scores.forget(candidate.start);
+    std::iter::from_fn(|| scores.next()).take(RIVALS).collect()
+}
+
+/// How alike both are at each place.
+struct Scores {
+    places: Vec<f32>,
+    /// Frame of the recording at which the video begins at the first place.
+    first: i64,
+    deviation: f32,
+    middle: u64,
+}
+
+impl Scores {
+    fn new(recording: &Bands, video: &Bands) -> Self {
+        let shorter = recording.frames().min(video.frames());
+        let (mut scores, first) = correlate(recording, video);
+        let overlap_min = OVERLAP_MIN.min(shorter.div_ceil(2)).max(1) as i64;
+        let (mut sum, mut count) = (0.0, 0);
+        for (index, score) in scores.iter_mut().enumerate() {
+            let start = index as i64 + first;
+            let end = (start + video.frames() as i64).min(recording.frames() as i64);
+            let overlap = end - start.max(0);
+            if overlap < overlap_min {
+                *score = 0.0;
+                continue;
+            }
+            *score /= (overlap as f32).sqrt();
+            sum += f64::from(score.abs());
+            count += 1;
+        }
+        Self {
+            places: scores,
+            first,
+            // Of absolute values, so that a song with repeated bars does not hide its own places.
+            deviation: (1.25 * sum / f64::from(count.max(1))).max(1e-9) as f32,
+            middle: video.samples() / 2,
+        }
+    }
+
+    /// The best place, which is forgotten then.
+    fn next(&mut self) -> Option<Candidate> {
+        let scores = self.places.iter().enumerate();
+        let (index, score) = scores.max_by(|one, other| one.1.total_cmp(other.1))?;
+        if *score <= 0.0 {
+            return None;
+        }
+        let frame = (index as i64 + self.first) as f64 + f64::from(summit(&self.places, index));
+        let candidate = Candidate {
+            start: (frame * HOP as f64) as i64,
+            prominence: (score * 10.0 / self.deviation) as u32,
+            middle: self.middle,
+            least_percent: 100,
+        };
+        self.forget(candidate.start);
+        Some(candidate)
+    }
+
+    fn forget(&mut self, start: i64) {
+        let index = (start / HOP as i64 - self.first).max(0) as usize;
+        let near = index.saturating_sub(NEAR)..(index + NEAR + 1).min(self.places.len());
+        if let Some(near) = self.places.get_mut(near) {
+            near.fill(0.0);
+        }
+    }
+}
+
+/// How far the summit of a curve is from its highest point, at most half a step.
+fn summit(scores: &[f32], index: usize) -> f32 {
+    let at = |index: Option<usize>| index.and_then(|index| scores.get(index)).copied();
+    let (Some(before), Some(after)) = (at(index.checked_sub(1)), at(Some(index + 1))) else {
+        return 0.0;
+    };
+    let bend = before - 2.0 * scores[index] + after;
+    if bend < 0.0 {
+        (0.5 * (before - after) / bend).clamp(-0.5, 0.5)
+    } else {
+        0.0
+    }
+}
+
+/// How alike both are where the video begins at each frame of the recording, and the frame of the first.
+fn correlate(recording: &Bands, video: &Bands) -> (Vec<f32>, i64) {
+    let (blocks, others) = (recording.blocks(), video.blocks());
+    if blocks.is_empty() || others.is_empty() {
+        return (Vec::new(), 0);
+    }
+    let mut fourier = Fourier::new(2 * BLOCK);
+    let mut part = vec![0.0; 2 * BLOCK];
+    let mut sum = vec![Complex::default(); BINS];
+    // Two blocks give the places of twice their length, so neighbours overlap.
+    let mut scores = vec![0.0; (blocks.len() + others.len()) * BLOCK];
+    for number in 0..blocks.len() + others.len() - 1 {
+        sum.fill(Complex::default());
+        for (from, other) in others.iter().enumerate() {
+            let Some(block) = (number + from + 1)
+                .checked_sub(others.len())
+                .and_then(|at| blocks.get(at))
+            else {
+                continue;
+            };
+            for band in 0..BANDS {
+                let range = band * BINS..(band + 1) * BINS;
+                let products = block[range.clone()].iter().zip(&other[range]);
+                for (sum, (one, other)) in sum.iter_mut().zip(products) {
+                    sum.re += one.re * other.re + one.im * other.im;
+                    sum.im += one.im * other.re - one.re * other.im;
+                }
+            }
+        }
+        fourier.inverse(&mut sum, &mut part);
+        let (after, before) = part.split_at(BLOCK);
+        let scores = &mut scores[number * BLOCK..(number + 2) * BLOCK];
+        for (score, part) in scores.iter_mut().zip(before.iter().chain(after)) {
+            *score += part;
+        }
+    }
+    (scores, -((others.len() * BLOCK) as i64))
+}

@@ -1,0 +1,285 @@
+//! Pure: the exact place of a video in a recording, on which short parts of both have to agree.
+
+#![allow(
+    clippy::cast_possible_truncation,
+    clippy::cast_possible_wrap,
+    clippy::cast_precision_loss,
+    reason = "hours of sound have fewer samples than a double counts"
+)]
+
+use std::ops::Range;
+
+use crate::gcc_phat::Comparison;
+use crate::{Candidate, Excerpt, Heard};
+
+/// Fastest difference of two clocks.
+const DRIFT_MAX: f64 = 150e-6;
+/// How little is known of the drift from short sounds: five samples, squared, are as likely as 50 millionths.
+const DRIFT_DOUBT: f64 = 1e10;
+/// Samples by which a place may move: half a millisecond, or 17 centimetres.
+const NEAR: usize = 8;
+/// Peaks of each part that are tried.
+const PEAKS: usize = 5;
+/// From here on a part hardly says more: a clap is like any other.
+const MUCH: f32 = 20.0;
+/// What a part says about any other place.
+const OTHERWISE: f32 = 3.5;
+/// What all parts have to say together if both heard the same, and if that is sure. Each part adds lines
+/// that are tried, so that chance says more.
+const HEARD_MIN: f32 = 12.0;
+const SURE_MIN: f32 = 30.0;
+const CHANCE: f32 = 1.6;
+/// Parts that have to support a place that is sure, since a single sound is like others.
+const SUPPORT_MIN: usize = 4;
+/// What a part says if it supports a place.
+const SUPPORT: f32 = 8.0;
+/// How much more alike a sure place is than another one at which both are alike too, as a logarithm: in how
+/// many parts, and in sum. The bars of a song are repeated, and only what else is heard tells them apart.
+const CLEAR: f32 = 0.5;
+const CLEAR_PARTS: usize = 2;
+const CLEAR_SUM: f32 = 1.5;
+/// If it is less alike in any part, neither may be right.
+const WORSE: f32 = -0.3;
+/// How alike the changes of both have to be wherever something is heard, in hundredths. Nearly all whole takes
+/// have at least 19; films of parts have at most 16, unless the other parts are very short.
+const LEAST_PERCENT: i32 = 17;
+
+/// Where a video begins in a recording.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub struct Place {
+    /// Sample of the recording at which the video begins, exact at the middle of the video; negative if the
+    /// video began first.
+    pub start: i64,
+    /// How much faster the clock of the recorder ran, in millionths.
+    pub drift_ppm: i32,
+    /// Whether it is right beyond doubt; otherwise a person has to say so.
+    pub is_sure: bool,
+    /// How much the sound supports it, for comparison with other places.
+    pub support: f32,
+}
+
+/// The exact place near `candidate`; `None` if the excerpts do not suggest that both heard the same.
+pub fn check(candidate: &Candidate, heard: &[Heard]) -> Option<Place> {
+    let mut comparison = Comparison::default();
+    let mut fits = heard
+        .chunk_by(|one, other| offset(&one.excerpt) == offset(&other.excerpt))
+        .filter_map(|heard| {
+            let parts = heard.iter();
+            let parts = parts.map(|heard| Part::new(candidate, heard, &mut comparison));
+            Some((offset(&heard[0].excerpt), Fit::new(parts.collect())?))
+        });
+    let (_, own) = fits
+        .next()
+        .filter(|(offset, _)| *offset == candidate.start)?;
+    if own.support < own.chance(HEARD_MIN) {
+        return None;
+    }
+    let supporting = own
+        .parts
+        .iter()
+        .filter(|part| part.likeness(own.line) >= SUPPORT);
+    let is_sure = supporting.count() >= SUPPORT_MIN
+        && own.support >= own.chance(SURE_MIN)
+        && candidate.least_percent >= LEAST_PERCENT
+        && fits.all(|(_, rival)| own.is_clearer_than(&rival));
+    Some(Place {
+        start: own.line.start.round() as i64,
+        drift_ppm: (own.line.drift * 1e6).round() as i32,
+        is_sure,
+        support: own.support,
+    })
+}
+
+/// Where the video begins for the middle of the excerpt.
+fn offset(excerpt: &Excerpt) -> i64 {
+    let twice = |range: &Range<u64>| (range.start + range.end).cast_signed();
+    (twice(&excerpt.recording) - twice(&excerpt.video)) / 2
+}
+
+/// The line on which most parts agree.
+struct Fit {
+    parts: Vec<Part>,
+    line: Line,
+    support: f32,
+}
+
+impl Fit {
+    fn new(parts: Vec<Part>) -> Option<Self> {
+        let support = |line: Line| -> f32 {
+            let likeness = parts.iter().map(|part| part.likeness(line));
+            likeness.map(|likeness| says(likeness) - OTHERWISE).sum()
+        };
+        let lines = lines(&parts).map(|line| (support(line), line));
+        let (support, line) = lines.max_by(|one, other| one.0.total_cmp(&other.0))?;
+        Some(Self {
+            line: exact(&parts, line),
+            parts,
+            support,
+        })
+    }
+
+    /// What so much support is where chance has its part in it.
+    fn chance(&self, support: f32) -> f32 {
+        support + CHANCE * self.parts.len() as f32
+    }
+
+    fn is_clearer_than(&self, rival: &Self) -> bool {
+        if rival.support < rival.chance(HEARD_MIN) {
+            return true;
+        }
+        let ratios = rival.parts.iter().filter_map(|there| {
+            let here = self.parts.iter().find(|here| here.is_beside(there))?;
+            let likeness = |part: &Part, line| part.likeness(line).max(SUPPORT);
+            Some((likeness(here, self.line) / likeness(there, rival.line)).ln())
+        });
+        let ratios: Vec<f32> = ratios.collect();
+        ratios.iter().filter(|ratio| **ratio >= CLEAR).count() >= CLEAR_PARTS
+            && ratios.iter().all(|ratio| *ratio > WORSE)
+            && ratios.iter().sum::<f32>() >= CLEAR_SUM
+    }
+}
+
+/// How alike both are in one part.
+struct Part {
+    excerpt: Excerpt,
+    /// Its middle, in samples from the middle of the video.
+    at: f64,
+    /// Start of the video in the recording that the first likeness stands for.
+    first: f64,
+    likeness: Vec<f32>,
+    /// The most around each place.
+    near: Vec<f32>,
+}
+
+/// Where the video begins if its middle is meant, and how much later for each sample after that.
+#[derive(Debug, Clone, Copy)]
+struct Line {
+    start: f64,
+    drift: f64,
+}
+
+impl Part {
+    fn new(candidate: &Candidate, heard: &Heard, comparison: &mut Comparison) -> Self {
+        let (recording, video) = (&heard.excerpt.recording, &heard.excerpt.video);
+        let likeness = comparison.likeness(&heard.recording, &heard.video);
+        let near = (0..likeness.len()).map(|index| {
+            let near = index.saturating_sub(NEAR)..(index + NEAR + 1).min(likeness.len());
+            likeness[near].iter().copied().fold(0.0, f32::max)
+        });
+        Self {
+            excerpt: heard.excerpt.clone(),
+            at: (video.start + video.end) as f64 / 2.0 - candidate.middle as f64,
+            first: recording.start as f64 - video.start as f64,
+            near: near.collect(),
+            likeness,
+        }
+    }
+
+    /// Whether both have the same part of the video or of the recording.
+    fn is_beside(&self, other: &Self) -> bool {
+        let middle = |range: &Range<u64>| range.start + range.end;
+        let (one, other) = (&self.excerpt, &other.excerpt);
+        one.video == other.video || middle(&one.recording) == middle(&other.recording)
+    }
+
+    fn likeness(&self, line: Line) -> f32 {
+        let index = self.index(line);
+        let near = index.and_then(|index| self.near.get(index));
+        near.copied().unwrap_or(OTHERWISE)
+    }
+
+    /// The start of the video for which both are most alike near a line.
+    fn summit(&self, line: Line) -> Option<f64> {
+        let index = self.index(line)?;
+        let near = index.saturating_sub(NEAR)..(index + NEAR + 1).min(self.likeness.len());
+        let best = near.max_by(|one, other| self.likeness[*one].total_cmp(&self.likeness[*other]));
+        Some(self.first + best? as f64)
+    }
+
+    fn index(&self, line: Line) -> Option<usize> {
+        let index = (line.start + line.drift * self.at - self.first).round();
+        #[expect(clippy::cast_sign_loss, reason = "it is not negative")]
+        (index >= 0.0).then_some(index as usize)
+    }
+
+    fn peaks(&self) -> Vec<f64> {
+        let mut order: Vec<usize> = (0..self.likeness.len()).collect();
+        let count = (PEAKS * 16).min(order.len());
+        let by_likeness =
+            |one: &usize, other: &usize| self.likeness[*other].total_cmp(&self.likeness[*one]);
+        if count < order.len() {
+            order.select_nth_unstable_by(count, by_likeness);
+            order.truncate(count);
+        }
+        order.sort_unstable_by(by_likeness);
+        let mut peaks: Vec<usize> = Vec::new();
+        for index in order {
+            if peaks.len() < PEAKS && peaks.iter().all(|peak| peak.abs_diff(index) > NEAR) {
+                peaks.push(index);
+            }
+        }
+        peaks
+            .into_iter()
+            .map(|peak| self.first + peak as f64)
+            .collect()
+    }
+}
+
+/// The line through what the parts near `line` say.
+fn exact(parts: &[Part], line: Line) -> Line {
+    let supporting = parts.iter().filter(|part| part.likeness(line) >= SUPPORT);
+    let points: Vec<(f64, f64)> = supporting
+        .filter_map(|part| Some((part.at, part.summit(line)?)))
+        .collect();
+    if points.is_empty() {
+        return line;
+    }
+    let average =
+        |value: fn(&(f64, f64)) -> f64| points.iter().map(value).sum::<f64>() / points.len() as f64;
+    let (at, start) = (average(|point| point.0), average(|point| point.1));
+    let (mut slope, mut spread) = (0.0, DRIFT_DOUBT);
+    for point in &points {
+        slope += (point.0 - at) * (point.1 - start);
+        spread += (point.0 - at) * (point.0 - at);
+    }
+    let drift = slope / spread;
+    Line {
+        start: start - drift * at,
+        drift,
+    }
+}
+
+/// What a part says if it is so much alike.
+fn says(likeness: f32) -> f32 {
+    if likeness > MUCH {
+        MUCH * (1.0 + 0.1 * (likeness / MUCH).ln())
+    } else {
+        likeness
+    }
+}
+
+/// Lines through peaks of two parts, and one for each peak if the clocks run alike.
+fn lines(parts: &[Part]) -> impl Iterator<Item = Line> {
+    let peaks: Vec<(f64, f64)> = parts
+        .iter()
+        .flat_map(|part| part.peaks().into_iter().map(|start| (part.at, start)))
+        .collect();
+    (0..peaks.len()).flat_map(move |number| {
+        let one = peaks[number];
+        let alike = Line {
+            start: one.1,
+            drift: 0.0,
+        };
+        let others: Vec<Line> = peaks[number..]
+            .iter()
+            .filter(|other| other.0 > one.0)
+            .map(|other| {
+                let drift = (other.1 - one.1) / (other.0 - one.0);
+                let start = one.1 - drift * one.0;
+                Line { start, drift }
+            })
+            .filter(|line| line.drift.abs() <= DRIFT_MAX)
+            .collect();
+        std::iter::once(alike).chain(others)
+    })
+}

@@ -1,0 +1,233 @@
+//! Every video of a set of takes is looked for in every recording.
+
+#![allow(clippy::print_stdout, reason = "it prints a table")]
+
+use std::fmt::Write as _;
+use std::ops::Range;
+use std::time::{Duration, Instant};
+
+use audio_sync::{Bands, Heard, Listener, Place, check, excerpts, places};
+
+use super::edits::{FILMS, Film};
+use super::files;
+use super::scene::seconds;
+use super::take::{TAKES, Truth};
+
+/// Takes that have to be found.
+const FOUND_MIN: usize = 48;
+/// Half a frame at 25 frames a second, in samples.
+const HALF_FRAME: f64 = 320.0;
+
+struct Sound {
+    samples: Vec<f32>,
+    bands: Bands,
+}
+
+impl Sound {
+    fn new(samples: Vec<f32>) -> Self {
+        let mut listener = Listener::new();
+        listener.read(&samples);
+        let bands = listener.finish();
+        Self { samples, bands }
+    }
+
+    fn seconds(&self) -> f64 {
+        seconds(self.samples.len())
+    }
+}
+
+#[derive(Default)]
+struct Times {
+    places: Duration,
+    check: Duration,
+    candidates: usize,
+}
+
+impl Times {
+    fn print(&self) {
+        let count = |number: usize| u32::try_from(number.max(1)).expect("few");
+        println!(
+            "{:.2?} for each pair, {:.2?} for each of {} candidates",
+            self.places / count(TAKES * TAKES),
+            self.check / count(self.candidates),
+            self.candidates,
+        );
+    }
+}
+
+#[test]
+#[ignore = "needs sound and some minutes: make takes-test"]
+fn takes_are_found() {
+    measure("one", 1);
+}
+
+#[test]
+#[ignore = "needs sound and some minutes: make takes-test"]
+fn other_takes_are_found() {
+    measure("other", 2);
+}
+
+#[test]
+#[ignore = "needs sound and some minutes: make takes-test"]
+fn films_of_parts_are_doubtful() {
+    measure_films("one", 1);
+    measure_films("other", 2);
+}
+
+fn measure(set: &str, seed: u64) {
+    let folder = files::takes(set, seed);
+    let hear = |what: &str| -> Vec<Sound> {
+        let path = |number| folder.join(format!("{number}-{what}.raw"));
+        (0..TAKES)
+            .map(|number| Sound::new(files::read(&path(number))))
+            .collect()
+    };
+    let (videos, recordings) = (hear("video"), hear("recording"));
+    let truths: Vec<Truth> = (0..TAKES)
+        .map(|number| files::truth(&folder, number))
+        .collect();
+    println!("\nset {set}; + is right, ? is doubtful\n");
+    println!("take kind     video recording  found          off    other places");
+    let mut times = Times::default();
+    let (mut found, mut wrong) = (0, 0);
+    for (number, (video, truth)) in videos.iter().zip(&truths).enumerate() {
+        let mut own = None;
+        let mut others = String::new();
+        for (other, recording) in recordings.iter().enumerate() {
+            let right = if other == number {
+                Some(truth.start)
+            } else {
+                same_song(truth, &truths[other])
+            };
+            // Exact at the middle.
+            let right = right.map(|start| start + truth.drift * video.seconds() * 8000.0);
+            for place in find(recording, video, &mut times) {
+                let off = right.map_or(f64::INFINITY, |right| float(place.start) - right);
+                let verdict = verdict(off.abs() <= HALF_FRAME, place.is_sure);
+                wrong += usize::from(verdict == "WRONG");
+                if other == number && verdict.starts_with('+') {
+                    found += usize::from(place.is_sure);
+                    own = Some(format!("{verdict:2} {:8.2} ms", off / 16.0));
+                } else {
+                    let _ = write!(others, " {other}{verdict}");
+                }
+            }
+        }
+        println!(
+            "{number:4} {:8} {:3.0} s {:7.0} s  {:14} {others}",
+            truth.kind,
+            video.seconds(),
+            recordings[number].seconds(),
+            own.unwrap_or_default(),
+        );
+    }
+    println!(
+        "{found} of {TAKES} found and sure, {wrong} wrong and sure in {} pairs",
+        TAKES * TAKES
+    );
+    times.print();
+    println!(
+        "a minute in ten minutes: {:.2?}",
+        minute_in_ten(&videos, &recordings)
+    );
+    assert!(found >= FOUND_MIN);
+    assert_eq!(wrong, 0);
+}
+
+/// Looks for films in the recordings of the takes of which they have parts.
+fn measure_films(set: &str, seed: u64) {
+    let made = files::takes(set, seed);
+    println!("\nset {set}; + is right, ? is doubtful\n");
+    println!("film kind         length  recordings");
+    let (mut whole, mut found, mut wrong) = (0, 0, 0);
+    for number in 0..FILMS {
+        let film = Film::new(number, seed, &made);
+        let video = Sound::new(film.samples);
+        let mut verdicts = String::new();
+        whole += usize::from(film.start.is_some());
+        for take in film.takes {
+            let mut recording = files::read(&made.join(format!("{take}-recording.raw")));
+            recording.truncate(film.stopped.unwrap_or(usize::MAX));
+            for place in find(&Sound::new(recording), &video, &mut Times::default()) {
+                let off = film.start.map(|start| float(place.start) - start);
+                let is_right = off.is_some_and(|off| off.abs() <= HALF_FRAME);
+                found += usize::from(is_right && place.is_sure);
+                wrong += usize::from(!is_right && place.is_sure);
+                let _ = write!(verdicts, " {take}{}", verdict(is_right, place.is_sure));
+            }
+        }
+        println!(
+            "{number:4} {:11} {:4.0} s {verdicts}",
+            film.kind,
+            video.seconds()
+        );
+    }
+    println!(
+        "{found} of {whole} whole takes found and sure, {wrong} wrong and sure in {FILMS} films"
+    );
+    assert!(found + 1 >= whole);
+    assert_eq!(wrong, 0);
+}
+
+fn verdict(is_right: bool, is_sure: bool) -> &'static str {
+    match (is_right, is_sure) {
+        (true, true) => "+",
+        (true, false) => "+?",
+        (false, true) => "WRONG",
+        (false, false) => "?",
+    }
+}
+
+/// Where a video begins in the recording of another take in which the same song was played back.
+fn same_song(video: &Truth, recording: &Truth) -> Option<f64> {
+    let (one, other) = (video.song?, recording.song?);
+    (one.0 == other.0).then_some(other.1 - (one.1 - video.start))
+}
+
+/// All places, as the program looks for them.
+fn find(recording: &Sound, video: &Sound, times: &mut Times) -> Vec<Place> {
+    let began = Instant::now();
+    let candidates = places(&recording.bands, &video.bands);
+    times.places += began.elapsed();
+    times.candidates += candidates.len();
+    let began = Instant::now();
+    let places = candidates.into_iter().filter_map(|candidate| {
+        let excerpts = excerpts(&recording.bands, &video.bands, &candidate).into_iter();
+        let heard = excerpts.map(|excerpt| Heard {
+            recording: part(&recording.samples, &excerpt.recording),
+            video: part(&video.samples, &excerpt.video),
+            excerpt,
+        });
+        check(&candidate, &heard.collect::<Vec<_>>())
+    });
+    let places = places.collect();
+    times.check += began.elapsed();
+    places
+}
+
+/// The shortest of some runs, since other programs run too.
+fn minute_in_ten(videos: &[Sound], recordings: &[Sound]) -> Duration {
+    let first = |sounds: &[Sound], seconds: usize| {
+        let mut sounds = sounds
+            .iter()
+            .filter_map(|sound| sound.samples.get(..seconds * 16_000));
+        Sound::new(sounds.next().expect("one is as long").to_vec()).bands
+    };
+    let (video, recording) = (first(videos, 60), first(recordings, 600));
+    let times = (0..30).map(|_| {
+        let began = Instant::now();
+        places(&recording, &video);
+        began.elapsed()
+    });
+    times.min().expect("some runs")
+}
+
+fn part(samples: &[f32], range: &Range<u64>) -> Vec<f32> {
+    let index = |at| usize::try_from(at).expect("short");
+    samples[index(range.start)..index(range.end)].to_vec()
+}
+
+#[expect(clippy::cast_precision_loss, reason = "days of sound")]
+fn float(number: i64) -> f64 {
+    number as f64
+}

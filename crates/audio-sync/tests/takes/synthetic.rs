@@ -1,0 +1,163 @@
+//! Sound that is made up, so that it takes no time.
+
+use super::random::Random;
+use audio_sync::{Bands, Candidate, Heard, Listener, Place, RATE, check, excerpts, places};
+
+/// Syllables: noise with a few resonances, each of another length, loudness and colour.
+fn babble(seconds: usize, random: &mut Random) -> Vec<f32> {
+    let mut samples = Vec::new();
+    while samples.len() < seconds * RATE as usize {
+        let (pole, turn) = (random.between(0.9, 0.99), random.between(0.1, 1.5));
+        let (mut last, mut before) = (0.0, 0.0);
+        let gain = random.between(0.0, 0.2) * (1.0 - pole);
+        for _ in 0..1_000 + random.below(5_000) {
+            let noise = random.between(-1.0, 1.0);
+            let next = noise * gain + 2.0 * pole * turn.cos() * last - pole * pole * before;
+            (before, last) = (last, next);
+            samples.push(next);
+        }
+    }
+    samples
+}
+
+/// The sound as a worse microphone hears it.
+fn afar(samples: &[f32], random: &mut Random) -> Vec<f32> {
+    let echo = |at: usize| at.checked_sub(700).map_or(0.0, |at| samples[at]);
+    let heard = samples.iter().enumerate().map(|(at, sample)| {
+        let noise = random.between(-0.01, 0.01);
+        (sample + 0.5 * echo(at)) * -0.2 + noise
+    });
+    heard.collect()
+}
+
+fn bands(samples: &[f32]) -> Bands {
+    let mut listener = Listener::new();
+    for part in samples.chunks(12_345) {
+        listener.read(part);
+    }
+    listener.finish()
+}
+
+/// The best place, as the program looks for it.
+fn find(recording: &[f32], video: &[f32]) -> Option<Place> {
+    let (one, other) = (bands(recording), bands(video));
+    let part = |samples: &[f32], range: &std::ops::Range<u64>| {
+        let index = |at| usize::try_from(at).expect("short");
+        samples[index(range.start)..index(range.end)].to_vec()
+    };
+    let places = places(&one, &other).into_iter().filter_map(|candidate| {
+        let excerpts = excerpts(&one, &other, &candidate).into_iter();
+        let heard = excerpts.map(|excerpt| Heard {
+            recording: part(recording, &excerpt.recording),
+            video: part(video, &excerpt.video),
+            excerpt,
+        });
+        check(&candidate, &heard.collect::<Vec<_>>())
+    });
+    places.max_by(|one, other| one.support.total_cmp(&other.support))
+}
+
+#[test]
+fn a_video_is_found_to_the_millisecond() {
+    let mut random = Random::new(7);
+    let scene = babble(40, &mut random);
+    let check = |recording: std::ops::Range<usize>, video: std::ops::Range<usize>| {
+        let start = i64::try_from(video.start).expect("short");
+        let start = start - i64::try_from(recording.start).expect("short");
+        let video = afar(&scene[video], &mut Random::new(9));
+        let place = find(&scene[recording], &video).expect("found");
+        assert!(place.is_sure, "{place:?}");
+        assert!((place.start - start).abs() <= 16, "{start}: {place:?}");
+    };
+    check(0..640_000, 200_000..360_000);
+    // The video began first, or ends after the recording.
+    check(100_000..640_000, 0..320_000);
+    check(0..400_000, 300_000..640_000);
+}
+
+#[test]
+fn other_sound_has_no_place() {
+    let mut random = Random::new(8);
+    let (one, other) = (babble(30, &mut random), babble(15, &mut random));
+    assert_eq!(find(&one, &afar(&other, &mut random)), None);
+    let silence = vec![0.0; 160_000];
+    assert_eq!(find(&one, &silence), None);
+    assert_eq!(find(&silence, &silence), None);
+    assert_eq!(find(&one, &[]), None);
+    assert_eq!(find(&one, &vec![f32::NAN; 20_000]), None);
+}
+
+#[test]
+fn repeated_bars_are_doubtful() {
+    let mut random = Random::new(3);
+    let bars = babble(3, &mut random).repeat(12);
+    let video = afar(&bars[150_000..350_000], &mut random);
+    let place = find(&bars, &video).expect("alike at many places");
+    assert!(!place.is_sure, "{place:?}");
+    // What is said over them tells the place.
+    let speech = babble(40, &mut random);
+    let song: Vec<f32> = bars
+        .iter()
+        .zip(&speech)
+        .map(|(one, other)| one + other)
+        .collect();
+    let video = afar(&song[150_000..350_000], &mut random);
+    let place = find(&song, &video).expect("found");
+    assert!(
+        place.is_sure && (place.start - 150_000).abs() <= 16,
+        "{place:?}"
+    );
+}
+
+#[test]
+fn a_film_of_parts_is_doubtful() {
+    let mut random = Random::new(10);
+    let (scene, other) = (babble(40, &mut random), babble(10, &mut random));
+    let sure = |recording: &[f32], parts: &[&[f32]]| {
+        let film = afar(&parts.concat(), &mut Random::new(11));
+        find(recording, &film).is_some_and(|place| place.is_sure)
+    };
+    let (before, after) = (&scene[100_000..340_000], &scene[440_000..600_000]);
+    assert!(!sure(&scene, &[before, &other]));
+    assert!(!sure(&scene, &[&other, before]));
+    assert!(!sure(&scene, &[before, after]));
+    // The recorder was stopped before the end of the take.
+    assert!(sure(&scene[..340_000], &[before, &other]));
+}
+
+#[test]
+fn a_clap_is_doubtful() {
+    let mut random = Random::new(4);
+    let mut clap = |seconds: usize, at: usize| {
+        let mut samples = vec![0.0; seconds * 16_000];
+        let same = babble(1, &mut Random::new(5));
+        samples[at..at + 800].copy_from_slice(&same[..800]);
+        afar(&samples, &mut random)
+    };
+    let place = find(&clap(30, 200_000), &clap(8, 50_000));
+    assert!(place.is_none_or(|place| !place.is_sure), "{place:?}");
+}
+
+#[test]
+fn excerpts_are_short() {
+    let noise = babble(10, &mut Random::new(6));
+    let long = bands(&noise.repeat(120));
+    let candidate = Candidate {
+        start: -3_000_000,
+        prominence: 100,
+        middle: long.samples() / 2,
+        least_percent: 100,
+    };
+    let excerpts = excerpts(&long, &long, &candidate);
+    let length = |range: &std::ops::Range<u64>| range.end - range.start;
+    let sum: u64 = excerpts
+        .iter()
+        .map(|one| length(&one.recording) + length(&one.video))
+        .sum();
+    assert!(excerpts.len() > 20 && sum <= 60 * u64::from(RATE), "{sum}");
+    assert!(
+        excerpts
+            .iter()
+            .all(|one| one.recording.end.max(one.video.end) <= long.samples())
+    );
+}

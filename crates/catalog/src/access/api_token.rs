@@ -1,0 +1,431 @@
+//! Pure: API tokens and their storage quotas.
+
+use std::collections::BTreeMap;
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::{Only, Since};
+use protocol::id::{BlobHash, PersonId, ProjectId, VideoId};
+use protocol::role::AccessLevel;
+use protocol::time::Timestamp;
+use protocol::upload::FileKey;
+
+use super::caller::{By, Who, Writer};
+use crate::Catalog;
+use crate::context::Context;
+use crate::limits::{self, count};
+use crate::outcome::{Rejection, Reply};
+use crate::upload::OpenUpload;
+
+/// Maximum number of API tokens.
+const TOKENS_MAX: usize = 10_000;
+/// Maximum length of a token name in characters.
+const NAME_MAX_CHARS: usize = 100;
+
+/// Changes to API tokens. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum AccessCommand {
+    /// Creates an API token.
+    CreateToken(CreateApiToken) = 0,
+    /// Revokes the token. Videos uploaded with it stay.
+    RevokeToken { name: String } = 1,
+    /// Changes the quota of a token.
+    SetQuota(SetQuota) = 2,
+    /// Opens an upload that is charged to a token.
+    OpenUpload(OpenCharged) = 3,
+    /// Gives a token another secret.
+    ReplaceSecret(Only<2, ReplaceSecret>) = 4,
+    /// Limits a token to some projects, and its life.
+    SetScope(Only<2, SetScope>) = 5,
+}
+
+/// Limits what a token may do.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct SetScope {
+    pub name: String,
+    pub scope: Option<Scope>,
+}
+
+/// What a token may do, and for how long.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Scope {
+    /// `None`: everything but administration, in all projects.
+    pub projects: Option<BTreeMap<ProjectId, AccessLevel>>,
+    pub valid_until: Option<Timestamp>,
+}
+
+/// Grants API access to clients that present the secret with this hash.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct CreateApiToken {
+    pub token: BlobHash,
+    pub name: String,
+    /// Quota for originals in bytes; `None` means unlimited.
+    pub quota_bytes: Option<u64>,
+    pub scope: Since<2, Option<Scope>>,
+}
+
+/// Changes the quota of a token. Videos already stored stay, even above the new quota.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct SetQuota {
+    pub name: String,
+    pub quota_bytes: Option<u64>,
+}
+
+/// Gives a token another secret. Its quota and its videos stay with it.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct ReplaceSecret {
+    pub name: String,
+    /// Hash of the new secret.
+    pub token: BlobHash,
+    /// Until when the previous secret is accepted too.
+    pub previous_until: Timestamp,
+}
+
+/// Opens an upload that is charged to a token.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct OpenCharged {
+    pub token: BlobHash,
+    pub open: OpenUpload,
+    /// File key, by which any node finds the upload again.
+    pub key: Option<FileKey>,
+}
+
+/// An API token, identified by the hash of its secret.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct ApiToken {
+    pub hash: BlobHash,
+    /// Display name; unique.
+    pub name: String,
+    pub quota_bytes: Option<u64>,
+    /// Size in bytes of all originals charged to the token, open uploads included.
+    pub used_bytes: u64,
+    pub created_at: Timestamp,
+    pub previous: Since<2, Option<PreviousSecret>>,
+    /// The person whose account this is; a program has none.
+    pub person: Since<2, Option<PersonId>>,
+    /// `None`: everything but administration.
+    pub scope: Since<2, Option<Scope>>,
+}
+
+/// The secret that a token had before its present one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct PreviousSecret {
+    pub hash: BlobHash,
+    pub valid_until: Timestamp,
+}
+
+impl ApiToken {
+    /// The account of a person. No secret opens it; people sign in.
+    pub(crate) fn of_person(person: PersonId, hash: BlobHash, created_at: Timestamp) -> Self {
+        Self {
+            hash,
+            name: format!("person {person}"),
+            quota_bytes: None,
+            used_bytes: 0,
+            created_at,
+            previous: Since(None),
+            person: Since(Some(person)),
+            scope: Since(None),
+        }
+    }
+
+    /// Remaining quota in bytes.
+    pub fn left_bytes(&self) -> u64 {
+        self.quota_bytes
+            .map_or(u64::MAX, |quota| quota.saturating_sub(self.used_bytes))
+    }
+}
+
+/// The size that one video charges to a token.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct Charge {
+    pub video: VideoId,
+    pub token: BlobHash,
+    pub size_bytes: u64,
+}
+
+impl Catalog {
+    pub(crate) fn change_access(
+        &mut self,
+        context: &mut Context,
+        command: AccessCommand,
+    ) -> Result<Reply, Rejection> {
+        match command {
+            AccessCommand::CreateToken(command) => self.create_api_token(context, command),
+            AccessCommand::RevokeToken { name } => {
+                let token = self.named_token(&name)?.hash;
+                self.api_tokens.remove(&token);
+                self.forget_charges(token);
+                Ok(Reply::Done)
+            }
+            AccessCommand::SetQuota(command) => self.set_quota(command),
+            AccessCommand::OpenUpload(command) => self.open_charged(context, command),
+            AccessCommand::ReplaceSecret(Only(command)) => self.replace_secret(command),
+            AccessCommand::SetScope(Only(command)) => self.set_scope(command),
+        }
+    }
+
+    fn set_scope(&mut self, command: SetScope) -> Result<Reply, Rejection> {
+        let SetScope { name, scope } = command;
+        let hash = self.named_token(&name)?.hash;
+        self.check_scope(scope.as_ref())?;
+        if let Some(token) = self.api_tokens.get_mut(&hash) {
+            token.scope = Since(scope);
+        }
+        Ok(Reply::Done)
+    }
+
+    fn check_scope(&self, scope: Option<&Scope>) -> Result<(), Rejection> {
+        let projects = scope.and_then(|scope| scope.projects.as_ref());
+        let unknown = |id: &&ProjectId| self.project(**id).is_none();
+        match projects.into_iter().flat_map(BTreeMap::keys).find(unknown) {
+            Some(project) => Err(Rejection::NotFound {
+                what: format!("project {project}"),
+            }),
+            None => Ok(()),
+        }
+    }
+
+    fn set_quota(&mut self, command: SetQuota) -> Result<Reply, Rejection> {
+        let SetQuota { name, quota_bytes } = command;
+        let hash = self.named_token(&name)?.hash;
+        if let Some(token) = self.api_tokens.get_mut(&hash) {
+            token.quota_bytes = quota_bytes;
+        }
+        Ok(Reply::Done)
+    }
+
+    fn create_api_token(
+        &mut self,
+        context: &Context,
+        command: CreateApiToken,
+    ) -> Result<Reply, Rejection> {
+        let CreateApiToken {
+            token: hash,
+            name,
+            quota_bytes,
+            scope: Since(scope),
+        } = command;
+        if self
+            .api_tokens
+            .get(&hash)
+            .is_some_and(|token| token.name == name)
+        {
+            return Ok(Reply::Already);
+        }
+        if name.trim().is_empty() || name.chars().any(char::is_control) {
+            return Err(Rejection::WrongState {
+                what: "the token's name".to_owned(),
+                state: "empty or not printable".to_owned(),
+            });
+        }
+        limits::at_most(
+            "the token's name's number of characters",
+            count(name.chars().count()),
+            count(NAME_MAX_CHARS),
+        )?;
+        limits::at_most(
+            "the number of API tokens",
+            count(self.api_tokens.len() + 1),
+            count(TOKENS_MAX),
+        )?;
+        if self.api_tokens.contains_key(&hash) || self.named_token(&name).is_ok() {
+            return Err(Rejection::Exists {
+                what: format!("API token {name:?}"),
+            });
+        }
+        self.check_scope(scope.as_ref())?;
+        let token = ApiToken {
+            hash,
+            name,
+            quota_bytes,
+            used_bytes: 0,
+            created_at: context.at,
+            previous: Since(None),
+            person: Since(None),
+            scope: Since(scope),
+        };
+        self.api_tokens.insert(hash, token);
+        Ok(Reply::Done)
+    }
+
+    fn replace_secret(&mut self, command: ReplaceSecret) -> Result<Reply, Rejection> {
+        let ReplaceSecret {
+            name,
+            token: hash,
+            previous_until: valid_until,
+        } = command;
+        let previous = self.named_token(&name)?.hash;
+        if previous == hash {
+            return Ok(Reply::Already);
+        }
+        if self.api_token(&hash).is_some() {
+            return Err(Rejection::Exists {
+                what: "an API token with this secret".to_owned(),
+            });
+        }
+        if let Some(mut token) = self.api_tokens.remove(&previous) {
+            token.hash = hash;
+            token.previous = Since(Some(PreviousSecret {
+                hash: previous,
+                valid_until,
+            }));
+            self.api_tokens.insert(hash, token);
+        }
+        for video in self.charged_to(previous) {
+            if let Some(charge) = self.charges.get_mut(&video) {
+                charge.token = hash;
+            }
+        }
+        Ok(Reply::Done)
+    }
+
+    fn charged_to(&self, token: BlobHash) -> Vec<VideoId> {
+        let charges = self.charges.iter();
+        let charges = charges.filter(|(_, charge)| charge.token == token);
+        charges.map(|(video, _)| *video).collect()
+    }
+
+    pub(crate) fn forget_charges(&mut self, token: BlobHash) {
+        for video in self.charged_to(token) {
+            self.charges.remove(&video);
+        }
+    }
+
+    fn open_charged(
+        &mut self,
+        context: &mut Context,
+        command: OpenCharged,
+    ) -> Result<Reply, Rejection> {
+        let OpenCharged {
+            token: hash,
+            open,
+            key,
+        } = command;
+        if self.upload(open.upload).is_some() {
+            // A repeated command: the upload is already charged.
+            return self.open_upload(context, open, key);
+        }
+        if key.is_some_and(|key| self.upload_by_key(&key).is_some()) {
+            return Err(Rejection::Exists {
+                what: "an upload of this very file".to_owned(),
+            });
+        }
+        let token = self.api_token(&hash).ok_or_else(|| Rejection::NotFound {
+            what: "API token".to_owned(),
+        })?;
+        let hash = token.hash;
+        let (video, size_bytes) = (open.video, open.size_bytes);
+        let used_bytes = token.used_bytes.saturating_add(size_bytes);
+        if let Some(quota_bytes) = token.quota_bytes {
+            let owner = format!("API token {:?}", token.name);
+            Rejection::check_quota(&owner, used_bytes, quota_bytes)?;
+        }
+        let reply = self.open_upload(context, open, key)?;
+        self.load_charge(Charge {
+            video,
+            token: hash,
+            size_bytes,
+        });
+        Ok(reply)
+    }
+
+    /// Charges a video to its token.
+    pub(crate) fn load_charge(&mut self, charge: Charge) {
+        if let Some(token) = self.api_tokens.get_mut(&charge.token) {
+            token.used_bytes = token.used_bytes.saturating_add(charge.size_bytes);
+            self.charges.insert(charge.video, charge);
+        }
+    }
+
+    /// Removes the charge of a deleted video from its token.
+    pub(crate) fn release_charge(&mut self, video: VideoId) {
+        if let Some(charge) = self.charges.remove(&video)
+            && let Some(token) = self.api_tokens.get_mut(&charge.token)
+        {
+            token.used_bytes = token.used_bytes.saturating_sub(charge.size_bytes);
+        }
+    }
+
+    pub(crate) fn named_token(&self, name: &str) -> Result<&ApiToken, Rejection> {
+        self.api_tokens()
+            .find(|token| token.name == name && token.person.is_none())
+            .ok_or_else(|| Rejection::NotFound {
+                what: format!("API token {name:?}"),
+            })
+    }
+
+    /// The token whose present or previous secret has this hash. Says nothing about whether a client
+    /// may use it; see [`Self::authenticate`].
+    pub fn api_token(&self, hash: &BlobHash) -> Option<&ApiToken> {
+        let had = |token: &&ApiToken| token.previous.is_some_and(|old| old.hash == *hash);
+        let token = self.api_tokens.get(hash);
+        token.or_else(|| self.api_tokens().find(had))
+    }
+
+    /// The account of a client whose secret has the hash `hash`: that of a person who signed in, or an
+    /// API token. `None` if that secret is not valid.
+    pub fn authenticate(&self, hash: &BlobHash, now: Timestamp) -> Option<BlobHash> {
+        if let Some(credential) = self.credential(hash) {
+            let person = self.person(credential.person)?;
+            let is_valid = now < credential.valid_until && !person.is_disabled;
+            return is_valid.then(|| person.account());
+        }
+        let token = self.api_token(hash)?;
+        if token.person.is_some() {
+            return None;
+        }
+        let is_present = token.hash == *hash;
+        let is_valid = is_present || token.previous.is_some_and(|old| now < old.valid_until);
+        let until = token.scope.as_ref().and_then(|scope| scope.valid_until);
+        (is_valid && until.is_none_or(|until| now < until)).then_some(token.hash)
+    }
+
+    /// The person who asked for a command.
+    pub(crate) fn person_behind(&self, context: &Context) -> Option<PersonId> {
+        let account = context.by.as_ref().and_then(super::authorize::account)?;
+        *self.api_tokens.get(&account)?.person
+    }
+
+    /// The author of what a command writes; `None` in a cluster without users.
+    pub(crate) fn writer_behind(&self, context: &Context) -> Option<Writer> {
+        self.writer_of(context.by)
+    }
+
+    pub(crate) fn writer_of(&self, by: Option<By>) -> Option<Writer> {
+        match by?.who {
+            Who::Account(account) => self.writer_with(&account),
+            Who::Guest { guest, .. } => Some(Writer::Guest(guest)),
+            Who::Machine(_) => None,
+        }
+    }
+
+    pub(crate) fn writer_with(&self, account: &BlobHash) -> Option<Writer> {
+        let token = self.api_tokens.get(account)?;
+        if let Some(person) = *token.person {
+            return Some(Writer::Person(person));
+        }
+        // A revoked token's name can be used again.
+        let id = format!("{} {}", token.created_at.as_millis(), token.name);
+        let writer = Writer::Token(Only(BlobHash::of(id.as_bytes())));
+        (self.level >= protocol::cluster::format_level::Level::THIRD).then_some(writer)
+    }
+
+    pub fn api_tokens(&self) -> impl Iterator<Item = &ApiToken> {
+        self.api_tokens.values()
+    }
+
+    /// The token that a video is charged to.
+    pub fn owner(&self, video: VideoId) -> Option<BlobHash> {
+        self.charges.get(&video).map(|charge| charge.token)
+    }
+
+    /// The charge of a video: its token and size.
+    pub fn charge(&self, video: VideoId) -> Option<&Charge> {
+        self.charges.get(&video)
+    }
+
+    pub fn charges(&self) -> impl Iterator<Item = &Charge> {
+        self.charges.values()
+    }
+}

@@ -1,0 +1,205 @@
+//! Pure: the actions of the audit log. Each declares its stored name, who can see it, and its text.
+
+use protocol::cluster::format_level::Level;
+use protocol::id::{PersonId, ProjectId};
+
+use super::audit_log::Entry;
+use super::users::Rights;
+use crate::Catalog;
+
+/// Who can see the entries of an action.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Audience {
+    /// The managers of the entry's project. Administrators are managers unless it is sealed.
+    Managers,
+    Admins,
+    /// Managers if the webhook or rule belongs to a project, otherwise administrators.
+    Owners,
+}
+
+macro_rules! actions {
+    ($($action:ident $name:literal $level:literal $audience:ident $text:literal,)*) => {
+        /// What an entry of the audit log records.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+        pub enum Action {
+            $($action,)*
+        }
+
+        impl Action {
+            /// The action that is stored as `name`.
+            pub fn named(name: &str) -> Option<Self> {
+                match name {
+                    $($name => Some(Self::$action),)*
+                    _ => None,
+                }
+            }
+
+            /// The stored name, which the API shows too. Never changes.
+            pub const fn name(self) -> &'static str {
+                match self {
+                    $(Self::$action => $name,)*
+                }
+            }
+
+            /// The format level from which it is logged.
+            pub const fn since(self) -> Level {
+                Level::new(match self {
+                    $(Self::$action => $level,)*
+                })
+            }
+
+            pub const fn audience(self) -> Audience {
+                match self {
+                    $(Self::$action => Audience::$audience,)*
+                }
+            }
+
+            /// What follows the caller's name in a sentence; `{}` stands for the subject.
+            const fn text(self) -> &'static str {
+                match self {
+                    $(Self::$action => $text,)*
+                }
+            }
+        }
+    };
+}
+
+actions! {
+    BackupDownload "backup.download" 1 Admins "downloaded a backup of the catalogue",
+    BinCreate "bin.create" 1 Managers "created the bin {}",
+    BinDelete "bin.delete" 1 Managers "deleted the bin {}",
+    BinMove "bin.move" 1 Managers "moved the bin {}",
+    BinRename "bin.rename" 1 Managers "renamed the bin {}",
+    CardDelete "card.delete" 1 Managers "removed the card {}",
+    CardFile "card.file" 3 Managers "added the card file {}",
+    CardReplace "card.replace" 3 Managers "replaced the card file {}",
+    ClipChange "clip.change" 1 Managers "changed the subclip {}",
+    ClipCreate "clip.create" 1 Managers "created the subclip {}",
+    ClipDelete "clip.delete" 1 Managers "deleted the subclip {}",
+    ClipOrder "clip.order" 3 Managers "reordered the subclips of {}",
+    ClipRender "clip.render" 1 Managers "rendered the subclip {}",
+    CommentChange "comment.change" 1 Managers "edited a comment on {}",
+    CommentCreate "comment.create" 1 Managers "commented on {}",
+    CommentDelete "comment.delete" 1 Managers "deleted a comment on {}",
+    CommentDraw "comment.draw" 1 Managers "drew on a frame of {}",
+    CommentExpire "comment.expire" 3 Managers "removed an old comment on {} from the trash",
+    CommentPurge "comment.delete_for_good" 3 Managers "permanently deleted a comment on {}",
+    CommentReply "comment.reply" 1 Managers "replied to a comment on {}",
+    CommentResolve "comment.resolve" 1 Managers "resolved or reopened a comment on {}",
+    CommentRestore "comment.restore" 3 Managers "restored a comment on {}",
+    GroupChange "group.change" 1 Admins "changed the group {}",
+    GroupRemove "group.remove" 1 Admins "removed the group {}",
+    JobCancel "job.cancel" 3 Managers "cancelled a job of {}",
+    JobPriority "job.priority" 3 Managers "changed the priority of a job of {}",
+    JobRetry "job.retry" 3 Managers "retried a job of {}",
+    KeysRotate "keys.rotate" 1 Admins "rotated the signing key of private playback",
+    KeysShow "keys.show" 1 Admins "read the signing keys of private playback",
+    LookSet "look.set" 1 Managers "chose the LUT of {}",
+    LutDelete "lut.delete" 1 Admins "deleted a LUT",
+    LutSave "lut.save" 1 Admins "saved the LUT {}",
+    NodesChange "nodes.change" 1 Admins "changed the nodes of the cluster",
+    OriginalDownload "original.download" 1 Managers "downloaded the original of {}",
+    PersonAccess "person.access" 3 Admins "updated the role or groups of {} from the identity provider",
+    PersonChange "person.change" 1 Admins "changed the account of {}",
+    PersonCreate "person.create" 1 Admins "added {}",
+    PersonDirectory "person.directory" 1 Admins "recorded the first single sign-on of {}",
+    PersonInvite "person.invite" 1 Admins "created a sign-in link for {}",
+    PersonPassword "person.password" 3 Admins "set the password of {}",
+    PersonRemove "person.remove" 1 Admins "removed {}",
+    PresetDelete "preset.delete" 1 Admins "deleted the preset {}",
+    PresetSave "preset.save" 1 Admins "saved the preset {}",
+    ProjectChange "project.change" 1 Managers "changed the project {}",
+    ProjectCreate "project.create" 1 Managers "created the project {}",
+    ProjectMember "project.member" 1 Managers "changed the members of {}",
+    ProjectRemove "project.remove" 1 Managers "removed the project {}",
+    ProxyCreate "proxy.create" 1 Managers "created an edit proxy of {}",
+    ProxyDelete "proxy.delete" 1 Managers "deleted an edit proxy of {}",
+    RuleChange "rule.change" 1 Owners "changed the proxy rule {}",
+    RuleCreate "rule.create" 1 Owners "created the proxy rule {}",
+    RuleDelete "rule.delete" 1 Owners "deleted the proxy rule {}",
+    SealedGroup "sealed.group" 3 Managers "changed the group {}, which has access to this sealed project",
+    SealedInvite "sealed.invite" 3 Managers "created a sign-in link for {}, who has access to this sealed project",
+    SealedPerson "sealed.person" 3 Managers "changed the account of {}, who has access to this sealed project",
+    SealedToken "sealed.token" 3 Managers "changed the API token {}, which has access to this sealed project",
+    SearchDelete "search.delete" 1 Managers "deleted the search {}",
+    SearchSave "search.save" 1 Managers "saved the search {}",
+    SettingsChange "settings.change" 1 Admins "changed the settings of the cluster",
+    ShareChange "share.change" 1 Managers "changed the review link {}",
+    ShareCreate "share.create" 1 Managers "created the review link {}",
+    ShareDelete "share.delete" 1 Managers "deleted the review link {}",
+    ShareEnd "share.end" 1 Managers "disabled the review link {}",
+    SoundLeave "sound.leave" 1 Managers "removed the synced audio from {}",
+    SoundUse "sound.use" 1 Managers "chose the synced audio for {}",
+    TokenCreate "token.create" 1 Admins "created the API token {}",
+    TokenQuota "token.quota" 1 Admins "changed the quota of the API token {}",
+    TokenRenew "token.renew" 1 Admins "renewed the API token {}",
+    TokenRevoke "token.revoke" 1 Admins "revoked the API token {}",
+    TokenScope "token.scope" 1 Admins "changed the access of the API token {}",
+    VerdictAsk "verdict.ask" 1 Managers "requested approval of {}",
+    VerdictSet "verdict.set" 1 Managers "changed the approval of {}",
+    VideoDelete "video.delete" 1 Managers "moved to the trash: {}",
+    VideoExpire "video.expire" 3 Managers "permanently deleted {}, whose time in the trash was over",
+    VideoFreeSpace "video.free_space" 3 Managers "permanently deleted {} from the trash, because a disk was almost full",
+    VideoLabel "video.label" 1 Managers "changed tags or bins of {}",
+    VideoMove "video.move" 1 Managers "moved {} here from another project",
+    VideoMoveOut "video.move_out" 3 Managers "moved {} to another project",
+    VideoPurge "video.delete_for_good" 1 Managers "permanently deleted {}",
+    VideoRename "video.rename" 1 Managers "renamed {}",
+    VideoRender "video.render" 1 Managers "rendered again: {}",
+    VideoRestore "video.restore" 1 Managers "restored from the trash: {}",
+    VideoUpload "video.upload" 1 Managers "uploaded {}",
+    VideoVersion "video.version" 1 Managers "changed the versions of {}",
+    WebhookChange "webhook.change" 1 Owners "changed the webhook for {}",
+    WebhookCreate "webhook.create" 1 Owners "created a webhook for {}",
+    WebhookDelete "webhook.delete" 1 Owners "deleted the webhook for {}",
+    WebhookSecret "webhook.secret" 1 Owners "replaced the secret of the webhook for {}",
+    WebhookSend "webhook.send" 3 Owners "sent a message with the webhook for {}",
+}
+
+/// Stands for the name of a user who was removed.
+pub const REMOVED_USER: &str = "a removed user";
+
+impl Action {
+    /// The sentence that says that `who` did this to `subject`.
+    pub fn sentence(self, who: &str, subject: &str) -> String {
+        format!("{who} {}", self.text().replace("{}", subject))
+    }
+
+    /// Whether the subject is a user. It is stored as an id from format level 3 on, so that removing
+    /// the user removes the name.
+    fn is_about_user(self) -> bool {
+        self.name().starts_with("person.")
+            || matches!(self, Self::SealedInvite | Self::SealedPerson)
+    }
+}
+
+impl Catalog {
+    /// Whether an account can see an entry. An unknown action is for administrators.
+    pub fn sees_entry(&self, rights: &Rights, entry: &Entry) -> bool {
+        let audience = Action::named(&entry.action).map_or(Audience::Admins, Action::audience);
+        let is_of_project = match audience {
+            Audience::Managers => true,
+            Audience::Admins => false,
+            // Cluster-wide entries name the library too.
+            Audience::Owners => entry.project != ProjectId::LIBRARY || *entry.is_of_project,
+        };
+        if !is_of_project {
+            return rights.is_admin;
+        }
+        if self.was_sealed(entry.project) {
+            return rights.account.is_none() && rights.is_admin;
+        }
+        self.manages(rights, entry.project)
+    }
+
+    /// The subject of an entry, without the name of a user who was removed since.
+    pub fn subject_of<'a>(&'a self, entry: &'a Entry) -> &'a str {
+        if !Action::named(&entry.action).is_some_and(Action::is_about_user) {
+            return &entry.subject;
+        }
+        let by_id = entry.subject.parse::<PersonId>().ok();
+        let person = by_id.and_then(|id| self.person(id));
+        let person = person.or_else(|| self.person_called(&entry.subject));
+        person.map_or(REMOVED_USER, |person| &person.name)
+    }
+}

@@ -1,0 +1,191 @@
+//! Pure: the history: which person or program changed what.
+//!
+//! An entry is written together with the change that it describes. Each has a seal, a hash of itself
+//! and of the seal before, so that a missing or changed entry shows.
+
+use std::fmt::Write as _;
+use std::sync::Arc;
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::{Level, Since};
+use protocol::id::{BlobHash, ProjectId, VideoId};
+use protocol::time::Timestamp;
+
+use super::audit_action::Action;
+use super::authorize::Deed;
+use super::caller::Who;
+use crate::Catalog;
+use crate::context::Context;
+use crate::outcome::{Effect, Rejection, Reply};
+
+/// Maximum number of entries. The leader moves the oldest into the origin before there are so many.
+const ENTRIES_MAX: usize = if cfg!(test) { 20 } else { 50_000 };
+/// Maximum length of the name of what was changed, in bytes.
+const SUBJECT_MAX_BYTES: usize = 300;
+
+/// One change.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Entry {
+    /// Counts from one, without gaps.
+    pub number: u64,
+    pub at: Timestamp,
+    pub who: Who,
+    /// What was done, such as `video.delete`.
+    pub action: String,
+    /// Name of what was changed, as it was then.
+    pub subject: String,
+    pub project: ProjectId,
+    pub video: Option<VideoId>,
+    /// Hash of the entry and of the seal of the previous one.
+    pub seal: BlobHash,
+    /// Tells a webhook or rule of the library from one of the whole cluster.
+    pub is_of_project: Since<3, bool>,
+}
+
+/// Records that something was read that one has to account for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum Note {
+    /// An original was downloaded.
+    Original { video: VideoId } = 0,
+    /// A backup of the catalogue was downloaded.
+    Backup = 1,
+    /// The keys of private playback were shown.
+    Keys = 2,
+    /// The entries up to this number are in the origin, and the catalogue need not keep them.
+    Archived { last: u64 } = 3,
+}
+
+impl Entry {
+    /// The seal of this entry after one with the seal `previous`.
+    pub fn sealed(&self, previous: &BlobHash) -> BlobHash {
+        let who = match &self.who {
+            Who::Account(account) => format!("account {account}"),
+            Who::Machine(node) => format!("machine {node}"),
+            Who::Guest { share, guest } => format!("guest {guest} of {share}"),
+        };
+        let video = self
+            .video
+            .map_or_else(String::new, |video| video.to_string());
+        let fields = [
+            previous.to_string(),
+            self.number.to_string(),
+            self.at.as_millis().to_string(),
+            who,
+            self.action.clone(),
+            self.subject.clone(),
+            self.project.to_string(),
+            video,
+        ];
+        let mut text = String::new();
+        for field in fields {
+            // Writing to a string cannot fail.
+            let _ = writeln!(text, "{}:{field}", field.len());
+        }
+        BlobHash::of(text.as_bytes())
+    }
+}
+
+impl Catalog {
+    /// The entries after `number`, oldest first.
+    pub fn history_after(&self, number: u64) -> impl DoubleEndedIterator<Item = &Arc<Entry>> {
+        self.history
+            .range(number.saturating_add(1)..)
+            .map(|(_, entry)| entry)
+    }
+
+    /// Number of entries that the catalogue has; older ones are in the origin.
+    pub fn history_len(&self) -> usize {
+        self.history.len()
+    }
+
+    /// The entries before `number`, newest first, or all.
+    pub fn history_before(&self, number: Option<u64>) -> impl Iterator<Item = &Arc<Entry>> {
+        let entries = self.history.range(..number.unwrap_or(u64::MAX)).rev();
+        entries.map(|(_, entry)| entry)
+    }
+
+    /// Numbers of the entries whose seal does not follow from the one before.
+    pub fn broken_seals(&self) -> Vec<u64> {
+        let mut broken = Vec::new();
+        let mut previous: Option<&Arc<Entry>> = None;
+        for entry in self.history.values() {
+            if let Some(previous) = previous
+                && (entry.number != previous.number + 1
+                    || entry.seal != entry.sealed(&previous.seal))
+            {
+                broken.push(entry.number);
+            }
+            previous = Some(entry);
+        }
+        broken
+    }
+
+    pub(crate) fn write_history(&mut self, context: &mut Context, who: Who, mut deed: Deed) {
+        let Some(action) = deed.action.filter(|action| action.since() <= self.level) else {
+            return;
+        };
+        crate::limits::cut(&mut deed.subject, SUBJECT_MAX_BYTES);
+        self.write_entry(context, who, &deed, deed.project, action);
+        if self.level >= Level::THIRD {
+            for (project, action) in &deed.also {
+                self.write_entry(context, who, &deed, *project, *action);
+            }
+        }
+    }
+
+    fn write_entry(
+        &mut self,
+        context: &mut Context,
+        who: Who,
+        deed: &Deed,
+        project: ProjectId,
+        action: Action,
+    ) {
+        let last = self.history.last_key_value();
+        let (number, previous) = last
+            .map_or((1, BlobHash::from_bytes([0; 32])), |(last, entry)| {
+                (last + 1, entry.seal)
+            });
+
+        let mut entry = Entry {
+            number,
+            at: context.at,
+            who,
+            action: action.name().to_owned(),
+            subject: deed.subject.clone(),
+            project,
+            video: deed.video,
+            seal: previous,
+            is_of_project: Since(deed.is_of_project && self.level >= Level::THIRD),
+        };
+        entry.seal = entry.sealed(&previous);
+        self.history.insert(number, Arc::new(entry));
+        while self.history.len() > ENTRIES_MAX {
+            self.history.pop_first();
+        }
+        context.wake(Effect::HistoryChanged);
+    }
+
+    /// Most notes change nothing themselves: the entry is written like that of any other command.
+    pub(crate) fn take_note(&mut self, note: Note) -> Result<Reply, Rejection> {
+        match note {
+            Note::Original { video } => drop(self.video_or_refuse(video)?),
+            Note::Archived { last } => {
+                // The newest entry stays, since the next seal follows from its own.
+                let newest = self
+                    .history
+                    .last_key_value()
+                    .map_or(0, |(newest, _)| *newest);
+                let kept = self
+                    .history
+                    .split_off(&(last.saturating_add(1)).min(newest));
+                if std::mem::replace(&mut self.history, kept).is_empty() {
+                    return Ok(Reply::Already);
+                }
+            }
+            Note::Backup | Note::Keys => {}
+        }
+        Ok(Reply::Done)
+    }
+}

@@ -1,0 +1,744 @@
+//! Pure: what a command means when a person or a program asks for it: the right that it needs, and
+//! its entry in the history.
+
+mod accounts;
+pub(crate) mod safeguard;
+
+use std::collections::BTreeSet;
+
+use protocol::id::{
+    BlobHash, CardId, ClipId, GuestId, JobId, MarkerId, PersonId, ProjectId, ShareId, VideoId,
+};
+use protocol::review_link::Download;
+
+use super::api_token::AccessCommand;
+use super::audit_action::Action;
+use super::audit_log::Note;
+use super::caller::{By, Who, Writer};
+use super::users::{Act, Rights};
+use crate::Catalog;
+use crate::command::Command;
+use crate::editing::audio_sync::{Choice, SettleSound, SyncedSoundCommand};
+use crate::editing::colour_transform::{LookOf, SetLook};
+use crate::editing::proxy::ProxyCommand;
+use crate::editing::proxy_rule::RuleCommand;
+use crate::library::tags::SetLabels;
+use crate::library::trash::TrashCommand;
+use crate::library::video::Video;
+use crate::notify::NotifyCommand;
+use crate::outcome::Rejection;
+use crate::playback::DeliveryCommand;
+use crate::render::priority::PriorityCommand;
+use crate::review::ReviewCommand;
+use crate::review::review_link::ShareCommand;
+use crate::upload::card::{AddFile, CardCommand, Slot};
+use crate::upload::resume::IngestCommand;
+use protocol::cluster::format_level::{Level, Only};
+
+/// The right that a command needs, and its entry in the history.
+#[derive(Debug)]
+pub(crate) struct Deed {
+    needs: Needs,
+    /// `None` for a command without an entry.
+    pub(crate) action: Option<Action>,
+    pub(crate) subject: String,
+    pub(crate) project: ProjectId,
+    pub(crate) video: Option<VideoId>,
+    /// Whether a webhook or rule belongs to `project`, rather than to the whole cluster.
+    pub(crate) is_of_project: bool,
+    /// Further entries, for other projects that the command affects.
+    pub(crate) also: Vec<(ProjectId, Action)>,
+}
+
+#[derive(Debug)]
+enum Needs {
+    /// Nodes propose such commands while they serve a request, and check the rights themselves.
+    Nothing,
+    /// Only nodes propose it. Below format level 3 that was left to them to ensure.
+    Node,
+    /// Each part of the command is authorised separately.
+    Parts,
+    /// This user, or an administrator.
+    Own(PersonId),
+    In(Act, BTreeSet<ProjectId>),
+    /// Two rights in one project.
+    InEach([Act; 2], ProjectId),
+    /// The author of a marker or comment, or somebody who may change those of others.
+    Author(ProjectId, Option<Writer>),
+    /// Manager of a project, also of a closed one.
+    ManagerOf(ProjectId),
+    Admin,
+}
+
+impl Deed {
+    const fn nothing() -> Self {
+        Self {
+            needs: Needs::Nothing,
+            action: None,
+            subject: String::new(),
+            project: ProjectId::LIBRARY,
+            video: None,
+            is_of_project: false,
+            also: Vec::new(),
+        }
+    }
+
+    fn needing(needs: Needs) -> Self {
+        Self {
+            needs,
+            ..Self::nothing()
+        }
+    }
+
+    pub(crate) fn on(video: &Video, act: Act, action: Action) -> Self {
+        Self {
+            needs: Needs::In(act, [*video.project].into()),
+            action: Some(action),
+            subject: video.filename.clone(),
+            project: *video.project,
+            video: Some(video.id),
+            ..Self::nothing()
+        }
+    }
+
+    fn admin(action: Action, subject: impl Into<String>) -> Self {
+        Self {
+            needs: Needs::Admin,
+            action: Some(action),
+            subject: subject.into(),
+            ..Self::nothing()
+        }
+    }
+
+    fn silent(self) -> Self {
+        Self {
+            action: None,
+            ..self
+        }
+    }
+}
+
+impl Catalog {
+    /// Refuses a command that `by` has no permission for under the rules of format level `rules`.
+    /// Returns its entry in the audit log, unless the caller is the node.
+    pub(crate) fn authorize(
+        &self,
+        by: Option<By>,
+        command: &Command,
+        rules: Level,
+    ) -> Result<Option<Deed>, Rejection> {
+        let deed = by.map(|by| self.deed(&by, command));
+        if let Some((by, deed)) = by.zip(deed.as_ref()) {
+            self.check_rights(&by, deed, rules)?;
+        }
+        if rules >= Level::THIRD {
+            self.check_safeguards(by, command)?;
+        }
+        Ok(deed)
+    }
+
+    /// Refuses what the account behind `by` may not do. Rights are those of this very moment, also if
+    /// the node that was asked does not know the newest ones yet.
+    fn check_rights(&self, by: &By, deed: &Deed, rules: Level) -> Result<(), Rejection> {
+        let account = match by.who {
+            Who::Account(account) => account,
+            Who::Machine(_) => return Ok(()),
+            Who::Guest { .. } if matches!(deed.needs, Needs::Parts) => return Ok(()),
+            Who::Guest { share, guest } => return self.check_deed_of_guest(share, guest, deed),
+        };
+        if !self.has_people() {
+            return Ok(());
+        }
+        let rights = self.rights(&account);
+        let may = match &deed.needs {
+            Needs::Nothing | Needs::Parts => true,
+            Needs::Node => rules < Level::THIRD,
+            Needs::Own(person) => rights.is_admin || rights.person == Some(*person),
+            Needs::In(act, projects) => {
+                (projects.iter()).all(|project| self.permits(&rights, *act, *project))
+            }
+            Needs::InEach(acts, project) => {
+                (acts.iter()).all(|act| self.permits(&rights, *act, *project))
+            }
+            Needs::Author(project, author) => self.may_edit_note(&rights, *project, *author),
+            Needs::ManagerOf(project) => {
+                // Below level 3, closing a sealed project opened it to administrators.
+                let is_closed = self.project(*project).is_some_and(|found| found.is_closed);
+                self.manages(&rights, *project)
+                    || (rules < Level::THIRD && is_closed && rights.is_admin)
+            }
+            Needs::Admin => rights.is_admin,
+        };
+        if may {
+            return Ok(());
+        }
+        Err(Rejection::Denied(Only(
+            "your account has no right to do this".to_owned(),
+        )))
+    }
+
+    /// Guests comment and decide where their link allows it, change what they wrote themselves, and do
+    /// nothing else.
+    fn check_deed_of_guest(
+        &self,
+        share: ShareId,
+        guest: GuestId,
+        deed: &Deed,
+    ) -> Result<(), Rejection> {
+        self.check_guest(self.at, share, deed.video, |share| match &deed.needs {
+            Needs::In(Act::Comment, _) => {
+                if deed.action == Some(Action::VerdictSet) {
+                    share.verdicts
+                } else {
+                    share.comments
+                }
+            }
+            // Only noted in the history.
+            Needs::In(Act::DownloadOriginal, _) => share.downloads.contains(&Download::Original),
+            Needs::Author(_, author) => share.comments && *author == Some(Writer::Guest(guest)),
+            Needs::Nothing
+            | Needs::Node
+            | Needs::Parts
+            | Needs::Own(_)
+            | Needs::In(..)
+            | Needs::InEach(..)
+            | Needs::ManagerOf(_)
+            | Needs::Admin => false,
+        })
+    }
+
+    /// Whether an account may change a marker or comment that `author` wrote.
+    pub fn may_edit_note(
+        &self,
+        rights: &Rights,
+        project: ProjectId,
+        author: Option<Writer>,
+    ) -> bool {
+        let own = rights
+            .account
+            .and_then(|account| self.writer_with(&account));
+        let is_own = author.is_some() && author == own;
+        let act = if is_own { Act::Comment } else { Act::Moderate };
+        self.permits(rights, act, project)
+    }
+
+    /// What `command` means if `by` asks for it.
+    fn deed(&self, by: &By, command: &Command) -> Deed {
+        match command {
+            Command::RetryJob { job } => self.on_job(*job, Action::JobRetry),
+            Command::CancelJob { job } => self.on_job(*job, Action::JobCancel),
+            Command::Priority(PriorityCommand::Set(set)) => {
+                self.on_job(set.job, Action::JobPriority)
+            }
+            Command::OpenUpload(open) => new_video(by, &open.filename),
+            Command::Access(AccessCommand::OpenUpload(open)) => new_video(by, &open.open.filename),
+            Command::Ingest(IngestCommand::Open(open)) => new_video(by, &open.open.filename),
+            Command::Ingest(IngestCommand::Adopt(adopt)) => new_video(by, &adopt.filename),
+            Command::RenameVideo(rename) => Deed {
+                subject: format!("{} → {}", self.name_of(rename.video), rename.filename),
+                ..self.on_video(rename.video, Act::Edit, Action::VideoRename)
+            },
+            Command::DeleteVideo { video } => {
+                let deed = self.on_video(*video, Act::Edit, Action::VideoDelete);
+                let is_stored = self.video(*video).is_some_and(|video| video.blob.is_some());
+                // `purge` writes the entry.
+                if is_stored && self.level >= Level::THIRD {
+                    deed.silent()
+                } else {
+                    deed
+                }
+            }
+            Command::Add(_) => Deed::needing(Needs::Parts),
+            Command::Card(CardCommand::File(file)) => self.on_card_file(by, file),
+            Command::Trash(Only(command)) => self.on_trash(*command),
+            Command::CreateClip(clip) => Deed {
+                subject: format!("{} ({})", clip.name, self.name_of(clip.video)),
+                ..self.on_video(clip.video, Act::Edit, Action::ClipCreate)
+            },
+            Command::ChangeClip(clip) => self.on_clip(clip.clip, Action::ClipChange),
+            Command::DeleteClip { clip } => self.on_clip(*clip, Action::ClipDelete),
+            Command::RenderClip { clip } => self.on_clip(*clip, Action::ClipRender),
+            Command::Proxy(command) => self.on_proxy(command),
+            Command::Review(command) => self.on_review(by, command),
+            Command::Card(CardCommand::Delete { card }) => self.on_card(*card),
+            Command::Delivery(DeliveryCommand::LoseGeneration { generation }) => {
+                let video = self.generation(*generation).map(|found| found.video);
+                video.map_or_else(Deed::nothing, |video| {
+                    self.on_video(video, Act::Edit, Action::VideoRender)
+                })
+            }
+            Command::Delivery(DeliveryCommand::AddKey(_)) => {
+                Deed::admin(Action::KeysRotate, String::new())
+            }
+            Command::Access(command) => self.on_access(command),
+            Command::People(Only(command)) => self.on_people(command),
+            Command::Note(Only(note)) => self.on_note(*note),
+            Command::Share(Only(command)) => self.on_share(by, command),
+            Command::Notify(Only(command)) => self.on_notify(command),
+            Command::Rule(Only(command)) => self.on_rule(command),
+            Command::SetLook(Only(set)) => self.on_look(set),
+            Command::SyncedSound(Only(SyncedSoundCommand::Settle(settle))) => {
+                self.on_settled_sound(settle)
+            }
+            Command::SetSettings { .. } => Deed::admin(Action::SettingsChange, String::new()),
+            Command::Cluster(_) => Deed::admin(Action::NodesChange, String::new()),
+            Command::AnnounceNode { .. }
+            | Command::CompleteUpload(_)
+            | Command::AbortUpload { .. }
+            | Command::AssignJob(_)
+            | Command::RenewLease(_)
+            | Command::FinishJob(_)
+            | Command::FailJob(_)
+            | Command::ReleaseJob(_)
+            | Command::PublishUnit(_)
+            | Command::LoseUnit(_)
+            | Command::PublishGeneration { .. }
+            | Command::ForgetGeneration { .. }
+            | Command::Ingest(_)
+            | Command::Delivery(DeliveryCommand::WantUnit(_))
+            | Command::InPlace(_)
+            | Command::SyncedSound(Only(SyncedSoundCommand::Found(_)))
+            | Command::RaiseLevel(_) => Deed::needing(Needs::Node),
+        }
+    }
+
+    fn name_of(&self, video: VideoId) -> &str {
+        self.video(video).map_or("", |video| &video.filename)
+    }
+
+    /// A missing video needs no right: the command then fails by itself.
+    fn on_video(&self, id: VideoId, act: Act, action: Action) -> Deed {
+        self.video(id)
+            .map_or_else(Deed::nothing, |video| Deed::on(video, act, action))
+    }
+
+    fn on_look(&self, set: &SetLook) -> Deed {
+        const ACTION: Action = Action::LookSet;
+        let (project, subject) = match &set.of {
+            LookOf::Video(video) => return self.on_video(*video, Act::Edit, ACTION),
+            LookOf::Camera(camera) => (camera.project, camera.name.clone()),
+            LookOf::Project(project) => {
+                let found = self.project(*project);
+                let name = found.map_or_else(String::new, |found| found.name.clone());
+                (*project, name)
+            }
+        };
+        Deed {
+            needs: Needs::In(Act::Edit, [project].into()),
+            action: Some(ACTION),
+            subject,
+            project,
+            ..Deed::nothing()
+        }
+    }
+
+    /// The recording is heard by all who see the video, so it needs a right as well.
+    fn on_settled_sound(&self, settle: &SettleSound) -> Deed {
+        let action = match settle.choice {
+            Choice::Use => Action::SoundUse,
+            Choice::Keep | Choice::Wrong => Action::SoundLeave,
+        };
+        let deed = self.on_video(settle.video, Act::Edit, action);
+        let recording = self.video(settle.recording);
+        let projects = recording.map(|recording| *recording.project);
+        Deed {
+            subject: format!(
+                "{} ({})",
+                self.name_of(settle.video),
+                self.name_of(settle.recording)
+            ),
+            needs: match deed.needs {
+                Needs::In(act, mut all) => {
+                    all.extend(projects);
+                    Needs::In(act, all)
+                }
+                needs => needs,
+            },
+            ..deed
+        }
+    }
+
+    fn on_job(&self, id: JobId, action: Action) -> Deed {
+        let job = self.job(id);
+        job.map_or_else(Deed::nothing, |job| {
+            self.on_video(job.video, Act::Edit, action)
+        })
+    }
+
+    fn on_clip(&self, id: ClipId, action: Action) -> Deed {
+        let Some(clip) = self.clip(id) else {
+            return Deed::nothing();
+        };
+        Deed {
+            subject: format!("{} ({})", clip.name, self.name_of(clip.video)),
+            ..self.on_video(clip.video, Act::Edit, action)
+        }
+    }
+
+    fn on_trash(&self, command: TrashCommand) -> Deed {
+        let of_trashed = |id, act, action| {
+            let trashed = self.trashed(id);
+            trashed.map_or_else(Deed::nothing, |one| Deed::on(&one.video, act, action))
+        };
+        match command {
+            TrashCommand::Put { video } => self.on_video(video, Act::Edit, Action::VideoDelete),
+            TrashCommand::Restore { video } => of_trashed(video, Act::Edit, Action::VideoRestore),
+            // `purge` writes the entries.
+            TrashCommand::Delete { video } => {
+                of_trashed(video, Act::Manage, Action::VideoPurge).silent()
+            }
+            TrashCommand::DeleteThread(_) => Deed::nothing(),
+            TrashCommand::RestoreThread(Only((video, marker))) => {
+                let author = self
+                    .trashed_thread(video, marker)
+                    .and_then(|one| *one.marker.by);
+                self.by_author(video, author, Action::CommentRestore)
+            }
+        }
+    }
+
+    fn on_card(&self, id: CardId) -> Deed {
+        let Some(card) = self.card(id) else {
+            return Deed::nothing();
+        };
+        let files = self.files_of_card(id);
+        let projects: BTreeSet<ProjectId> = files.map(|(_, video)| *video.project).collect();
+        Deed {
+            also: others(&projects, Action::CardDelete),
+            project: projects.first().copied().unwrap_or_default(),
+            needs: Needs::In(Act::Edit, projects),
+            action: Some(Action::CardDelete),
+            subject: card.name.clone(),
+            ..Deed::nothing()
+        }
+    }
+
+    /// `safeguard` checks the permission. A file that is being uploaded has the entry of its upload.
+    fn on_card_file(&self, by: &By, file: &AddFile) -> Deed {
+        let video = file.video.and_then(|id| self.video(id));
+        let replaced = self
+            .file_at(&Slot::of(&file.place))
+            .and_then(|id| self.video(id));
+        let action = if replaced.is_some() {
+            Some(Action::CardReplace)
+        } else {
+            video
+                .is_none_or(|video| video.blob.is_some())
+                .then_some(Action::CardFile)
+        };
+        let project = replaced
+            .or(video)
+            .map_or(by.project, |video| *video.project);
+        let other = video
+            .map(|video| *video.project)
+            .filter(|own| *own != project);
+        Deed {
+            action,
+            also: other
+                .map(|own| (own, Action::CardFile))
+                .into_iter()
+                .collect(),
+            subject: format!("{}/{}", file.place.name, file.place.path),
+            project,
+            video: replaced.or(video).map(|video| video.id),
+            ..Deed::nothing()
+        }
+    }
+
+    fn on_proxy(&self, command: &ProxyCommand) -> Deed {
+        match command {
+            ProxyCommand::Create(create) => {
+                self.on_video(create.video, Act::Edit, Action::ProxyCreate)
+            }
+            ProxyCommand::Delete { proxy } => {
+                let proxy = self.proxy(*proxy);
+                proxy.map_or_else(Deed::nothing, |proxy| {
+                    self.on_video(proxy.video, Act::Edit, Action::ProxyDelete)
+                })
+            }
+            ProxyCommand::SavePreset { preset } => Deed::admin(Action::PresetSave, &preset.name),
+            ProxyCommand::DeletePreset { name } => Deed::admin(Action::PresetDelete, name),
+            ProxyCommand::SaveLut { lut } => Deed::admin(Action::LutSave, &lut.name),
+            ProxyCommand::SaveLutPart(Only(part)) => {
+                let deed = Deed::admin(Action::LutSave, &part.name);
+                if self.level >= Level::THIRD && self.completes_lut(part) {
+                    deed
+                } else {
+                    deed.silent()
+                }
+            }
+            ProxyCommand::DeleteLut { .. } => Deed::admin(Action::LutDelete, ""),
+        }
+    }
+
+    fn on_review(&self, by: &By, command: &ReviewCommand) -> Deed {
+        let in_project = |project: ProjectId, action, subject: &str| Deed {
+            needs: Needs::In(Act::Edit, [project].into()),
+            action: Some(action),
+            subject: subject.to_owned(),
+            project,
+            ..Deed::nothing()
+        };
+        let of_bin = |bin, action| {
+            self.bin(bin).map_or_else(Deed::nothing, |bin| {
+                in_project(*bin.project, action, &bin.name)
+            })
+        };
+        match command {
+            ReviewCommand::Label(labels) => self.on_labels(labels),
+            ReviewCommand::CreateBin(bin) => in_project(by.project, Action::BinCreate, &bin.name),
+            ReviewCommand::RenameBin(bin) => of_bin(bin.bin, Action::BinRename),
+            ReviewCommand::MoveBin(Only(moved)) => of_bin(moved.bin, Action::BinMove),
+            ReviewCommand::DeleteBin { bin } => of_bin(*bin, Action::BinDelete),
+            ReviewCommand::SaveSearch(Only(search)) => {
+                in_project(by.project, Action::SearchSave, &search.name)
+            }
+            ReviewCommand::DeleteSearch {
+                search: Only(search),
+            } => self.search(*search).map_or_else(Deed::nothing, |search| {
+                in_project(search.project, Action::SearchDelete, &search.name)
+            }),
+            ReviewCommand::OrderClips(order) => {
+                self.on_video(order.video, Act::Edit, Action::ClipOrder)
+            }
+            ReviewCommand::CreateMarker(marker) => {
+                self.on_video(marker.video, Act::Comment, Action::CommentCreate)
+            }
+            ReviewCommand::ChangeMarker(change) => {
+                let only_resolves = change.frames.is_none()
+                    && change.colour.is_none()
+                    && change.text.is_none()
+                    && change.is_shared.is_none();
+                if only_resolves {
+                    let video = self.marker(change.marker).map(|marker| marker.video);
+                    return video.map_or_else(Deed::nothing, |video| {
+                        self.on_video(video, Act::Comment, Action::CommentResolve)
+                    });
+                }
+                self.on_marker(change.marker, Action::CommentChange)
+            }
+            ReviewCommand::DeleteMarker { marker } => {
+                self.on_marker(*marker, Action::CommentDelete)
+            }
+            ReviewCommand::CreateComment(comment) => {
+                let video = self.marker(comment.marker).map(|marker| marker.video);
+                video.map_or_else(Deed::nothing, |video| {
+                    self.on_video(video, Act::Comment, Action::CommentReply)
+                })
+            }
+            ReviewCommand::ChangeComment(change) => {
+                self.on_comment(change.comment, Action::CommentChange)
+            }
+            ReviewCommand::DeleteComment { comment } => {
+                self.on_comment(*comment, Action::CommentDelete)
+            }
+            ReviewCommand::Draw(Only(draw)) => {
+                let marker = self.marker(draw.marker);
+                marker.map_or_else(Deed::nothing, |marker| {
+                    self.on_video(marker.video, Act::Comment, Action::CommentDraw)
+                })
+            }
+            ReviewCommand::DeleteStroke {
+                stroke: Only((marker, stroke)),
+            } => {
+                let stroke = self.stroke(*marker, *stroke);
+                let author = stroke.and_then(|stroke| stroke.by);
+                self.marker(*marker).map_or_else(Deed::nothing, |marker| {
+                    self.by_author(marker.video, author, Action::CommentDraw)
+                })
+            }
+            ReviewCommand::AddVersion(Only(add)) => {
+                self.on_video(add.video, Act::Edit, Action::VideoVersion)
+            }
+            ReviewCommand::RemoveVersion { video: Only(video) } => {
+                self.on_video(*video, Act::Edit, Action::VideoVersion)
+            }
+            ReviewCommand::SetVerdict(Only(set)) => {
+                self.on_video(set.video, Act::Comment, Action::VerdictSet)
+            }
+            ReviewCommand::AskForVerdict(Only(ask)) => {
+                self.on_video(ask.video, Act::Edit, Action::VerdictAsk)
+            }
+            ReviewCommand::CarryNotes(_) => Deed::needing(Needs::Node),
+        }
+    }
+
+    fn on_labels(&self, labels: &SetLabels) -> Deed {
+        let videos = labels.videos.iter().filter_map(|id| self.video(*id));
+        let projects: BTreeSet<ProjectId> = videos.map(|video| *video.project).collect();
+        let subject = match &labels.videos[..] {
+            [one] => self.name_of(*one).to_owned(),
+            many => format!("{} videos", many.len()),
+        };
+        Deed {
+            also: others(&projects, Action::VideoLabel),
+            project: projects.first().copied().unwrap_or_default(),
+            needs: Needs::In(Act::Edit, projects),
+            action: Some(Action::VideoLabel),
+            subject,
+            video: labels
+                .videos
+                .first()
+                .copied()
+                .filter(|_| labels.videos.len() == 1),
+            ..Deed::nothing()
+        }
+    }
+
+    fn on_share(&self, by: &By, command: &ShareCommand) -> Deed {
+        let of = |project: ProjectId, originals: bool, action, subject: &str| Deed {
+            needs: if originals {
+                Needs::InEach([Act::Share, Act::DownloadOriginal], project)
+            } else {
+                Needs::In(Act::Share, [project].into())
+            },
+            action: Some(action),
+            subject: subject.to_owned(),
+            project,
+            ..Deed::nothing()
+        };
+        let of_share = |id: ShareId, originals, action| {
+            self.share(id).map_or_else(Deed::nothing, |share| {
+                of(share.project, originals, action, &share.title)
+            })
+        };
+        let has_originals =
+            |downloads: &BTreeSet<Download>| downloads.contains(&Download::Original);
+        match command {
+            ShareCommand::Create(new) => of(
+                by.project,
+                has_originals(&new.downloads),
+                Action::ShareCreate,
+                &new.title,
+            ),
+            ShareCommand::Change(change) => {
+                let originals = change.downloads.as_ref().is_some_and(has_originals);
+                let action = match change.is_ended {
+                    Some(true) => Action::ShareEnd,
+                    _ => Action::ShareChange,
+                };
+                of_share(change.share, originals, action)
+            }
+            ShareCommand::Delete { share } => of_share(*share, false, Action::ShareDelete),
+            ShareCommand::Visited { .. } | ShareCommand::Lead(_) => Deed::needing(Needs::Node),
+        }
+    }
+
+    fn on_notify(&self, command: &NotifyCommand) -> Deed {
+        let of = |project: Option<ProjectId>, action, host: &str| Deed {
+            needs: project.map_or(Needs::Admin, Needs::ManagerOf),
+            action: Some(action),
+            subject: host.to_owned(),
+            project: project.unwrap_or_default(),
+            is_of_project: project.is_some(),
+            ..Deed::nothing()
+        };
+        let of_webhook = |id, action| {
+            self.webhook(id).map_or_else(Deed::nothing, |webhook| {
+                of(webhook.project, action, webhook.url.host())
+            })
+        };
+        match command {
+            NotifyCommand::CreateWebhook(new) => {
+                of(new.project, Action::WebhookCreate, new.url.host())
+            }
+            NotifyCommand::ChangeWebhook(change) => {
+                of_webhook(change.webhook, Action::WebhookChange)
+            }
+            NotifyCommand::DeleteWebhook { webhook } => of_webhook(*webhook, Action::WebhookDelete),
+            NotifyCommand::ReplaceSecret { webhook, .. } => {
+                of_webhook(*webhook, Action::WebhookSecret)
+            }
+            NotifyCommand::Test { webhook } | NotifyCommand::SendAgain { webhook, .. } => {
+                of_webhook(*webhook, Action::WebhookSend)
+            }
+            // Only nodes propose these.
+            NotifyCommand::Answered(_)
+            | NotifyCommand::SetMail { .. }
+            | NotifyCommand::ChooseMail { .. }
+            | NotifyCommand::Mailed { .. } => Deed::needing(Needs::Admin),
+        }
+    }
+
+    fn on_rule(&self, command: &RuleCommand) -> Deed {
+        let of = |projects: &[Option<ProjectId>], action, name: &str| {
+            let named: Option<BTreeSet<ProjectId>> = projects.iter().copied().collect();
+            Deed {
+                project: projects.first().copied().flatten().unwrap_or_default(),
+                is_of_project: named.is_some(),
+                // One without a project concerns all of them.
+                needs: named.map_or(Needs::Admin, |named| Needs::In(Act::Edit, named)),
+                action: Some(action),
+                subject: name.to_owned(),
+                ..Deed::nothing()
+            }
+        };
+        match command {
+            RuleCommand::Put(put) => match self.rule(put.rule) {
+                Some(known) => of(&[put.project, known.project], Action::RuleChange, &put.name),
+                None => of(&[put.project], Action::RuleCreate, &put.name),
+            },
+            RuleCommand::Delete { rule } => self.rule(*rule).map_or_else(Deed::nothing, |known| {
+                of(&[known.project], Action::RuleDelete, &known.name)
+            }),
+            // Only the leader proposes it.
+            RuleCommand::Apply(_) => Deed::needing(Needs::Admin),
+        }
+    }
+
+    fn on_marker(&self, id: MarkerId, action: Action) -> Deed {
+        let Some(marker) = self.marker(id) else {
+            return Deed::nothing();
+        };
+        self.by_author(marker.video, *marker.by, action)
+    }
+
+    fn on_comment(&self, id: protocol::id::CommentId, action: Action) -> Deed {
+        let Some(comment) = self.comment(id) else {
+            return Deed::nothing();
+        };
+        self.by_author(comment.video, *comment.by, action)
+    }
+
+    fn by_author(&self, video: VideoId, author: Option<Writer>, action: Action) -> Deed {
+        let deed = self.on_video(video, Act::Comment, action);
+        Deed {
+            needs: Needs::Author(deed.project, author),
+            ..deed
+        }
+    }
+
+    fn on_note(&self, note: Note) -> Deed {
+        match note {
+            Note::Original { video } => {
+                self.on_video(video, Act::DownloadOriginal, Action::OriginalDownload)
+            }
+            Note::Backup => Deed::admin(Action::BackupDownload, ""),
+            Note::Keys => Deed::admin(Action::KeysShow, ""),
+            Note::Archived { .. } => Deed::needing(Needs::Node),
+        }
+    }
+}
+
+fn new_video(by: &By, filename: &str) -> Deed {
+    Deed {
+        needs: Needs::In(Act::Edit, [by.project].into()),
+        action: Some(Action::VideoUpload),
+        subject: filename.to_owned(),
+        project: by.project,
+        ..Deed::nothing()
+    }
+}
+
+/// Entries for all of `projects` but the first, which has the main entry.
+fn others(projects: &BTreeSet<ProjectId>, action: Action) -> Vec<(ProjectId, Action)> {
+    projects.iter().skip(1).map(|id| (*id, action)).collect()
+}
+
+/// The account behind a change, if it was a person or a program.
+pub(crate) const fn account(by: &By) -> Option<BlobHash> {
+    match by.who {
+        Who::Account(account) => Some(account),
+        Who::Machine(_) | Who::Guest { .. } => None,
+    }
+}

@@ -1,0 +1,202 @@
+//! Pure: refusals that format level 3 adds to the permissions in `deed`.
+//!
+//! Old logs are replayed, so `apply` checks these only from level 3 on. Below it, the proposing node
+//! checks them against its own replica; see `proposal`.
+
+use protocol::cluster::format_level::Only;
+use protocol::id::{BinId, ProjectId, VideoId};
+use protocol::review_link::Download;
+use protocol::upload::card;
+
+use crate::Catalog;
+use crate::access::api_token::{AccessCommand, Scope};
+use crate::access::caller::{By, Who, Writer};
+use crate::access::users::{Act, PeopleCommand, Rights};
+use crate::command::Command;
+use crate::outcome::Rejection;
+use crate::review::ReviewCommand;
+use crate::review::review_link::{ChangeShare, ShareCommand};
+use crate::upload::card::{AddFile, CardCommand, Slot};
+
+impl Catalog {
+    pub(crate) fn check_safeguards(
+        &self,
+        by: Option<By>,
+        command: &Command,
+    ) -> Result<(), Rejection> {
+        let rights = || self.rights_of(by);
+        match command {
+            Command::Card(CardCommand::File(file)) => self.check_card_file(by, file),
+            Command::Card(CardCommand::Delete { card }) => {
+                // A card with only empty files belongs to the library.
+                let is_empty =
+                    self.card(*card).is_some() && self.files_of_card(*card).next().is_none();
+                let library = is_empty.then_some(ProjectId::LIBRARY);
+                self.require(&rights(), Act::Edit, library)
+            }
+            Command::People(Only(PeopleCommand::RemoveProject { project })) => {
+                // Card files count too: without their project they would lose its lock and its seal.
+                if self.videos().any(|file| *file.project == *project) {
+                    return Err(Rejection::WrongState {
+                        what: "the project".to_owned(),
+                        state: "not empty; move or delete its videos and forget its cards first"
+                            .to_owned(),
+                    });
+                }
+                Ok(())
+            }
+            Command::Review(command) => self.check_review(by, command),
+            Command::Share(Only(ShareCommand::Change(change))) => {
+                self.check_share_change(&rights(), change)
+            }
+            Command::Access(AccessCommand::CreateToken(token)) => {
+                self.check_grant(&rights(), token.scope.as_ref(), None)
+            }
+            Command::Access(AccessCommand::SetScope(Only(set))) => {
+                let before = self.named_token(&set.name)?.scope.as_ref();
+                self.check_grant(&rights(), set.scope.as_ref(), before)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// The permissions of a caller in projects. A guest has none: their link decides instead.
+    pub(crate) fn rights_of(&self, by: Option<By>) -> Rights {
+        match by.map(|by| by.who) {
+            None | Some(Who::Machine(_)) => Rights::ALL,
+            Some(Who::Account(account)) => self.rights(&account),
+            Some(Who::Guest { .. }) => Rights::NONE,
+        }
+    }
+
+    /// Refuses unless `rights` permit `act` in all of `projects`.
+    pub(crate) fn require(
+        &self,
+        rights: &Rights,
+        act: Act,
+        projects: impl IntoIterator<Item = ProjectId>,
+    ) -> Result<(), Rejection> {
+        let mut projects = projects.into_iter();
+        if projects.all(|project| self.permits(rights, act, project)) {
+            return Ok(());
+        }
+        Err(denied("you don't have permission to do this"))
+    }
+
+    fn check_card_file(&self, by: Option<By>, file: &AddFile) -> Result<(), Rejection> {
+        let rights = self.rights_of(by);
+        let project_of = |id: VideoId| self.video(id).map(|video| *video.project);
+        let own = file.video.and_then(project_of);
+        let own = own.or_else(|| by.map(|by| by.project));
+        let replaced = self.file_at(&Slot::of(&file.place));
+        let projects = own.into_iter().chain(replaced.and_then(project_of));
+        self.require(&rights, Act::Edit, projects)?;
+        // Clients choose the ids of cards, so this one may be another project's.
+        let mut others = self.files_of_card(file.place.card).peekable();
+        if others.peek().is_some() && !others.any(|(_, other)| rights.sees(*other.project)) {
+            return Err(denied("you don't have permission to change this card"));
+        }
+        let path = &file.place.path;
+        if file.video.is_none()
+            && replaced.is_some()
+            && (card::is_video(path) || card::is_raw(path))
+        {
+            return Err(Rejection::WrongState {
+                what: format!("the card's file {path:?}"),
+                state: "a recording, and the new file is empty".to_owned(),
+            });
+        }
+        Ok(())
+    }
+
+    fn check_review(&self, by: Option<By>, command: &ReviewCommand) -> Result<(), Rejection> {
+        match command {
+            ReviewCommand::ChangeMarker(change) => {
+                let marker = self.marker(change.marker);
+                let text = change.text.as_ref();
+                let edited = marker.filter(|marker| text.is_some_and(|text| *text != marker.text));
+                self.check_author(by, edited.and_then(|marker| *marker.by))
+            }
+            ReviewCommand::ChangeComment(change) => {
+                let edited = self.comment(change.comment);
+                let edited = edited.filter(|comment| comment.text != change.text);
+                self.check_author(by, edited.and_then(|comment| *comment.by))
+            }
+            ReviewCommand::Draw(Only(draw)) => self.check_points(by, draw),
+            ReviewCommand::Label(labels) => self.check_bins(by, labels.add_bins.iter().copied()),
+            ReviewCommand::CreateBin(bin) => self.check_bins(by, *bin.parent),
+            ReviewCommand::MoveBin(Only(moved)) => self.check_bins(by, moved.parent),
+            _ => Ok(()),
+        }
+    }
+
+    /// A comment carries its author's name, so only the author can change its text.
+    fn check_author(&self, by: Option<By>, author: Option<Writer>) -> Result<(), Rejection> {
+        let is_human = matches!(author, Some(Writer::Person(_) | Writer::Guest(_)));
+        if is_human && author != self.writer_of(by) {
+            return Err(denied("only its author can edit the text of a comment"));
+        }
+        Ok(())
+    }
+
+    /// Other refusals would name a bin that the caller can't see.
+    fn check_bins(
+        &self,
+        by: Option<By>,
+        bins: impl IntoIterator<Item = BinId>,
+    ) -> Result<(), Rejection> {
+        let mut bins = bins.into_iter().filter_map(|id| self.bin(id));
+        match bins.find(|bin| !self.rights_of(by).sees(*bin.project)) {
+            Some(bin) => Err(Rejection::NotFound {
+                what: format!("bin {}", bin.id),
+            }),
+            None => Ok(()),
+        }
+    }
+
+    /// A link that offers originals can be disabled without the permission to download them, but not
+    /// changed.
+    fn check_share_change(&self, rights: &Rights, change: &ChangeShare) -> Result<(), Rejection> {
+        let share = self.share(change.share);
+        let share = share.filter(|share| share.downloads.contains(&Download::Original));
+        let only_ends = *change
+            == ChangeShare {
+                share: change.share,
+                title: None,
+                welcome: None,
+                items: None,
+                passphrase: None,
+                ends_at: None,
+                is_ended: Some(true),
+                comments: None,
+                verdicts: None,
+                downloads: None,
+            };
+        let project = share.filter(|_| !only_ends).map(|share| share.project);
+        self.require(rights, Act::DownloadOriginal, project)
+    }
+
+    /// An administrator can't give a token more access to a sealed project without being a member.
+    fn check_grant(
+        &self,
+        rights: &Rights,
+        scope: Option<&Scope>,
+        before: Option<&Scope>,
+    ) -> Result<(), Rejection> {
+        let role_before = |id| before?.projects.as_ref()?.get(id);
+        let granted = scope.and_then(|scope| scope.projects.as_ref());
+        let mut granted = granted.into_iter().flatten();
+        match granted
+            .find(|(id, role)| role_before(*id) < Some(*role) && !self.manages(rights, **id))
+        {
+            Some((project, _)) => Err(Rejection::NotFound {
+                what: format!("project {project}"),
+            }),
+            None => Ok(()),
+        }
+    }
+}
+
+fn denied(why: &str) -> Rejection {
+    Rejection::Denied(Only(why.to_owned()))
+}

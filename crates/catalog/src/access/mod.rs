@@ -1,0 +1,10 @@
+//! Pure: authentication, users, projects, permissions and the audit log.
+
+pub mod api_token;
+pub mod audit_action;
+pub mod audit_log;
+pub(crate) mod authorize;
+pub mod caller;
+pub(crate) mod proposal;
+pub mod users;
+pub(crate) mod worker_commands;

@@ -1,0 +1,184 @@
+//! Pure: the commands that change people, groups and projects.
+
+use std::fmt;
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::Since;
+use protocol::id::{BlobHash, GroupId, PersonId, ProjectId, VideoId};
+use protocol::role::AccessLevel;
+use protocol::time::Timestamp;
+
+use super::{EnterByDirectory, Group, Identity, Invitation, Member};
+use crate::Catalog;
+use crate::context::Context;
+use crate::outcome::{Rejection, Reply};
+
+/// Changes to people, groups and projects. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum PeopleCommand {
+    CreatePerson(CreatePerson) = 0,
+    ChangePerson(ChangePerson) = 1,
+    /// Removes a person. What they uploaded and wrote stays.
+    RemovePerson {
+        person: PersonId,
+    } = 2,
+    Invite(Invite) = 3,
+    SetPassword(SetPassword) = 4,
+    SignIn(SignIn) = 5,
+    SignOut {
+        credential: BlobHash,
+    } = 6,
+    /// Creates a group, or replaces its name and members.
+    PutGroup {
+        group: Group,
+    } = 7,
+    RemoveGroup {
+        group: GroupId,
+    } = 8,
+    CreateProject(CreateProject) = 9,
+    ChangeProject(ChangeProject) = 10,
+    /// Removes an empty project.
+    RemoveProject {
+        project: ProjectId,
+    } = 11,
+    SetMember(SetMember) = 12,
+    MoveVideos(MoveVideos) = 13,
+    /// Somebody signs in with the company's directory.
+    EnterByDirectory(EnterByDirectory) = 14,
+    /// The directory has signed somebody out.
+    LeaveByDirectory {
+        identity: Identity,
+    } = 15,
+}
+
+/// Adds a person. With the first one, everybody has to sign in.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct CreatePerson {
+    pub person: PersonId,
+    pub name: String,
+    pub full_name: String,
+    pub is_admin: bool,
+    pub invitation: Option<Invitation>,
+}
+
+/// Changes a person. Fields that are `None` stay unchanged.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct ChangePerson {
+    pub person: PersonId,
+    pub name: Option<String>,
+    pub full_name: Option<String>,
+    pub is_admin: Option<bool>,
+    /// A disabled person is signed out everywhere and cannot sign in.
+    pub is_disabled: Option<bool>,
+}
+
+/// Gives a person a link to choose a password. The previous link ends.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct Invite {
+    pub person: PersonId,
+    pub invitation: Invitation,
+}
+
+/// Sets the password of a person.
+#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+pub struct SetPassword {
+    pub person: PersonId,
+    /// The hash of the password as a PHC string, made by the node that was asked.
+    pub password: String,
+    /// Hash of the invitation that allows it; `None` if the person has shown the old password.
+    pub invitation: Option<BlobHash>,
+}
+
+/// Redacted, so that no hash of a password appears in a log.
+impl fmt::Debug for SetPassword {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("SetPassword")
+            .field("person", &self.person)
+            .finish_non_exhaustive()
+    }
+}
+
+/// Signs a browser in, or creates a personal token.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct SignIn {
+    /// Hash of the secret in the cookie or token.
+    pub credential: BlobHash,
+    pub person: PersonId,
+    pub label: String,
+    pub valid_until: Timestamp,
+    /// Whether the company's directory vouched for it, and can end it.
+    pub is_by_directory: bool,
+    /// Hash of the identity provider's session id, by which a logout token can name it.
+    pub sso_session: Since<3, Option<BlobHash>>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct CreateProject {
+    pub project: ProjectId,
+    pub name: String,
+}
+
+/// Changes a project. Fields that are `None` stay unchanged.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+pub struct ChangeProject {
+    pub project: ProjectId,
+    pub name: Option<String>,
+    pub viewers_download: Option<bool>,
+    pub editors_download_originals: Option<bool>,
+    pub editors_share: Option<bool>,
+    pub is_sealed: Option<bool>,
+    pub is_closed: Option<bool>,
+    pub locked_until: Option<Timestamp>,
+    /// Zero: no limit.
+    pub quota_bytes: Option<u64>,
+    /// Zero: as many as `cluster.copies`.
+    pub copies: Option<u32>,
+    pub share: Option<u32>,
+    /// Empty: none.
+    pub preset: Option<String>,
+}
+
+/// Sets the level of a member of a project, or removes it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct SetMember {
+    pub project: ProjectId,
+    pub member: Member,
+    pub level: Option<AccessLevel>,
+}
+
+/// Moves videos into another project.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct MoveVideos {
+    pub videos: Vec<VideoId>,
+    pub to: ProjectId,
+}
+
+impl Catalog {
+    pub(crate) fn change_people(
+        &mut self,
+        context: &mut Context,
+        command: PeopleCommand,
+    ) -> Result<Reply, Rejection> {
+        match command {
+            PeopleCommand::CreatePerson(command) => self.create_person(context, command),
+            PeopleCommand::ChangePerson(command) => self.change_person(context, command),
+            PeopleCommand::RemovePerson { person } => self.remove_person(context, person),
+            PeopleCommand::Invite(command) => self.invite(context, command),
+            PeopleCommand::SetPassword(command) => self.set_password(context, command),
+            PeopleCommand::SignIn(command) => self.sign_in(context, command),
+            PeopleCommand::SignOut { credential } => Ok(self.sign_out(context, &credential)),
+            PeopleCommand::PutGroup { group } => self.put_group(context, group),
+            PeopleCommand::RemoveGroup { group } => self.remove_group(context, group),
+            PeopleCommand::CreateProject(command) => self.create_project(context, command),
+            PeopleCommand::ChangeProject(command) => self.change_project(context, command),
+            PeopleCommand::RemoveProject { project } => self.remove_project(context, project),
+            PeopleCommand::SetMember(command) => self.set_member(context, command),
+            PeopleCommand::MoveVideos(command) => self.move_videos(context, command),
+            PeopleCommand::EnterByDirectory(command) => self.enter_by_directory(context, command),
+            PeopleCommand::LeaveByDirectory { identity } => {
+                Ok(self.leave_by_directory(context, &identity))
+            }
+        }
+    }
+}

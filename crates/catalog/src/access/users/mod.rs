@@ -1,0 +1,181 @@
+//! Pure: people, groups and projects, and what each person may do.
+//!
+//! Nobody has to sign in until the first administrator exists. From then on, one function decides on
+//! every right: [`Catalog::permits`]. The HTTP API asks it for a good answer, and `apply` asks it
+//! again for a binding one.
+
+mod command;
+mod moves;
+mod permissions;
+mod project;
+mod sso;
+mod user;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::Only;
+use protocol::id::{BlobHash, GroupId, PersonId, ProjectId};
+use protocol::role::AccessLevel;
+
+pub use command::{
+    ChangePerson, ChangeProject, CreatePerson, CreateProject, Invite, MoveVideos, PeopleCommand,
+    SetMember, SetPassword, SignIn,
+};
+pub use moves::{MOVED_MAX, MovePlan, Moved};
+pub use permissions::{Act, Rights};
+pub use project::{LIBRARY_NAME, Member, Project, SHARE_DEFAULT};
+pub use sso::{EnterByDirectory, Identity};
+pub use user::{Credential, Group, Invitation, Person, account_of};
+
+use crate::Catalog;
+
+/// Records of people, groups, projects and sign-ins, with their indexes.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct PeopleTables {
+    people: BTreeMap<PersonId, Person>,
+    groups: BTreeMap<GroupId, Group>,
+    projects: BTreeMap<ProjectId, Project>,
+    /// By the hash of their secret.
+    credentials: BTreeMap<BlobHash, Credential>,
+    /// Derived: the highest level of each person in each project, directly or by a group.
+    levels: BTreeMap<PersonId, BTreeMap<ProjectId, AccessLevel>>,
+    /// Derived: projects that not every administrator sees.
+    restricted: BTreeSet<ProjectId>,
+    /// Projects that were removed while sealed.
+    were_sealed: BTreeSet<ProjectId>,
+}
+
+/// One record of a snapshot. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum PeopleRecord {
+    Person(Person) = 0,
+    Group(Group) = 1,
+    Project(Project) = 2,
+    Credential(Credential) = 3,
+    /// A project that was removed while sealed.
+    WasSealed(Only<3, ProjectId>) = 4,
+}
+
+impl PeopleTables {
+    pub(crate) fn records(&self) -> impl Iterator<Item = PeopleRecord> {
+        let people = self.people.values().cloned().map(PeopleRecord::Person);
+        let groups = self.groups.values().cloned().map(PeopleRecord::Group);
+        let projects = self.projects.values().cloned().map(PeopleRecord::Project);
+        let credentials = self.credentials.values().cloned();
+        people
+            .chain(groups)
+            .chain(projects)
+            .chain(credentials.map(PeopleRecord::Credential))
+            .chain(
+                self.were_sealed
+                    .iter()
+                    .map(|id| PeopleRecord::WasSealed(Only(*id))),
+            )
+    }
+
+    pub(crate) fn load(&mut self, record: PeopleRecord) {
+        match record {
+            PeopleRecord::Person(person) => {
+                self.people.insert(person.id, person);
+            }
+            PeopleRecord::Group(group) => {
+                self.groups.insert(group.id, group);
+            }
+            PeopleRecord::Project(project) => self.put_project(project),
+            PeopleRecord::WasSealed(Only(project)) => {
+                self.were_sealed.insert(project);
+            }
+            PeopleRecord::Credential(credential) => {
+                self.credentials.insert(credential.hash, credential);
+            }
+        }
+    }
+
+    /// Stores a project and updates the levels that it gives.
+    fn put_project(&mut self, project: Project) {
+        self.remove_project(project.id);
+        for (member, level) in &project.members {
+            for person in self.people_of(*member) {
+                let levels = self.levels.entry(person).or_default();
+                let known = levels.entry(project.id).or_insert(*level);
+                *known = (*known).max(*level);
+            }
+        }
+        if project.is_sealed || project.is_closed {
+            self.restricted.insert(project.id);
+        }
+        self.projects.insert(project.id, project);
+    }
+
+    fn remove_project(&mut self, id: ProjectId) {
+        if self.projects.remove(&id).is_some() {
+            self.restricted.remove(&id);
+            self.levels.retain(|_, levels| {
+                levels.remove(&id);
+                !levels.is_empty()
+            });
+        }
+    }
+
+    fn people_of(&self, member: Member) -> Vec<PersonId> {
+        match member {
+            Member::Person(person) => vec![person],
+            Member::Group(group) => {
+                let group = self.groups.get(&group);
+                group.map_or_else(Vec::new, |group| group.members.iter().copied().collect())
+            }
+        }
+    }
+
+    /// Computes the levels again in the projects where `group` is a member.
+    fn group_changed(&mut self, group: GroupId) {
+        let has = |project: &&Project| project.members.contains_key(&Member::Group(group));
+        let affected: Vec<Project> = self.projects.values().filter(has).cloned().collect();
+        for project in affected {
+            self.put_project(project);
+        }
+    }
+}
+
+impl Catalog {
+    pub fn person(&self, id: PersonId) -> Option<&Person> {
+        self.people.people.get(&id)
+    }
+
+    pub fn people(&self) -> impl Iterator<Item = &Person> {
+        self.people.people.values()
+    }
+
+    pub fn group(&self, id: GroupId) -> Option<&Group> {
+        self.people.groups.get(&id)
+    }
+
+    pub fn groups(&self) -> impl Iterator<Item = &Group> {
+        self.people.groups.values()
+    }
+
+    pub fn project(&self, id: ProjectId) -> Option<&Project> {
+        self.people.projects.get(&id)
+    }
+
+    pub fn projects(&self) -> impl Iterator<Item = &Project> {
+        self.people.projects.values()
+    }
+
+    /// Whether everybody has to sign in: from the first administrator on.
+    pub fn has_people(&self) -> bool {
+        !self.people.people.is_empty()
+    }
+
+    /// The sign-ins and personal tokens of a person.
+    pub fn credentials_of(&self, person: PersonId) -> impl Iterator<Item = &Credential> {
+        let all = self.people.credentials.values();
+        all.filter(move |credential| credential.person == person)
+    }
+
+    pub fn credential(&self, hash: &BlobHash) -> Option<&Credential> {
+        self.people.credentials.get(hash)
+    }
+}

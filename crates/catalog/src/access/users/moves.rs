@@ -1,0 +1,194 @@
+//! Pure: moves videos to another project, with their versions and their deletion lock.
+
+use std::collections::BTreeSet;
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::{Level, Since};
+use protocol::id::{BinId, ProjectId, ShareId, VideoId};
+use protocol::time::Timestamp;
+
+use super::command::MoveVideos;
+use crate::Catalog;
+use crate::context::Context;
+use crate::library::bins::VIDEOS_PER_BIN_MAX;
+use crate::library::tags::BINS_PER_VIDEO_MAX;
+use crate::library::video::Video;
+use crate::limits::{self, count};
+use crate::outcome::{Effect, Rejection, Reply};
+
+/// Maximum number of videos that one command can name.
+pub const MOVED_MAX: usize = 200;
+
+/// What a video keeps from the projects that it has left.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Moved {
+    pub video: VideoId,
+    /// The longest deletion lock of those projects.
+    pub locked_until: Option<Timestamp>,
+    /// Its bins there, which it rejoins if it moves back.
+    pub bins: BTreeSet<BinId>,
+}
+
+/// What a move changes.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct MovePlan {
+    /// The named videos with their other versions, except those that are in the project already.
+    pub videos: BTreeSet<VideoId>,
+    /// The longest lock that a video takes along because the new project's is shorter.
+    pub locked_until: Option<Timestamp>,
+}
+
+impl Catalog {
+    /// What moving `named` to the project `to` changes.
+    pub fn plan_move(&self, named: &[VideoId], to: ProjectId) -> MovePlan {
+        let mut videos = self.with_versions(named, to);
+        videos.retain(|id| self.video(*id).is_some());
+        let moving = videos.iter().filter_map(|id| self.video(*id));
+        let locked_until = moving.filter_map(|video| self.locked_until(video)).max();
+        let there = self.project(to).and_then(|project| project.locked_until);
+        MovePlan {
+            locked_until: locked_until.filter(|until| self.at < *until && there < Some(*until)),
+            videos,
+        }
+    }
+
+    /// The bins, and the open review links, that lose a video by a move.
+    pub fn left_by(&self, plan: &MovePlan, now: Timestamp) -> (BTreeSet<BinId>, Vec<ShareId>) {
+        let videos = plan.videos.iter().filter_map(|id| self.video(*id));
+        let projects: BTreeSet<ProjectId> = videos.clone().map(|video| *video.project).collect();
+        let bins = videos.flat_map(|video| video.labels.bins.iter().copied());
+        let links = self.shares().filter(|share| {
+            projects.contains(&share.project)
+                && share.is_open(now)
+                && plan.videos.iter().any(|id| self.shares_video(share, *id))
+        });
+        (bins.collect(), links.map(|share| share.id).collect())
+    }
+
+    /// Until when the original of a video can't be deleted permanently; the time may be past.
+    pub fn locked_until(&self, video: &Video) -> Option<Timestamp> {
+        let project = self.project(*video.project);
+        let own = self
+            .moved
+            .get(&video.id)
+            .and_then(|moved| moved.locked_until);
+        own.max(project.and_then(|project| project.locked_until))
+    }
+
+    pub(super) fn move_videos(
+        &mut self,
+        context: &mut Context,
+        command: MoveVideos,
+    ) -> Result<Reply, Rejection> {
+        let MoveVideos { videos, to } = command;
+        self.project_or_refuse(to)?;
+        limits::at_most(
+            "the list's number of videos",
+            count(videos.len()),
+            count(MOVED_MAX),
+        )?;
+        let keeps_context = self.level() >= Level::THIRD;
+        let moving = if keeps_context {
+            self.with_card_files(self.with_versions(&videos, to))
+        } else {
+            let is_elsewhere = |id: &VideoId| self.video(*id).is_some_and(|one| *one.project != to);
+            videos.into_iter().filter(is_elsewhere).collect()
+        };
+        let coming = moving.iter().filter_map(|id| self.video(*id));
+        self.check_project_quota(to, coming.map(|video| video.size_bytes).sum())?;
+        if moving.is_empty() {
+            return Ok(Reply::Already);
+        }
+        self.part_versions(context, &moving);
+        for id in moving {
+            let Some(mut video) = self.original(id).cloned() else {
+                continue;
+            };
+            let bins = if keeps_context {
+                self.remember_move(context, &video, to)
+            } else {
+                Vec::new()
+            };
+            video.project = Since(to);
+            video.labels.bins = bins.into_iter().collect();
+            video.labels.tags = self.spelled(to, &video.labels.tags);
+            if self.video(id).is_some() {
+                self.put_video(context, video);
+            } else {
+                self.put_trashed(context, video);
+            }
+        }
+        context.wake(Effect::AccessChanged);
+        context.wake(Effect::BinsChanged);
+        context.wake(Effect::SharesChanged);
+        Ok(Reply::Done)
+    }
+
+    /// The named videos that are not in `to`, with their versions. Those in the trash are included, or
+    /// restoring one would give a stack that spans two projects.
+    fn with_versions(&self, named: &[VideoId], to: ProjectId) -> BTreeSet<VideoId> {
+        let named = named.iter().filter_map(|id| self.video(*id));
+        let stacks = named
+            .filter(|video| *video.project != to)
+            .flat_map(|video| {
+                let versions = self.versions_with_trashed(video.id).into_iter();
+                versions.filter(|id| {
+                    self.original(*id)
+                        .is_some_and(|one| one.project == video.project)
+                })
+            });
+        stacks.collect()
+    }
+
+    /// Adds the camera proxies and sidecar files of the videos, which would reveal them in the old project.
+    pub(crate) fn with_card_files(&self, mut videos: BTreeSet<VideoId>) -> BTreeSet<VideoId> {
+        let mut files = Vec::new();
+        for video in videos.iter().filter_map(|id| self.video(*id)) {
+            for slot in &video.slots {
+                let on_card = self.files_of_card(slot.card).filter(|(path, file)| {
+                    let is_own = *video.shown_from == Some(file.id)
+                        || (file.slots.len() == 1 && is_named_after(path, &slot.path));
+                    file.is_kept && file.project == video.project && is_own
+                });
+                files.extend(on_card.map(|(_, file)| file.id));
+            }
+        }
+        videos.extend(files);
+        videos
+    }
+
+    /// Records the lock and the bins that `video` leaves. Returns the bins that it rejoins in `to`.
+    fn remember_move(&mut self, context: &Context, video: &Video, to: ProjectId) -> Vec<BinId> {
+        let locked_until = self.locked_until(video).filter(|until| context.at < *until);
+        let before = self.moved.remove(&video.id);
+        let bins = before.into_iter().flat_map(|moved| moved.bins);
+        let bins = bins.chain(video.labels.bins.iter().copied());
+        let (rejoined, left): (Vec<_>, Vec<_>) = bins
+            .filter_map(|id| self.bin(id))
+            .partition(|bin| *bin.project == to);
+        let bins: BTreeSet<BinId> = left.iter().map(|bin| bin.id).collect();
+        let rejoined = rejoined.iter().map(|bin| bin.id);
+        let rejoined = rejoined.filter(|bin| self.count_in_bin(*bin) < VIDEOS_PER_BIN_MAX);
+        let rejoined = rejoined.take(BINS_PER_VIDEO_MAX).collect();
+        if locked_until.is_some() || !bins.is_empty() {
+            let video = video.id;
+            let moved = Moved {
+                video,
+                locked_until,
+                bins,
+            };
+            self.moved.insert(video, moved);
+        }
+        rejoined
+    }
+}
+
+/// Whether a file belongs to a recording by its name, as `C0001M01.XML` does to `C0001.MP4`.
+fn is_named_after(path: &str, recording: &str) -> bool {
+    let [name, recording] = [path, recording].map(|path| path.rsplit('/').next().unwrap_or(path));
+    let stem = recording
+        .rsplit_once('.')
+        .map_or(recording, |(stem, _)| stem);
+    let rest = name.strip_prefix(stem).filter(|_| !stem.is_empty());
+    rest.is_some_and(|rest| !rest.starts_with(|next: char| next.is_ascii_digit()))
+}

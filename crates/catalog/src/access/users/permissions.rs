@@ -1,0 +1,219 @@
+//! Pure: the one check of what an account may do in a project.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use protocol::id::{BlobHash, PersonId, ProjectId};
+use protocol::role::AccessLevel;
+
+use crate::Catalog;
+
+/// Something that an account may or may not do in a project.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Act {
+    /// Find a video, watch it, read its markers and comments.
+    Watch,
+    /// Download a subclip or an edit proxy.
+    DownloadFile,
+    /// Download an original or its hash list.
+    DownloadOriginal,
+    /// Set markers and comment; change what one wrote.
+    Comment,
+    /// Change markers and comments of others.
+    Moderate,
+    /// Upload, rename, tag, cut, render, put into the trash.
+    Edit,
+    /// Make links for people without an account, and end them.
+    Share,
+    /// Delete for good, manage members and settings.
+    Manage,
+}
+
+/// What an account may do: its level in each project.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Rights {
+    /// `None` for requests that need no account.
+    pub account: Option<BlobHash>,
+    pub person: Option<PersonId>,
+    pub is_admin: bool,
+    /// The level in all projects that are not listed.
+    elsewhere: Option<AccessLevel>,
+    /// `None` for a project that the account does not see.
+    projects: BTreeMap<ProjectId, Option<AccessLevel>>,
+}
+
+impl Rights {
+    /// The rights of everybody while nobody has to sign in, and of commands on the machine itself.
+    pub const ALL: Self = Self {
+        account: None,
+        person: None,
+        is_admin: true,
+        elsewhere: Some(AccessLevel::Manager),
+        projects: BTreeMap::new(),
+    };
+
+    /// No rights at all.
+    pub const NONE: Self = Self {
+        account: None,
+        person: None,
+        is_admin: false,
+        elsewhere: None,
+        projects: BTreeMap::new(),
+    };
+
+    pub fn level(&self, project: ProjectId) -> Option<AccessLevel> {
+        let listed = self.projects.get(&project).copied();
+        listed.unwrap_or(self.elsewhere)
+    }
+
+    pub fn sees(&self, project: ProjectId) -> bool {
+        self.level(project).is_some()
+    }
+
+    /// Whether the account has a role in every project that is neither sealed nor closed.
+    pub const fn is_cluster_wide(&self) -> bool {
+        self.elsewhere.is_some()
+    }
+
+    /// Whether the account sees every project, so that no list needs a filter.
+    pub fn sees_all(&self) -> bool {
+        self.elsewhere.is_some() && self.projects.values().all(Option::is_some)
+    }
+}
+
+impl Catalog {
+    /// The rights of an account: that of a person, or an API token.
+    pub fn rights(&self, account: &BlobHash) -> Rights {
+        if !self.has_people() {
+            return Rights {
+                account: Some(*account),
+                ..Rights::ALL
+            };
+        }
+        let Some(token) = self.api_tokens.get(account) else {
+            return Rights::NONE;
+        };
+        let person = token.person.and_then(|id| self.person(id));
+        let Some(person) = person else {
+            return self.rights_of_token(token);
+        };
+        if person.is_disabled {
+            return Rights::NONE;
+        }
+        let own = self.people.levels.get(&person.id);
+        let mut projects: BTreeMap<_, _> = own
+            .into_iter()
+            .flatten()
+            .map(|(id, level)| (*id, Some(*level)))
+            .collect();
+        let elsewhere = person.is_admin.then_some(AccessLevel::Manager);
+        if person.is_admin {
+            for level in projects.values_mut() {
+                *level = elsewhere;
+            }
+        }
+        self.restrict(&mut projects, person.is_admin);
+        Rights {
+            account: Some(*account),
+            person: Some(person.id),
+            is_admin: person.is_admin,
+            elsewhere,
+            projects,
+        }
+    }
+
+    /// A token without a scope is from before there were people, or was made for a program that
+    /// needs everything: it keeps what it had.
+    fn rights_of_token(&self, token: &crate::access::api_token::ApiToken) -> Rights {
+        let scope = token.scope.as_ref();
+        let (elsewhere, mut projects) = match scope.and_then(|scope| scope.projects.as_ref()) {
+            None => (Some(AccessLevel::Manager), BTreeMap::new()),
+            Some(levels) => {
+                let levels = levels.iter();
+                let levels = levels.map(|(id, level)| (*id, Some(*level)));
+                (None, levels.collect())
+            }
+        };
+        self.restrict(&mut projects, elsewhere.is_some());
+        Rights {
+            account: Some(token.hash),
+            person: None,
+            is_admin: false,
+            elsewhere,
+            projects,
+        }
+    }
+
+    /// Takes away what is closed, and what is sealed for accounts that are not members.
+    fn restrict(
+        &self,
+        projects: &mut BTreeMap<ProjectId, Option<AccessLevel>>,
+        sees_elsewhere: bool,
+    ) {
+        for id in &self.people.restricted {
+            let is_closed = self.project(*id).is_some_and(|project| project.is_closed);
+            if is_closed || (sees_elsewhere && !projects.contains_key(id)) {
+                projects.insert(*id, None);
+            }
+        }
+    }
+
+    /// Whether an account with these rights may do `act` in `project`.
+    pub fn permits(&self, rights: &Rights, act: Act, project: ProjectId) -> bool {
+        let Some(level) = rights.level(project) else {
+            return false;
+        };
+        let rules = self.project(project);
+        let least = match act {
+            Act::Watch => AccessLevel::Viewer,
+            Act::DownloadFile if rules.is_some_and(|rules| rules.viewers_download) => {
+                AccessLevel::Viewer
+            }
+            Act::DownloadOriginal
+                if rules.is_some_and(|rules| !rules.editors_download_originals) =>
+            {
+                AccessLevel::Manager
+            }
+            Act::Share if rules.is_some_and(|rules| !rules.editors_share) => AccessLevel::Manager,
+            Act::Comment => AccessLevel::Reviewer,
+            Act::DownloadFile | Act::DownloadOriginal | Act::Edit | Act::Share => {
+                AccessLevel::Editor
+            }
+            Act::Moderate | Act::Manage => AccessLevel::Manager,
+        };
+        level >= least
+    }
+
+    /// The projects that an account sees; `None` for all.
+    pub fn visible(&self, rights: &Rights) -> Option<BTreeSet<ProjectId>> {
+        if rights.sees_all() {
+            return None;
+        }
+        let ids = self.projects().map(|project| project.id);
+        Some(ids.filter(|id| rights.sees(*id)).collect())
+    }
+
+    /// Whether the person may manage a project: also a closed one, to open it again.
+    pub fn manages(&self, rights: &Rights, project: ProjectId) -> bool {
+        if self.permits(rights, Act::Manage, project) {
+            return true;
+        }
+        let Some(closed) = self.project(project).filter(|found| found.is_closed) else {
+            return false;
+        };
+        let own = rights.person.and_then(|id| self.people.levels.get(&id));
+        let own = own.and_then(|levels| levels.get(&project));
+        own == Some(&AccessLevel::Manager)
+            || (rights.is_admin && (own.is_some() || !closed.is_sealed))
+    }
+
+    /// The project in which an account creates things if it names none: the library, or else the
+    /// first one in which it may.
+    pub fn home(&self, rights: &Rights) -> Option<ProjectId> {
+        let may = |id: &ProjectId| self.permits(rights, Act::Edit, *id);
+        if may(&ProjectId::LIBRARY) {
+            return Some(ProjectId::LIBRARY);
+        }
+        let mut listed = rights.projects.keys().copied();
+        listed.find(may)
+    }
+}

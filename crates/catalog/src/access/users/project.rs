@@ -1,0 +1,357 @@
+//! Pure: projects: videos with the people who may use them.
+
+use std::collections::BTreeMap;
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::Level;
+use protocol::id::{GroupId, PersonId, ProjectId};
+use protocol::name::folded;
+use protocol::role::AccessLevel;
+use protocol::time::Timestamp;
+
+use super::command::{ChangeProject, CreateProject, SetMember};
+use crate::Catalog;
+use crate::access::caller::Who;
+use crate::context::Context;
+use crate::limits::{self, count};
+use crate::outcome::{Effect, Rejection, Reply};
+
+/// Name of the project in which everything is that was not assigned to another one.
+pub const LIBRARY_NAME: &str = "Library";
+/// Maximum number of projects, and of members in one.
+const PROJECTS_MAX: usize = 5_000;
+const MEMBERS_MAX: usize = 500;
+/// Maximum length of a name in characters.
+const NAME_MAX_CHARS: usize = 100;
+
+/// Share of a project in the renders, and its bounds.
+pub const SHARE_DEFAULT: u32 = 10;
+const SHARE_MAX: u32 = 1000;
+/// Maximum number of copies of each original.
+const COPIES_MAX: u32 = 16;
+
+/// A project. Every video is in one.
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "each is a setting of its own"
+)]
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Project {
+    pub id: ProjectId,
+    /// Unique regardless of case.
+    pub name: String,
+    pub created_at: Timestamp,
+    pub members: BTreeMap<Member, AccessLevel>,
+    /// Whether viewers and reviewers may download subclips and edit proxies.
+    pub viewers_download: bool,
+    /// Whether editors may download originals.
+    pub editors_download_originals: bool,
+    /// Whether editors may make links for people without an account.
+    pub editors_share: bool,
+    /// Hidden from administrators who are not members.
+    pub is_sealed: bool,
+    /// Put away: nobody sees its videos until it is opened again.
+    pub is_closed: bool,
+    /// Until then no original can be deleted for good, by nobody.
+    pub locked_until: Option<Timestamp>,
+    /// Limit for the originals in it; `None`: no limit.
+    pub quota_bytes: Option<u64>,
+    /// Number of machines that store each original; `None`: as many as `cluster.copies`.
+    pub copies: Option<u32>,
+    /// While several projects wait for renders, each gets them in proportion to its share.
+    pub share: u32,
+    /// Preset of edit proxies for which none is named.
+    pub preset: Option<String>,
+}
+
+/// A member of a project.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[repr(u8)]
+pub enum Member {
+    Person(PersonId) = 0,
+    Group(GroupId) = 1,
+}
+
+impl Project {
+    fn new(id: ProjectId, name: String, created_at: Timestamp) -> Self {
+        Self {
+            id,
+            name,
+            created_at,
+            members: BTreeMap::new(),
+            viewers_download: false,
+            editors_download_originals: true,
+            editors_share: true,
+            is_sealed: false,
+            is_closed: false,
+            locked_until: None,
+            quota_bytes: None,
+            copies: None,
+            share: SHARE_DEFAULT,
+            preset: None,
+        }
+    }
+}
+
+impl Catalog {
+    /// The project with this name, whatever its case.
+    pub fn project_called(&self, name: &str) -> Option<&Project> {
+        let name = folded(name.trim());
+        self.projects()
+            .find(|project| folded(&project.name) == name)
+    }
+
+    /// Creates the project of everything that was there before the first person.
+    pub(super) fn open_library(&mut self, context: &Context) {
+        if self.project(ProjectId::LIBRARY).is_none() {
+            let name = LIBRARY_NAME.to_owned();
+            let library = Project::new(ProjectId::LIBRARY, name, context.at);
+            self.people.put_project(library);
+        }
+    }
+
+    pub(super) fn create_project(
+        &mut self,
+        context: &mut Context,
+        command: CreateProject,
+    ) -> Result<Reply, Rejection> {
+        let CreateProject { project: id, name } = command;
+        if let Some(known) = self.project(id) {
+            return if known.name == name {
+                Ok(Reply::Already)
+            } else {
+                Err(Rejection::Exists {
+                    what: format!("project {id}"),
+                })
+            };
+        }
+        if !self.has_people() {
+            return Err(Rejection::WrongState {
+                what: "the cluster".to_owned(),
+                state: "without people; add an administrator first".to_owned(),
+            });
+        }
+        self.check_project_name(&name, None)?;
+        limits::at_most(
+            "the number of projects",
+            count(self.people.projects.len() + 1),
+            count(PROJECTS_MAX),
+        )?;
+        let mut project = Project::new(id, name, context.at);
+        // Whoever creates a project manages it.
+        if let Some(Who::Account(account)) = context.by.map(|by| by.who)
+            && let Some(person) = self.api_tokens.get(&account).and_then(|one| *one.person)
+        {
+            let person = Member::Person(person);
+            project.members.insert(person, AccessLevel::Manager);
+        }
+        self.people.put_project(project);
+        context.wake(Effect::AccessChanged);
+        Ok(Reply::Done)
+    }
+
+    pub(super) fn change_project(
+        &mut self,
+        context: &mut Context,
+        command: ChangeProject,
+    ) -> Result<Reply, Rejection> {
+        let old = self.project_or_refuse(command.project)?;
+        let mut project = old.clone();
+        if let Some(name) = command.name {
+            self.check_project_name(&name, Some(project.id))?;
+            project.name = name;
+        }
+        let set = |value: &mut bool, wanted: Option<bool>| *value = wanted.unwrap_or(*value);
+        set(&mut project.viewers_download, command.viewers_download);
+        set(
+            &mut project.editors_download_originals,
+            command.editors_download_originals,
+        );
+        set(&mut project.editors_share, command.editors_share);
+        set(&mut project.is_sealed, command.is_sealed);
+        set(&mut project.is_closed, command.is_closed);
+        if let Some(until) = command.locked_until {
+            if project
+                .locked_until
+                .is_some_and(|known| until < known && context.at < known)
+            {
+                return Err(Rejection::WrongState {
+                    what: format!("the lock of project {:?}", project.name),
+                    state: "set for longer; it can only be extended".to_owned(),
+                });
+            }
+            project.locked_until = Some(until);
+        }
+        if let Some(bytes) = command.quota_bytes {
+            project.quota_bytes = Some(bytes).filter(|bytes| *bytes > 0);
+        }
+        if let Some(copies) = command.copies {
+            limits::at_most("the number of copies", copies.into(), COPIES_MAX.into())?;
+            project.copies = Some(copies).filter(|copies| *copies > 0);
+        }
+        if let Some(share) = command.share {
+            limits::at_most("the project's share", share.into(), SHARE_MAX.into())?;
+            project.share = share.max(1);
+        }
+        if let Some(name) = command.preset {
+            if !name.is_empty() && self.preset(&name).is_none() {
+                return Err(Rejection::NotFound {
+                    what: format!("preset {name:?}"),
+                });
+            }
+            project.preset = Some(name).filter(|name| !name.is_empty());
+        }
+        if project == old {
+            return Ok(Reply::Already);
+        }
+        self.people.put_project(project);
+        context.wake(Effect::AccessChanged);
+        Ok(Reply::Done)
+    }
+
+    pub(super) fn remove_project(
+        &mut self,
+        context: &mut Context,
+        id: ProjectId,
+    ) -> Result<Reply, Rejection> {
+        let project = self.project_or_refuse(id)?;
+        let refused = |state: &str| Rejection::WrongState {
+            what: format!("project {:?}", project.name),
+            state: state.to_owned(),
+        };
+        if id == ProjectId::LIBRARY {
+            return Err(refused("the one of all other videos"));
+        }
+        let in_trash = self.trash().any(|one| *one.video.project == id);
+        if self.count_in_project(id) > 0 || in_trash {
+            return Err(refused(
+                "not empty; move or delete its videos first, in the trash too",
+            ));
+        }
+        let bins: Vec<_> = (self.bins.values())
+            .filter(|bin| *bin.project == id)
+            .map(|bin| bin.id)
+            .collect();
+        for bin in bins {
+            self.bins.remove(&bin);
+        }
+        self.searches.retain(|_, search| search.project != id);
+        self.forget_shares_of(id);
+        self.forget_webhooks_of(id);
+        if project.is_sealed && self.level() >= Level::THIRD {
+            self.people.were_sealed.insert(id);
+        }
+        self.people.remove_project(id);
+        context.wake(Effect::AccessChanged);
+        Ok(Reply::Done)
+    }
+
+    pub(super) fn set_member(
+        &mut self,
+        context: &mut Context,
+        command: SetMember,
+    ) -> Result<Reply, Rejection> {
+        let SetMember {
+            project: id,
+            member,
+            level,
+        } = command;
+        let mut project = self.project_or_refuse(id)?;
+        match member {
+            Member::Person(person) => drop(self.person_or_refuse(person)?),
+            Member::Group(group) if self.group(group).is_none() => {
+                return Err(Rejection::NotFound {
+                    what: format!("group {group}"),
+                });
+            }
+            Member::Group(_) => {}
+        }
+        let before = match level {
+            Some(level) => project.members.insert(member, level),
+            None => project.members.remove(&member),
+        };
+        if before == level {
+            return Ok(Reply::Already);
+        }
+        limits::at_most(
+            "the project's number of members",
+            count(project.members.len()),
+            count(MEMBERS_MAX),
+        )?;
+        self.people.put_project(project);
+        context.wake(Effect::AccessChanged);
+        Ok(Reply::Done)
+    }
+
+    /// Whether a project was sealed when it was removed. Its audit log then stays hidden.
+    pub(crate) fn was_sealed(&self, id: ProjectId) -> bool {
+        self.people.were_sealed.contains(&id)
+    }
+
+    /// Whether a user is a member of a project, directly or through a group.
+    pub(crate) fn is_member(&self, person: PersonId, project: ProjectId) -> bool {
+        let roles = self.people.levels.get(&person);
+        roles.is_some_and(|roles| roles.contains_key(&project))
+    }
+
+    /// Removes a member from all projects.
+    pub(super) fn forget_member(&mut self, member: Member) {
+        let has = |project: &&Project| project.members.contains_key(&member);
+        let affected: Vec<Project> = self.projects().filter(has).cloned().collect();
+        for mut project in affected {
+            project.members.remove(&member);
+            self.people.put_project(project);
+        }
+    }
+
+    /// Size of the originals in a project, without those in the trash.
+    pub fn bytes_in_project(&self, id: ProjectId) -> u64 {
+        (self.index.videos.bytes.get(&id)).copied().unwrap_or(0)
+    }
+
+    /// Refuses `more_bytes` that would exceed the quota of a project.
+    pub(crate) fn check_project_quota(
+        &self,
+        id: ProjectId,
+        more_bytes: u64,
+    ) -> Result<(), Rejection> {
+        if more_bytes == 0 {
+            return Ok(());
+        }
+        match self.project(id) {
+            Some(Project {
+                name,
+                quota_bytes: Some(quota_bytes),
+                ..
+            }) => {
+                let bytes = self.bytes_in_project(id).saturating_add(more_bytes);
+                Rejection::check_quota(&format!("project {name:?}"), bytes, *quota_bytes)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Number of machines that store each original of a project.
+    pub fn copies_in(&self, id: ProjectId) -> u32 {
+        let own = self.project(id).and_then(|project| project.copies);
+        own.unwrap_or(self.settings.copies)
+    }
+
+    pub(crate) fn project_or_refuse(&self, id: ProjectId) -> Result<Project, Rejection> {
+        self.project(id)
+            .cloned()
+            .ok_or_else(|| Rejection::NotFound {
+                what: format!("project {id}"),
+            })
+    }
+
+    fn check_project_name(&self, name: &str, own: Option<ProjectId>) -> Result<(), Rejection> {
+        limits::check_line("the project's name", name, NAME_MAX_CHARS)?;
+        match self.project_called(name) {
+            Some(other) if Some(other.id) != own => Err(Rejection::Exists {
+                what: format!("a project called {:?}", other.name),
+            }),
+            _ => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,207 @@
+//! Pure: people who sign in with the directory of their company, by OpenID Connect.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use bincode::{Decode, Encode};
+use protocol::id::{BlobHash, PersonId};
+
+use super::command::CreatePerson;
+use super::user::NAME_MAX_CHARS;
+use super::{Group, Person};
+use crate::Catalog;
+use crate::context::Context;
+use crate::limits::{self, count};
+use crate::outcome::{Effect, Rejection, Reply};
+
+/// Accounts of directories that one person can have.
+const IDENTITIES_MAX: usize = 5;
+/// Maximum length of an issuer or subject in bytes.
+const IDENTITY_MAX_BYTES: usize = 512;
+
+/// An account of a directory. Names and e-mail addresses can pass to somebody else there; issuer and
+/// subject cannot.
+#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Identity {
+    pub issuer: String,
+    pub subject: String,
+}
+
+impl fmt::Debug for Identity {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Identity")
+            .field("issuer", &self.issuer)
+            .finish_non_exhaustive()
+    }
+}
+
+/// What a directory says about a person who signs in with it.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct EnterByDirectory {
+    pub identity: Identity,
+    /// The person to connect with the identity; `None`: the one who has it, or else a new one.
+    pub join: Option<PersonId>,
+    /// Hash of the invitation that allows `join`; `None` if that person is signed in.
+    pub invitation: Option<BlobHash>,
+    /// Id of the new person.
+    pub new: PersonId,
+    pub name: String,
+    pub full_name: String,
+    /// The person's groups that the cluster knows; `None` if the directory has not said, and then
+    /// nothing changes.
+    pub groups: Option<BTreeSet<String>>,
+    /// `None` if the directory does not decide who is an administrator.
+    pub is_admin: Option<bool>,
+}
+
+impl Catalog {
+    /// The person who signs in with `identity`.
+    pub fn person_with(&self, identity: &Identity) -> Option<&Person> {
+        self.people()
+            .find(|person| person.identities.contains(identity))
+    }
+
+    /// The identity at `issuer` that has signed in with a session of the identity provider.
+    pub fn identity_in_session(&self, issuer: &str, session: BlobHash) -> Option<&Identity> {
+        let mut credentials = self.people.credentials.values();
+        let credential = credentials.find(|one| *one.sso_session == Some(session))?;
+        let mut identities = self.person(credential.person)?.identities.iter();
+        identities.find(|identity| identity.issuer == issuer)
+    }
+
+    /// Names of the directory's groups whose members the cluster takes over.
+    pub fn directory_groups(&self) -> BTreeSet<&str> {
+        self.groups()
+            .filter_map(|group| group.directory_name.as_deref())
+            .collect()
+    }
+
+    pub(super) fn enter_by_directory(
+        &mut self,
+        context: &mut Context,
+        command: EnterByDirectory,
+    ) -> Result<Reply, Rejection> {
+        let EnterByDirectory {
+            identity,
+            join,
+            invitation,
+            new,
+            name,
+            full_name,
+            groups,
+            is_admin,
+        } = command;
+        let printable = full_name.chars().filter(|c| !c.is_control());
+        let full_name: String = printable.take(NAME_MAX_CHARS).collect();
+        limits::at_most(
+            "the length of the directory's account",
+            count(identity.issuer.len().max(identity.subject.len())),
+            count(IDENTITY_MAX_BYTES),
+        )?;
+        let known = self.person_with(&identity).map(|person| person.id);
+        if let (Some(known), Some(join)) = (known, join)
+            && known != join
+        {
+            return Err(Rejection::Exists {
+                what: "another person with this account of the directory".to_owned(),
+            });
+        }
+        let id = known.or(join).unwrap_or(new);
+        if let Some(hash) = invitation {
+            let invited = self.invited(&hash, context.at);
+            if invited.is_none_or(|invited| invited.id != id) {
+                return Err(Rejection::WrongState {
+                    what: "the link".to_owned(),
+                    state: "used or expired".to_owned(),
+                });
+            }
+        }
+        if known.is_none() && join.is_none() {
+            if self.person(new).is_some() {
+                return Err(Rejection::Exists {
+                    what: format!("person {new}"),
+                });
+            }
+            self.create_person(
+                context,
+                CreatePerson {
+                    person: new,
+                    name,
+                    full_name: full_name.clone(),
+                    is_admin: false,
+                    invitation: None,
+                },
+            )?;
+        }
+        let mut person = self.person_or_refuse(id)?;
+        if person.is_disabled {
+            return Err(Rejection::WrongState {
+                what: person.name,
+                state: "disabled".to_owned(),
+            });
+        }
+        if known.is_none() {
+            limits::at_most(
+                "the person's number of directory accounts",
+                count(person.identities.len() + 1),
+                count(IDENTITIES_MAX),
+            )?;
+            person.identities.push(identity);
+        }
+        if invitation.is_some() {
+            person.invitation = None;
+        }
+        if person.full_name.is_empty() {
+            person.full_name = full_name;
+        }
+        match is_admin {
+            Some(true) if !person.is_admin => {
+                person.is_admin = true;
+                person.is_admin_by_directory = true;
+            }
+            // Only what the directory gave, and never the last administrator.
+            Some(false) if person.is_admin_by_directory && self.check_other_admin(id).is_ok() => {
+                person.is_admin = false;
+                person.is_admin_by_directory = false;
+            }
+            _ => {}
+        }
+        self.people.people.insert(id, person);
+        if let Some(groups) = groups {
+            self.set_directory_groups(id, &groups);
+        }
+        context.wake(Effect::AccessChanged);
+        Ok(Reply::Done)
+    }
+
+    /// Adds a person to the groups that the directory lists, and removes them from its other groups.
+    fn set_directory_groups(&mut self, person: PersonId, listed: &BTreeSet<String>) {
+        let is_wrong = |group: &&Group| {
+            let name = group.directory_name.as_ref();
+            name.is_some_and(|name| listed.contains(name) != group.members.contains(&person))
+        };
+        let wrong: Vec<_> = self.groups().filter(is_wrong).map(|one| one.id).collect();
+        for id in wrong {
+            if let Some(group) = self.people.groups.get_mut(&id)
+                && !group.members.remove(&person)
+            {
+                group.members.insert(person);
+            }
+            self.people.group_changed(id);
+        }
+    }
+
+    /// Ends the sign-ins that the directory vouched for, since it has signed the person out.
+    pub(super) fn leave_by_directory(
+        &mut self,
+        context: &mut Context,
+        identity: &Identity,
+    ) -> Reply {
+        let Some(person) = self.person_with(identity).map(|person| person.id) else {
+            return Reply::Already;
+        };
+        self.end_credentials(person, |credential| credential.is_by_directory);
+        context.wake(Effect::AccessChanged);
+        Reply::Done
+    }
+}

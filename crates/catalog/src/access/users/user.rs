@@ -1,0 +1,480 @@
+//! Pure: people, groups, invitations, sign-ins and personal tokens.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::Since;
+use protocol::id::{BlobHash, GroupId, PersonId, UploadId};
+use protocol::name::folded;
+use protocol::time::{Span, Timestamp};
+
+use super::Identity;
+use super::command::{ChangePerson, CreatePerson, Invite, SetPassword, SignIn};
+use crate::Catalog;
+use crate::access::api_token::ApiToken;
+use crate::context::Context;
+use crate::limits::{self, count};
+use crate::outcome::{Effect, Rejection, Reply};
+
+/// Maximum number of people.
+const PEOPLE_MAX: usize = 10_000;
+/// Maximum number of groups, and of people in one.
+const GROUPS_MAX: usize = 1_000;
+const GROUP_MEMBERS_MAX: usize = 2_000;
+/// Maximum length of a name in characters.
+pub(super) const NAME_MAX_CHARS: usize = 100;
+/// Maximum length of a stored password hash in bytes.
+const PASSWORD_MAX_BYTES: usize = 256;
+/// Maximum number of sign-ins and tokens of one person; above it the oldest end.
+const CREDENTIALS_MAX: usize = 50;
+/// Longest life of an invitation.
+const INVITATION_MAX: Span = Span::from_secs(30 * 24 * 3600);
+
+/// A person who signs in.
+#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Person {
+    pub id: PersonId,
+    /// What the person signs in with, such as an e-mail address; unique regardless of case.
+    pub name: String,
+    /// Shown beside comments and changes; may be empty.
+    pub full_name: String,
+    pub is_admin: bool,
+    pub is_disabled: bool,
+    /// The hash of the password as a PHC string; `None` until one is chosen.
+    pub password: Option<String>,
+    pub invitation: Option<Invitation>,
+    pub created_at: Timestamp,
+    /// Accounts of the company's directory with which the person signs in.
+    pub identities: Vec<Identity>,
+    /// Whether the directory made the person an administrator, and can end that.
+    pub is_admin_by_directory: bool,
+}
+
+/// Redacted, so that no hash of a password appears in a log.
+impl fmt::Debug for Person {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Person")
+            .field("id", &self.id)
+            .field("name", &self.name)
+            .finish_non_exhaustive()
+    }
+}
+
+/// A link with which a person chooses a password, once.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct Invitation {
+    /// Hash of its secret.
+    pub hash: BlobHash,
+    pub valid_until: Timestamp,
+}
+
+/// A named group of people.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Group {
+    pub id: GroupId,
+    /// Unique regardless of case.
+    pub name: String,
+    pub members: BTreeSet<PersonId>,
+    /// The name of a group in the company's directory whose members are those of this one.
+    pub directory_name: Option<String>,
+}
+
+/// A signed-in browser, or a personal token.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Credential {
+    /// Hash of its secret.
+    pub hash: BlobHash,
+    pub person: PersonId,
+    /// Where it is used, such as `Firefox` or the name of a machine.
+    pub label: String,
+    pub created_at: Timestamp,
+    pub valid_until: Timestamp,
+    /// Whether the company's directory vouched for it, and can end it.
+    pub is_by_directory: bool,
+    /// Hash of the identity provider's session id, by which a logout token can name it.
+    pub sso_session: Since<3, Option<BlobHash>>,
+}
+
+/// The account of a person: what is uploaded counts for it, as for an API token.
+///
+/// No secret has this hash, since a secret has 32 bytes.
+pub fn account_of(person: PersonId) -> BlobHash {
+    BlobHash::of(format!("account of person {person}").as_bytes())
+}
+
+impl Person {
+    /// The name to show to others.
+    pub fn shown(&self) -> &str {
+        if self.full_name.is_empty() {
+            &self.name
+        } else {
+            &self.full_name
+        }
+    }
+
+    pub fn account(&self) -> BlobHash {
+        account_of(self.id)
+    }
+}
+
+impl Catalog {
+    /// The person who signs in with `name`, whatever its case.
+    pub fn person_called(&self, name: &str) -> Option<&Person> {
+        let name = folded(name.trim());
+        self.people().find(|person| folded(&person.name) == name)
+    }
+
+    /// The person whose invitation has this hash, if it is still valid.
+    pub fn invited(&self, hash: &BlobHash, now: Timestamp) -> Option<&Person> {
+        self.people().find(|person| {
+            let invitation = person.invitation.as_ref();
+            invitation.is_some_and(|found| found.hash == *hash && now < found.valid_until)
+                && !person.is_disabled
+        })
+    }
+
+    pub(super) fn create_person(
+        &mut self,
+        context: &mut Context,
+        command: CreatePerson,
+    ) -> Result<Reply, Rejection> {
+        let CreatePerson {
+            person: id,
+            name,
+            full_name,
+            is_admin,
+            invitation,
+        } = command;
+        if let Some(known) = self.person(id) {
+            return if known.name == name {
+                Ok(Reply::Already)
+            } else {
+                Err(Rejection::Exists {
+                    what: format!("person {id}"),
+                })
+            };
+        }
+        if !self.has_people() && !is_admin {
+            return Err(Rejection::WrongState {
+                what: "the first person".to_owned(),
+                state: "not an administrator".to_owned(),
+            });
+        }
+        self.check_person_name(&name, None)?;
+        check_full_name(&full_name)?;
+        limits::at_most(
+            "the number of people",
+            count(self.people.people.len() + 1),
+            count(PEOPLE_MAX),
+        )?;
+        let person = Person {
+            id,
+            name,
+            full_name,
+            is_admin,
+            is_disabled: false,
+            password: None,
+            invitation: invitation.map(|invitation| checked(context, invitation)),
+            created_at: context.at,
+            identities: Vec::new(),
+            is_admin_by_directory: false,
+        };
+        self.open_library(context);
+        self.api_tokens.insert(
+            person.account(),
+            ApiToken::of_person(id, person.account(), context.at),
+        );
+        self.people.people.insert(id, person);
+        context.wake(Effect::AccessChanged);
+        Ok(Reply::Done)
+    }
+
+    pub(super) fn change_person(
+        &mut self,
+        context: &mut Context,
+        command: ChangePerson,
+    ) -> Result<Reply, Rejection> {
+        let ChangePerson {
+            person: id,
+            name,
+            full_name,
+            is_admin,
+            is_disabled,
+        } = command;
+        let old = self.person_or_refuse(id)?;
+        let mut person = old.clone();
+        if let Some(name) = name {
+            self.check_person_name(&name, Some(id))?;
+            person.name = name;
+        }
+        if let Some(full_name) = full_name {
+            check_full_name(&full_name)?;
+            person.full_name = full_name;
+        }
+        if let Some(is_admin) = is_admin {
+            person.is_admin = is_admin;
+            person.is_admin_by_directory = false;
+        }
+        person.is_disabled = is_disabled.unwrap_or(person.is_disabled);
+        if person == old {
+            return Ok(Reply::Already);
+        }
+        if !person.is_admin || person.is_disabled {
+            self.check_other_admin(id)?;
+        }
+        if person.is_disabled && !old.is_disabled {
+            person.invitation = None;
+            self.end_credentials(id, |_| true);
+        }
+        self.people.people.insert(id, person);
+        context.wake(Effect::AccessChanged);
+        Ok(Reply::Done)
+    }
+
+    pub(super) fn remove_person(
+        &mut self,
+        context: &mut Context,
+        id: PersonId,
+    ) -> Result<Reply, Rejection> {
+        let person = self.person_or_refuse(id)?;
+        self.check_other_admin(id)?;
+        self.end_credentials(id, |_| true);
+        let groups: Vec<GroupId> = self
+            .groups()
+            .filter(|group| group.members.contains(&id))
+            .map(|group| group.id)
+            .collect();
+        for group in groups {
+            if let Some(group) = self.people.groups.get_mut(&group) {
+                group.members.remove(&id);
+            }
+            self.people.group_changed(group);
+        }
+        self.forget_member(super::Member::Person(id));
+        let account = person.account();
+        let uploads = self
+            .uploads()
+            .filter(|upload| self.owner(upload.video) == Some(account));
+        let uploads: Vec<UploadId> = uploads.map(|upload| upload.id).collect();
+        for upload in uploads {
+            drop(self.abort_upload(context, upload));
+        }
+        self.api_tokens.remove(&account);
+        self.forget_charges(account);
+        self.people.people.remove(&id);
+        self.forget_mail_of(id);
+        context.wake(Effect::AccessChanged);
+        Ok(Reply::Done)
+    }
+
+    pub(super) fn invite(
+        &mut self,
+        context: &mut Context,
+        command: Invite,
+    ) -> Result<Reply, Rejection> {
+        let mut person = self.person_or_refuse(command.person)?;
+        if person.is_disabled {
+            return Err(Rejection::WrongState {
+                what: person.name,
+                state: "disabled".to_owned(),
+            });
+        }
+        person.invitation = Some(checked(context, command.invitation));
+        self.people.people.insert(person.id, person);
+        Ok(Reply::Done)
+    }
+
+    /// Sets a password, by an invitation or by the person's own wish. Everything that was signed in
+    /// before is signed out, as the old password may have been known to others.
+    pub(super) fn set_password(
+        &mut self,
+        context: &mut Context,
+        command: SetPassword,
+    ) -> Result<Reply, Rejection> {
+        let SetPassword {
+            person: id,
+            password,
+            invitation,
+        } = command;
+        let mut person = self.person_or_refuse(id)?;
+        if let Some(hash) = invitation {
+            let invited = self.invited(&hash, context.at);
+            if invited.is_none_or(|invited| invited.id != id) {
+                return Err(Rejection::WrongState {
+                    what: "the link".to_owned(),
+                    state: "used or expired".to_owned(),
+                });
+            }
+        }
+        limits::at_most(
+            "the length of the password's hash",
+            count(password.len()),
+            count(PASSWORD_MAX_BYTES),
+        )?;
+        person.password = Some(password);
+        person.invitation = None;
+        self.end_credentials(id, |_| true);
+        self.people.people.insert(id, person);
+        context.wake(Effect::AccessChanged);
+        Ok(Reply::Done)
+    }
+
+    pub(super) fn sign_in(
+        &mut self,
+        context: &mut Context,
+        command: SignIn,
+    ) -> Result<Reply, Rejection> {
+        let SignIn {
+            credential: hash,
+            person: id,
+            label,
+            valid_until,
+            is_by_directory,
+            sso_session,
+        } = command;
+        if self.credential(&hash).is_some() {
+            return Ok(Reply::Already);
+        }
+        let person = self.person_or_refuse(id)?;
+        if person.is_disabled {
+            return Err(Rejection::WrongState {
+                what: person.name,
+                state: "disabled".to_owned(),
+            });
+        }
+        limits::check_text("the label", &label, NAME_MAX_CHARS)?;
+        let at = context.at;
+        self.end_credentials(id, |credential| credential.valid_until <= at);
+        while self.credentials_of(id).count() >= CREDENTIALS_MAX {
+            let oldest = self.credentials_of(id).min_by_key(|one| one.created_at);
+            let Some(oldest) = oldest.map(|one| one.hash) else {
+                break;
+            };
+            self.people.credentials.remove(&oldest);
+        }
+        let credential = Credential {
+            hash,
+            person: id,
+            label,
+            created_at: at,
+            valid_until,
+            is_by_directory,
+            sso_session,
+        };
+        self.people.credentials.insert(hash, credential);
+        Ok(Reply::Done)
+    }
+
+    pub(super) fn sign_out(&mut self, context: &mut Context, hash: &BlobHash) -> Reply {
+        if self.people.credentials.remove(hash).is_none() {
+            return Reply::Already;
+        }
+        context.wake(Effect::AccessChanged);
+        Reply::Done
+    }
+
+    pub(super) fn put_group(
+        &mut self,
+        context: &mut Context,
+        group: Group,
+    ) -> Result<Reply, Rejection> {
+        if self.group(group.id) == Some(&group) {
+            return Ok(Reply::Already);
+        }
+        limits::check_line("the group's name", &group.name, NAME_MAX_CHARS)?;
+        if let Some(name) = &group.directory_name {
+            limits::check_line("the group's name in the directory", name, NAME_MAX_CHARS)?;
+        }
+        let name = folded(&group.name);
+        let is_other = |other: &Group| other.id != group.id && folded(&other.name) == name;
+        if self.groups().any(is_other) {
+            return Err(Rejection::Exists {
+                what: format!("a group called {:?}", group.name),
+            });
+        }
+        let before = self.group(group.id).map(|group| group.members.len());
+        limits::at_most(
+            "the group's number of people",
+            count(group.members.len()),
+            // A directory may have put more people into it.
+            count(GROUP_MEMBERS_MAX.max(before.unwrap_or(0))),
+        )?;
+        let groups = self.people.groups.len() + usize::from(before.is_none());
+        limits::at_most("the number of groups", count(groups), count(GROUPS_MAX))?;
+        for member in &group.members {
+            self.person_or_refuse(*member)?;
+        }
+        let id = group.id;
+        self.people.groups.insert(id, group);
+        self.people.group_changed(id);
+        context.wake(Effect::AccessChanged);
+        Ok(Reply::Done)
+    }
+
+    pub(super) fn remove_group(
+        &mut self,
+        context: &mut Context,
+        id: GroupId,
+    ) -> Result<Reply, Rejection> {
+        if self.people.groups.remove(&id).is_none() {
+            return Err(Rejection::NotFound {
+                what: format!("group {id}"),
+            });
+        }
+        self.forget_member(super::Member::Group(id));
+        context.wake(Effect::AccessChanged);
+        Ok(Reply::Done)
+    }
+
+    pub(super) fn person_or_refuse(&self, id: PersonId) -> Result<Person, Rejection> {
+        self.person(id).cloned().ok_or_else(|| Rejection::NotFound {
+            what: format!("person {id}"),
+        })
+    }
+
+    pub(super) fn end_credentials(
+        &mut self,
+        person: PersonId,
+        is_over: impl Fn(&Credential) -> bool,
+    ) {
+        (self.people.credentials).retain(|_, one| one.person != person || !is_over(one));
+    }
+
+    /// Refuses a change after which no administrator could sign in.
+    pub(super) fn check_other_admin(&self, id: PersonId) -> Result<(), Rejection> {
+        let is_admin = |person: &&Person| person.is_admin && !person.is_disabled;
+        let is_needed = self.person(id).as_ref().is_some_and(is_admin);
+        if is_needed && !self.people().filter(is_admin).any(|other| other.id != id) {
+            return Err(Rejection::WrongState {
+                what: "this person".to_owned(),
+                state: "the last administrator".to_owned(),
+            });
+        }
+        Ok(())
+    }
+
+    fn check_person_name(&self, name: &str, own: Option<PersonId>) -> Result<(), Rejection> {
+        limits::check_line("the name", name, NAME_MAX_CHARS)?;
+        match self.person_called(name) {
+            Some(other) if Some(other.id) != own => Err(Rejection::Exists {
+                what: format!("a person called {:?}", other.name),
+            }),
+            _ => Ok(()),
+        }
+    }
+}
+
+fn check_full_name(name: &str) -> Result<(), Rejection> {
+    if name.is_empty() {
+        return Ok(());
+    }
+    limits::check_line("the full name", name, NAME_MAX_CHARS)
+}
+
+fn checked(context: &Context, invitation: Invitation) -> Invitation {
+    Invitation {
+        valid_until: invitation.valid_until.min(context.at + INVITATION_MAX),
+        ..invitation
+    }
+}

@@ -1,0 +1,134 @@
+//! Pure: the level of the cluster, which decides how records are written and which rules apply.
+//!
+//! Nodes of different versions must compute the same catalogue, so a rule that differs from the
+//! previous release asks for [`Catalog::level`] and never for the version of the program.
+
+use std::collections::BTreeSet;
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::{Level, Levels};
+use protocol::id::NodeId;
+use protocol::time::Timestamp;
+
+use crate::Catalog;
+use crate::context::Context;
+use crate::outcome::{Effect, Rejection, Reply};
+
+/// Raises the level of the cluster by one.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct RaiseLevel {
+    pub to: Level,
+    /// Nodes that have promised to support the new level from now on.
+    pub nodes: BTreeSet<NodeId>,
+}
+
+impl Catalog {
+    /// The level of the cluster.
+    pub fn level(&self) -> Level {
+        self.level
+    }
+
+    /// An empty catalogue at `level`.
+    pub fn at_level(level: Level) -> Self {
+        Self {
+            level,
+            ..Self::default()
+        }
+    }
+
+    /// Members whose program does not support `level`, as far as they have announced.
+    pub fn lack_level(&self, level: Level) -> impl Iterator<Item = &super::node::Node> {
+        self.members()
+            .filter(move |node| !node.version().levels.contains(level))
+    }
+
+    /// Time since which all members have announced support for `level`; `None` if some have not.
+    pub fn supports_since(&self, level: Level) -> Option<Timestamp> {
+        if self.lack_level(level).next().is_some() {
+            return None;
+        }
+        self.members().map(|node| node.announced_at).max()
+    }
+
+    pub(crate) fn raise_level(
+        &mut self,
+        context: &mut Context,
+        command: &RaiseLevel,
+    ) -> Result<Reply, Rejection> {
+        let RaiseLevel { to, nodes } = command;
+        if *to <= self.level {
+            return Ok(Reply::Already);
+        }
+        let refused = |state: String| Rejection::WrongState {
+            what: format!("level {to}"),
+            state,
+        };
+        if *to != self.level.next() {
+            return Err(refused("not the next one".to_owned()));
+        }
+        // It may have joined after the others had promised.
+        if let Some(node) = self.members().find(|node| !nodes.contains(&node.id)) {
+            return Err(refused(format!("not promised by node {} yet", node.name)));
+        }
+        self.level = *to;
+        let members: Vec<NodeId> = self.members().map(|node| node.id).collect();
+        for node in members {
+            context.wake(Effect::NodeChanged(node));
+        }
+        Ok(Reply::Done)
+    }
+
+    /// Refuses a machine whose program does not support the level of the cluster.
+    pub(crate) fn check_levels(&self, levels: Levels) -> Result<(), Rejection> {
+        if levels.contains(self.level) {
+            return Ok(());
+        }
+        Err(Rejection::WrongState {
+            what: "the program of this machine".to_owned(),
+            state: format!(
+                "not able to join: it supports levels {} to {}, and the cluster is at level {}; install the version that the cluster runs",
+                levels.oldest, levels.newest, self.level
+            ),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::cluster::format_level::Only;
+
+    use super::*;
+    use crate::cluster::node::{Node, Role};
+    use crate::{Command, Stamp};
+
+    fn raise(catalog: &mut Catalog, to: u8, nodes: &[u64]) -> Result<Reply, Rejection> {
+        let stamp = Stamp {
+            index: 1,
+            sequence: 0,
+            at: Timestamp::default(),
+        };
+        let command = Command::RaiseLevel(Only(RaiseLevel {
+            to: Level::new(to),
+            nodes: nodes.iter().copied().map(NodeId).collect(),
+        }));
+        catalog.apply(stamp, command).reply
+    }
+
+    #[test]
+    fn the_level_rises_by_one_once_all_members_have_promised() {
+        let mut catalog = Catalog::default();
+        for id in [1, 2] {
+            let mut node = Node::admitted(NodeId(id), Role::Voter, Timestamp::default());
+            node.name = format!("n{id}");
+            catalog.load_node(node);
+        }
+        assert!(raise(&mut catalog, 3, &[1, 2]).is_err());
+        let missing = raise(&mut catalog, 2, &[1]).expect_err("refused");
+        assert!(missing.to_string().contains("node n2"), "{missing}");
+        assert_eq!(catalog.level(), Level::FIRST);
+        assert_eq!(raise(&mut catalog, 2, &[1, 2, 9]), Ok(Reply::Done));
+        assert_eq!(raise(&mut catalog, 2, &[]), Ok(Reply::Already));
+        assert_eq!(catalog.level(), Level::new(2));
+        assert_eq!(Catalog::from_records(catalog.records()), catalog);
+    }
+}

@@ -1,0 +1,611 @@
+//! Pure: cluster membership (tokens, admission, drain, removal) and copies of originals.
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::{Levels, Since};
+use protocol::id::{BlobHash, NodeId, VideoId};
+use protocol::time::{Span, Timestamp};
+
+use super::node::{Node, Role};
+use crate::Catalog;
+use crate::context::Context;
+use crate::library::video::Video;
+use crate::limits;
+use crate::outcome::{Rejection, Reply};
+
+/// Maximum number of join tokens, used ones included.
+const TOKENS_MAX: usize = 1_000;
+/// Expired tokens are deleted after this time.
+const TOKEN_KEPT: Span = Span::from_secs(24 * 3600);
+/// Maximum length of an address in bytes.
+const ADDRESS_MAX_BYTES: usize = 255;
+
+/// Changes to the cluster membership and to the copies of originals. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum ClusterCommand {
+    /// Creates a join token.
+    CreateToken(CreateToken) = 0,
+    /// Admits a machine that has a token.
+    AdmitNode(AdmitNode) = 1,
+    /// Sets the site, role and address of a node.
+    PlaceNode(PlaceNode) = 2,
+    /// Stops or resumes assigning work to a node.
+    DrainNode(DrainNode) = 3,
+    /// Removes a node from the cluster for good.
+    RemoveNode { node: NodeId } = 4,
+    /// Records a copy of an original.
+    AddCopy(AddCopy) = 5,
+    /// Removes the record of a copy.
+    DropCopy(DropCopy) = 6,
+}
+
+/// Creates a single-use join token, identified by the hash of its secret.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct CreateToken {
+    pub token: BlobHash,
+    pub role: Role,
+    pub expires_at: Timestamp,
+}
+
+/// Admits a machine with a token and assigns its node id.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct AdmitNode {
+    pub token: BlobHash,
+    /// Hash of the machine's public key.
+    pub key: BlobHash,
+    pub name: String,
+    pub site: String,
+    pub address: String,
+    /// Levels that its program supports.
+    pub levels: Since<2, Levels>,
+}
+
+/// Sets the site, role and address that the cluster file gives a node.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct PlaceNode {
+    pub node: NodeId,
+    pub site: String,
+    pub role: Role,
+    pub address: String,
+}
+
+/// Stops or resumes assigning work to a node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct DrainNode {
+    pub node: NodeId,
+    pub draining: bool,
+}
+
+/// The node has a copy of the original, verified by hashing it on its own disk.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct AddCopy {
+    pub video: VideoId,
+    pub blob: BlobHash,
+    pub node: NodeId,
+}
+
+/// The copy of the original on this node is missing or damaged.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct DropCopy {
+    pub video: VideoId,
+    pub blob: BlobHash,
+    pub node: NodeId,
+}
+
+/// A join token, identified by the hash of its secret.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Token {
+    pub hash: BlobHash,
+    pub role: Role,
+    pub expires_at: Timestamp,
+    pub used_by: Option<TokenUse>,
+}
+
+/// The machine that used a token; it may repeat the request if the reply was lost.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct TokenUse {
+    pub node: NodeId,
+    pub key: BlobHash,
+}
+
+/// A node as the cluster file describes it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Wanted {
+    pub name: String,
+    pub site: String,
+    pub role: Role,
+    pub address: String,
+}
+
+/// A difference between the cluster file and the cluster.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Difference {
+    /// The node's name, site or role differs from the cluster file.
+    Place {
+        name: String,
+        node: NodeId,
+        wanted: Wanted,
+        before: Role,
+    },
+    /// The cluster file lists a machine that has not joined.
+    NotJoined { name: String },
+    /// A node of the cluster is missing from the cluster file.
+    NotInFile { name: String },
+}
+
+/// Compares the cluster file (`wanted`) with the nodes of the cluster.
+pub fn differences(catalog: &Catalog, wanted: &[Wanted]) -> Vec<Difference> {
+    let mut found = Vec::new();
+    for machine in wanted {
+        let name = machine.name.clone();
+        match catalog.members().find(|node| node.name == machine.name) {
+            None => found.push(Difference::NotJoined { name }),
+            Some(node)
+                if node.role != machine.role
+                    || node.site != bounded_site(node, &machine.site)
+                    || node.address != machine.address =>
+            {
+                found.push(Difference::Place {
+                    name,
+                    node: node.id,
+                    wanted: machine.clone(),
+                    before: node.role,
+                });
+            }
+            Some(_) => {}
+        }
+    }
+    let is_wanted = |node: &Node| wanted.iter().any(|machine| machine.name == node.name);
+    for node in catalog.members().filter(|node| !is_wanted(node)) {
+        let name = node.name.clone();
+        found.push(Difference::NotInFile { name });
+    }
+    found
+}
+
+/// `site` truncated as in the record of `node`, so that the two compare equal.
+fn bounded_site(node: &Node, site: &str) -> String {
+    let mut record = node.clone();
+    site.clone_into(&mut record.site);
+    record.bound();
+    record.site
+}
+
+impl Catalog {
+    /// All nodes that have not been removed.
+    pub fn members(&self) -> impl Iterator<Item = &Node> {
+        self.nodes
+            .values()
+            .map(AsRef::as_ref)
+            .filter(|node| node.removed_at.is_none())
+    }
+
+    pub fn tokens(&self) -> impl Iterator<Item = &Token> {
+        self.tokens.values()
+    }
+
+    /// Number of videos whose only copy of the original is on `node`.
+    pub fn sole_copies(&self, node: NodeId) -> usize {
+        let in_trash = self.trash().map(|trashed| &trashed.video);
+        (self.videos.values().map(AsRef::as_ref))
+            .chain(in_trash)
+            .filter(|video| video.copies == [node])
+            .count()
+    }
+
+    pub(crate) fn change_cluster(
+        &mut self,
+        context: &mut Context,
+        command: ClusterCommand,
+    ) -> Result<Reply, Rejection> {
+        match command {
+            ClusterCommand::CreateToken(command) => self.create_token(context, command),
+            ClusterCommand::AdmitNode(command) => self.admit_node(context, command),
+            ClusterCommand::PlaceNode(command) => self.place_node(context, command),
+            ClusterCommand::DrainNode(command) => self.drain_node(context, command),
+            ClusterCommand::RemoveNode { node } => self.remove_node(context, node),
+            ClusterCommand::AddCopy(command) => self.add_copy(context, command),
+            ClusterCommand::DropCopy(command) => self.drop_copy(context, command),
+        }
+    }
+
+    fn create_token(
+        &mut self,
+        context: &Context,
+        command: CreateToken,
+    ) -> Result<Reply, Rejection> {
+        let CreateToken {
+            token: hash,
+            role,
+            expires_at,
+        } = command;
+        self.tokens
+            .retain(|_, token| token.expires_at + TOKEN_KEPT > context.at);
+        limits::at_most(
+            "the number of join tokens",
+            self.tokens.len() as u64 + 1,
+            TOKENS_MAX as u64,
+        )?;
+        if self.tokens.contains_key(&hash) {
+            return Ok(Reply::Already);
+        }
+        let token = Token {
+            hash,
+            role,
+            expires_at,
+            used_by: None,
+        };
+        self.tokens.insert(hash, token);
+        Ok(Reply::Done)
+    }
+
+    fn admit_node(
+        &mut self,
+        context: &mut Context,
+        command: AdmitNode,
+    ) -> Result<Reply, Rejection> {
+        let AdmitNode {
+            token,
+            key,
+            name,
+            site,
+            address,
+            levels,
+        } = command;
+        let refused = |state: &str| Rejection::WrongState {
+            what: "the join token".to_owned(),
+            state: state.to_owned(),
+        };
+        let known = self.tokens.get(&token).ok_or_else(|| Rejection::NotFound {
+            what: "such join token; make one with `reelmesh token create` on a node of the cluster"
+                .to_owned(),
+        })?;
+        if let Some(used) = known.used_by {
+            return if used.key == key {
+                Ok(Reply::NodeAdmitted {
+                    node: used.node,
+                    role: known.role,
+                })
+            } else {
+                Err(refused("used; each is good for one machine, make another"))
+            };
+        }
+        if known.expires_at <= context.at {
+            return Err(refused("expired; make another"));
+        }
+        let role = known.role;
+        self.check_levels(levels.0)?;
+        check_address(&address)?;
+        self.check_name(&name, None)?;
+        self.check_room_for_node()?;
+        // Records of removed nodes are kept, so node ids are never reused.
+        let last = self.nodes.keys().next_back().map_or(0, |id| id.0);
+        let node = NodeId(last + 1);
+        if let Some(token) = self.tokens.get_mut(&token) {
+            token.used_by = Some(TokenUse { node, key });
+        }
+        let mut record = Node::admitted(node, role, context.at);
+        record.name = name;
+        record.site = site;
+        record.address = address;
+        record.bound();
+        self.put_node(context, record);
+        Ok(Reply::NodeAdmitted { node, role })
+    }
+
+    fn place_node(
+        &mut self,
+        context: &mut Context,
+        command: PlaceNode,
+    ) -> Result<Reply, Rejection> {
+        let before = self.member_or_refuse(command.node)?;
+        check_address(&command.address)?;
+        let mut after = before.clone();
+        after.site = command.site;
+        after.role = command.role;
+        after.address = command.address;
+        after.bound();
+        if after == before {
+            return Ok(Reply::Already);
+        }
+        let is_voter = |node: &Node| node.role == Role::Voter;
+        if is_voter(&before)
+            && !is_voter(&after)
+            && self.members().filter(|n| is_voter(n)).count() == 1
+        {
+            return Err(Rejection::WrongState {
+                what: format!("node {}", before.name),
+                state: "the last voter; make another node a voter first".to_owned(),
+            });
+        }
+        self.put_node(context, after);
+        Ok(Reply::Done)
+    }
+
+    fn drain_node(
+        &mut self,
+        context: &mut Context,
+        command: DrainNode,
+    ) -> Result<Reply, Rejection> {
+        let mut node = self.member_or_refuse(command.node)?;
+        if node.draining == command.draining {
+            return Ok(Reply::Already);
+        }
+        node.draining = command.draining;
+        self.put_node(context, node);
+        Ok(Reply::Done)
+    }
+
+    fn remove_node(&mut self, context: &mut Context, id: NodeId) -> Result<Reply, Rejection> {
+        let Some(node) = self.nodes.get(&id) else {
+            return Err(not_found(id));
+        };
+        if node.removed_at.is_some() {
+            return Ok(Reply::Already);
+        }
+        let sole = self.sole_copies(id);
+        if sole > 0 {
+            return Err(Rejection::WrongState {
+                what: format!("node {}", node.name),
+                state: format!(
+                    "the only one that holds the originals of {sole} videos (drain it and wait until they are copied)"
+                ),
+            });
+        }
+        if node.role == Role::Voter && self.members().filter(|n| n.role == Role::Voter).count() == 1
+        {
+            return Err(Rejection::WrongState {
+                what: format!("node {}", node.name),
+                state: "the last voter; make another node a voter first".to_owned(),
+            });
+        }
+        let mut node = (**node).clone();
+        node.removed_at = Some(context.at);
+        self.clear_all_strikes(node.id);
+        self.unmount_all(node.id);
+        node.draining = true;
+        self.put_node(context, node);
+        let in_trash = self.trash().map(|trashed| &trashed.video);
+        let held: Vec<Video> = (self.videos.values().map(AsRef::as_ref))
+            .chain(in_trash)
+            .filter(|video| video.copies.contains(&id))
+            .cloned()
+            .collect();
+        for mut video in held {
+            video.copies.retain(|&holder| holder != id);
+            self.put_original(context, video);
+        }
+        Ok(Reply::Done)
+    }
+
+    fn add_copy(&mut self, context: &mut Context, command: AddCopy) -> Result<Reply, Rejection> {
+        let AddCopy { video, blob, node } = command;
+        self.member_or_refuse(node)?;
+        let mut video = self.video_with_blob(video, blob)?;
+        if video.copies.contains(&node) {
+            return Ok(Reply::Already);
+        }
+        video.copies.push(node);
+        video.copies.sort_unstable();
+        self.put_original(context, video);
+        Ok(Reply::Done)
+    }
+
+    fn drop_copy(&mut self, context: &mut Context, command: DropCopy) -> Result<Reply, Rejection> {
+        let DropCopy { video, blob, node } = command;
+        let mut video = self.video_with_blob(video, blob)?;
+        // The file on the studio's storage remains.
+        if video.copies == [node] && video.state_in_place().is_none() {
+            return Err(Rejection::WrongState {
+                what: format!("the copy of video {} on node {node}", video.id),
+                state: "the last one".to_owned(),
+            });
+        }
+        video.copies.retain(|&holder| holder != node);
+        self.put_original(context, video);
+        Ok(Reply::Done)
+    }
+
+    /// Stores a video whose copies changed, where it is: in the library or in the trash.
+    fn put_original(&mut self, context: &mut Context, video: Video) {
+        if self.video(video.id).is_some() {
+            self.put_video(context, video);
+        } else {
+            self.put_trashed(context, video);
+        }
+    }
+
+    /// Rejects a name that another member uses; `except` is the node to be renamed.
+    pub(crate) fn check_name(&self, name: &str, except: Option<NodeId>) -> Result<(), Rejection> {
+        if name.is_empty() {
+            return Err(Rejection::WrongState {
+                what: "the node's name".to_owned(),
+                state: "empty".to_owned(),
+            });
+        }
+        match self
+            .members()
+            .find(|node| node.name == name && Some(node.id) != except)
+        {
+            None => Ok(()),
+            Some(other) => Err(Rejection::WrongState {
+                what: format!("the name {name:?}"),
+                state: format!(
+                    "taken by node {}; give this machine another name, or remove the other with `reelmesh nodes remove {name}`",
+                    other.id
+                ),
+            }),
+        }
+    }
+
+    pub(crate) fn member_or_refuse(&self, id: NodeId) -> Result<Node, Rejection> {
+        match self.nodes.get(&id) {
+            Some(node) if node.removed_at.is_none() => Ok((**node).clone()),
+            _ => Err(not_found(id)),
+        }
+    }
+
+    fn video_with_blob(&self, id: VideoId, blob: BlobHash) -> Result<Video, Rejection> {
+        let video = self.original(id).cloned();
+        let video = video.ok_or_else(|| Rejection::NotFound {
+            what: format!("video {id}"),
+        })?;
+        if video.blob != Some(blob) {
+            return Err(Rejection::WrongState {
+                what: format!("video {id}"),
+                state: "of another original".to_owned(),
+            });
+        }
+        Ok(video)
+    }
+}
+
+fn not_found(id: NodeId) -> Rejection {
+    Rejection::NotFound {
+        what: format!("node {id} in the cluster"),
+    }
+}
+
+fn check_address(address: &str) -> Result<(), Rejection> {
+    limits::at_most(
+        "the address's number of bytes",
+        address.len() as u64,
+        ADDRESS_MAX_BYTES as u64,
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::invariant;
+    use crate::{Command, Stamp};
+
+    struct World {
+        catalog: Catalog,
+        index: u64,
+    }
+
+    impl World {
+        fn at(&mut self, millis: i64, command: ClusterCommand) -> Result<Reply, Rejection> {
+            self.index += 1;
+            let stamp = Stamp {
+                index: self.index,
+                sequence: 0,
+                at: Timestamp::from_millis(millis),
+            };
+            let reply = self.catalog.apply(stamp, Command::Cluster(command)).reply;
+            assert_eq!(invariant::check(&self.catalog), Vec::new());
+            reply
+        }
+    }
+
+    fn world() -> World {
+        let mut catalog = Catalog::default();
+        let mut founder = Node::admitted(NodeId(1), Role::Voter, Timestamp::default());
+        founder.name = "a".to_owned();
+        catalog.load_node(founder);
+        World { catalog, index: 0 }
+    }
+
+    fn token(number: u8) -> BlobHash {
+        BlobHash::of(&[number])
+    }
+
+    fn create(number: u8, role: Role) -> ClusterCommand {
+        ClusterCommand::CreateToken(CreateToken {
+            token: token(number),
+            role,
+            expires_at: Timestamp::from_millis(1000),
+        })
+    }
+
+    fn admit(number: u8, key: u8, name: &str) -> ClusterCommand {
+        ClusterCommand::AdmitNode(AdmitNode {
+            token: token(number),
+            key: BlobHash::of(&[100, key]),
+            name: name.to_owned(),
+            site: "here".to_owned(),
+            address: "127.0.0.1:1".to_owned(),
+            levels: Since::default(),
+        })
+    }
+
+    fn text(reply: Result<Reply, Rejection>) -> String {
+        reply.expect_err("refused").to_string()
+    }
+
+    #[test]
+    fn a_join_token_admits_one_machine() {
+        let mut world = world();
+        world.at(1, create(1, Role::Voter)).expect("made");
+        let admitted = Ok(Reply::NodeAdmitted {
+            node: NodeId(2),
+            role: Role::Voter,
+        });
+        assert_eq!(world.at(2, admit(1, 1, "b")), admitted);
+        assert_eq!(world.at(3, admit(1, 1, "b")), admitted, "it asks again");
+        assert!(text(world.at(4, admit(1, 2, "c"))).contains("used"));
+        assert!(text(world.at(5, admit(9, 2, "c"))).contains("token create"));
+        world.at(6, create(2, Role::Worker)).expect("made");
+        assert!(text(world.at(7, admit(2, 2, "b"))).contains("taken by node 2"));
+        assert!(text(world.at(2000, admit(2, 2, "c"))).contains("expired"));
+    }
+
+    #[test]
+    fn node_ids_are_never_reused() {
+        let mut world = world();
+        for (number, name) in [(1, "b"), (2, "b"), (3, "b")] {
+            world.at(1, create(number, Role::Learner)).expect("made");
+            let admitted = world.at(2, admit(number, number, name));
+            let node = NodeId(u64::from(number) + 1);
+            assert_eq!(
+                admitted,
+                Ok(Reply::NodeAdmitted {
+                    node,
+                    role: Role::Learner
+                })
+            );
+            world
+                .at(3, ClusterCommand::RemoveNode { node })
+                .expect("removed");
+        }
+        assert_eq!(world.catalog.members().count(), 1);
+    }
+
+    #[test]
+    fn the_last_voter_cannot_be_removed() {
+        let mut world = world();
+        let node = NodeId(1);
+        let place = ClusterCommand::PlaceNode(PlaceNode {
+            node,
+            site: String::new(),
+            role: Role::Learner,
+            address: String::new(),
+        });
+        assert!(text(world.at(1, place)).contains("last voter"));
+        assert!(text(world.at(1, ClusterCommand::RemoveNode { node })).contains("last voter"));
+    }
+
+    #[test]
+    fn differences_match_nodes_by_name() {
+        let mut world = world();
+        world.at(1, create(1, Role::Learner)).expect("made");
+        world.at(2, admit(1, 1, "b")).expect("admitted");
+        let wanted = |name: &str, role| Wanted {
+            name: name.to_owned(),
+            site: "here".to_owned(),
+            role,
+            address: "127.0.0.1:1".to_owned(),
+        };
+        let file = [wanted("b", Role::Voter), wanted("c", Role::Voter)];
+        let found = differences(&world.catalog, &file);
+        assert!(matches!(
+            &found[..],
+            [
+                Difference::Place { node: NodeId(2), before: Role::Learner, .. },
+                Difference::NotJoined { name: c },
+                Difference::NotInFile { name: a },
+            ] if c == "c" && a == "a"
+        ));
+    }
+}

@@ -1,0 +1,8 @@
+//! Pure: nodes, membership and cluster-wide settings.
+
+pub mod format_level;
+pub mod membership;
+pub mod node;
+pub(crate) mod restore;
+pub mod settings;
+pub mod thin_worker;

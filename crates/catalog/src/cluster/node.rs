@@ -1,0 +1,162 @@
+//! Pure: node records as announced by the nodes.
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::{Level, Since, Version};
+use protocol::id::NodeId;
+use protocol::time::Timestamp;
+
+use crate::Catalog;
+use crate::context::Context;
+use crate::limits::{self, count};
+use crate::outcome::{Rejection, Reply};
+
+/// Maximum length in bytes of the name, site or version of a node, or of an encoder name.
+const NAME_MAX_BYTES: usize = 64;
+/// Maximum number of encoders that a node may announce.
+const ENCODERS_MAX: usize = 64;
+/// Maximum length of the sandbox description in bytes.
+const SANDBOX_MAX_BYTES: usize = 512;
+/// Maximum length of an address in bytes.
+const ADDRESS_MAX_BYTES: usize = 255;
+
+/// A node. Load and free disk space are not replicated; see `vitals`.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Node {
+    pub id: NodeId,
+    pub name: String,
+    pub site: String,
+    pub role: Role,
+    /// Version and levels of its program, see [`Version`].
+    pub version: String,
+    /// Maximum number of concurrent jobs.
+    pub slots: u16,
+    pub cpu_cores: u16,
+    /// Encoders that passed a test encode; empty if the node cannot render.
+    pub encoders: Vec<String>,
+    /// Sandbox state of its workers: `full`, or what is missing.
+    pub sandbox: String,
+    /// Address for connections from other nodes; empty if not announced.
+    pub address: String,
+    /// Receives no new work.
+    pub draining: bool,
+    /// Time of the last announcement, set by `apply`.
+    pub announced_at: Timestamp,
+    /// When it was removed. The record is kept, so that its id is never reused.
+    pub removed_at: Option<Timestamp>,
+    /// Whether it has no copy of the catalogue, and knows only its own work.
+    pub no_replica: Since<2, bool>,
+}
+
+impl Node {
+    /// The record of an admitted machine that has not announced itself yet.
+    pub(crate) fn admitted(id: NodeId, role: Role, at: Timestamp) -> Self {
+        Self {
+            id,
+            name: String::new(),
+            site: String::new(),
+            role,
+            version: String::new(),
+            slots: 0,
+            cpu_cores: 0,
+            encoders: Vec::new(),
+            sandbox: String::new(),
+            address: String::new(),
+            draining: false,
+            announced_at: at,
+            removed_at: None,
+            no_replica: Since(false),
+        }
+    }
+
+    /// Version and levels of its program.
+    pub fn version(&self) -> Version {
+        Version::from(self.version.as_str())
+    }
+
+    /// Whether the scheduler may assign work to it, as far as the catalogue knows.
+    pub fn renders(&self) -> bool {
+        self.removed_at.is_none() && !self.draining && self.slots > 0 && !self.encoders.is_empty()
+    }
+
+    /// Truncates texts and lists to their limits.
+    pub(crate) fn bound(&mut self) {
+        limits::cut(&mut self.name, NAME_MAX_BYTES);
+        limits::cut(&mut self.site, NAME_MAX_BYTES);
+        limits::cut(&mut self.version, NAME_MAX_BYTES);
+        limits::cut(&mut self.sandbox, SANDBOX_MAX_BYTES);
+        limits::cut(&mut self.address, ADDRESS_MAX_BYTES);
+        self.encoders.truncate(ENCODERS_MAX);
+        for encoder in &mut self.encoders {
+            limits::cut(encoder, NAME_MAX_BYTES);
+        }
+    }
+}
+
+/// Raft role of a node. Append only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub enum Role {
+    Voter = 0,
+    /// Replicates the catalogue without a vote.
+    Learner = 1,
+    /// Renders only, without a replica.
+    Worker = 2,
+}
+
+impl Role {
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Voter => "voter",
+            Self::Learner => "learner",
+            Self::Worker => "worker",
+        }
+    }
+}
+
+impl Catalog {
+    /// Refuses a node more than the cluster can have. Programs of the first level also count nodes
+    /// that were removed.
+    pub(crate) fn check_room_for_node(&self) -> Result<(), Rejection> {
+        let nodes = if self.level() >= Level::new(2) {
+            self.members().count()
+        } else {
+            self.nodes.len()
+        };
+        limits::at_most(
+            "the number of nodes",
+            count(nodes + 1),
+            count(limits::NODES_MAX),
+        )
+    }
+
+    /// Stores what a node announces about itself. Role and drain state of a known node are managed
+    /// by the cluster and stay unchanged.
+    pub(crate) fn announce_node(
+        &mut self,
+        context: &mut Context,
+        mut node: Node,
+    ) -> Result<Reply, Rejection> {
+        self.check_name(&node.name, Some(node.id))?;
+        node.removed_at = None;
+        match self.nodes.get(&node.id) {
+            Some(known) if known.removed_at.is_some() => {
+                return Err(Rejection::WrongState {
+                    what: format!("node {}", node.id),
+                    state: "removed from the cluster; move its data folder away and let the machine join as a new node".to_owned(),
+                });
+            }
+            Some(known) => {
+                node.role = known.role;
+                node.draining = known.draining;
+                if node.address.is_empty() {
+                    node.address.clone_from(&known.address);
+                }
+            }
+            None => self.check_room_for_node()?,
+        }
+        node.bound();
+        node.announced_at = context.at;
+        self.clear_all_strikes(node.id);
+        self.put_node(context, node);
+        Ok(Reply::Done)
+    }
+}

@@ -1,0 +1,94 @@
+//! Pure: adapts a catalogue restored from a backup to a new cluster.
+
+use crate::access::users::PeopleRecord;
+use crate::library::in_place::InPlaceTables;
+use crate::render::generation::{Stage, UnitState};
+use crate::render::job::State;
+use crate::snapshot::Record;
+use crate::{Catalog, Command, Stamp};
+use protocol::cluster::format_level::Only;
+
+use crate::command::{LoseUnit, ReleaseJob};
+
+impl Catalog {
+    /// The catalogue with which a restored cluster starts.
+    ///
+    /// The old nodes no longer exist, so their keys, open uploads and unpublished results are
+    /// dropped, and unpublished work is rendered again. No copy of an original is recorded until a
+    /// node reports that it found one on its disk.
+    #[must_use]
+    pub fn for_new_cluster(mut self) -> Self {
+        self.with_restored_trash(|catalog| {
+            for (command, sequence) in catalog.abort_commands().into_iter().zip(0..) {
+                let stamp = Stamp {
+                    index: 0,
+                    sequence,
+                    at: catalog.at,
+                };
+                // A rejection means that an earlier command already had this effect.
+                drop(catalog.apply(stamp, command));
+            }
+            catalog.end_shares();
+            catalog.stop_webhooks();
+            catalog.drop_notices();
+            let records = catalog.records().filter_map(Record::without_nodes);
+            *catalog = Self::from_records(records.collect::<Vec<_>>());
+        });
+        self
+    }
+
+    /// Commands that end everything the old nodes had in progress.
+    fn abort_commands(&self) -> Vec<Command> {
+        let uploads = self
+            .uploads()
+            .map(|upload| Command::AbortUpload { upload: upload.id });
+        let running = self.running_jobs().map(|job| {
+            Command::ReleaseJob(ReleaseJob {
+                job: job.id,
+                epoch: job.epoch,
+                reason: "the catalogue was restored from a backup".to_owned(),
+            })
+        });
+        let rendered = self.generations_in(Stage::Building).flat_map(|generation| {
+            let units = generation.units.iter();
+            units.filter_map(|(&unit, state)| match *state {
+                UnitState::Rendered { epoch, .. } => Some(Command::LoseUnit(LoseUnit {
+                    generation: generation.id,
+                    unit,
+                    epoch,
+                })),
+                _ => None,
+            })
+        });
+        uploads.chain(running).chain(rendered).collect()
+    }
+}
+
+impl Record {
+    /// The record without references to old nodes; `None` if it describes only a node.
+    fn without_nodes(self) -> Option<Self> {
+        Some(match self {
+            Self::Node(_)
+            | Self::Session(_)
+            | Self::Strikes(_)
+            | Self::Token(_)
+            | Self::Upload(_)
+            | Self::Wish(_)
+            // Whoever was shut out since the backup must not be signed in again.
+            | Self::People(Only(PeopleRecord::Credential(_))) => return None,
+            Self::Video(mut video) => {
+                video.copies.clear();
+                Self::Video(video)
+            }
+            Self::InPlace(Only(record)) => {
+                Self::InPlace(Only(InPlaceTables::without_nodes(record)))
+            }
+            Self::Job(mut job) => {
+                job.last_node = None;
+                debug_assert!(!matches!(job.state, State::Running { .. }));
+                Self::Job(job)
+            }
+            other => other,
+        })
+    }
+}

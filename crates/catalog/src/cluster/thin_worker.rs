@@ -1,0 +1,208 @@
+//! Pure: what a worker without a copy of the catalogue has to know of it: the jobs that it runs, the
+//! results that it still has to publish, and everything that these refer to.
+//!
+//! A catalogue with only these records answers the questions of a job runner like the whole one.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use protocol::cluster::format_level::{Level, Only};
+use protocol::id::{BlobHash, ClipId, GenerationId, JobId, NodeId, ProxyId, VideoId};
+use protocol::job::Unit;
+use protocol::preset::Lut;
+use protocol::time::Timestamp;
+
+use super::node::{Node, Role};
+use super::settings::Settings;
+use crate::Catalog;
+use crate::editing::audio_sync::{SyncedSound, SyncedSoundRecord};
+use crate::editing::colour_transform::{Look, LookOf};
+use crate::editing::lut;
+use crate::editing::proxy::{Proxy, ProxyRecord};
+use crate::editing::subclip::Clip;
+use crate::library::in_place::{Folder, InPlaceRecord};
+use crate::library::video::Video;
+use crate::render::generation::Generation;
+use crate::render::job::{Job, Kind};
+use crate::render::units::Units;
+use crate::snapshot::Record;
+
+/// The records that concern one node. Comparing two of them is quick if little has changed.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct OwnWork {
+    settings: Settings,
+    level: Level,
+    nodes: BTreeMap<NodeId, Arc<Node>>,
+    videos: BTreeMap<VideoId, Arc<Video>>,
+    generations: BTreeMap<GenerationId, OwnPart>,
+    jobs: BTreeMap<JobId, Arc<Job>>,
+    clips: BTreeMap<ClipId, Arc<Clip>>,
+    proxies: BTreeMap<ProxyId, Arc<Proxy>>,
+    luts: BTreeMap<BlobHash, Arc<Lut>>,
+    looks: BTreeMap<LookOf, Look>,
+    sounds: BTreeMap<(VideoId, VideoId), SyncedSound>,
+    folders: BTreeMap<String, Folder>,
+}
+
+/// A generation with the units that the node renders or has. Those of other nodes change all the time,
+/// and a long film has thousands.
+#[derive(Debug, Clone)]
+struct OwnPart {
+    generation: Arc<Generation>,
+    units: Units,
+}
+
+impl OwnPart {
+    fn record(&self) -> Record {
+        let mut own = (*self.generation).clone();
+        own.units = self.units.clone();
+        Record::Generation(own)
+    }
+}
+
+impl PartialEq for OwnPart {
+    /// The plan of a generation never changes.
+    fn eq(&self, other: &Self) -> bool {
+        let (one, two) = (&self.generation, &other.generation);
+        one.id == two.id && one.stage == two.stage && self.units == other.units
+    }
+}
+
+impl Eq for OwnPart {}
+
+impl OwnWork {
+    /// The records, without the time of the catalogue: it changes with every entry.
+    pub fn records(&self) -> Vec<Record> {
+        let head = Record::Head {
+            settings: self.settings.clone(),
+            at: Timestamp::default(),
+        };
+        let level = (self.level > Level::FIRST).then_some(Record::Level(Only(self.level)));
+        // Videos come first, since the others are indexed by them.
+        let videos = self.videos.values().map(|v| Record::Video((**v).clone()));
+        let generations = self.generations.values();
+        let luts = self.luts.values();
+        let sounds = self.sounds.values().copied().map(SyncedSoundRecord::Pair);
+        let folders = self.folders.values().cloned().map(InPlaceRecord::Folder);
+        let looks = self.looks.clone().into_iter();
+        (std::iter::once(head).chain(level).chain(videos))
+            .chain(generations.map(OwnPart::record))
+            .chain(self.jobs.values().map(|j| Record::Job((**j).clone())))
+            .chain(self.nodes.values().map(|n| Record::Node((**n).clone())))
+            .chain(self.clips.values().map(|c| Record::Clip((**c).clone())))
+            .chain(
+                (self.proxies.values()).map(|p| Record::Proxy(ProxyRecord::Proxy((**p).clone()))),
+            )
+            .chain(
+                luts.flat_map(|lut| lut::records_of(lut, self.level))
+                    .map(Record::Proxy),
+            )
+            .chain(folders.map(|folder| Record::InPlace(Only(folder))))
+            .chain(sounds.map(|pair| Record::SyncedSound(Only(pair))))
+            .chain(looks.map(|look| Record::Look(Only(look))))
+            .collect()
+    }
+
+    /// A video with all that a job asks about it.
+    fn take_video(&mut self, catalog: &Catalog, id: VideoId) {
+        let Some(video) = catalog.video(id) else {
+            return;
+        };
+        if self.videos.insert(id, Arc::clone(video)).is_some() {
+            return;
+        }
+        for holder in catalog.holders(video) {
+            self.take_node(catalog, holder);
+        }
+        let folder = video.in_place.as_deref().map(|place| place.folder.as_str());
+        if let Some(folder) = folder.and_then(|name| catalog.folder(name)) {
+            self.folders.insert(folder.name.clone(), folder.clone());
+        }
+        if let Some((look, Some(of))) = catalog.look(video) {
+            if let Look::Lut(lut) = &look {
+                self.take_lut(catalog, *lut);
+            }
+            self.looks.insert(of, look);
+        }
+        if let Some(pair) = catalog.used_sound(id) {
+            self.sounds.insert((pair.video, pair.recording), *pair);
+            self.take_video(catalog, pair.recording);
+        }
+        // Camera raw is read from the proxy that the camera has recorded with it.
+        self.take_video(catalog, catalog.footage(video).id);
+    }
+
+    /// A unit with its generation and all that this refers to.
+    fn take_unit(&mut self, catalog: &Catalog, id: GenerationId, unit: Unit) {
+        let Some(generation) = catalog.generation(id) else {
+            return;
+        };
+        let is_new = !self.generations.contains_key(&id);
+        let part = self.generations.entry(id).or_insert_with(|| OwnPart {
+            generation: Arc::clone(generation),
+            units: Units::default(),
+        });
+        if let Some(state) = generation.units.get(&unit) {
+            part.units.insert(unit, *state);
+        }
+        if !is_new {
+            return;
+        }
+        self.take_video(catalog, generation.video);
+        if let Some(clip) = catalog.clip_of_generation(id) {
+            self.clips.insert(clip.id, Arc::clone(clip));
+        }
+        if let Some(proxy) = catalog.proxy_of_generation(id) {
+            if let Some(lut) = proxy.preset.lut {
+                self.take_lut(catalog, lut);
+            }
+            self.proxies.insert(proxy.id, Arc::clone(proxy));
+        }
+    }
+
+    fn take_lut(&mut self, catalog: &Catalog, hash: BlobHash) {
+        if let Some(lut) = catalog.lut(hash) {
+            self.luts.insert(hash, Arc::clone(lut));
+        }
+    }
+
+    fn take_node(&mut self, catalog: &Catalog, id: NodeId) {
+        if let Some(node) = catalog.node(id) {
+            self.nodes.insert(id, Arc::clone(node));
+        }
+    }
+}
+
+impl Catalog {
+    /// What `node` has to know for its own work, with the nodes that it talks to.
+    pub fn own_work(&self, node: NodeId) -> OwnWork {
+        let mut own = OwnWork {
+            settings: self.settings.clone(),
+            level: self.level,
+            ..OwnWork::default()
+        };
+        own.take_node(self, node);
+        let voters = self.members().filter(|other| other.role == Role::Voter);
+        for voter in voters.map(|voter| voter.id).collect::<Vec<_>>() {
+            own.take_node(self, voter);
+        }
+        for job in self.jobs_running_on(node) {
+            own.jobs.insert(job.id, Arc::clone(job));
+            own.take_video(self, job.video);
+            if let Kind::Unit { generation, unit } = job.kind {
+                own.take_unit(self, generation, unit);
+            }
+        }
+        for (generation, unit, _) in self.rendered_units_on(node) {
+            own.take_unit(self, generation.id, unit);
+        }
+        own
+    }
+
+    /// Sets the time of a catalogue that has only the records of one node's work.
+    #[must_use]
+    pub fn dated(mut self, at: Timestamp) -> Self {
+        self.at = self.at.max(at);
+        self
+    }
+}

@@ -1,0 +1,261 @@
+//! Pure: the commands that change the catalogue.
+//!
+//! Append only: existing logs contain the variants by their position. A new variant contains an
+//! [`Only`], so that it enters the log when all nodes can read it.
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::Only;
+use protocol::failure::Failure;
+use protocol::id::{BlobHash, ClipId, GenerationId, JobId, NodeId, UploadId, VideoId};
+use protocol::job::{Progress, Unit};
+use protocol::media::FrameRange;
+use protocol::media::probe::Probe;
+use protocol::subclip::Mode;
+use protocol::time::Timestamp;
+
+use super::notify::NotifyCommand;
+use super::playback::DeliveryCommand;
+use super::review::ReviewCommand;
+use super::upload::OpenUpload;
+use crate::access::api_token::AccessCommand;
+use crate::access::audit_log::Note;
+use crate::access::users::PeopleCommand;
+use crate::cluster::format_level::RaiseLevel;
+use crate::cluster::membership::ClusterCommand;
+use crate::cluster::node::Node;
+use crate::cluster::settings::Settings;
+use crate::editing::audio_sync::SyncedSoundCommand;
+use crate::editing::bulk_add::Addition;
+use crate::editing::colour_transform::SetLook;
+use crate::editing::proxy::ProxyCommand;
+use crate::editing::proxy_rule::RuleCommand;
+use crate::library::in_place::InPlaceCommand;
+use crate::library::trash::TrashCommand;
+use crate::render::priority::PriorityCommand;
+use crate::review::review_link::ShareCommand;
+use crate::upload::card::CardCommand;
+use crate::upload::resume::IngestCommand;
+
+/// A change to the catalogue. The proposer chooses ids and times, so that `apply` is deterministic.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum Command {
+    /// A node announces its properties and encoders; sent at every start.
+    AnnounceNode {
+        node: Box<Node>,
+    } = 0,
+    /// Replaces the replicated settings.
+    SetSettings {
+        settings: Settings,
+    } = 1,
+
+    /// Opens an upload and creates its video in state `uploading`.
+    OpenUpload(OpenUpload) = 2,
+    /// The whole file is verified and stored in the blob store of `node`.
+    CompleteUpload(CompleteUpload) = 3,
+    /// The upload was aborted or expired; its video is deleted too.
+    AbortUpload {
+        upload: UploadId,
+    } = 4,
+
+    /// The scheduler assigns a waiting job to a node.
+    AssignJob(AssignJob) = 5,
+    /// Extends the lease of a running job.
+    RenewLease(RenewLease) = 6,
+    /// The attempt succeeded and its result is verified.
+    FinishJob(FinishJob) = 7,
+    /// The attempt failed.
+    FailJob(FailJob) = 8,
+    /// The lease lapsed or the node gave the job back: not counted as a failed attempt.
+    ReleaseJob(ReleaseJob) = 9,
+    /// A user retries a failed or cancelled job.
+    RetryJob {
+        job: JobId,
+    } = 10,
+    /// A user cancels a job.
+    CancelJob {
+        job: JobId,
+    } = 11,
+
+    /// The unit's files and manifest are in the origin.
+    PublishUnit(PublishUnit) = 12,
+    /// The node lost the files of a finished, unpublished unit: render it again.
+    LoseUnit(LoseUnit) = 13,
+    /// The playlists are in the origin, so the video is playable.
+    PublishGeneration {
+        generation: GenerationId,
+    } = 14,
+
+    RenameVideo(RenameVideo) = 15,
+    /// Deletes a video permanently. Its generations are retired, and then swept from the origin.
+    DeleteVideo {
+        video: VideoId,
+    } = 16,
+    /// The objects of a retired generation are deleted from the origin.
+    ForgetGeneration {
+        generation: GenerationId,
+    } = 17,
+
+    /// Creates a subclip.
+    CreateClip(CreateClip) = 18,
+    /// Fields that are `None` stay unchanged. A new range or mode invalidates a rendered file.
+    ChangeClip(ChangeClip) = 19,
+    /// Deletes a subclip; its file is swept from the origin.
+    DeleteClip {
+        clip: ClipId,
+    } = 20,
+    /// Renders a subclip to a file.
+    RenderClip {
+        clip: ClipId,
+    } = 21,
+    /// Cluster membership and copies of originals.
+    Cluster(ClusterCommand) = 22,
+    /// Tags, bins, markers and comments.
+    Review(ReviewCommand) = 23,
+    /// Uploads that move between nodes, are mirrored or are deduplicated.
+    Ingest(IngestCommand) = 24,
+    /// Edit proxies, presets and LUTs.
+    Proxy(ProxyCommand) = 25,
+    /// Playback: signing keys and segments that viewers wait for.
+    Delivery(DeliveryCommand) = 26,
+    /// API tokens and quotas.
+    Access(AccessCommand) = 27,
+    /// Job priorities.
+    Priority(PriorityCommand) = 28,
+    /// Folders uploaded as a whole.
+    Card(CardCommand) = 29,
+    /// Raises the level of the cluster.
+    RaiseLevel(Only<2, RaiseLevel>) = 30,
+    /// People, groups and projects.
+    People(Only<2, PeopleCommand>) = 31,
+    /// Deleted videos that can be restored.
+    Trash(Only<2, TrashCommand>) = 32,
+    /// Records that something was read.
+    Note(Only<2, Note>) = 33,
+    /// Links for people without an account.
+    Share(Only<2, ShareCommand>) = 34,
+    /// Webhooks.
+    Notify(Only<2, NotifyCommand>) = 35,
+    /// Rules by which edit proxies are made.
+    Rule(Only<2, RuleCommand>) = 36,
+    /// Originals that stay on a studio's storage.
+    InPlace(Only<2, InPlaceCommand>) = 37,
+    /// Sound that was recorded apart.
+    SyncedSound(Only<2, SyncedSoundCommand>) = 38,
+    /// Chooses how log footage is shown.
+    SetLook(Only<2, SetLook>) = 39,
+    /// Adds subclips and comments, all or none.
+    Add(Only<3, Vec<Addition>>) = 40,
+}
+
+/// The whole file is verified and stored in the blob store of `node`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct CompleteUpload {
+    pub upload: UploadId,
+    pub blob: BlobHash,
+    pub node: NodeId,
+}
+
+/// The scheduler assigns a waiting job to a node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct AssignJob {
+    pub job: JobId,
+    pub node: NodeId,
+    pub lease_until: Timestamp,
+}
+
+/// Extends the lease of a running job.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct RenewLease {
+    pub job: JobId,
+    pub epoch: u32,
+    pub node: NodeId,
+    pub lease_until: Timestamp,
+    pub progress: Progress,
+}
+
+/// The attempt succeeded and its result is verified.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct FinishJob {
+    pub job: JobId,
+    pub epoch: u32,
+    pub node: NodeId,
+    pub result: JobResult,
+}
+
+/// The attempt failed.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct FailJob {
+    pub job: JobId,
+    pub epoch: u32,
+    pub node: NodeId,
+    pub failure: Failure,
+}
+
+/// The lease lapsed or the node gave the job back: not counted as a failed attempt.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct ReleaseJob {
+    pub job: JobId,
+    pub epoch: u32,
+    pub reason: String,
+}
+
+/// The unit's files and manifest are in the origin.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct PublishUnit {
+    pub generation: GenerationId,
+    pub unit: Unit,
+    pub epoch: u32,
+}
+
+/// The node lost the files of a finished, unpublished unit: render it again.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct LoseUnit {
+    pub generation: GenerationId,
+    pub unit: Unit,
+    pub epoch: u32,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct RenameVideo {
+    pub video: VideoId,
+    pub filename: String,
+}
+
+/// Creates a subclip.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct CreateClip {
+    pub clip: ClipId,
+    pub video: VideoId,
+    pub name: String,
+    /// Frames of the source; the end is exclusive.
+    pub frames: FrameRange,
+    pub mode: Mode,
+}
+
+/// Fields that are `None` stay unchanged. A new range or mode invalidates a rendered file.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct ChangeClip {
+    pub clip: ClipId,
+    pub name: Option<String>,
+    pub frames: Option<FrameRange>,
+    pub mode: Option<Mode>,
+}
+
+/// The result of a finished attempt.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum JobResult {
+    Probe(Box<Probe>) = 0,
+    /// The unit's files are in the outbox of the node that rendered them.
+    Unit(UnitTotals) = 1,
+}
+
+/// Totals of a unit's manifest.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
+pub struct UnitTotals {
+    pub objects: u32,
+    pub size_bytes: u64,
+    /// Frames of each rendition, or of a subclip; zero for audio and stills.
+    pub frames: u64,
+}

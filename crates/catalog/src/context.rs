@@ -1,0 +1,112 @@
+//! Pure: the state of one `apply` call: time, derived ids, effects.
+
+use protocol::id::{GenerationId, JobId, MessageId, ProjectId, ProxyId};
+use protocol::time::Timestamp;
+
+use super::outcome::{Effect, Stamp};
+use crate::access::caller::By;
+
+/// Exists for the duration of one command.
+#[derive(Debug)]
+pub(super) struct Context {
+    /// Time of the log entry, clamped so that it never precedes the previous one.
+    pub(super) at: Timestamp,
+    /// `None` for a command of a node itself.
+    pub(super) by: Option<By>,
+    stamp: Stamp,
+    /// Number of ids derived so far.
+    derived: u16,
+    effects: Vec<Effect>,
+}
+
+impl Context {
+    pub(super) fn new(at: Timestamp, stamp: Stamp, by: Option<By>) -> Self {
+        Self {
+            at,
+            by,
+            stamp,
+            derived: 0,
+            effects: Vec::new(),
+        }
+    }
+
+    /// The project of what the command creates.
+    pub(super) fn project(&self) -> ProjectId {
+        self.by.map_or(ProjectId::LIBRARY, |by| by.project)
+    }
+
+    /// Adds an effect, without duplicates.
+    pub(super) fn wake(&mut self, effect: Effect) {
+        if !self.effects.contains(&effect) {
+            self.effects.push(effect);
+        }
+    }
+
+    pub(super) fn into_effects(self) -> Vec<Effect> {
+        self.effects
+    }
+
+    pub(super) fn job_id(&mut self) -> JobId {
+        let (index, sequence) = self.next_position();
+        JobId::derived(self.at, index, sequence)
+    }
+
+    pub(super) fn generation_id(&mut self) -> GenerationId {
+        let (index, sequence) = self.next_position();
+        GenerationId::derived(self.at, index, sequence)
+    }
+
+    pub(super) fn proxy_id(&mut self) -> ProxyId {
+        let (index, sequence) = self.next_position();
+        ProxyId::derived(self.at, index, sequence)
+    }
+
+    pub(super) fn message_id(&mut self) -> MessageId {
+        let (index, sequence) = self.next_position();
+        MessageId::derived(self.at, index, sequence)
+    }
+
+    /// The next position, unique in the whole log, from which an id is derived.
+    ///
+    /// An id has a 12-bit sequence and a 62-bit index. The upper 46 bits of the index hold the log
+    /// index (enough for 7e13 entries); below it are the upper bits of the command's position in
+    /// its entry and the number of the id within the command.
+    pub(super) fn next_position(&mut self) -> (u64, u16) {
+        let number = u64::from(self.derived & 0x0fff);
+        self.derived = self.derived.wrapping_add(1);
+        let upper = u64::from(self.stamp.sequence >> 12);
+        (
+            (self.stamp.index << 16) | (upper << 12) | number,
+            self.stamp.sequence & 0x0fff,
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn ids_derived_in_one_entry_are_unique() {
+        let mut ids = BTreeSet::new();
+        for index in [0, 1, 2, 1 << 40] {
+            for sequence in [0, 1, 2, 0x0fff, 0x1000, 0x1001, u16::MAX] {
+                let at = Timestamp::from_millis(1_700_000_000_000);
+                let mut context = Context::new(
+                    at,
+                    Stamp {
+                        index,
+                        sequence,
+                        at,
+                    },
+                    None,
+                );
+                for _ in 0..100 {
+                    assert!(ids.insert(context.job_id()));
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! Pure: which videos a recording is compared with.
+
+use std::collections::BTreeMap;
+
+use protocol::id::VideoId;
+use protocol::time::{Span, Timestamp};
+
+use crate::Catalog;
+use crate::library::video::{Status, Video};
+
+/// Longest time between the arrival of a recording and that of its videos, if one of them does not say
+/// when it was made.
+const ARRIVED_APART: Span = Span::from_secs(3 * 86_400);
+/// Longest time between their arrivals in any case.
+const ARRIVED_APART_MAX: Span = Span::from_secs(30 * 86_400);
+/// An upload that takes longer holds nothing up: its video is compared when it is there.
+const UNFINISHED_MAX: Span = Span::from_secs(86_400);
+
+/// A recording, and the videos that it may belong to.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Search {
+    pub recording: VideoId,
+    pub videos: Vec<VideoId>,
+    /// The last video up to which `videos` is complete.
+    pub until: VideoId,
+}
+
+impl Catalog {
+    /// The recordings that have not been compared with all videos yet, the newest first. `seen` has the
+    /// last video up to which nothing was left to compare with a recording.
+    pub fn sound_searches(
+        &self,
+        seen: &BTreeMap<VideoId, VideoId>,
+    ) -> impl Iterator<Item = Search> {
+        let recordings = self.index.videos.recordings.iter().rev();
+        let recordings = recordings.filter_map(|id| self.video(*id));
+        // Nothing that comes now belongs to older ones.
+        let recordings = recordings
+            .take_while(|recording| self.at.since(recording.created_at) <= ARRIVED_APART_MAX);
+        let recordings = recordings.filter(|recording| recording.published.is_some());
+        recordings.filter_map(|recording| self.sound_search(recording, seen.get(&recording.id)))
+    }
+
+    fn sound_search(&self, recording: &Video, seen: Option<&VideoId>) -> Option<Search> {
+        let earliest = recording.created_at - ARRIVED_APART_MAX;
+        let compared = self.synced_sound.until.get(&recording.id);
+        let until = compared.max(seen).copied();
+        let until = until.max(Some(VideoId::derived(earliest, 0, 0)));
+        let (mut videos, mut last, mut is_complete) = (Vec::new(), until, true);
+        for video in self.videos_after(until) {
+            if is_on_its_way(video) && self.at.since(video.created_at) <= UNFINISHED_MAX {
+                is_complete = false;
+            }
+            if is_complete {
+                last = Some(video.id);
+            }
+            if may_belong(recording, video) {
+                videos.push(video.id);
+            }
+        }
+        if videos.is_empty() && last == until {
+            return None;
+        }
+        Some(Search {
+            recording: recording.id,
+            videos,
+            until: last?,
+        })
+    }
+}
+
+fn is_on_its_way(video: &Video) -> bool {
+    match video.status {
+        Status::Uploading | Status::Probing | Status::Rendering => true,
+        Status::Ready | Status::Failed | Status::Kept => false,
+    }
+}
+
+/// Whether a video may show what was recorded: of the same project, and shot at about that day.
+fn may_belong(recording: &Video, video: &Video) -> bool {
+    let (Some(sound), Some(pictures)) = (recording.probe.as_deref(), video.probe.as_deref()) else {
+        return false;
+    };
+    if video.published.is_none() || pictures.is_sound() || video.project != recording.project {
+        return false;
+    }
+    let day = |at: &Option<String>| day(at.as_deref()?);
+    let days = day(&sound.found.recording.at).zip(day(&pictures.found.recording.at));
+    let apart = apart(recording.created_at, video.created_at);
+    match days {
+        // Clocks may be in different time zones.
+        Some((one, other)) => one.abs_diff(other) <= 1 && apart <= ARRIVED_APART_MAX,
+        None => apart <= ARRIVED_APART,
+    }
+}
+
+fn apart(one: Timestamp, other: Timestamp) -> Span {
+    one.since(other).max(other.since(one))
+}
+
+/// Number of the day in a date such as `2026-12-20T10:15:00`.
+fn day(at: &str) -> Option<i64> {
+    let day = at.get(..10)?;
+    let at: Timestamp = format!("{day}T00:00:00Z").parse().ok()?;
+    Some(at.as_millis() / 86_400_000)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn days_are_read_from_dates_with_and_without_a_time_zone() {
+        assert_eq!(day("1970-01-02T10:15:00"), Some(1));
+        assert_eq!(day("1970-01-03T23:15:00+02:00"), Some(2));
+        assert_eq!(day("yesterday"), None);
+        assert_eq!(day(""), None);
+    }
+}

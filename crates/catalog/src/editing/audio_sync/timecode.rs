@@ -1,0 +1,154 @@
+//! Pure: where a recording begins in a video, by the timecode of both.
+
+use protocol::media::probe::Probe;
+use protocol::media::timecode::{Counting, Timecode};
+
+const SECOND_NS: i128 = 1_000_000_000;
+const DAY_NS: i128 = 86_400 * SECOND_NS;
+const HOUR_NS: i128 = 3600 * SECOND_NS;
+/// Shortest time that both have to run together, unless one of them is shorter.
+const TOGETHER_MIN_NS: i128 = SECOND_NS;
+
+/// Where `recording` begins on the timeline of `video`; `None` if they did not run together, or one of
+/// them has no time of day.
+pub fn start(recording: &Probe, video: &Probe) -> Option<i64> {
+    let (sound, pictures) = (recorder_clock(recording)?, camera_clock(video)?);
+    // One of them may have run over midnight.
+    let apart = (sound - pictures + DAY_NS / 2).rem_euclid(DAY_NS) - DAY_NS / 2;
+    let start = apart * real_second(video)?.0 / real_second(video)?.1;
+    let (sound_ns, pictures_ns) = (
+        i128::from(recording.video.duration_ns),
+        i128::from(video.video.duration_ns),
+    );
+    let together = pictures_ns.min(start + sound_ns) - start.max(0);
+    let shortest = TOGETHER_MIN_NS.min(sound_ns).min(pictures_ns);
+    (together > 0 && together >= shortest).then(|| i64::try_from(start).ok())?
+}
+
+/// What the clock of a recorder showed at the first sample, in nanoseconds of its timecode.
+///
+/// At 23.976 frames a second, a second of timecode has 24 frames and lasts a little longer than one on
+/// the wall, so both sides are compared by what their clocks showed.
+fn recorder_clock(probe: &Probe) -> Option<i128> {
+    let samples = i128::from(probe.found.recording.first_sample?);
+    let rate = i128::from(probe.audio.first()?.sample_rate.max(1));
+    let (num, den) = real_second(probe)?;
+    Some(samples * SECOND_NS / rate * den / num)
+}
+
+/// The same for the first frame of a camera.
+fn camera_clock(probe: &Probe) -> Option<i128> {
+    let rate = probe.video.frame_rate;
+    let timecode = Timecode::parse(&probe.timecode.as_ref()?.text, rate).ok()?;
+    let (hours, minutes, seconds, frames) = timecode.fields();
+    let whole = i128::from((hours * 60 + minutes) * 60 + seconds) * SECOND_NS;
+    let clock = whole
+        + i128::from(frames) * SECOND_NS / i128::from(timecode.counting().per_second().max(1));
+    // Cameras and programs that have no time of day begin with these.
+    (clock != 0 && clock != HOUR_NS).then_some(clock)
+}
+
+/// Duration of a second of timecode in seconds, as a fraction.
+fn real_second(probe: &Probe) -> Option<(i128, i128)> {
+    let rate = probe.video.frame_rate;
+    let drop_frame = probe
+        .timecode
+        .as_ref()
+        .is_some_and(|timecode| timecode.drop_frame);
+    if drop_frame {
+        return Some((1, 1));
+    }
+    let per_second = Counting::new(rate, false)?.per_second();
+    Some((
+        i128::from(per_second) * i128::from(rate.den()),
+        i128::from(rate.num()),
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::media::FrameRate;
+    use protocol::media::probe::{AudioTrack, SourceTimecode, VideoTrack};
+
+    use super::*;
+    use crate::render::plan::tests::probe;
+
+    const SECOND: i64 = 1_000_000_000;
+
+    fn camera(timecode: &str, rate: (u32, u32), seconds: u64) -> Probe {
+        let mut probe = probe();
+        probe.video.frame_rate = FrameRate::new(rate.0, rate.1).unwrap();
+        probe.video.duration_ns = seconds * SECOND.unsigned_abs();
+        probe.timecode = Some(SourceTimecode {
+            text: timecode.to_owned(),
+            drop_frame: timecode.contains(';'),
+            source: "tmcd".to_owned(),
+        });
+        probe
+    }
+
+    /// A recorder that counts at `rate` and began at `samples`.
+    fn recorder(samples: u64, rate: (u32, u32), seconds: u64) -> Probe {
+        let rate = FrameRate::new(rate.0, rate.1).unwrap();
+        let mut probe = probe();
+        probe.video = VideoTrack::plain(rate, seconds * SECOND.unsigned_abs());
+        probe.found.recording.first_sample = Some(samples);
+        probe.audio = vec![AudioTrack {
+            codec: "pcm".to_owned(),
+            channels: 2,
+            sample_rate: 48_000,
+            language: None,
+            duration_ns: seconds * SECOND.unsigned_abs(),
+            label: None,
+            layout: "stereo".to_owned(),
+            sample_bits: 24,
+        }];
+        probe
+    }
+
+    #[test]
+    fn a_recording_belongs_to_what_was_shot_beside_it() {
+        let recording = recorder(36_000 * 48_000, (25, 1), 60);
+        let check = |timecode, wanted: Option<i64>| {
+            let found = start(&recording, &camera(timecode, (25, 1), 20));
+            assert_eq!(found, wanted, "{timecode}");
+        };
+        check("10:00:10:00", Some(-10 * SECOND));
+        check("09:59:50:05", Some(10 * SECOND - SECOND / 5));
+        check("10:01:00:00", None);
+        check("09:59:40:00", None);
+        check("22:00:10:00", None);
+    }
+
+    /// Ten hours of timecode at 23.976 last 36 seconds longer, on both sides.
+    #[test]
+    fn clocks_are_compared_by_what_they_showed() {
+        let ntsc = (24_000, 1001);
+        // 10:00:00:00 as a recorder counts it: 864 000 frames of 2002 samples.
+        let recording = recorder(864_000 * 2002, ntsc, 60);
+        let found = start(&recording, &camera("10:00:01:00", ntsc, 20));
+        assert_eq!(found, Some(-1_001_000_000));
+        let mut recording = recorder(36_000 * 48_000, (30_000, 1001), 60);
+        recording.timecode = camera("10:00:00;00", (30_000, 1001), 60).timecode;
+        let found = start(&recording, &camera("10:00:01;00", (30_000, 1001), 20));
+        assert!(
+            found.is_some_and(|found| (found + SECOND).abs() < SECOND / 20),
+            "{found:?}"
+        );
+    }
+
+    #[test]
+    fn a_take_may_run_over_midnight() {
+        let recording = recorder(86_390 * 48_000, (25, 1), 60);
+        let found = start(&recording, &camera("00:00:05:00", (25, 1), 20));
+        assert_eq!(found, Some(-15 * SECOND));
+    }
+
+    #[test]
+    fn clocks_that_were_never_set_say_nothing() {
+        let recording = recorder(48_000, (25, 1), 60);
+        assert_eq!(start(&recording, &camera("00:00:00:00", (25, 1), 20)), None);
+        let recording = recorder(3600 * 48_000, (25, 1), 60);
+        assert_eq!(start(&recording, &camera("01:00:00:00", (25, 1), 20)), None);
+    }
+}

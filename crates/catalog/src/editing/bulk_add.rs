@@ -1,0 +1,179 @@
+//! Pure: adds several subclips and comments, either all of them or none.
+//!
+//! The additions are first applied to a scratch catalogue that holds only their videos. That runs the
+//! ordinary checks, at a cost that doesn't depend on the size of the library.
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::{Level, Only};
+use protocol::codec;
+use protocol::id::VideoId;
+
+use crate::Catalog;
+use crate::access::caller::By;
+use crate::command::{Command, CreateClip};
+use crate::context::Context;
+use crate::limits::{self, count};
+use crate::outcome::{Rejection, Reply, Stamp};
+use crate::review::ReviewCommand;
+use crate::review::comment::CreateMarker;
+use crate::review::drawing::Draw;
+
+/// Each addition can queue a message for 50 webhooks, and one command can derive 4096 ids.
+const BATCH_MAX: usize = 64;
+/// Leaves room in a log entry of 64 KiB.
+const BATCH_MAX_BYTES: usize = 48 << 10;
+
+/// Something to add to a video. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum Addition {
+    Clip(CreateClip) = 0,
+    /// A comment with its drawings.
+    Marker(CreateMarker, Vec<Draw>) = 1,
+}
+
+impl Addition {
+    const fn video(&self) -> VideoId {
+        match self {
+            Self::Clip(clip) => clip.video,
+            Self::Marker(marker, _) => marker.video,
+        }
+    }
+
+    /// The command that creates the subclip or comment, and the drawings that follow it.
+    fn split(self) -> (Command, Vec<Draw>) {
+        match self {
+            Self::Clip(clip) => (Command::CreateClip(clip), Vec::new()),
+            Self::Marker(create, mut drawings) => {
+                // The permission to comment covers drawings on this comment only.
+                for drawing in &mut drawings {
+                    drawing.marker = create.marker;
+                }
+                (
+                    Command::Review(ReviewCommand::CreateMarker(create)),
+                    drawings,
+                )
+            }
+        }
+    }
+
+    /// The same as separate commands.
+    pub(crate) fn commands(self) -> impl Iterator<Item = Command> {
+        let (create, drawings) = self.split();
+        std::iter::once(create).chain(drawings.into_iter().map(draw))
+    }
+}
+
+fn draw(drawing: Draw) -> Command {
+    Command::Review(ReviewCommand::Draw(Only(drawing)))
+}
+
+/// Packs additions into commands that each fit into a log entry.
+pub(crate) fn batches(additions: Vec<Addition>) -> Vec<Command> {
+    let mut batches: Vec<Vec<Addition>> = Vec::new();
+    let mut used_bytes = 0;
+    for addition in additions {
+        let encoded = codec::encode_at(Level::THIRD, &addition);
+        let size_bytes = encoded.map_or(BATCH_MAX_BYTES, |bytes| bytes.len());
+        used_bytes += size_bytes;
+        match batches.last_mut() {
+            Some(last) if last.len() < BATCH_MAX && used_bytes <= BATCH_MAX_BYTES => {
+                last.push(addition);
+            }
+            _ => {
+                used_bytes = size_bytes;
+                batches.push(vec![addition]);
+            }
+        }
+    }
+    let batches = batches.into_iter();
+    batches.map(|batch| Command::Add(Only(batch))).collect()
+}
+
+impl Catalog {
+    pub(crate) fn add_all(
+        &mut self,
+        context: &mut Context,
+        additions: Vec<Addition>,
+    ) -> Result<Reply, Rejection> {
+        let given = count(additions.len());
+        limits::at_most("the number of additions", given, count(BATCH_MAX))?;
+        self.rehearse(context.by, &additions)?;
+        let mut reply = Reply::Already;
+        for addition in additions {
+            if self.video_with(&addition).is_some() {
+                continue;
+            }
+            let (create, drawings) = addition.split();
+            self.carry_out(context, create)?;
+            for drawing in drawings {
+                self.dispatch(context, draw(drawing))?;
+            }
+            reply = Reply::Done;
+        }
+        Ok(reply)
+    }
+
+    /// Refuses the additions if applying them in order would refuse one.
+    pub(crate) fn rehearse(&self, by: Option<By>, additions: &[Addition]) -> Result<(), Rejection> {
+        let mut scratch = Self::at_level(self.level);
+        let stamp = Stamp {
+            index: 0,
+            sequence: 0,
+            at: self.at,
+        };
+        for addition in additions {
+            let video = addition.video();
+            let (create, drawings) = addition.clone().split();
+            self.authorize(by, &create, Level::THIRD)?;
+            match self
+                .video_with(addition)
+                .or_else(|| scratch.video_with(addition))
+            {
+                // A repeated command: the proposer did not receive the first reply.
+                Some(known) if known == video => continue,
+                Some(_) => {
+                    let what = "a subclip or comment with this id".to_owned();
+                    return Err(Rejection::Exists { what });
+                }
+                None => {}
+            }
+            if scratch.video(video).is_none() {
+                self.copy_video(video, &mut scratch)?;
+            }
+            let mut context = Context::new(self.at, stamp, by);
+            scratch.dispatch(&mut context, create)?;
+            for drawing in drawings {
+                scratch.check_points(by, &drawing)?;
+                scratch.dispatch(&mut context, draw(drawing))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The video that already has a subclip or comment with the id of `addition`.
+    fn video_with(&self, addition: &Addition) -> Option<VideoId> {
+        match addition {
+            Addition::Clip(new) => self.clip(new.clip).map(|clip| clip.video),
+            Addition::Marker(new, _) => self.marker(new.marker).map(|marker| marker.video),
+        }
+    }
+
+    /// Copies a video with everything that counts against its limits.
+    fn copy_video(&self, id: VideoId, into: &mut Self) -> Result<(), Rejection> {
+        into.load_video(self.video_or_refuse(id)?);
+        for clip in self.clips_of_video(id) {
+            into.load_clip((**clip).clone());
+        }
+        for marker in self.markers_of_video(id) {
+            into.load_marker(marker.clone());
+            for reply in self.comments_of_marker(marker.id) {
+                into.load_comment(reply.clone());
+            }
+            for stroke in self.strokes(marker.id) {
+                into.put_stroke(stroke.clone());
+            }
+        }
+        Ok(())
+    }
+}

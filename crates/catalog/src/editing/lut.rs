@@ -1,0 +1,283 @@
+//! Pure: the LUTs that presets of edit proxies apply.
+//!
+//! A LUT that is too large for one command arrives in parts. It exists once all of them are there;
+//! what a proposer leaves unfinished is dropped after a while.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use protocol::cluster::format_level::{Level, Only};
+use protocol::id::BlobHash;
+use protocol::preset::{Lut, LutPart};
+use protocol::time::{Span, Timestamp};
+
+use super::proxy::ProxyRecord;
+use crate::Catalog;
+use crate::limits::{self, count};
+use crate::outcome::{Rejection, Reply};
+
+/// Largest LUT, in points on each axis, that fits into one command and one record, whatever its
+/// numbers.
+pub const WHOLE_SIZE_MAX: u8 = 19;
+
+/// How long the parts of an unfinished LUT are kept after the newest one.
+const UNFINISHED_KEPT: Span = Span::from_secs(600);
+
+/// All LUTs by hash.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Luts {
+    whole: BTreeMap<BlobHash, Arc<Lut>>,
+    unfinished: BTreeMap<BlobHash, Unfinished>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+struct Unfinished {
+    /// Time of the newest part.
+    at: Timestamp,
+    parts: BTreeMap<u16, LutPart>,
+}
+
+impl Luts {
+    pub(crate) fn contains(&self, hash: BlobHash) -> bool {
+        self.whole.contains_key(&hash)
+    }
+
+    pub(crate) fn load(&mut self, lut: Lut) {
+        self.whole.insert(lut.hash(), Arc::new(lut));
+    }
+
+    /// Adds a part, and the LUT once it is complete. Returns whether all parts are there.
+    pub(crate) fn load_part(&mut self, at: Timestamp, part: LutPart) -> bool {
+        let (hash, wanted) = (part.lut, part.count());
+        let unfinished = self.unfinished.entry(hash).or_default();
+        unfinished.at = at;
+        unfinished.parts.insert(part.number, part);
+        if unfinished.parts.len() < wanted {
+            return false;
+        }
+        if let Some(lut) = Lut::joined(&unfinished.parts) {
+            self.whole.insert(hash, Arc::new(lut));
+        }
+        self.unfinished.remove(&hash);
+        true
+    }
+
+    /// Drops unfinished LUTs whose last part is too old.
+    pub(crate) fn forget_unfinished(&mut self, now: Timestamp) {
+        if !self.unfinished.is_empty() {
+            self.unfinished
+                .retain(|_, lut| lut.at + UNFINISHED_KEPT > now);
+        }
+    }
+
+    /// Records of a snapshot at `level`.
+    pub(crate) fn records(&self, level: Level) -> impl Iterator<Item = ProxyRecord> {
+        let whole = self.whole.values();
+        let whole = whole.flat_map(move |lut| records_of(lut, level));
+        let unfinished = self.unfinished.values().flat_map(|lut| {
+            let parts = lut.parts.values().cloned();
+            parts.map(|part| ProxyRecord::LutPart(Only((lut.at, part))))
+        });
+        whole.chain(unfinished)
+    }
+}
+
+/// The records of one LUT at `level`.
+pub(crate) fn records_of(lut: &Lut, level: Level) -> Vec<ProxyRecord> {
+    // Every LUT of the first level came in one command.
+    if level == Level::FIRST || lut.size <= WHOLE_SIZE_MAX {
+        return vec![ProxyRecord::Lut(lut.clone())];
+    }
+    let parts = lut.parts().into_iter();
+    let at = Timestamp::default();
+    parts
+        .map(|part| ProxyRecord::LutPart(Only((at, part))))
+        .collect()
+}
+
+impl Catalog {
+    pub fn lut(&self, hash: BlobHash) -> Option<&Arc<Lut>> {
+        self.shelf.luts.whole.get(&hash)
+    }
+
+    pub fn luts(&self) -> impl Iterator<Item = (&BlobHash, &Arc<Lut>)> {
+        self.shelf.luts.whole.iter()
+    }
+
+    pub(crate) fn save_lut(&mut self, lut: Lut) -> Result<Reply, Rejection> {
+        lut.check().map_err(|error| unusable(&error))?;
+        let hash = lut.hash();
+        if self.shelf.luts.contains(hash) {
+            return Ok(Reply::Already);
+        }
+        self.check_number_of_luts(hash)?;
+        self.shelf.luts.load(lut);
+        Ok(Reply::Done)
+    }
+
+    pub(crate) fn save_lut_part(&mut self, part: LutPart) -> Result<Reply, Rejection> {
+        part.check().map_err(|error| unusable(&error))?;
+        let hash = part.lut;
+        if self.shelf.luts.contains(hash) {
+            return Ok(Reply::Already);
+        }
+        let unfinished = self.shelf.luts.unfinished.get(&hash);
+        match unfinished.and_then(|lut| lut.parts.first_key_value()) {
+            None => self.check_number_of_luts(hash)?,
+            Some((_, first)) if (&first.name, first.size) == (&part.name, part.size) => {}
+            Some(_) => return Err(unusable(&"its parts do not belong together")),
+        }
+        if self.shelf.luts.load_part(self.at, part) && !self.shelf.luts.contains(hash) {
+            return Err(unusable(&"its parts do not belong together"));
+        }
+        Ok(Reply::Done)
+    }
+
+    /// Whether `part` is the only one that its LUT still lacks.
+    pub(crate) fn completes_lut(&self, part: &LutPart) -> bool {
+        let unfinished = self.shelf.luts.unfinished.get(&part.lut);
+        let numbers = unfinished.into_iter().flat_map(|lut| lut.parts.keys());
+        numbers.filter(|number| **number != part.number).count() + 1 == part.count()
+    }
+
+    pub(crate) fn delete_lut(&mut self, hash: BlobHash) -> Result<Reply, Rejection> {
+        if let Some(preset) = self.preset_with_lut(hash) {
+            return Err(Rejection::WrongState {
+                what: format!("look {hash}"),
+                state: format!("used by preset {:?}", preset.name),
+            });
+        }
+        if self.is_look(hash) {
+            return Err(Rejection::WrongState {
+                what: format!("look {hash}"),
+                state: "the look of videos".to_owned(),
+            });
+        }
+        match self.shelf.luts.whole.remove(&hash) {
+            Some(_) => Ok(Reply::Done),
+            None => Err(Rejection::NotFound {
+                what: format!("look {hash}"),
+            }),
+        }
+    }
+
+    fn check_number_of_luts(&self, new: BlobHash) -> Result<(), Rejection> {
+        let luts = &self.shelf.luts;
+        let others = luts.unfinished.keys().filter(|hash| **hash != new).count();
+        limits::at_most(
+            "the number of looks",
+            count(luts.whole.len() + others + 1),
+            count(limits::LUTS_MAX),
+        )
+    }
+}
+
+fn unusable(error: &dyn std::fmt::Display) -> Rejection {
+    Rejection::WrongState {
+        what: "the look".to_owned(),
+        state: format!("not usable: {error}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::codec;
+
+    use super::super::proxy::ProxyCommand;
+    use super::*;
+    use crate::{Command, Stamp};
+
+    fn lut(size: u8, first: u16) -> Lut {
+        let numbers = usize::from(size).pow(3) * 3;
+        let mut table = vec![60_000; numbers];
+        table[0] = first;
+        Lut {
+            name: "day".to_owned(),
+            size,
+            table,
+        }
+    }
+
+    fn send(catalog: &mut Catalog, secs: i64, part: LutPart) -> Result<Reply, Rejection> {
+        let stamp = Stamp {
+            index: 1,
+            sequence: 0,
+            at: Timestamp::from_millis(secs * 1000),
+        };
+        let command = ProxyCommand::SaveLutPart(Only(part));
+        catalog.apply(stamp, Command::Proxy(command)).reply
+    }
+
+    fn reloaded(catalog: &Catalog) -> Catalog {
+        let level = catalog.level();
+        Catalog::from_records(catalog.records().map(|record| {
+            let bytes = codec::encode_at(level, &record).expect("every record fits");
+            codec::decode(&bytes).expect("whole")
+        }))
+    }
+
+    #[test]
+    fn a_large_lut_exists_once_all_parts_are_there() {
+        for size in [33, 65] {
+            let mut catalog = Catalog::at_level(Level::new(2));
+            let lut = lut(size, 1);
+            let mut parts = lut.parts();
+            // In any order, some of them twice, and with a snapshot in between.
+            parts.reverse();
+            parts.insert(1, parts[0].clone());
+            for part in parts {
+                assert!(catalog.luts().next().is_none());
+                let number = part.number;
+                assert_eq!(send(&mut catalog, 0, part), Ok(Reply::Done));
+                if number == 1 {
+                    assert_eq!(reloaded(&catalog), catalog);
+                    catalog = reloaded(&catalog);
+                }
+            }
+            assert_eq!(reloaded(&catalog), catalog);
+            assert_eq!(catalog.lut(lut.hash()).map(AsRef::as_ref), Some(&lut));
+            let again = send(&mut catalog, 0, lut.parts().remove(0));
+            assert_eq!(again, Ok(Reply::Already));
+            assert!(catalog.shelf.luts.unfinished.is_empty());
+        }
+    }
+
+    #[test]
+    fn nothing_of_an_unfinished_lut_stays() {
+        let mut catalog = Catalog::at_level(Level::new(2));
+        let (one, other) = (lut(33, 1), lut(33, 2));
+        send(&mut catalog, 0, one.parts().remove(0)).expect("valid");
+        send(&mut catalog, 599, one.parts().remove(1)).expect("valid");
+        send(&mut catalog, 1198, other.parts().remove(0)).expect("valid");
+        assert_eq!(catalog.shelf.luts.unfinished.len(), 2);
+        send(&mut catalog, 1199, other.parts().remove(1)).expect("valid");
+        let left: Vec<_> = catalog.shelf.luts.unfinished.keys().collect();
+        assert_eq!(left, [&other.hash()]);
+    }
+
+    #[test]
+    fn parts_that_do_not_belong_together_are_refused() {
+        let mut catalog = Catalog::at_level(Level::new(2));
+        let mut parts = lut(33, 1).parts();
+        parts[0].table[1] += 1;
+        let last = parts.pop().expect("several");
+        for part in parts {
+            send(&mut catalog, 0, part).expect("valid by itself");
+        }
+        let mut renamed = last.clone();
+        renamed.name.push('2');
+        assert!(send(&mut catalog, 0, renamed).is_err());
+        assert!(send(&mut catalog, 0, last).is_err(), "another hash");
+        assert_eq!(catalog, Catalog::at_level(Level::new(2)));
+    }
+
+    #[test]
+    fn the_number_of_luts_is_limited() {
+        let mut catalog = Catalog::at_level(Level::new(2));
+        for number in 0..16 {
+            send(&mut catalog, 0, lut(33, number).parts().remove(0)).expect("valid");
+        }
+        assert!(send(&mut catalog, 0, lut(33, 99).parts().remove(0)).is_err());
+        send(&mut catalog, 0, lut(33, 3).parts().remove(1)).expect("it was begun before");
+    }
+}

@@ -1,0 +1,98 @@
+//! Pure: the file of an edit proxy: a generation with a single unit.
+
+use protocol::id::{GenerationId, RuleId, VideoId};
+use protocol::job::{Priority, Unit};
+use protocol::media::FrameRange;
+
+use super::Proxy;
+use crate::Catalog;
+use crate::context::Context;
+use crate::render::generation::{Generation, Stage, UnitState};
+use crate::render::job::{Job, Kind};
+
+impl Catalog {
+    /// Creates the generation of an edit proxy's file, and its job.
+    pub(super) fn queue_file(
+        &mut self,
+        context: &mut Context,
+        video: VideoId,
+        frames: u64,
+        rule: Option<RuleId>,
+    ) -> GenerationId {
+        let generation = context.generation_id();
+        let unit = Unit::Proxy;
+        let job = context.job_id();
+        let kind = Kind::Unit { generation, unit };
+        let mut job = Job::new(job, video, kind, context.at);
+        if let Some(rule) = rule {
+            let rule = self.rule(rule);
+            job.priority = rule.map_or(Priority::Low, |rule| rule.priority);
+        }
+        self.put_job(context, job);
+        self.put_generation(
+            context,
+            Generation {
+                id: generation,
+                video,
+                created_at: context.at,
+                renditions: Vec::new(),
+                gop_frames: 0,
+                segment_frames: 0,
+                audio_kbps: 0,
+                sound: Vec::new(),
+                has_subtitles: false,
+                pieces: vec![FrameRange {
+                    start: 0,
+                    end: frames,
+                }],
+                cuts: Vec::new(),
+                encoded_because: String::new(),
+                units: [(unit, UnitState::Pending)].into(),
+                stage: Stage::Building,
+            },
+        );
+        generation
+    }
+
+    /// Records that the file of an edit proxy is in the origin.
+    pub(crate) fn proxy_published(
+        &mut self,
+        context: &mut Context,
+        mut proxy: Proxy,
+        generation: GenerationId,
+    ) {
+        if let Some(older) = proxy.rendered.replace(generation) {
+            self.retire_generation(context, older);
+        }
+        proxy.rendering = None;
+        proxy.failure = None;
+        let (id, video, rule) = (proxy.id, proxy.video, *proxy.rule);
+        self.put_proxy(context, proxy);
+        if let Some(rule) = rule {
+            self.delete_outdated(context, rule, video, id);
+        }
+    }
+
+    /// Renders those edit proxies of a video again that contain the recording with which it plays:
+    /// that is another one now, or has another place. The old files stay until then.
+    pub(crate) fn renew_sound_of_proxies(&mut self, context: &mut Context, video: VideoId) {
+        let probe = self.video(video).and_then(|video| video.probe.as_deref());
+        let Some(frames) = probe.map(|probe| probe.video.frames) else {
+            return;
+        };
+        let with_sound = self.proxies_of_video(video);
+        let with_sound: Vec<Proxy> = with_sound
+            .filter(|proxy| *proxy.preset.synced_sound)
+            .map(|proxy| (**proxy).clone())
+            .collect();
+        for mut proxy in with_sound {
+            if let Some(unfinished) = proxy.rendering.take() {
+                self.retire_generation(context, unfinished);
+            }
+            let file = self.queue_file(context, video, frames, *proxy.rule);
+            proxy.rendering = Some(file);
+            proxy.failure = None;
+            self.put_proxy(context, proxy);
+        }
+    }
+}

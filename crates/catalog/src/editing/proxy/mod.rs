@@ -1,0 +1,480 @@
+//! Pure: edit proxies and their presets.
+//!
+//! The file of an edit proxy is a separate generation with a single unit, as for a subclip. A proxy
+//! stores a copy of its preset, so later changes to the preset do not affect it.
+
+mod file;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use bincode::{Decode, Encode};
+use imbl::OrdMap;
+use protocol::cluster::format_level::{Level, Only, Since};
+use protocol::failure::Failure;
+use protocol::id::{BlobHash, GenerationId, ProxyId, RuleId, VideoId};
+use protocol::job::Unit;
+use protocol::preset::{Lut, LutPart, Preset};
+use protocol::time::Timestamp;
+
+use super::lut::Luts;
+use crate::Catalog;
+use crate::access::users::Project;
+use crate::context::Context;
+use crate::limits::{self, count};
+use crate::outcome::{Effect, Rejection, Reply};
+use crate::render::job::{Job, Kind, Phase};
+
+/// An edit proxy.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Proxy {
+    pub id: ProxyId,
+    pub video: VideoId,
+    /// The preset as it was when the proxy was requested.
+    pub preset: Preset,
+    pub created_at: Timestamp,
+    /// The generation that is being rendered for its file.
+    pub rendering: Option<GenerationId>,
+    /// The generation with its finished file.
+    pub rendered: Option<GenerationId>,
+    /// Why the file could not be rendered; cleared by a retry.
+    pub failure: Option<Failure>,
+    /// The rule that had it made.
+    pub rule: Since<2, Option<RuleId>>,
+}
+
+/// Status of an edit proxy; derived from its record and its job.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Status {
+    Queued,
+    Rendering,
+    Ready,
+    Failed,
+}
+
+/// Changes to edit proxies, presets and LUTs. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum ProxyCommand {
+    /// Makes an edit proxy of a video.
+    Create(CreateProxy) = 0,
+    /// Deletes an edit proxy; its file is swept from the origin.
+    Delete {
+        proxy: ProxyId,
+    } = 1,
+    /// Saves a preset under its name; `apply` assigns the version.
+    SavePreset {
+        preset: Preset,
+    } = 2,
+    DeletePreset {
+        name: String,
+    } = 3,
+    SaveLut {
+        lut: Box<Lut>,
+    } = 4,
+    /// Deletes a LUT that no preset uses.
+    DeleteLut {
+        lut: BlobHash,
+    } = 5,
+    /// Saves a part of a LUT that is too large for one command.
+    SaveLutPart(Only<2, LutPart>) = 6,
+}
+
+/// Makes an edit proxy of a video.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct CreateProxy {
+    pub proxy: ProxyId,
+    pub video: VideoId,
+    /// Name of a preset.
+    pub preset: String,
+}
+
+/// One record of a snapshot. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum ProxyRecord {
+    Proxy(Proxy) = 0,
+    Preset(Preset) = 1,
+    Lut(Lut) = 2,
+    /// A part of a LUT, with the time of its newest part if some are missing.
+    LutPart(Only<2, (Timestamp, LutPart)>) = 3,
+}
+
+/// Edit proxies, presets and LUTs with their indexes.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct ProxyTables {
+    proxies: OrdMap<ProxyId, Arc<Proxy>>,
+    /// Saved presets by name.
+    presets: BTreeMap<String, Preset>,
+    pub(crate) luts: Luts,
+    /// Oldest first.
+    by_video: BTreeMap<VideoId, BTreeSet<(Timestamp, ProxyId)>>,
+    by_generation: BTreeMap<GenerationId, ProxyId>,
+}
+
+impl ProxyTables {
+    /// Updates the indexes when a proxy is replaced by `new` or removed.
+    fn updated(&mut self, id: ProxyId, new: Option<Proxy>) -> Option<Arc<Proxy>> {
+        let files = |proxy: &Proxy| [proxy.rendering, proxy.rendered].into_iter().flatten();
+        let old = self.proxies.remove(&id);
+        if let Some(old) = &old {
+            if let Some(set) = self.by_video.get_mut(&old.video) {
+                set.remove(&(old.created_at, id));
+                if set.is_empty() {
+                    self.by_video.remove(&old.video);
+                }
+            }
+            for generation in files(old) {
+                self.by_generation.remove(&generation);
+            }
+        }
+        if let Some(new) = new {
+            let set = self.by_video.entry(new.video).or_default();
+            set.insert((new.created_at, id));
+            for generation in files(&new) {
+                self.by_generation.insert(generation, id);
+            }
+            self.proxies.insert(id, Arc::new(new));
+        }
+        old
+    }
+
+    pub(crate) fn load(&mut self, record: ProxyRecord) {
+        match record {
+            ProxyRecord::Proxy(proxy) => {
+                self.updated(proxy.id, Some(proxy));
+            }
+            ProxyRecord::Preset(preset) => {
+                self.presets.insert(preset.name.clone(), preset);
+            }
+            ProxyRecord::Lut(lut) => self.luts.load(lut),
+            ProxyRecord::LutPart(Only((at, part))) => {
+                self.luts.load_part(at, part);
+            }
+        }
+    }
+
+    pub(crate) fn records(&self, level: Level) -> impl Iterator<Item = ProxyRecord> {
+        let proxies = self.proxies.values();
+        let proxies = proxies.map(|proxy| ProxyRecord::Proxy((**proxy).clone()));
+        let presets = self.presets.values().cloned().map(ProxyRecord::Preset);
+        proxies.chain(presets).chain(self.luts.records(level))
+    }
+}
+
+impl Catalog {
+    pub fn proxy(&self, id: ProxyId) -> Option<&Arc<Proxy>> {
+        self.shelf.proxies.get(&id)
+    }
+
+    pub fn proxies(&self) -> impl Iterator<Item = &Arc<Proxy>> {
+        self.shelf.proxies.values()
+    }
+
+    /// The edit proxies of one video, oldest first.
+    pub fn proxies_of_video(&self, video: VideoId) -> impl Iterator<Item = &Arc<Proxy>> {
+        let set = self.shelf.by_video.get(&video);
+        (set.into_iter().flatten()).filter_map(|(_, id)| self.shelf.proxies.get(id))
+    }
+
+    /// The edit proxy whose file is, or will be, in `generation`.
+    pub fn proxy_of_generation(&self, generation: GenerationId) -> Option<&Arc<Proxy>> {
+        let id = self.shelf.by_generation.get(&generation)?;
+        self.shelf.proxies.get(id)
+    }
+
+    /// The job that renders the file of an edit proxy.
+    pub fn job_of_proxy(&self, video: VideoId, generation: GenerationId) -> Option<&Job> {
+        let unit = Unit::Proxy;
+        let kind = Kind::Unit { generation, unit };
+        self.jobs_of_video(video)
+            .find(|job| job.kind == kind)
+            .map(AsRef::as_ref)
+    }
+
+    pub fn status_of_proxy(&self, proxy: &Proxy) -> Status {
+        if proxy.failure.is_some() {
+            Status::Failed
+        } else if let Some(generation) = proxy.rendering {
+            let job = self.job_of_proxy(proxy.video, generation);
+            match job.map(|job| job.state.phase()) {
+                None | Some(Phase::Waiting) => Status::Queued,
+                Some(_) => Status::Rendering,
+            }
+        } else {
+            Status::Ready
+        }
+    }
+
+    /// The saved or built-in preset called `name`.
+    pub fn preset(&self, name: &str) -> Option<Preset> {
+        let saved = self.shelf.presets.get(name).cloned();
+        saved.or_else(|| built_in(name))
+    }
+
+    /// All presets, sorted by name.
+    pub fn presets(&self) -> Vec<Preset> {
+        let mut all = Preset::built_in();
+        all.extend(self.shelf.presets.values().cloned());
+        all.sort_by(|one, other| one.name.cmp(&other.name));
+        all
+    }
+
+    pub(crate) fn change_proxies(
+        &mut self,
+        context: &mut Context,
+        command: ProxyCommand,
+    ) -> Result<Reply, Rejection> {
+        match command {
+            ProxyCommand::Create(command) => self.create_proxy(context, command),
+            ProxyCommand::Delete { proxy } => self.delete_proxy(context, proxy),
+            ProxyCommand::SavePreset { preset } => self.save_preset(context, preset),
+            ProxyCommand::DeletePreset { name } => self.delete_preset(&name),
+            ProxyCommand::SaveLut { lut } => self.save_lut(*lut),
+            ProxyCommand::DeleteLut { lut } => self.delete_lut(lut),
+            ProxyCommand::SaveLutPart(Only(part)) => self.save_lut_part(part),
+        }
+    }
+
+    fn create_proxy(
+        &mut self,
+        context: &mut Context,
+        command: CreateProxy,
+    ) -> Result<Reply, Rejection> {
+        let CreateProxy {
+            proxy: id,
+            video,
+            preset,
+        } = command;
+        if let Some(known) = self.shelf.proxies.get(&id) {
+            // A repeated command: the proposer did not receive the first reply.
+            return if known.video == video && known.preset.name == preset {
+                Ok(Reply::Already)
+            } else {
+                Err(Rejection::Exists {
+                    what: format!("proxy {id}"),
+                })
+            };
+        }
+        let preset = self.preset_or_refuse(&preset)?;
+        self.queue_proxy(context, id, video, &preset, None)?;
+        Ok(Reply::Done)
+    }
+
+    /// Creates an edit proxy and the job for its file.
+    pub(crate) fn queue_proxy(
+        &mut self,
+        context: &mut Context,
+        id: ProxyId,
+        video: VideoId,
+        preset: &Preset,
+        rule: Option<RuleId>,
+    ) -> Result<(), Rejection> {
+        let record = self.video_or_refuse(video)?;
+        let probe = record.probe.as_deref();
+        let probe = probe.ok_or_else(|| Rejection::WrongState {
+            what: format!("video {video}"),
+            state: "not looked into yet".to_owned(),
+        })?;
+        // Refuse a preset that does not suit the source before a job is queued.
+        preset
+            .size(&probe.video)
+            .map_err(|error| unfit(preset, &error))?;
+        limits::at_most(
+            "the video's number of edit proxies",
+            count(self.proxies_of_video(video).count() + 1),
+            count(limits::PROXIES_PER_VIDEO_MAX),
+        )?;
+        let frames = probe.video.frames;
+        let generation = self.queue_file(context, video, frames, rule);
+        let proxy = Proxy {
+            id,
+            video,
+            preset: preset.clone(),
+            created_at: context.at,
+            rendering: Some(generation),
+            rendered: None,
+            failure: None,
+            rule: Since(rule),
+        };
+        self.put_proxy(context, proxy);
+        Ok(())
+    }
+
+    pub(crate) fn delete_proxy(
+        &mut self,
+        context: &mut Context,
+        id: ProxyId,
+    ) -> Result<Reply, Rejection> {
+        let proxy = self.proxy_or_refuse(id)?;
+        for generation in [proxy.rendering, proxy.rendered].into_iter().flatten() {
+            self.retire_generation(context, generation);
+        }
+        self.remove_proxy(context, id);
+        Ok(Reply::Done)
+    }
+
+    fn save_preset(
+        &mut self,
+        context: &mut Context,
+        mut preset: Preset,
+    ) -> Result<Reply, Rejection> {
+        preset.check().map_err(|error| unfit(&preset, &error))?;
+        if built_in(&preset.name).is_some() {
+            return Err(Rejection::WrongState {
+                what: format!("preset {:?}", preset.name),
+                state: "built in".to_owned(),
+            });
+        }
+        if let Some(lut) = preset.lut
+            && !self.shelf.luts.contains(lut)
+        {
+            return Err(Rejection::NotFound {
+                what: format!("look {lut}"),
+            });
+        }
+        let known = self.shelf.presets.get(&preset.name);
+        if known.is_some_and(|known| known.is_like(&preset)) {
+            return Ok(Reply::Already);
+        }
+        let presets = self.shelf.presets.len() + usize::from(known.is_none());
+        limits::at_most(
+            "the number of presets",
+            count(presets),
+            count(limits::PRESETS_MAX),
+        )?;
+        preset.version = known.map_or(1, |known| known.version.saturating_add(1));
+        self.preset_changed(context, &preset.name);
+        self.shelf.presets.insert(preset.name.clone(), preset);
+        Ok(Reply::Done)
+    }
+
+    fn delete_preset(&mut self, name: &str) -> Result<Reply, Rejection> {
+        let preset = self.preset_or_refuse(name)?;
+        let is_in_use = |project: &Project| project.preset.as_ref() == Some(&preset.name);
+        if self.projects().any(is_in_use) {
+            return Err(Rejection::WrongState {
+                what: format!("preset {name:?}"),
+                state: "the one of a project; choose another one there first".to_owned(),
+            });
+        }
+        if let Some(rule) = self.rules().find(|rule| rule.preset == preset.name) {
+            return Err(Rejection::WrongState {
+                what: format!("preset {name:?}"),
+                state: format!("the one of the rule {:?}; change that first", rule.name),
+            });
+        }
+        if self.shelf.presets.remove(&preset.name).is_none() {
+            return Err(Rejection::WrongState {
+                what: format!("preset {name:?}"),
+                state: "built in".to_owned(),
+            });
+        }
+        Ok(Reply::Done)
+    }
+
+    /// A preset that uses the LUT: a saved one, or that of a proxy which is not rendered yet.
+    pub(crate) fn preset_with_lut(&self, hash: BlobHash) -> Option<&Preset> {
+        let unmade = |proxy: &&Arc<Proxy>| proxy.rendered.is_none();
+        let waiting = self.proxies().filter(unmade);
+        let waiting = waiting.map(|proxy| &proxy.preset);
+        (self.shelf.presets.values().chain(waiting)).find(|preset| preset.lut == Some(hash))
+    }
+
+    /// The edit proxy whose file `job` renders.
+    pub(crate) fn proxy_of_job(&self, job: &Job) -> Option<&Arc<Proxy>> {
+        match job.kind {
+            Kind::Unit {
+                generation,
+                unit: Unit::Proxy,
+            } => self.proxy_of_generation(generation),
+            _ => None,
+        }
+    }
+
+    /// Whether `job` renders a subclip or an edit proxy: its failure does not affect the other jobs
+    /// of the video, nor theirs this job.
+    pub(crate) fn stands_alone(&self, job: &Job) -> bool {
+        self.clip_of_job(job).is_some() || self.proxy_of_job(job).is_some()
+    }
+
+    /// Stores or clears the failure on the subclip or edit proxy of `job`; false if there is none.
+    pub(crate) fn note_failure(
+        &mut self,
+        context: &mut Context,
+        job: &Job,
+        failure: Option<Failure>,
+    ) -> bool {
+        if let Some(clip) = self.clip_of_job(job) {
+            let mut clip = (**clip).clone();
+            clip.failure = failure;
+            self.put_clip(context, clip);
+            return true;
+        }
+        if let Some(proxy) = self.proxy_of_job(job) {
+            let mut proxy = (**proxy).clone();
+            proxy.failure = failure;
+            self.put_proxy(context, proxy);
+            return true;
+        }
+        false
+    }
+
+    pub(crate) fn remove_proxies_of_video(&mut self, context: &mut Context, video: VideoId) {
+        let ids: Vec<_> = self.proxies_of_video(video).map(|proxy| proxy.id).collect();
+        for id in ids {
+            self.remove_proxy(context, id);
+        }
+    }
+
+    /// Removes the edit proxies of a video and returns them.
+    pub(crate) fn take_proxies(&mut self, context: &mut Context, video: VideoId) -> Vec<Proxy> {
+        let proxies: Vec<Proxy> = (self.proxies_of_video(video))
+            .map(|proxy| (**proxy).clone())
+            .collect();
+        self.remove_proxies_of_video(context, video);
+        proxies
+    }
+
+    pub(crate) fn put_proxy(&mut self, context: &mut Context, proxy: Proxy) {
+        context.wake(Effect::ProxyChanged(proxy.id));
+        self.shelf.updated(proxy.id, Some(proxy));
+    }
+
+    fn remove_proxy(&mut self, context: &mut Context, id: ProxyId) {
+        if let Some(old) = self.shelf.updated(id, None) {
+            context.wake(Effect::ProxyDeleted {
+                proxy: id,
+                video: old.video,
+            });
+        }
+    }
+
+    fn proxy_or_refuse(&self, id: ProxyId) -> Result<Proxy, Rejection> {
+        let proxy = self.proxy(id).map(|proxy| (**proxy).clone());
+        proxy.ok_or_else(|| Rejection::NotFound {
+            what: format!("proxy {id}"),
+        })
+    }
+
+    pub(crate) fn preset_or_refuse(&self, name: &str) -> Result<Preset, Rejection> {
+        self.preset(name).ok_or_else(|| Rejection::NotFound {
+            what: format!("preset {:?}", name.chars().take(40).collect::<String>()),
+        })
+    }
+}
+
+fn built_in(name: &str) -> Option<Preset> {
+    let mut all = Preset::built_in().into_iter();
+    all.find(|preset| preset.name == name)
+}
+
+fn unfit(preset: &Preset, error: &protocol::preset::Error) -> Rejection {
+    Rejection::WrongState {
+        what: format!(
+            "preset {:?}",
+            preset.name.chars().take(40).collect::<String>()
+        ),
+        state: format!("not usable: {error}"),
+    }
+}

@@ -1,0 +1,243 @@
+//! Pure: which videos a rule concerns.
+
+use std::collections::BTreeMap;
+
+use protocol::id::{BinId, CardId, ProjectId};
+use protocol::media::FrameRate;
+use protocol::name::{folded, searched};
+use protocol::time::Timestamp;
+use roaring::{MultiOps, RoaringBitmap};
+
+use super::Rule;
+use crate::Catalog;
+use crate::access::users::Project;
+use crate::index::Facet;
+use crate::library::video::Status;
+
+/// The filters of a rule. Those of the library with the same name mean the same; here they are names,
+/// whatever their case, and `*` stands for any letters.
+pub const FILTERS: [&str; 11] = [
+    "bin", "bits", "camera", "card", "folder", "hdr", "q", "rate", "reel", "shot", "tags",
+];
+
+/// What a rule concerns, or would.
+#[derive(Debug, Clone, Copy)]
+pub struct Concerned<'a> {
+    pub project: Option<ProjectId>,
+    pub filter: &'a BTreeMap<String, String>,
+    pub since: Option<Timestamp>,
+}
+
+impl<'a> From<&'a Rule> for Concerned<'a> {
+    fn from(rule: &'a Rule) -> Self {
+        Self {
+            project: rule.project,
+            filter: &rule.filter,
+            since: rule.since,
+        }
+    }
+}
+
+/// Why a filter finds nothing, now or ever. A full sentence.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum FilterError {
+    #[error("Rules have no filter {0:?}; they have {all}.", all = FILTERS.join(", "))]
+    Unknown(String),
+    #[error("{value:?} cannot be the filter {name}: {expected}.")]
+    Value {
+        name: &'static str,
+        value: String,
+        expected: &'static str,
+    },
+    #[error("There is no bin called {0:?}.")]
+    NoBin(String),
+}
+
+impl Catalog {
+    /// The videos that a rule concerns and that are analysed.
+    pub(super) fn found_by_rule(&self, rule: &Concerned<'_>) -> Result<RoaringBitmap, FilterError> {
+        let index = &self.index.videos.by_text;
+        let mut found = index.with_status(Some(Status::Ready));
+        found |= index.with_status(Some(Status::Rendering));
+        if let Some(project) = rule.project {
+            found &= self.in_projects(&[project].into());
+        }
+        let is_shut =
+            |one: &&Project| one.is_closed || (one.is_sealed && rule.project != Some(one.id));
+        let shut = self.projects().filter(is_shut);
+        found -= self.in_projects(&shut.map(|project| project.id).collect());
+        if rule.since.is_some() {
+            found &= index.created_between(rule.since, None);
+        }
+        for (name, value) in rule.filter {
+            found &= self.with_filter(rule.project, name, value)?;
+        }
+        Ok(found)
+    }
+
+    /// Checks a filter, and returns the number of videos that it concerns now.
+    ///
+    /// # Errors
+    /// There is no such filter, it cannot have this value, or it names a bin that does not exist.
+    pub fn count_concerned(&self, rule: &Concerned<'_>) -> Result<u64, FilterError> {
+        self.found_by_rule(rule).map(|found| found.len())
+    }
+
+    fn with_filter(
+        &self,
+        project: Option<ProjectId>,
+        name: &str,
+        value: &str,
+    ) -> Result<RoaringBitmap, FilterError> {
+        let index = &self.index.videos.by_text;
+        let with = |facet: &Facet| index.with(facet).cloned().unwrap_or_default();
+        let named = |name_of: &dyn Fn(&Facet) -> Option<String>| {
+            let facets = index.facets();
+            let found = facets
+                .filter(|(facet, _)| name_of(facet).is_some_and(|name| is_like(&name, value)));
+            found.map(|(_, videos)| videos).union()
+        };
+        let refused = |name: &'static str, expected: &'static str| FilterError::Value {
+            name,
+            value: value.to_owned(),
+            expected,
+        };
+        Ok(match name {
+            "q" => {
+                let words = searched(value);
+                let words = words.split_whitespace().map(|word| self.with_word(word));
+                words.intersection()
+            }
+            "tags" => {
+                let tags = value.split(',').filter(|tag| !tag.trim().is_empty());
+                let tags = tags.map(|tag| with(&Facet::Tag(folded(tag.trim()).into())));
+                tags.intersection()
+            }
+            "bin" => {
+                let id: Option<BinId> = value.parse().ok();
+                let is_meant =
+                    |id: BinId, name: &str| is_like(name, value) || value == id.to_string();
+                let bins = (self.bins())
+                    .filter(|bin| project.is_none_or(|project| project == *bin.project));
+                let bins: Vec<BinId> = (bins.filter(|bin| is_meant(bin.id, &bin.name)))
+                    .flat_map(|bin| self.with_descendants(bin.id))
+                    .collect();
+                if bins.is_empty() && id.is_none() {
+                    return Err(FilterError::NoBin(value.to_owned()));
+                }
+                self.in_bins(&bins)
+            }
+            "card" => match value.parse::<CardId>() {
+                Ok(card) => with(&Facet::Card(card)),
+                Err(_) => named(&|facet| match facet {
+                    Facet::Card(card) => self.card(*card).map(|card| card.name.clone()),
+                    _ => None,
+                }),
+            },
+            "folder" => self.below_folder(value),
+            "camera" => named(&|facet| match facet {
+                Facet::Camera(name) => Some(name.to_string()),
+                _ => None,
+            }),
+            "reel" => named(&|facet| match facet {
+                Facet::Reel(name) => Some(name.to_string()),
+                _ => None,
+            }),
+            "shot" => named(&|facet| match facet {
+                Facet::RecordedOn(day) => Some(day.to_string()),
+                _ => None,
+            }),
+            "rate" => {
+                let rate = FrameRate::parse(value)
+                    .ok_or_else(|| refused("rate", "write it as 25, 29.97 or 30000/1001"))?;
+                with(&Facet::Rate(rate.num(), rate.den()))
+            }
+            "hdr" => {
+                let hdr = value.parse();
+                with(&Facet::Hdr(
+                    hdr.map_err(|_| refused("hdr", "write true or false"))?,
+                ))
+            }
+            "bits" => {
+                let bits = value.parse();
+                let bits = bits.map_err(|_| refused("bits", "write a number, such as 10"))?;
+                with(&Facet::Bits(bits))
+            }
+            unknown => return Err(FilterError::Unknown(unknown.to_owned())),
+        })
+    }
+}
+
+impl Catalog {
+    /// Videos whose originals lie below a folder of a studio's storage, such as `san/Day 4`.
+    fn below_folder(&self, pattern: &str) -> RoaringBitmap {
+        let videos = self.folders().flat_map(|storage| {
+            let videos = self.videos_in_folder(&storage.name, None);
+            // Files of one folder follow each other.
+            let mut last: Option<(&str, bool)> = None;
+            videos.filter(move |video| {
+                let path = video.in_place.as_deref().map_or("", |place| &place.path);
+                let above = path.rsplit_once('/').map_or("", |(above, _)| above);
+                if let Some((_, is_meant)) = last.filter(|(folder, _)| *folder == above) {
+                    return is_meant;
+                }
+                let whole = format!("{}/{above}", storage.name);
+                let whole = whole.trim_end_matches('/');
+                let ends = whole.match_indices('/').map(|(at, _)| at);
+                let mut folders = ends.chain([whole.len()]).map(|end| &whole[..end]);
+                let is_meant = folders.any(|folder| is_like(folder, pattern));
+                last = Some((above, is_meant));
+                is_meant
+            })
+        });
+        let index = &self.index.videos.by_text;
+        index.set_of(videos.map(|video| (video.created_at, video.id)))
+    }
+}
+
+/// Whether a name is `pattern`, whatever the case and accents; `*` stands for any letters.
+fn is_like(name: &str, pattern: &str) -> bool {
+    let (name, pattern) = (searched(name), searched(pattern));
+    let Some((first, rest)) = pattern.split_once('*') else {
+        return name == pattern;
+    };
+    let Some(mut name) = name.strip_prefix(first) else {
+        return false;
+    };
+    let (middle, last) = rest.rsplit_once('*').unwrap_or(("", rest));
+    for part in middle.split('*') {
+        match name.split_once(part) {
+            Some((_, after)) => name = after,
+            None => return false,
+        }
+    }
+    name.ends_with(last)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_asterisk_stands_for_any_letters() {
+        for (name, pattern) in [
+            ("ARRI ALEXA Mini", "arri alexa mini"),
+            ("ARRI ALEXA Mini", "ARRI*"),
+            ("ARRI ALEXA Mini", "*mini"),
+            ("ARRI ALEXA Mini", "*"),
+            ("ARRI ALEXA Mini", "a*alexa*i"),
+            ("A001_Café", "a*cafe"),
+            ("aa", "a*a"),
+        ] {
+            assert!(is_like(name, pattern), "{name} {pattern}");
+        }
+        for (name, pattern) in [
+            ("ARRI ALEXA Mini", "ARRI"),
+            ("ARRI ALEXA Mini", "mini*"),
+            ("a", "a*a"),
+            ("abc", "a*b*b*c"),
+        ] {
+            assert!(!is_like(name, pattern), "{name} {pattern}");
+        }
+    }
+}

@@ -1,0 +1,63 @@
+//! Pure: says what a rule would make of the videos that are there already.
+
+use protocol::media::probe::Probe;
+use protocol::preset::{EditCodec, Preset};
+
+use super::{Concerned, FilterError};
+use crate::Catalog;
+
+/// What a rule would make.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Forecast {
+    /// Number of edit proxies.
+    pub proxies: u64,
+    /// Length of all of them.
+    pub duration_ms: u64,
+    /// Estimated size of all of them.
+    pub size_bytes: u64,
+}
+
+impl Catalog {
+    /// What a rule with `preset` would make of the videos that are there: without those that have the
+    /// same proxy already, or that the preset does not suit.
+    ///
+    /// # Errors
+    /// The filter cannot be read.
+    pub fn forecast(&self, rule: &Concerned<'_>, preset: &Preset) -> Result<Forecast, FilterError> {
+        let found = self.found_by_rule(rule)?;
+        let mut all = Forecast::default();
+        for id in self.index.videos.by_text.ids_in(&found) {
+            let video = self.video(id);
+            let Some(probe) = video.and_then(|video| video.probe.as_deref()) else {
+                continue;
+            };
+            let has_one = self
+                .proxies_of_video(id)
+                .any(|proxy| proxy.preset == *preset);
+            if let Some(size_bytes) = size_bytes(preset, probe).filter(|_| !has_one) {
+                all.proxies += 1;
+                all.duration_ms += probe.video.duration_ns / 1_000_000;
+                all.size_bytes = all.size_bytes.saturating_add(size_bytes);
+            }
+        }
+        Ok(all)
+    }
+}
+
+/// Estimated size of an edit proxy; `None` if the preset does not suit the source.
+pub fn size_bytes(preset: &Preset, probe: &Probe) -> Option<u64> {
+    let size = preset.size(&probe.video).ok()?;
+    // Hundredths of a bit for each pixel: the median of seven films. H.264 differs most, by what is seen.
+    let pixel = match preset.codec {
+        EditCodec::ProresProxy => 110,
+        EditCodec::ProresLt => 265,
+        EditCodec::DnxhrLb => 75,
+        EditCodec::H264Intra => 80,
+    };
+    let pixels = u64::from(size.width) * u64::from(size.height) * probe.video.frames;
+    let sound = probe.audio.iter().map(|track| {
+        let second = u64::from(track.sample_rate) * u64::from(track.channels) * 2;
+        second * (probe.video.duration_ns / 1_000_000) / 1000
+    });
+    Some(pixels / 800 * pixel + sound.sum::<u64>())
+}

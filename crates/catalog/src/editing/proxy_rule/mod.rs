@@ -1,0 +1,341 @@
+//! Pure: rules by which edit proxies are made without being asked for one by one, such as "whatever
+//! comes from this camera gets ProRes Proxy".
+//!
+//! The leader looks up what a rule concerns outside `apply`, and proposes it as [`ApplyRule`]: programs
+//! of two versions may read a filter differently.
+
+mod filter;
+mod forecast;
+
+use std::collections::BTreeMap;
+
+use bincode::{Decode, Encode};
+use protocol::id::{ProjectId, ProxyId, RuleId, VideoId};
+use protocol::job::Priority;
+use protocol::name::folded;
+use protocol::time::Timestamp;
+
+use super::proxy::Proxy;
+use crate::Catalog;
+use crate::context::Context;
+use crate::index::{Facet, Sort};
+use crate::limits::{self, count};
+use crate::outcome::{Effect, Rejection, Reply};
+use crate::render::job::{Job, Phase, State};
+
+pub use filter::{Concerned, FILTERS, FilterError};
+pub use forecast::{Forecast, size_bytes};
+
+const RULES_MAX: usize = 500;
+const NAME_MAX_CHARS: usize = 100;
+/// Maximum number of filters of a rule, and of characters in one.
+const FILTERS_MAX: usize = 20;
+const FILTER_MAX_CHARS: usize = 500;
+/// Maximum number of videos in one command.
+const AT_ONCE: usize = 100;
+/// While so many jobs wait, rules add none: a rule for a whole library would fill the catalogue.
+const WAITING_MAX: u64 = 1_000;
+
+/// Makes an edit proxy of each video that it concerns.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Rule {
+    pub id: RuleId,
+    /// Unique regardless of case.
+    pub name: String,
+    /// `None`: all projects but sealed ones.
+    pub project: Option<ProjectId>,
+    /// What it concerns, by the names of [`FILTERS`]; all of them have to match.
+    pub filter: BTreeMap<String, String>,
+    /// Name of a preset.
+    pub preset: String,
+    pub is_on: bool,
+    /// Only videos that were added since then; `None`: all.
+    pub since: Option<Timestamp>,
+    pub created_at: Timestamp,
+    /// Raised when it asks for other files, which are then made again.
+    pub revision: u32,
+    /// Of the jobs that it queues.
+    pub priority: Priority,
+}
+
+/// Changes to rules. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum RuleCommand {
+    Put(Box<PutRule>) = 0,
+    /// Deletes a rule; what it has made stays.
+    Delete {
+        rule: RuleId,
+    } = 1,
+    /// Proposed by the leader.
+    Apply(ApplyRule) = 2,
+}
+
+/// Creates a rule, or replaces the one with this id.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct PutRule {
+    pub rule: RuleId,
+    pub name: String,
+    pub project: Option<ProjectId>,
+    pub filter: BTreeMap<String, String>,
+    pub preset: String,
+    pub is_on: bool,
+    /// Whether it concerns videos that were there before it.
+    pub is_for_past: bool,
+    pub priority: Priority,
+}
+
+/// Makes the edit proxies of a rule for some videos.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct ApplyRule {
+    pub rule: RuleId,
+    pub revision: u32,
+    pub videos: Vec<VideoId>,
+}
+
+/// Numbers of edit proxies that a rule has made.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Made {
+    pub ready: u64,
+    pub waiting: u64,
+    pub failed: u64,
+}
+
+impl Catalog {
+    pub fn rule(&self, id: RuleId) -> Option<&Rule> {
+        self.rules.get(&id)
+    }
+
+    pub fn rules(&self) -> impl Iterator<Item = &Rule> {
+        self.rules.values()
+    }
+
+    /// The rule with this name, whatever its case and composition.
+    pub fn rule_called(&self, name: &str) -> Option<&Rule> {
+        let name = folded(name);
+        self.rules().find(|rule| folded(&rule.name) == name)
+    }
+
+    /// What the edit proxies of each rule have come to.
+    pub fn made_by_rules(&self) -> BTreeMap<RuleId, Made> {
+        let mut made: BTreeMap<RuleId, Made> = BTreeMap::new();
+        for proxy in self.proxies() {
+            let Some(rule) = *proxy.rule else { continue };
+            let made = made.entry(rule).or_default();
+            if proxy.failure.is_some() {
+                made.failed += 1;
+            } else if proxy.rendered.is_some() {
+                made.ready += 1;
+            } else {
+                made.waiting += 1;
+            }
+        }
+        made
+    }
+
+    /// What the rules still have to do, the oldest videos first, and only as much as the cluster can take
+    /// on now.
+    pub fn due_by_rules(&self) -> Vec<ApplyRule> {
+        let waiting = self.count_of_jobs(Phase::Waiting);
+        let mut free = usize::try_from(WAITING_MAX.saturating_sub(waiting)).unwrap_or_default();
+        let mut due = Vec::new();
+        for rule in self.rules().filter(|rule| rule.is_on) {
+            let Ok(mut found) = self.found_by_rule(&Concerned::from(rule)) else {
+                continue;
+            };
+            let index = &self.index.videos.by_text;
+            if let Some(done) = index.with(&Facet::Rule(rule.id, rule.revision)) {
+                found -= done;
+            }
+            if free == 0 || found.is_empty() {
+                continue;
+            }
+            let first = index.first_of(&found, Sort::Created, false, None, free.min(AT_ONCE));
+            let videos: Vec<VideoId> = first.iter().map(|named| named.id).collect();
+            free -= videos.len();
+            due.push(ApplyRule {
+                rule: rule.id,
+                revision: rule.revision,
+                videos,
+            });
+        }
+        due
+    }
+
+    pub(crate) fn change_rules(
+        &mut self,
+        context: &mut Context,
+        command: RuleCommand,
+    ) -> Result<Reply, Rejection> {
+        match command {
+            RuleCommand::Put(put) => self.put_rule(context, *put),
+            RuleCommand::Delete { rule } => {
+                self.rule_or_refuse(rule)?;
+                self.rules.remove(&rule);
+                context.wake(Effect::RulesChanged);
+                Ok(Reply::Done)
+            }
+            RuleCommand::Apply(command) => self.apply_rule(context, command),
+        }
+    }
+
+    fn put_rule(&mut self, context: &mut Context, put: PutRule) -> Result<Reply, Rejection> {
+        let PutRule {
+            rule: id,
+            name,
+            project,
+            filter,
+            preset,
+            is_on,
+            is_for_past,
+            priority,
+        } = put;
+        limits::check_line("the rule's name", &name, NAME_MAX_CHARS)?;
+        limits::at_most(
+            "the rule's number of filters",
+            count(filter.len()),
+            count(FILTERS_MAX),
+        )?;
+        for (name, value) in &filter {
+            limits::check_line("the name of a filter", name, NAME_MAX_CHARS)?;
+            limits::check_line("a filter", value, FILTER_MAX_CHARS)?;
+        }
+        // The library has no record until there are others.
+        if let Some(project) = project.filter(|id| *id != ProjectId::LIBRARY) {
+            self.project_or_refuse(project)?;
+        }
+        let preset = self.preset_or_refuse(&preset)?.name;
+        if let Some(other) = self.rule_called(&name).filter(|other| other.id != id) {
+            return Err(Rejection::Exists {
+                what: format!("a rule called {:?}", other.name),
+            });
+        }
+        let known = self.rule(id);
+        let rules = self.rules.len() + usize::from(known.is_none());
+        limits::at_most("the number of rules", count(rules), count(RULES_MAX))?;
+        let since = known.and_then(|known| known.since).unwrap_or(context.at);
+        let rule = Rule {
+            id,
+            name,
+            project,
+            filter,
+            is_on,
+            since: (!is_for_past).then_some(since),
+            created_at: known.map_or(context.at, |known| known.created_at),
+            revision: known.map_or(0, |known| {
+                known.revision + u32::from(known.preset != preset)
+            }),
+            preset,
+            priority,
+        };
+        if known == Some(&rule) {
+            return Ok(Reply::Already);
+        }
+        if known.is_some_and(|known| known.priority != priority) {
+            self.prioritise_rule(context, id, priority);
+        }
+        self.rules.insert(id, rule);
+        context.wake(Effect::RulesChanged);
+        Ok(Reply::Done)
+    }
+
+    fn apply_rule(
+        &mut self,
+        context: &mut Context,
+        command: ApplyRule,
+    ) -> Result<Reply, Rejection> {
+        let rule = self.rule_or_refuse(command.rule)?;
+        if rule.revision != command.revision {
+            return Err(Rejection::WrongState {
+                what: format!("rule {}", rule.id),
+                state: "changed meanwhile".to_owned(),
+            });
+        }
+        limits::at_most(
+            "the number of videos",
+            count(command.videos.len()),
+            count(AT_ONCE),
+        )?;
+        let preset = self.preset_or_refuse(&rule.preset)?;
+        let mut reply = Reply::Already;
+        for id in command.videos {
+            // It may have been deleted meanwhile.
+            let Ok(mut video) = self.video_or_refuse(id) else {
+                continue;
+            };
+            if video.rules.get(&rule.id) == Some(&rule.revision) {
+                continue;
+            }
+            video.rules.retain(|id, _| self.rules.contains_key(id));
+            video.rules.insert(rule.id, rule.revision);
+            self.put_video(context, video);
+            reply = Reply::Done;
+            let same = (self.proxies_of_video(id))
+                .find(|proxy| proxy.preset == preset && proxy.failure.is_none())
+                .map(|proxy| (proxy.id, proxy.rendered.is_some()));
+            match same {
+                Some((same, true)) => self.delete_outdated(context, rule.id, id, same),
+                Some((_, false)) => {}
+                None => {
+                    let proxy = context.proxy_id();
+                    // Refused if the preset does not suit the source: then there is nothing to make.
+                    drop(self.queue_proxy(context, proxy, id, &preset, Some(rule.id)));
+                }
+            }
+        }
+        Ok(reply)
+    }
+
+    /// Sets the priority of what a rule has queued.
+    fn prioritise_rule(&mut self, context: &mut Context, rule: RuleId, priority: Priority) {
+        let its_own = self.proxies().filter(|proxy| *proxy.rule == Some(rule));
+        let jobs = its_own.filter_map(|proxy| self.job_of_proxy(proxy.video, proxy.rendering?));
+        let waiting = jobs.filter(|job| job.state == State::Waiting);
+        for mut job in waiting.cloned().collect::<Vec<Job>>() {
+            job.priority = priority;
+            self.put_job(context, job);
+        }
+    }
+
+    /// Deletes what a rule had made of a video before it made `newest`, unless another rule wants it.
+    pub(crate) fn delete_outdated(
+        &mut self,
+        context: &mut Context,
+        rule: RuleId,
+        video: VideoId,
+        newest: ProxyId,
+    ) {
+        let outdated = self.proxies_of_video(video).filter(|proxy| {
+            *proxy.rule == Some(rule) && proxy.id != newest && !self.is_of_other_rule(proxy, rule)
+        });
+        let outdated: Vec<ProxyId> = outdated.map(|proxy| proxy.id).collect();
+        for proxy in outdated {
+            drop(self.delete_proxy(context, proxy));
+        }
+    }
+
+    /// Whether a rule other than `but` wants exactly this file.
+    fn is_of_other_rule(&self, proxy: &Proxy, but: RuleId) -> bool {
+        let applied = self.video(proxy.video).map(|video| &video.rules);
+        let applied = applied.into_iter().flat_map(|rules| rules.keys());
+        (applied.filter(|id| **id != but))
+            .filter_map(|id| self.rule(*id))
+            .any(|rule| self.preset(&rule.preset).as_ref() == Some(&proxy.preset))
+    }
+
+    /// Has the files of all rules with this preset made again.
+    pub(crate) fn preset_changed(&mut self, context: &mut Context, preset: &str) {
+        for rule in self.rules.values_mut() {
+            if rule.preset == preset {
+                rule.revision += 1;
+                context.wake(Effect::RulesChanged);
+            }
+        }
+    }
+
+    fn rule_or_refuse(&self, id: RuleId) -> Result<Rule, Rejection> {
+        self.rule(id).cloned().ok_or_else(|| Rejection::NotFound {
+            what: format!("rule {id}"),
+        })
+    }
+}

@@ -1,0 +1,179 @@
+//! Pure: idempotency keys: a repeated client request has its effect only once.
+//!
+//! `session` does the same for requests of nodes; here a client may repeat its request at another
+//! node. One client request may consist of several numbered commands.
+
+use std::collections::BTreeMap;
+
+use bincode::{Decode, Encode};
+use protocol::id::BlobHash;
+use protocol::time::{Span, Timestamp};
+
+use super::Catalog;
+use super::outcome::{Outcome, Rejection, Reply};
+
+/// Maximum number of stored keys; the oldest are dropped first.
+const KEYS_MAX: usize = 20_000;
+/// Lifetime of a key; clients do not retry after that.
+const KEPT: Span = Span::from_secs(24 * 3600);
+/// Maximum number of commands per request.
+const COMMANDS_MAX: usize = 16;
+
+/// The idempotency key and position of a command.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct IdempotencyKey {
+    /// Hash of the key and the client's token.
+    pub key: BlobHash,
+    /// Hash of the whole request, to detect a key reused for a different request.
+    pub request: BlobHash,
+    /// Index of the command within the request.
+    pub number: u16,
+}
+
+/// The stored replies of a request.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct StoredReplies {
+    pub key: BlobHash,
+    pub request: BlobHash,
+    pub at: Timestamp,
+    pub replies: BTreeMap<u16, Result<Reply, Rejection>>,
+}
+
+impl Catalog {
+    /// The stored replies of the request made with `key`, if it changed anything.
+    pub fn asked(&self, key: &BlobHash) -> Option<&StoredReplies> {
+        self.asked.get(key)
+    }
+
+    /// The stored outcome of a repeated command, or a refusal if the key belongs to another
+    /// request.
+    pub(super) fn outcome_before(&self, once: &IdempotencyKey) -> Option<Outcome> {
+        let asked = self.asked.get(&once.key)?;
+        if asked.request != once.request {
+            return Some(Outcome::refused(Rejection::KeyReused));
+        }
+        asked.replies.get(&once.number).map(|reply| Outcome {
+            reply: reply.clone(),
+            effects: Vec::new(),
+        })
+    }
+
+    /// Refusals are not stored, since a retry may succeed.
+    pub(super) fn remember_asked(
+        &mut self,
+        once: &IdempotencyKey,
+        reply: &Result<Reply, Rejection>,
+    ) {
+        if reply.is_err() {
+            return;
+        }
+        if !self.asked.contains_key(&once.key) {
+            self.forget_asked();
+        }
+        let at = self.at;
+        let asked = self.asked.entry(once.key).or_insert_with(|| StoredReplies {
+            key: once.key,
+            request: once.request,
+            at,
+            replies: BTreeMap::new(),
+        });
+        if asked.replies.len() < COMMANDS_MAX {
+            asked.replies.insert(once.number, reply.clone());
+        }
+        self.index.asked.insert((asked.at, once.key));
+    }
+
+    /// Drops expired keys, and the oldest ones above the limit.
+    fn forget_asked(&mut self) {
+        while let Some(&(at, key)) = self.index.asked.first()
+            && (at + KEPT <= self.at || self.asked.len() >= KEYS_MAX)
+        {
+            self.index.asked.pop_first();
+            self.asked.remove(&key);
+        }
+    }
+
+    pub(super) fn load_asked(&mut self, asked: StoredReplies) {
+        self.index.asked.insert((asked.at, asked.key));
+        self.asked.insert(asked.key, asked);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::id::BinId;
+
+    use super::super::outcome::Stamp;
+    use super::super::review::ReviewCommand;
+    use super::super::{Command, Request};
+    use super::*;
+    use crate::library::bins::CreateBin;
+
+    fn bin(number: u64, name: &str) -> Command {
+        Command::Review(ReviewCommand::CreateBin(CreateBin {
+            bin: BinId::derived(Timestamp::default(), number, 0),
+            name: name.to_owned(),
+            parent: protocol::cluster::format_level::Since(None),
+        }))
+    }
+
+    fn ask(
+        catalog: &mut Catalog,
+        secs: i64,
+        (key, request): (&str, &str),
+        command: Command,
+    ) -> Result<Reply, Rejection> {
+        let stamp = Stamp {
+            index: 1,
+            sequence: 0,
+            at: Timestamp::from_millis(secs * 1000),
+        };
+        let once = Some(IdempotencyKey {
+            key: BlobHash::of(key.as_bytes()),
+            request: BlobHash::of(request.as_bytes()),
+            number: 0,
+        });
+        let id = None;
+        let by = protocol::cluster::format_level::Since(None);
+        let request = Request {
+            id,
+            once,
+            by,
+            command,
+        };
+        catalog.apply_once(stamp, request).reply
+    }
+
+    #[test]
+    fn a_key_applies_once_and_belongs_to_one_request() {
+        let mut catalog = Catalog::default();
+        let made = ask(&mut catalog, 1, ("k", "a"), bin(1, "one"));
+        assert!(made.is_ok());
+        let remove = Command::Review(ReviewCommand::DeleteBin {
+            bin: BinId::derived(Timestamp::default(), 1, 0),
+        });
+        assert!(ask(&mut catalog, 2, ("other", "b"), remove).is_ok());
+        // The first request arrives again, delayed, through another node.
+        assert_eq!(ask(&mut catalog, 3, ("k", "a"), bin(1, "one")), made);
+        assert_eq!(
+            catalog.bins().count(),
+            0,
+            "a repeated request has no effect"
+        );
+        let reused = ask(&mut catalog, 4, ("k", "c"), bin(2, "two"));
+        assert_eq!(reused, Err(Rejection::KeyReused));
+        let restored = Catalog::from_records(catalog.records());
+        assert_eq!(restored, catalog);
+    }
+
+    #[test]
+    fn refused_requests_can_be_retried_and_keys_expire() {
+        let mut catalog = Catalog::default();
+        assert!(ask(&mut catalog, 1, ("k", "a"), bin(1, "")).is_err());
+        assert!(ask(&mut catalog, 2, ("k", "b"), bin(1, "one")).is_ok());
+        let day = 24 * 3600;
+        assert!(ask(&mut catalog, 2 + day, ("new", "b"), bin(2, "two")).is_ok());
+        assert_eq!(catalog.asked.len(), 1, "the first is forgotten");
+        assert_eq!(catalog.index.asked.len(), 1);
+    }
+}

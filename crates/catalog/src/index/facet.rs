@@ -1,0 +1,73 @@
+//! Pure: what many videos have in common, by which lists are filtered.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use protocol::id::{BinId, CardId, NodeId, ProjectId, RuleId};
+use protocol::media::probe::Recording;
+
+use super::folded;
+use crate::library::video::Video;
+
+/// A property that many videos share, used as a list filter.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Facet {
+    /// Folded.
+    Tag(Arc<str>),
+    Bin(BinId),
+    Card(CardId),
+    /// Numerator and denominator of a frame rate.
+    Rate(u32, u32),
+    /// The node has a copy of the original.
+    Holder(NodeId),
+    Project(ProjectId),
+    /// Maker and model.
+    Camera(Arc<str>),
+    Reel(Arc<str>),
+    /// Scene, take and note of a recording, such as `12A/3 dog barks`; only searched.
+    Slate(Arc<str>),
+    /// Day of the recording, such as `2026-12-20`.
+    RecordedOn(Arc<str>),
+    Hdr(bool),
+    /// Bits of each colour.
+    Bits(u8),
+    /// This revision of the rule was applied.
+    Rule(RuleId, u32),
+}
+
+/// The facets of a video.
+pub(super) fn facets(video: &Video) -> Vec<Facet> {
+    let tags = video.labels.tags.iter();
+    let mut facets: Vec<Facet> = tags.map(|tag| Facet::Tag(folded(tag))).collect();
+    facets.extend(video.labels.bins.iter().copied().map(Facet::Bin));
+    let cards: BTreeSet<_> = video.slots.iter().map(|slot| slot.card).collect();
+    facets.extend(cards.into_iter().map(Facet::Card));
+    facets.extend(video.copies.iter().copied().map(Facet::Holder));
+    facets.push(Facet::Project(*video.project));
+    let rules = video.rules.iter();
+    facets.extend(rules.map(|(rule, revision)| Facet::Rule(*rule, *revision)));
+    if let Some(probe) = video.probe.as_deref() {
+        let rate = probe.video.frame_rate;
+        facets.push(Facet::Rate(rate.num(), rate.den()));
+        facets.push(Facet::Hdr(probe.video.hdr));
+        facets.push(Facet::Bits(probe.video.bit_depth));
+        let recording = &probe.found.recording;
+        let name = |name: &str| Arc::<str>::from(name);
+        let day = recording.at.as_deref().and_then(|at| at.get(..10));
+        facets.extend(day.map(name).map(Facet::RecordedOn));
+        facets.extend(recording.camera.as_deref().map(name).map(Facet::Camera));
+        facets.extend(probe.reel.as_deref().map(name).map(Facet::Reel));
+        facets.extend(slate(recording).as_deref().map(name).map(Facet::Slate));
+    }
+    facets
+}
+
+/// What a slate says, and the note on the take; `None` if the file has none of it.
+fn slate(recording: &Recording) -> Option<String> {
+    let slate = match (&recording.scene, &recording.take) {
+        (Some(scene), Some(take)) => Some(format!("{scene}/{take}")),
+        (scene, take) => scene.clone().or_else(|| take.clone()),
+    };
+    let texts: Vec<String> = slate.into_iter().chain(recording.note.clone()).collect();
+    (!texts.is_empty()).then(|| texts.join(" "))
+}

@@ -1,0 +1,62 @@
+//! Pure: index of generations by stage and by video.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use protocol::id::{GenerationId, NodeId, VideoId};
+
+use super::{link, unlink};
+use crate::render::generation::{Generation, Stage, UnitState};
+
+/// Generations by stage, by video, and by the nodes with finished units that are not published yet.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct GenerationIndex {
+    pub(crate) by_stage: BTreeMap<Stage, BTreeSet<GenerationId>>,
+    /// Includes deleted videos until their generations are swept.
+    by_video: BTreeSet<(VideoId, GenerationId)>,
+    rendered_on: BTreeSet<(NodeId, GenerationId)>,
+}
+
+impl GenerationIndex {
+    pub(crate) fn of_video(&self, video: VideoId) -> impl Iterator<Item = GenerationId> {
+        let from = self.by_video.range((video, GenerationId::LEAST)..);
+        let same = from.take_while(move |(other, _)| *other == video);
+        same.map(|(_, id)| *id)
+    }
+
+    /// Those with units that only `node` has.
+    pub(crate) fn rendered_on(&self, node: NodeId) -> impl Iterator<Item = GenerationId> {
+        let from = self.rendered_on.range((node, GenerationId::LEAST)..);
+        let same = from.take_while(move |(other, _)| *other == node);
+        same.map(|(_, id)| *id)
+    }
+
+    /// Updates the index when `old` is replaced by `new`.
+    pub(crate) fn updated(&mut self, old: Option<&Generation>, new: Option<&Generation>) {
+        if let Some(old) = old {
+            unlink(&mut self.by_stage, &old.stage, &old.id);
+            self.by_video.remove(&(old.video, old.id));
+            for node in holders(old) {
+                self.rendered_on.remove(&(node, old.id));
+            }
+        }
+        if let Some(new) = new {
+            link(&mut self.by_stage, new.stage, new.id);
+            self.by_video.insert((new.video, new.id));
+            self.rendered_on
+                .extend(holders(new).into_iter().map(|node| (node, new.id)));
+        }
+    }
+}
+
+/// Nodes with finished units that are not published yet.
+fn holders(generation: &Generation) -> BTreeSet<NodeId> {
+    if generation.stage != Stage::Building {
+        return BTreeSet::new();
+    }
+    let units = generation.units.values();
+    let holders = units.filter_map(|state| match state {
+        UnitState::Rendered { node, .. } => Some(*node),
+        _ => None,
+    });
+    holders.collect()
+}

@@ -1,0 +1,114 @@
+//! Pure: index of jobs by video, phase, due time, node and last failure.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use protocol::id::{JobId, NodeId, ProjectId, VideoId};
+use protocol::job::Priority;
+use protocol::time::Timestamp;
+
+use super::{link, unlink};
+use crate::render::job::{Class, Job, Phase, State};
+
+/// Jobs by video, phase, due time (waiting), node (running) and last failed attempt.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct JobIndex {
+    pub(crate) by_created: BTreeSet<(Timestamp, JobId)>,
+    pub(crate) by_video: BTreeMap<VideoId, BTreeSet<(Timestamp, JobId)>>,
+    pub(crate) by_phase: BTreeMap<Phase, BTreeSet<(Timestamp, JobId)>>,
+    /// Grouped by class and project, so that neither many heavy jobs hide light ones, nor those of
+    /// one project all others. Urgent jobs come first in each.
+    pub(crate) waiting: BTreeMap<(Class, ProjectId), BTreeSet<Turn>>,
+    pub(crate) running: BTreeMap<NodeId, BTreeSet<JobId>>,
+    /// Jobs with a failed attempt, whatever their state is now.
+    pub(crate) failed: BTreeSet<(Timestamp, JobId)>,
+}
+
+/// Order in which jobs wait.
+pub(crate) type Turn = (Reverse<Priority>, Timestamp, JobId);
+
+fn turn(job: &Job) -> Turn {
+    (Reverse(job.priority), job.not_before, job.id)
+}
+
+impl JobIndex {
+    /// Updates the index when `old` is replaced by `new`. Their video is in `project`.
+    pub(crate) fn updated(&mut self, project: ProjectId, old: Option<&Job>, new: Option<&Job>) {
+        if let (Some(old), Some(new)) = (old, new)
+            && Place::of(old) == Place::of(new)
+        {
+            // The most frequent change is a lease renewal, which affects no index.
+            return;
+        }
+        if let Some(old) = old {
+            let key = (old.created_at, old.id);
+            self.by_created.remove(&key);
+            unlink(&mut self.by_video, &old.video, &key);
+            unlink(&mut self.by_phase, &old.state.phase(), &key);
+            if let Some(at) = failed_since(old) {
+                self.failed.remove(&(at, old.id));
+            }
+            match &old.state {
+                State::Waiting => {
+                    unlink(&mut self.waiting, &(old.kind.class(), project), &turn(old));
+                }
+                State::Running { node, .. } => unlink(&mut self.running, node, &old.id),
+                State::Done | State::Failed | State::Cancelled => {}
+            }
+        }
+        if let Some(new) = new {
+            let key = (new.created_at, new.id);
+            self.by_created.insert(key);
+            link(&mut self.by_video, new.video, key);
+            link(&mut self.by_phase, new.state.phase(), key);
+            if let Some(at) = failed_since(new) {
+                self.failed.insert((at, new.id));
+            }
+            match &new.state {
+                State::Waiting => {
+                    link(&mut self.waiting, (new.kind.class(), project), turn(new));
+                }
+                State::Running { node, .. } => link(&mut self.running, *node, new.id),
+                State::Done | State::Failed | State::Cancelled => {}
+            }
+        }
+    }
+}
+
+/// Start of the last attempt of a job that has failed before.
+fn failed_since(job: &Job) -> Option<Timestamp> {
+    job.started_at.filter(|_| job.failed_attempts > 0)
+}
+
+/// The fields of a job that the indexes depend on.
+#[derive(PartialEq, Eq)]
+struct Place {
+    id: JobId,
+    video: VideoId,
+    created_at: Timestamp,
+    class: Class,
+    phase: Phase,
+    priority: Priority,
+    not_before: Timestamp,
+    node: Option<NodeId>,
+    failed_since: Option<Timestamp>,
+}
+
+impl Place {
+    fn of(job: &Job) -> Self {
+        Self {
+            id: job.id,
+            video: job.video,
+            created_at: job.created_at,
+            class: job.kind.class(),
+            phase: job.state.phase(),
+            priority: job.priority,
+            not_before: job.not_before,
+            node: match &job.state {
+                State::Running { node, .. } => Some(*node),
+                _ => None,
+            },
+            failed_since: failed_since(job),
+        }
+    }
+}

@@ -1,0 +1,72 @@
+//! Pure: index of markers by video, and of comments by marker.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use protocol::id::{CommentId, MarkerId, VideoId};
+use protocol::media::FrameRange;
+use protocol::time::Timestamp;
+
+use super::{link, unlink};
+use crate::review::comment::{Comment, Marker};
+
+/// Markers by video, and comments by marker.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct MarkerIndex {
+    /// Sorted by frame.
+    pub(crate) by_video: BTreeMap<VideoId, BTreeSet<(FrameRange, MarkerId)>>,
+    /// Unresolved markers.
+    pub(crate) open: BTreeMap<VideoId, BTreeSet<MarkerId>>,
+    /// Total bytes of marker and comment texts; videos without any have no entry.
+    pub(crate) bytes: BTreeMap<VideoId, u64>,
+    /// Comments, oldest first.
+    pub(crate) by_marker: BTreeMap<MarkerId, BTreeSet<(Timestamp, CommentId)>>,
+}
+
+impl MarkerIndex {
+    /// Updates the index when marker `old` is replaced by `new`.
+    pub(crate) fn updated(&mut self, old: Option<&Marker>, new: Option<&Marker>) {
+        if let Some(old) = old {
+            unlink(&mut self.by_video, &old.video, &(old.frames, old.id));
+            unlink(&mut self.open, &old.video, &old.id);
+            self.shrink(old.video, &old.text);
+        }
+        if let Some(new) = new {
+            link(&mut self.by_video, new.video, (new.frames, new.id));
+            self.grow(new.video, &new.text);
+            if new.resolved.is_none() {
+                link(&mut self.open, new.video, new.id);
+            }
+        }
+    }
+
+    /// Updates the index when comment `old` is replaced by `new`.
+    pub(crate) fn commented(&mut self, old: Option<&Comment>, new: Option<&Comment>) {
+        if let Some(old) = old {
+            unlink(&mut self.by_marker, &old.marker, &(old.created_at, old.id));
+            self.shrink(old.video, &old.text);
+        }
+        if let Some(new) = new {
+            link(&mut self.by_marker, new.marker, (new.created_at, new.id));
+            self.grow(new.video, &new.text);
+        }
+    }
+
+    fn grow(&mut self, video: VideoId, text: &str) {
+        if !text.is_empty() {
+            *self.bytes.entry(video).or_default() += bytes(text);
+        }
+    }
+
+    fn shrink(&mut self, video: VideoId, text: &str) {
+        if let Some(all) = self.bytes.get_mut(&video) {
+            *all = all.saturating_sub(bytes(text));
+            if *all == 0 {
+                self.bytes.remove(&video);
+            }
+        }
+    }
+}
+
+fn bytes(text: &str) -> u64 {
+    u64::try_from(text.len()).unwrap_or(u64::MAX)
+}

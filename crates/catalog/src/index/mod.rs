@@ -1,0 +1,103 @@
+//! Pure: secondary indexes, derived from the records and never persisted.
+//!
+//! Loading a snapshot runs the same update hooks as `apply`, so a rebuilt index equals the
+//! incrementally updated one; a property test compares the two.
+
+mod clips;
+mod facet;
+mod generations;
+mod in_place;
+mod jobs;
+mod markers;
+mod names;
+mod tags;
+mod texts;
+mod videos;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::{Deref, DerefMut};
+use std::sync::Arc;
+
+use protocol::id::{BlobHash, UploadId, VideoId};
+use protocol::time::Timestamp;
+use protocol::upload::FileKey;
+
+use crate::library::video::Video;
+
+pub(super) use clips::ClipIndex;
+pub(super) use facet::Facet;
+pub(super) use generations::GenerationIndex;
+pub(super) use in_place::PlaceIndex;
+pub(super) use jobs::JobIndex;
+pub(super) use markers::MarkerIndex;
+pub(super) use names::{Key, Sort};
+pub(super) use texts::{TextIndex, TextSource};
+pub(super) use videos::{Unsorted, VideoIndex, folded};
+
+/// All indexes of the catalogue.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct Index {
+    pub(super) videos: VideoIndex,
+    pub(super) jobs: JobIndex,
+    pub(super) generations: GenerationIndex,
+    pub(super) clips: ClipIndex,
+    /// Open uploads by file key.
+    pub(super) uploads_by_key: BTreeMap<FileKey, UploadId>,
+    pub(super) markers: MarkerIndex,
+    /// Originals that stay on a studio's storage.
+    pub(super) places: PlaceIndex,
+    pub(super) texts: TextIndex,
+    /// Requests with an idempotency key, oldest first.
+    pub(super) asked: BTreeSet<(Timestamp, BlobHash)>,
+    /// Videos in the trash by their original.
+    pub(super) trash_by_hash: BTreeMap<BlobHash, BTreeSet<VideoId>>,
+}
+
+/// The indexes of one catalogue, which a copy of the records need not copy too: whole copies share
+/// them until one of the two changes.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct SharedIndex(Arc<Index>);
+
+impl Deref for SharedIndex {
+    type Target = Index;
+
+    fn deref(&self) -> &Index {
+        &self.0
+    }
+}
+
+impl DerefMut for SharedIndex {
+    fn deref_mut(&mut self) -> &mut Index {
+        Arc::make_mut(&mut self.0)
+    }
+}
+
+impl Index {
+    pub(super) fn link_trash(&mut self, video: &Video) {
+        if let Some(blob) = video.blob {
+            link(&mut self.trash_by_hash, blob, video.id);
+        }
+    }
+
+    pub(super) fn unlink_trash(&mut self, video: &Video) {
+        if let Some(blob) = video.blob {
+            unlink(&mut self.trash_by_hash, &blob, &video.id);
+        }
+    }
+}
+
+/// Adds `value` to the set under `key`.
+fn link<K: Ord, V: Ord>(map: &mut BTreeMap<K, BTreeSet<V>>, key: K, value: V) {
+    map.entry(key).or_default().insert(value);
+}
+
+/// Removes `value` from the set under `key`, and an empty set too: a rebuilt index has no empty
+/// sets, and the two must compare equal.
+fn unlink<K: Ord, V: Ord>(map: &mut BTreeMap<K, BTreeSet<V>>, key: &K, value: &V) {
+    if let Some(set) = map.get_mut(key) {
+        set.remove(value);
+        if set.is_empty() {
+            map.remove(key);
+        }
+    }
+}

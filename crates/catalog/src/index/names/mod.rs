@@ -1,0 +1,741 @@
+//! Pure: search index for substrings of file names and for other list filters.
+//!
+//! Each video has a slot, a small number that is reused after the video is deleted. Sets of slots
+//! are compressed bitmaps.
+//! There is one set per *place*: a pair of adjacent bytes and its offset in the name.
+//! A text occurs at some offset of a name exactly when byte pairs that cover the text occur at the
+//! matching places, so set intersections answer a search without reading names, and the size of the
+//! result is the total count. The cost grows with the number of different offsets at which the text
+//! occurs: it is lowest for names that follow one pattern, and highest for a common text anywhere
+//! in names of many lengths.
+//!
+//! A result with few matches is sorted. A larger one is found by scanning all videos in the
+//! requested order, four bytes each, starting at the cursor: with many matches the scan is short,
+//! and it is bounded even if they are all at the far end.
+//!
+//! Each [`Facet`] has another set of slots.
+//!
+//! Memory for a video: 56 bytes for its name and order, at most 2 bytes for each byte of the name
+//! (one bit where more than every sixteenth video has the pair at that offset), and a share of the
+//! bitmap headers, which is small unless names have nothing in common. Measured: 79 bytes for a
+//! name of 23 bytes. Slots leave no gaps, so no compaction is needed.
+
+mod bulk;
+mod order;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use protocol::id::VideoId;
+use protocol::name::without_accents;
+use protocol::time::Timestamp;
+use roaring::RoaringBitmap;
+
+use super::facet::Facet;
+use crate::library::video::Status;
+use order::Order;
+
+/// Position of a video in [`NameIndex::named`] and in every bitmap.
+type Slot = u32;
+
+/// Results of up to this size are sorted rather than found by a scan.
+const FEW: u64 = if cfg!(test) { 3 } else { 1024 };
+/// Steps of a scan before the bitmap is unpacked, which costs as much as a few thousand lookups in
+/// the compressed one.
+const LOOKUPS_MAX: usize = if cfg!(test) { 5 } else { 8192 };
+
+/// Index of names and facets.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct NameIndex {
+    /// By slot; `None` for a free slot.
+    named: Vec<Option<Named>>,
+    free: Vec<Slot>,
+    by_created: Order,
+    by_name: Order,
+    by_length: Order,
+    all: RoaringBitmap,
+    by_status: BTreeMap<Status, RoaringBitmap>,
+    by_byte: BTreeMap<u8, RoaringBitmap>,
+    /// Slots by [`place`].
+    by_place: BTreeMap<u64, RoaringBitmap>,
+    by_facet: BTreeMap<Facet, RoaringBitmap>,
+    /// Videos that have a newer version.
+    replaced: RoaringBitmap,
+}
+
+/// The indexed fields of a video.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Named {
+    pub(crate) created_at: Timestamp,
+    /// Folded.
+    pub(crate) name: Arc<str>,
+    pub(crate) id: VideoId,
+    /// Duration; zero until it is known.
+    pub(crate) length_ms: u32,
+}
+
+impl Named {
+    fn key(&self, sort: Sort) -> Key<'_> {
+        match sort {
+            Sort::Created => Key::Created(self.created_at, self.id),
+            Sort::Length => Key::Length(self.length_ms, self.id),
+            Sort::Name => Key::Name(&self.name, self.id),
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Sort {
+    Created,
+    Length,
+    Name,
+}
+
+/// Sort key of a video; keys of different orders are never compared.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Key<'a> {
+    Created(Timestamp, VideoId),
+    Length(u32, VideoId),
+    Name(&'a str, VideoId),
+}
+
+impl Sort {
+    const ALL: [Self; 3] = [Self::Created, Self::Length, Self::Name];
+}
+
+impl NameIndex {
+    pub(crate) fn insert(&mut self, named: Named, status: Status, facets: &[Facet]) {
+        let slot = self.add(status, facets);
+        let text = without_accents(&named.name);
+        let mut bytes: Vec<u8> = text.bytes().collect();
+        bytes.sort_unstable();
+        bytes.dedup();
+        for byte in bytes {
+            link(&mut self.by_byte, byte, slot);
+        }
+        for place in places(&text) {
+            link(&mut self.by_place, place, slot);
+        }
+        for sort in Sort::ALL {
+            let (order, all) = self.order_mut(sort);
+            let key = named.key(sort);
+            order.insert(slot, |other| is_before(all, other, sort, key));
+        }
+        self.named[index(slot)] = Some(named);
+    }
+
+    /// Adds a video without its place in the orders and the bytes of its name, for [`Self::sort`].
+    pub(crate) fn append(&mut self, named: Named, status: Status, facets: &[Facet]) {
+        let slot = self.add(status, facets);
+        self.named[index(slot)] = Some(named);
+    }
+
+    /// Sorts all videos and indexes their names, which is much faster than one after another.
+    pub(crate) fn sort(&mut self) {
+        let orders = [Sort::Created, Sort::Name, Sort::Length];
+        [self.by_created, self.by_name, self.by_length] =
+            orders.map(|sort| bulk::order(&self.named, sort));
+        self.by_byte = bulk::by_byte(&self.named);
+        self.by_place = bulk::by_place(&self.named);
+    }
+
+    /// Adds a video without its name.
+    fn add(&mut self, status: Status, facets: &[Facet]) -> Slot {
+        let slot = self.free.pop().unwrap_or_else(|| {
+            self.named.push(None);
+            Slot::try_from(self.named.len() - 1).expect("memory ends before four thousand million")
+        });
+        self.all.insert(slot);
+        link(&mut self.by_status, status, slot);
+        for facet in facets {
+            link(&mut self.by_facet, facet.clone(), slot);
+        }
+        slot
+    }
+
+    pub(crate) fn remove(&mut self, named: &Named, status: Status, facets: &[Facet]) {
+        let Some(slot) = self.slot(named) else {
+            return;
+        };
+        for sort in Sort::ALL {
+            let (order, all) = self.order_mut(sort);
+            let key = named.key(sort);
+            order.remove(slot, |other| is_before(all, other, sort, key));
+        }
+        let text = without_accents(&named.name);
+        for place in places(&text) {
+            unlink(&mut self.by_place, &place, slot);
+        }
+        for byte in text.bytes() {
+            unlink(&mut self.by_byte, &byte, slot);
+        }
+        for facet in facets {
+            unlink(&mut self.by_facet, facet, slot);
+        }
+        unlink(&mut self.by_status, &status, slot);
+        self.all.remove(slot);
+        self.replaced.remove(slot);
+        self.named[index(slot)] = None;
+        self.free.push(slot);
+    }
+
+    pub(crate) fn move_to(&mut self, named: &Named, old: Status, new: Status) {
+        if let Some(slot) = self.slot(named) {
+            unlink(&mut self.by_status, &old, slot);
+            link(&mut self.by_status, new, slot);
+        }
+    }
+
+    /// Updates the facets of a video.
+    pub(crate) fn update_facets(&mut self, named: &Named, old: &[Facet], new: &[Facet]) {
+        if old == new {
+            return;
+        }
+        if let Some(slot) = self.slot(named) {
+            for facet in old {
+                unlink(&mut self.by_facet, facet, slot);
+            }
+            for facet in new {
+                link(&mut self.by_facet, facet.clone(), slot);
+            }
+        }
+    }
+
+    /// Notes whether the video that was created at this time has a newer version.
+    pub(crate) fn set_replaced(&mut self, created_at: Timestamp, id: VideoId, is_replaced: bool) {
+        let found = self.slot_at(Key::Created(created_at, id));
+        let slot = found.and_then(|(slot, named)| (named.id == id).then_some(slot));
+        match slot {
+            Some(slot) if is_replaced => self.replaced.insert(slot),
+            Some(slot) => self.replaced.remove(slot),
+            None => false,
+        };
+    }
+
+    /// The videos that have a newer version.
+    pub(crate) fn replaced(&self) -> &RoaringBitmap {
+        &self.replaced
+    }
+
+    /// The videos with `facet`.
+    pub(crate) fn with(&self, facet: &Facet) -> Option<&RoaringBitmap> {
+        self.by_facet.get(facet)
+    }
+
+    /// All videos with `facet`.
+    pub(crate) fn ids_with(&self, facet: &Facet) -> Vec<VideoId> {
+        (self.by_facet.get(facet).into_iter().flatten())
+            .filter_map(|slot| self.named[index(slot)].as_ref())
+            .map(|named| named.id)
+            .collect()
+    }
+
+    /// The videos in a set.
+    pub(crate) fn ids_in(&self, set: &RoaringBitmap) -> Vec<VideoId> {
+        let named = set
+            .iter()
+            .filter_map(|slot| self.named[index(slot)].as_ref());
+        named.map(|named| named.id).collect()
+    }
+
+    /// The set of videos that were created at these times.
+    pub(crate) fn set_of(
+        &self,
+        videos: impl Iterator<Item = (Timestamp, VideoId)>,
+    ) -> RoaringBitmap {
+        let slot = |(created_at, id)| {
+            let (slot, named) = self.slot_at(Key::Created(created_at, id))?;
+            (named.id == id).then_some(slot)
+        };
+        videos.filter_map(slot).collect()
+    }
+
+    /// All facets, and the videos with each.
+    pub(crate) fn facets(&self) -> impl Iterator<Item = (&Facet, &RoaringBitmap)> {
+        self.by_facet.iter()
+    }
+
+    /// The videos created at or after `from` and before `to`.
+    pub(crate) fn created_between(
+        &self,
+        from: Option<Timestamp>,
+        to: Option<Timestamp>,
+    ) -> RoaringBitmap {
+        let made = |slot: Slot| {
+            self.named[index(slot)]
+                .as_ref()
+                .map(|named| named.created_at)
+        };
+        let before = |slot| from.is_some_and(|from| made(slot).is_some_and(|at| at < from));
+        (self.by_created.forward_from(before))
+            .take_while(|slot| to.is_none_or(|to| made(*slot).is_some_and(|at| at < to)))
+            .collect()
+    }
+
+    /// Number of videos with `status`.
+    pub(crate) fn count(&self, status: Status) -> u64 {
+        self.by_status.get(&status).map_or(0, RoaringBitmap::len)
+    }
+
+    /// The videos with `status`, or all.
+    pub(crate) fn with_status(&self, status: Option<Status>) -> RoaringBitmap {
+        match status {
+            Some(status) => self.by_status.get(&status).cloned().unwrap_or_default(),
+            None => self.all.clone(),
+        }
+    }
+
+    /// The videos whose name contains `text`, which is folded and has no accents; all of them if it is
+    /// empty.
+    pub(crate) fn find(&self, text: &str) -> RoaringBitmap {
+        match text.as_bytes() {
+            [] => self.with_status(None),
+            [byte] => self.by_byte.get(byte).cloned().unwrap_or_default(),
+            [first, second, ..] => self.find_pairs([*first, *second], text.as_bytes()),
+        }
+    }
+
+    /// The first `most` of `found` in the order of `sort`, starting after `after`.
+    pub(crate) fn first_of(
+        &self,
+        found: &RoaringBitmap,
+        sort: Sort,
+        is_descending: bool,
+        after: Option<Key<'_>>,
+        most: usize,
+    ) -> Vec<&Named> {
+        if found.len() <= FEW {
+            let mut few: Vec<_> = (found.iter())
+                .filter_map(|slot| self.named[index(slot)].as_ref())
+                .filter(|named| match after {
+                    None => true,
+                    Some(after) if is_descending => named.key(sort) < after,
+                    Some(after) => named.key(sort) > after,
+                })
+                .collect();
+            let compare = |a: &&Named, b: &&Named| {
+                let order = a.key(sort).cmp(&b.key(sort));
+                if is_descending {
+                    order.reverse()
+                } else {
+                    order
+                }
+            };
+            // Only one page is wanted, so only that is sorted.
+            if most < few.len() {
+                few.select_nth_unstable_by(most, compare);
+                few.truncate(most);
+            }
+            few.sort_unstable_by(compare);
+            return few;
+        }
+
+        let order = match sort {
+            Sort::Created => &self.by_created,
+            Sort::Length => &self.by_length,
+            Sort::Name => &self.by_name,
+        };
+        let slots = if is_descending {
+            let walk = order.backward_from(|slot| {
+                after.is_none_or(|after| is_before(&self.named, slot, sort, after))
+            });
+            first_in(walk, found, most)
+        } else {
+            let walk = order.forward_from(|slot| {
+                let named = self.named[index(slot)].as_ref();
+                after.is_some_and(|after| named.is_some_and(|named| named.key(sort) <= after))
+            });
+            first_in(walk, found, most)
+        };
+        (slots.into_iter())
+            .filter_map(|slot| self.named[index(slot)].as_ref())
+            .collect()
+    }
+
+    /// Finds names that contain `text`, which begins with the pair `first`.
+    fn find_pairs(&self, first: [u8; 2], text: &[u8]) -> RoaringBitmap {
+        // Every second pair, plus the last one for an odd length, covers the whole text.
+        let last = text.len() - 2;
+        let rest: Vec<(u64, [u8; 2])> = (0_u64..)
+            .zip(text.windows(2))
+            .enumerate()
+            .filter(|(at, _)| *at > 0 && (at % 2 == 0 || *at == last))
+            .map(|(_, (at, pair))| (at, [pair[0], pair[1]]))
+            .collect();
+        let mut found = RoaringBitmap::new();
+        let mut sets = Vec::with_capacity(1 + rest.len());
+        for (here, set) in (self.by_place).range(place(first, 0)..=place(first, AT_MAX)) {
+            sets.clear();
+            sets.push(set);
+            sets.extend((rest.iter()).map_while(|(at, pair)| {
+                let there = place(*pair, (here & AT_MAX) + at);
+                self.by_place.get(&there)
+            }));
+            if sets.len() <= rest.len() {
+                // No name has this pair at this offset.
+                continue;
+            }
+            // Smallest sets first, to shrink the intersection early.
+            sets.sort_unstable_by_key(|set| set.len());
+            match &sets[..] {
+                [a, b, others @ ..] => {
+                    let mut common = *a & *b;
+                    for other in others {
+                        if common.is_empty() {
+                            break;
+                        }
+                        common &= *other;
+                    }
+                    found |= common;
+                }
+                _ => found |= set,
+            }
+        }
+        found
+    }
+
+    fn slot(&self, named: &Named) -> Option<Slot> {
+        let (slot, found) = self.slot_at(named.key(Sort::Created))?;
+        (found == named).then_some(slot)
+    }
+
+    /// The first slot at or after `key` in the order of creation.
+    fn slot_at(&self, key: Key<'_>) -> Option<(Slot, &Named)> {
+        let mut walk = (self.by_created)
+            .forward_from(|other| is_before(&self.named, other, Sort::Created, key));
+        let slot = walk.next()?;
+        Some((slot, self.named[index(slot)].as_ref()?))
+    }
+
+    fn order_mut(&mut self, sort: Sort) -> (&mut Order, &[Option<Named>]) {
+        let order = match sort {
+            Sort::Created => &mut self.by_created,
+            Sort::Length => &mut self.by_length,
+            Sort::Name => &mut self.by_name,
+        };
+        (order, &self.named)
+    }
+
+    /// The content that decides search results. Slots depend on the history of the index, so they
+    /// are replaced by the rank in creation order.
+    fn content(&self) -> impl Iterator<Item = Content<'_>> {
+        let mut ranks = vec![Slot::MAX; self.named.len()];
+        for (rank, slot) in (0..).zip(self.by_created.forward_from(|_| false)) {
+            ranks[index(slot)] = rank;
+        }
+        let named = (self.by_created.forward_from(|_| false))
+            .map(|slot| Content::Named(self.named[index(slot)].as_ref()));
+        let orders = [&self.by_name, &self.by_length].map(|order| {
+            let order = order.forward_from(|_| false);
+            Content::Order(order.map(|slot| ranks[index(slot)]).collect())
+        });
+        let ranked = move |set: &RoaringBitmap| {
+            let mut ranked: Vec<_> = set.iter().map(|slot| ranks[index(slot)]).collect();
+            ranked.sort_unstable();
+            ranked
+        };
+        let statuses = (self.by_status.iter()).map(|(key, set)| (*key as u64, set));
+        let bytes = (self.by_byte.iter()).map(|(key, set)| (u64::from(*key), set));
+        let places = (self.by_place.iter()).map(|(key, set)| (*key, set));
+        named
+            .chain(orders)
+            .chain(
+                (statuses.chain(bytes).chain(places))
+                    .map(|(key, set)| Content::Set(key, ranked(set)))
+                    .collect::<Vec<_>>(),
+            )
+            .chain(
+                (self.by_facet.iter())
+                    .map(|(facet, set)| Content::Facet(facet, ranked(set)))
+                    .collect::<Vec<_>>(),
+            )
+            .chain([Content::Replaced(ranked(&self.replaced))])
+    }
+}
+
+#[derive(PartialEq, Eq)]
+enum Content<'a> {
+    Named(Option<&'a Named>),
+    Order(Vec<Slot>),
+    Set(u64, Vec<Slot>),
+    Facet(&'a Facet, Vec<Slot>),
+    Replaced(Vec<Slot>),
+}
+
+/// Compares videos and their facets, ignoring slot numbers, which differ in a rebuilt index.
+impl PartialEq for NameIndex {
+    fn eq(&self, other: &Self) -> bool {
+        self.content().eq(other.content())
+    }
+}
+
+impl Eq for NameIndex {}
+
+/// Largest offset of a pair.
+const AT_MAX: u64 = u32::MAX as u64;
+
+/// Encodes a pair and its offset, pair first, so that all places of a pair are adjacent.
+fn place(pair: [u8; 2], at: u64) -> u64 {
+    u64::from(u16::from_be_bytes(pair)) << 32 | at.min(AT_MAX)
+}
+
+fn places(name: &str) -> impl Iterator<Item = u64> {
+    (0..)
+        .zip(name.as_bytes().windows(2))
+        .map(|(at, pair)| place([pair[0], pair[1]], at))
+}
+
+fn is_before(named: &[Option<Named>], slot: Slot, sort: Sort, key: Key<'_>) -> bool {
+    (named[index(slot)].as_ref()).is_some_and(|named| named.key(sort) < key)
+}
+
+fn link<K: Ord>(map: &mut BTreeMap<K, RoaringBitmap>, key: K, slot: Slot) {
+    map.entry(key).or_default().insert(slot);
+}
+
+/// Also removes an empty set, so that deleted names take no memory.
+fn unlink<K: Ord>(map: &mut BTreeMap<K, RoaringBitmap>, key: &K, slot: Slot) {
+    if let Some(set) = map.get_mut(key) {
+        set.remove(slot);
+        if set.is_empty() {
+            map.remove(key);
+        }
+    }
+}
+
+/// The first `most` slots of `walk` that are in `found`.
+fn first_in(mut walk: impl Iterator<Item = Slot>, found: &RoaringBitmap, most: usize) -> Vec<Slot> {
+    let mut first: Vec<Slot> = (walk.by_ref().take(LOOKUPS_MAX))
+        .filter(|slot| found.contains(*slot))
+        .take(most)
+        .collect();
+    if first.len() < most {
+        let last = found.max().map_or(0, index);
+        let mut words = vec![0_u64; last / 64 + 1];
+        for slot in found {
+            words[index(slot) / 64] |= 1 << (slot % 64);
+        }
+        let is_found = |slot: &Slot| {
+            (words.get(index(*slot) / 64)).is_some_and(|word| word >> (slot % 64) & 1 == 1)
+        };
+        first.extend(walk.filter(is_found).take(most - first.len()));
+    }
+    first
+}
+
+const fn index(slot: Slot) -> usize {
+    slot as usize
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    /// Reference implementation: a linear scan over a list of videos.
+    fn linear_scan(
+        videos: &[(Named, Status)],
+        text: &str,
+        status: Option<Status>,
+        sort: Sort,
+        is_descending: bool,
+    ) -> Vec<Named> {
+        let mut found: Vec<_> = (videos.iter())
+            .filter(|(named, of)| {
+                without_accents(&named.name).contains(&*without_accents(text))
+                    && status.is_none_or(|status| *of == status)
+            })
+            .map(|(named, _)| named.clone())
+            .collect();
+        found.sort_by(|a, b| a.key(sort).cmp(&b.key(sort)));
+        if is_descending {
+            found.reverse();
+        }
+        found
+    }
+
+    /// One to four bytes of a small alphabet, so that names have much in common.
+    fn text(length: std::ops::Range<usize>) -> impl Strategy<Value = String> {
+        let letters = vec!['a', 'b', '.', 'ä', 'ß', '日', '本', '🎬', 'İ'];
+        let letter = proptest::sample::select(letters);
+        proptest::collection::vec(letter, length)
+            .prop_map(|letters| letters.into_iter().collect::<String>().to_lowercase())
+    }
+
+    #[derive(Debug, Clone)]
+    enum Step {
+        Add(String, u8),
+        Remove(usize),
+        Rename(usize, String),
+        Move(usize, u8),
+    }
+
+    fn steps() -> impl Strategy<Value = Vec<Step>> {
+        let step = prop_oneof![
+            4 => (text(1..9), any::<u8>()).prop_map(|(name, twist)| Step::Add(name, twist)),
+            1 => any::<usize>().prop_map(Step::Remove),
+            1 => (any::<usize>(), text(1..9)).prop_map(|(at, name)| Step::Rename(at, name)),
+            1 => (any::<usize>(), any::<u8>()).prop_map(|(at, twist)| Step::Move(at, twist)),
+        ];
+        proptest::collection::vec(step, 0..120)
+    }
+
+    /// Derived from name and duration, so that the index and the reference agree.
+    fn facets(named: &Named) -> Vec<Facet> {
+        let mut facets = vec![Facet::Rate(named.length_ms, 1)];
+        if let Some(letter) = named.name.chars().next() {
+            facets.push(Facet::Tag(letter.to_string().into()));
+        }
+        facets
+    }
+
+    fn status(twist: u8) -> Status {
+        Status::ALL[usize::from(twist) % 3]
+    }
+
+    /// The index and the reference list after `steps`.
+    fn play(steps: Vec<Step>) -> (NameIndex, Vec<(Named, Status)>) {
+        let mut index = NameIndex::default();
+        let mut videos: Vec<(Named, Status)> = Vec::new();
+        for (number, step) in (0_u64..).zip(steps) {
+            let count = videos.len().max(1);
+            match step {
+                Step::Add(name, twist) => {
+                    // Not in id order, and with equal times.
+                    let created_at = Timestamp::from_millis(i64::from(twist / 8));
+                    let named = Named {
+                        created_at,
+                        name: name.into(),
+                        id: VideoId::derived(Timestamp::default(), number, 0),
+                        length_ms: u32::from(twist % 5),
+                    };
+                    index.insert(named.clone(), status(twist), &facets(&named));
+                    videos.push((named, status(twist)));
+                }
+                Step::Remove(at) if !videos.is_empty() => {
+                    let (named, status) = videos.swap_remove(at % count);
+                    index.remove(&named, status, &facets(&named));
+                    // A second removal has no effect.
+                    index.remove(&named, status, &facets(&named));
+                }
+                Step::Rename(at, name) if !videos.is_empty() => {
+                    let (named, status) = &mut videos[at % count];
+                    index.remove(named, *status, &facets(named));
+                    named.name = name.into();
+                    index.insert(named.clone(), *status, &facets(named));
+                }
+                Step::Move(at, twist) if !videos.is_empty() => {
+                    let (named, old) = &mut videos[at % count];
+                    index.move_to(named, *old, status(twist));
+                    *old = status(twist);
+                }
+                Step::Remove(_) | Step::Rename(..) | Step::Move(..) => {}
+            }
+        }
+        (index, videos)
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { cases: 300, failure_persistence: None, ..ProptestConfig::default() })]
+
+        #[test]
+        fn search_matches_a_linear_scan(
+            steps in steps(),
+            text in text(0..5),
+            wanted in proptest::option::of(any::<u8>().prop_map(status)),
+            is_descending in any::<bool>(),
+            sort in proptest::sample::select(&Sort::ALL[..]),
+            most in 1_usize..9,
+        ) {
+            let (index, videos) = play(steps);
+            let expected = linear_scan(&videos, &text, wanted, sort, is_descending);
+            let found = index.find(&without_accents(&text)) & index.with_status(wanted);
+            prop_assert_eq!(found.len(), expected.len() as u64);
+            let all = index.first_of(&found, sort, is_descending, None, usize::MAX);
+            prop_assert_eq!(all, expected.iter().collect::<Vec<_>>());
+            // With every video as the cursor, also those that do not match.
+            for (after, _) in &videos {
+                let after = after.key(sort);
+                let rest: Vec<_> = (expected.iter())
+                    .filter(|named| {
+                        let key = named.key(sort);
+                        if is_descending { key < after } else { key > after }
+                    })
+                    .take(most)
+                    .collect();
+                let page = index.first_of(&found, sort, is_descending, Some(after), most);
+                prop_assert_eq!(page, rest);
+            }
+        }
+
+        #[test]
+        fn filters_match_a_linear_scan(
+            steps in steps(),
+            from in 0_i64..32,
+            to in 0_i64..32,
+        ) {
+            let (index, videos) = play(steps);
+            let range = (Timestamp::from_millis(from), Timestamp::from_millis(to));
+            let made = index.created_between(Some(range.0), Some(range.1));
+            let count = (videos.iter())
+                .filter(|(named, _)| named.created_at >= range.0 && named.created_at < range.1)
+                .count();
+            prop_assert_eq!(made.len(), count as u64);
+            let mut plain: BTreeMap<Facet, u64> = BTreeMap::new();
+            for facet in videos.iter().flat_map(|(named, _)| facets(named)) {
+                *plain.entry(facet).or_default() += 1;
+            }
+            let found: BTreeMap<Facet, u64> =
+                index.facets().map(|(facet, set)| (facet.clone(), set.len())).collect();
+            prop_assert_eq!(found, plain);
+        }
+
+        #[test]
+        fn an_index_equals_its_rebuilt_copy_only(steps in steps(), at in any::<usize>()) {
+            let (index, mut videos) = play(steps);
+            let build = |videos: &[(Named, Status)]| {
+                let mut built = NameIndex::default();
+                for (named, status) in videos {
+                    built.insert(named.clone(), *status, &facets(named));
+                }
+                built
+            };
+            prop_assert!(build(&videos) == index);
+            let mut sorted = NameIndex::default();
+            for (named, status) in &videos {
+                sorted.append(named.clone(), *status, &facets(named));
+            }
+            sorted.sort();
+            prop_assert!(sorted == index);
+            if !videos.is_empty() {
+                let at = at % videos.len();
+                let (named, _) = &mut videos[at];
+                named.name = format!("{}x", named.name).into();
+                prop_assert!(build(&videos) != index);
+            }
+        }
+    }
+
+    #[test]
+    fn removed_videos_leave_no_entries() {
+        let mut index = NameIndex::default();
+        let named = |number| Named {
+            created_at: Timestamp::default(),
+            name: format!("take {number}").into(),
+            id: VideoId::derived(Timestamp::default(), number, 0),
+            length_ms: 40,
+        };
+        for number in 0..100 {
+            index.insert(named(number), Status::Ready, &facets(&named(number)));
+        }
+        for number in 0..100 {
+            index.remove(&named(number), Status::Ready, &facets(&named(number)));
+        }
+        assert!(index == NameIndex::default());
+        assert!(index.by_place.is_empty() && index.by_byte.is_empty());
+        assert!(index.by_facet.is_empty());
+        index.insert(named(7), Status::Ready, &[]);
+        assert_eq!(index.named.len(), 100, "a slot is used again");
+    }
+}

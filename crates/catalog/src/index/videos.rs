@@ -1,0 +1,213 @@
+//! Pure: index of videos by name, original, upload, card and tag.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
+use protocol::media::probe::Probe;
+
+use super::facet::facets;
+use super::names::{NameIndex, Named};
+use super::tags::TagIndex;
+use crate::library::video::Video;
+use crate::upload::card::Slot;
+
+/// Videos by name, original hash, size, upload, card and tag.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct VideoIndex {
+    /// The videos that refer to a blob.
+    pub(crate) by_hash: BTreeSet<(BlobHash, VideoId)>,
+    /// Originals by size: a client only hashes a file if an original of the same size exists.
+    pub(crate) by_size: BTreeSet<(u64, VideoId)>,
+    /// Size of the originals in each project.
+    pub(crate) bytes: BTreeMap<ProjectId, u64>,
+    /// Includes completed uploads, whose records are deleted.
+    pub(crate) by_upload: BTreeMap<UploadId, VideoId>,
+    /// Files of cards, grouped by card and sorted by path.
+    pub(crate) by_slot: BTreeMap<Slot, VideoId>,
+    /// Files with only sound.
+    pub(crate) recordings: BTreeSet<VideoId>,
+    pub(crate) tags: TagIndex,
+    /// Lists and substring search.
+    pub(crate) by_text: NameIndex,
+}
+
+/// What is still to be sorted of videos that are loaded together.
+#[derive(Debug, Default)]
+pub(crate) struct Unsorted {
+    by_hash: Vec<(BlobHash, VideoId)>,
+    by_size: Vec<(u64, VideoId)>,
+}
+
+impl VideoIndex {
+    /// Adds a new video, all but what [`Self::sort`] adds at the end.
+    pub(crate) fn load(&mut self, new: &Video, unsorted: &mut Unsorted) {
+        if !new.is_kept {
+            let name = folded(&new.filename);
+            self.by_text
+                .append(named(new, name), new.status, &facets(new));
+        }
+        if let Some(blob) = new.blob {
+            unsorted.by_hash.push((blob, new.id));
+            unsorted.by_size.push((new.size_bytes, new.id));
+        }
+        self.by_upload
+            .extend(new.upload.map(|upload| (upload, new.id)));
+        self.update_card_paths(None, Some(new));
+        self.update_recordings(None, Some(new));
+        self.tags.updated(None, Some(new));
+        self.update_bytes(None, Some(new));
+    }
+
+    /// Completes the index after the first videos were loaded.
+    pub(crate) fn sort(&mut self, unsorted: Unsorted) {
+        self.by_hash = unsorted.by_hash.into_iter().collect();
+        self.by_size = unsorted.by_size.into_iter().collect();
+        self.by_text.sort();
+    }
+
+    /// The videos that refer to `blob`.
+    pub(crate) fn with_hash(&self, blob: BlobHash) -> impl Iterator<Item = VideoId> {
+        let from = self.by_hash.range((blob, VideoId::LEAST)..);
+        let same = from.take_while(move |(other, _)| *other == blob);
+        same.map(|(_, id)| *id)
+    }
+
+    /// Updates the index when `old` is replaced by `new`.
+    pub(crate) fn updated(&mut self, old: Option<&Video>, new: Option<&Video>) {
+        // Sidecar files of cards appear in no list of videos.
+        let is_listed = |video: &&Video| !video.is_kept;
+        self.update_listings(old.filter(is_listed), new.filter(is_listed));
+        self.update_card_paths(old, new);
+        self.update_references(old, new);
+        self.update_recordings(old, new);
+        self.tags.updated(old, new);
+        self.update_bytes(old, new);
+    }
+
+    fn update_bytes(&mut self, old: Option<&Video>, new: Option<&Video>) {
+        // Files on a studio's own storage use no space of the cluster.
+        let share = |video: &Video| {
+            let is_stored = video.in_place.is_none();
+            is_stored.then_some((*video.project, video.size_bytes))
+        };
+        if old.and_then(share) == new.and_then(share) {
+            return;
+        }
+        if let Some((project, size_bytes)) = new.and_then(share) {
+            let bytes = self.bytes.entry(project).or_default();
+            *bytes = bytes.saturating_add(size_bytes);
+        }
+        if let Some((project, size_bytes)) = old.and_then(share)
+            && let Some(bytes) = self.bytes.get_mut(&project)
+        {
+            *bytes = bytes.saturating_sub(size_bytes);
+            if *bytes == 0 {
+                self.bytes.remove(&project);
+            }
+        }
+    }
+
+    fn update_listings(&mut self, old: Option<&Video>, new: Option<&Video>) {
+        if let (Some(old), Some(new)) = (old, new)
+            && old.filename == new.filename
+            && old.created_at == new.created_at
+            && length_ms(old) == length_ms(new)
+        {
+            // Most changes keep the name; only the status may differ.
+            if old.status != new.status {
+                let named = named(new, folded(&new.filename));
+                self.by_text.move_to(&named, old.status, new.status);
+            }
+            let (before, after) = (facets(old), facets(new));
+            if before != after {
+                let named = named(new, folded(&new.filename));
+                self.by_text.update_facets(&named, &before, &after);
+            }
+        } else {
+            if let Some(old) = old {
+                let named = named(old, folded(&old.filename));
+                self.by_text.remove(&named, old.status, &facets(old));
+            }
+            if let Some(new) = new {
+                let named = named(new, folded(&new.filename));
+                self.by_text.insert(named, new.status, &facets(new));
+            }
+        }
+    }
+
+    fn update_card_paths(&mut self, old: Option<&Video>, new: Option<&Video>) {
+        if old.map(|old| &old.slots) == new.map(|new| &new.slots) {
+            return;
+        }
+        for slot in old.iter().flat_map(|old| &old.slots) {
+            self.by_slot.remove(slot);
+        }
+        for (slot, id) in (new.iter()).flat_map(|new| new.slots.iter().map(|slot| (slot, new.id))) {
+            self.by_slot.insert(slot.clone(), id);
+        }
+    }
+
+    /// Updates the lookups by blob, size and upload.
+    fn update_references(&mut self, old: Option<&Video>, new: Option<&Video>) {
+        let hash = |video: Option<&Video>| video.and_then(|video| Some((video.blob?, video.id)));
+        if hash(old) != hash(new) {
+            if let (Some(pair), Some(old)) = (hash(old), old) {
+                self.by_hash.remove(&pair);
+                self.by_size.remove(&(old.size_bytes, old.id));
+            }
+            if let (Some(pair), Some(new)) = (hash(new), new) {
+                self.by_hash.insert(pair);
+                self.by_size.insert((new.size_bytes, new.id));
+            }
+        }
+
+        let upload =
+            |video: Option<&Video>| video.and_then(|video| Some((video.upload?, video.id)));
+        if upload(old) != upload(new) {
+            if let Some((upload, _)) = upload(old) {
+                self.by_upload.remove(&upload);
+            }
+            if let Some((upload, id)) = upload(new) {
+                self.by_upload.insert(upload, id);
+            }
+        }
+    }
+
+    fn update_recordings(&mut self, old: Option<&Video>, new: Option<&Video>) {
+        let recording = |video: Option<&Video>| {
+            let video = video?;
+            let is_sound = video.probe.as_deref().is_some_and(Probe::is_sound);
+            is_sound.then_some(video.id)
+        };
+        let (old, new) = (recording(old), recording(new));
+        if old != new {
+            if let Some(old) = old {
+                self.recordings.remove(&old);
+            }
+            self.recordings.extend(new);
+        }
+    }
+}
+
+/// A name in the form used for sorting and searching.
+pub(crate) fn folded(name: &str) -> Arc<str> {
+    protocol::name::folded(name).into()
+}
+
+fn named(video: &Video, name: Arc<str>) -> Named {
+    Named {
+        created_at: video.created_at,
+        name,
+        id: video.id,
+        length_ms: length_ms(video),
+    }
+}
+
+/// Duration; zero until it is known.
+fn length_ms(video: &Video) -> u32 {
+    let probe = video.probe.as_deref();
+    probe.map_or(0, |probe| {
+        u32::try_from(probe.video.duration_ns / 1_000_000).unwrap_or(u32::MAX)
+    })
+}

@@ -1,0 +1,493 @@
+//! Pure: the invariants of the catalogue, one function each.
+
+use std::collections::BTreeMap;
+
+use protocol::id::ProjectId;
+use protocol::job::Unit;
+use protocol::media::FrameRange;
+
+use super::Catalog;
+use crate::library::video::Status;
+use crate::render::generation::{Generation, Stage, UnitState};
+use crate::render::job::{Kind, Phase, State};
+
+/// A violated invariant and the record concerned.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Violation {
+    pub rule: &'static str,
+    pub subject: String,
+}
+
+/// Returns all violations. Reads the whole catalogue, so it is meant for tests and repair only.
+pub fn check(catalog: &Catalog) -> Vec<Violation> {
+    let mut found = Found(Vec::new());
+    indexes_match_the_records(catalog, &mut found);
+    uploads_and_videos_agree(catalog, &mut found);
+    videos_are_consistent(catalog, &mut found);
+    generations_are_consistent(catalog, &mut found);
+    clips_are_consistent(catalog, &mut found);
+    proxies_are_consistent(catalog, &mut found);
+    labels_and_markers_are_consistent(catalog, &mut found);
+    cards_are_consistent(catalog, &mut found);
+    jobs_are_consistent(catalog, &mut found);
+    unfinished_videos_have_work(catalog, &mut found);
+    charges_are_consistent(catalog, &mut found);
+    found.0
+}
+
+struct Found(Vec<Violation>);
+
+impl Found {
+    fn require(&mut self, holds: bool, rule: &'static str, subject: impl std::fmt::Display) {
+        if !holds {
+            self.0.push(Violation {
+                rule,
+                subject: subject.to_string(),
+            });
+        }
+    }
+}
+
+fn indexes_match_the_records(catalog: &Catalog, found: &mut Found) {
+    let rebuilt = Catalog::from_records(catalog.records());
+    found.require(
+        rebuilt == *catalog,
+        "a catalogue rebuilt from its records is the same",
+        "catalogue",
+    );
+}
+
+fn charges_are_consistent(catalog: &Catalog, found: &mut Found) {
+    for charge in catalog.charges() {
+        found.require(
+            catalog.video(charge.video).is_some(),
+            "what counts against a token is there",
+            charge.video,
+        );
+    }
+    for token in catalog.api_tokens() {
+        let charges = catalog.charges();
+        let sum: u64 = charges
+            .filter(|charge| charge.token == token.hash)
+            .map(|charge| charge.size_bytes)
+            .sum();
+        found.require(
+            sum == token.used_bytes,
+            "a token uses what its videos add up to",
+            &token.name,
+        );
+    }
+}
+
+fn uploads_and_videos_agree(catalog: &Catalog, found: &mut Found) {
+    for upload in catalog.uploads() {
+        let video = catalog.video(upload.video);
+        found.require(
+            video.is_some_and(|video| video.upload == Some(upload.id) && video.blob.is_none()),
+            "an open upload has a video without an original",
+            upload.id,
+        );
+    }
+    for video in catalog.videos() {
+        let open = video.upload.is_some_and(|id| catalog.upload(id).is_some());
+        found.require(
+            open != video.blob.is_some(),
+            "a video has either an open upload or an original",
+            video.id,
+        );
+    }
+}
+
+fn videos_are_consistent(catalog: &Catalog, found: &mut Found) {
+    for video in catalog.videos() {
+        let id = video.id;
+        found.require(
+            video.status == video.status_now(),
+            "a status follows from the fields",
+            id,
+        );
+        found.require(
+            video.created_at <= catalog.at(),
+            "nothing is newer than the newest entry",
+            id,
+        );
+        found.require(
+            video.copies.is_empty() || video.blob.is_some(),
+            "only an original can be on a node",
+            id,
+        );
+        if let Some(place) = video.in_place.as_deref() {
+            let there = catalog.index.places.find(&place.folder, &place.path);
+            found.require(
+                place.missing.is_some() || there == Some(id),
+                "a file is the original of one video",
+                id,
+            );
+        }
+        for (pointer, stage) in [
+            (video.building, Stage::Building),
+            (video.published, Stage::Published),
+        ] {
+            if let Some(generation) = pointer {
+                let generation = catalog.generation(generation);
+                found.require(
+                    generation.is_some_and(|g| g.video == id && g.stage == stage),
+                    "a video points to generations of its own in the right stage",
+                    id,
+                );
+            }
+        }
+        found.require(
+            (video.building.is_none() && video.published.is_none()) || video.probe.is_some(),
+            "nothing is rendered without a probe",
+            id,
+        );
+    }
+}
+
+fn generations_are_consistent(catalog: &Catalog, found: &mut Found) {
+    for generation in catalog.generations() {
+        let id = generation.id;
+        if generation.is_of_clip() {
+            clip_file_is_consistent(catalog, generation, found);
+            continue;
+        }
+        if generation.is_of_proxy() {
+            proxy_file_is_consistent(catalog, generation, found);
+            continue;
+        }
+        let video = catalog.video(generation.video);
+        let pointed_to = match generation.stage {
+            Stage::Building => video.is_some_and(|video| video.building == Some(id)),
+            Stage::Published => {
+                video.is_some_and(|video| video.published == Some(id)) && generation.is_whole()
+            }
+            Stage::Retired => {
+                video.is_none_or(|video| video.building != Some(id) && video.published != Some(id))
+            }
+        };
+        found.require(pointed_to, "a video points to what is not retired", id);
+        found.require(
+            has_valid_layout(generation),
+            "pieces follow each other in whole segments, and each has its unit",
+            id,
+        );
+        if generation.stage != Stage::Retired {
+            units_and_jobs_agree(catalog, generation, found);
+        }
+    }
+}
+
+fn clip_file_is_consistent(catalog: &Catalog, generation: &Generation, found: &mut Found) {
+    let id = generation.id;
+    let clip = catalog.clip_of_generation(id);
+    let pointed_to = match generation.stage {
+        Stage::Building => clip.is_some_and(|clip| clip.rendering == Some(id)),
+        Stage::Published => {
+            clip.is_some_and(|clip| clip.rendered == Some(id)) && generation.is_whole()
+        }
+        Stage::Retired => clip.is_none(),
+    };
+    found.require(pointed_to, "a subclip points to what is not retired", id);
+    let wanted = clip.map(|clip| clip.frames);
+    found.require(
+        generation.units.len() == 1
+            && generation.pieces.len() == 1
+            && wanted.is_none_or(|frames| generation.pieces[0] == frames),
+        "the file of a subclip is one unit with the subclip's frames",
+        id,
+    );
+    if generation.stage != Stage::Retired {
+        units_and_jobs_agree(catalog, generation, found);
+    }
+}
+
+fn clips_are_consistent(catalog: &Catalog, found: &mut Found) {
+    for clip in catalog.clips() {
+        let video = catalog.video(clip.video);
+        let probe = video.and_then(|video| video.probe.as_deref());
+        found.require(
+            probe.is_some_and(|probe| clip.frames.is_within(probe.video.frames)),
+            "a subclip has frames that its video has",
+            clip.id,
+        );
+        found.require(
+            clip.created_at <= catalog.at(),
+            "nothing is newer than the newest entry",
+            clip.id,
+        );
+        let generations = [clip.rendering, clip.rendered];
+        for generation in generations.into_iter().flatten() {
+            let generation = catalog.generation(generation);
+            found.require(
+                generation.is_some_and(|g| g.is_of_clip() && g.video == clip.video),
+                "a subclip points to a file of its own",
+                clip.id,
+            );
+        }
+        let pending = clip.rendering.and_then(|id| catalog.generation(id));
+        let pending = pending.is_some_and(|generation| {
+            (generation.units.values()).any(|state| *state == UnitState::Pending)
+        });
+        let job = (clip.rendering).and_then(|id| catalog.job_of_clip(clip.video, id));
+        let busy =
+            job.is_some_and(|job| matches!(job.state, State::Waiting | State::Running { .. }));
+        found.require(
+            busy == (pending && clip.failure.is_none()),
+            "a subclip that is to become a file has work, and a failed one has none",
+            clip.id,
+        );
+    }
+}
+
+fn proxy_file_is_consistent(catalog: &Catalog, generation: &Generation, found: &mut Found) {
+    let id = generation.id;
+    let proxy = catalog.proxy_of_generation(id);
+    let pointed_to = match generation.stage {
+        Stage::Building => proxy.is_some_and(|proxy| proxy.rendering == Some(id)),
+        Stage::Published => {
+            proxy.is_some_and(|proxy| proxy.rendered == Some(id)) && generation.is_whole()
+        }
+        Stage::Retired => proxy.is_none(),
+    };
+    found.require(
+        pointed_to,
+        "an edit proxy points to what is not retired",
+        id,
+    );
+    found.require(
+        generation.units.len() == 1 && generation.pieces.len() == 1,
+        "the file of an edit proxy is one unit",
+        id,
+    );
+    if generation.stage != Stage::Retired {
+        units_and_jobs_agree(catalog, generation, found);
+    }
+}
+
+fn proxies_are_consistent(catalog: &Catalog, found: &mut Found) {
+    for proxy in catalog.proxies() {
+        let video = catalog.video(proxy.video);
+        found.require(
+            video.is_some_and(|video| video.probe.is_some()),
+            "an edit proxy has a video that was looked into",
+            proxy.id,
+        );
+        found.require(
+            proxy.rendering.is_some() || proxy.rendered.is_some(),
+            "an edit proxy has a file or is to have one",
+            proxy.id,
+        );
+        let pending = proxy.rendering.and_then(|id| catalog.generation(id));
+        let pending = pending.is_some_and(|generation| {
+            (generation.units.values()).any(|state| *state == UnitState::Pending)
+        });
+        let job = (proxy.rendering).and_then(|id| catalog.job_of_proxy(proxy.video, id));
+        let busy =
+            job.is_some_and(|job| matches!(job.state, State::Waiting | State::Running { .. }));
+        found.require(
+            busy == (pending && proxy.failure.is_none()),
+            "an edit proxy that is to become a file has work, and a failed one has none",
+            proxy.id,
+        );
+    }
+}
+
+fn labels_and_markers_are_consistent(catalog: &Catalog, found: &mut Found) {
+    // Projects do not learn from each other how a tag is written.
+    let mut spellings: BTreeMap<(ProjectId, String), &str> = BTreeMap::new();
+    for video in catalog.videos() {
+        found.require(
+            (video.labels.bins.iter()).all(|bin| catalog.bin(*bin).is_some()),
+            "a video is in bins that are there",
+            video.id,
+        );
+        for tag in &video.labels.tags {
+            let spelling = spellings.entry((*video.project, tag.to_lowercase()));
+            let spelling = spelling.or_insert(tag);
+            found.require(spelling == tag, "a tag has one spelling", tag);
+        }
+    }
+    for marker in catalog.markers() {
+        let video = catalog.video(marker.video);
+        let probe = video.and_then(|video| video.probe.as_deref());
+        found.require(
+            probe.is_some_and(|probe| marker.frames.is_within(probe.video.frames)),
+            "a marker is on pictures that its video has",
+            marker.id,
+        );
+    }
+    for comment in catalog.comments() {
+        found.require(
+            (catalog.marker(comment.marker)).is_some_and(|marker| marker.video == comment.video),
+            "a comment is under a marker of its video",
+            comment.id,
+        );
+    }
+}
+
+fn cards_are_consistent(catalog: &Catalog, found: &mut Found) {
+    for video in catalog.videos() {
+        found.require(
+            (video.slots.iter()).all(|slot| catalog.card(slot.card).is_some()),
+            "a file is on cards that are there",
+            video.id,
+        );
+        found.require(
+            !video.is_kept || (video.probe.is_none() && !video.slots.is_empty()),
+            "what is kept is kept for a card, and is no video",
+            video.id,
+        );
+    }
+    for card in catalog.cards() {
+        let mut files = catalog.files_of_card(card.id);
+        found.require(
+            !card.empty.is_empty() || files.next().is_some(),
+            "a card has a file",
+            card.id,
+        );
+    }
+}
+
+fn has_valid_layout(generation: &Generation) -> bool {
+    let segment = u64::from(generation.segment_frames);
+    let whole_gops = generation.gop_frames > 0
+        && generation
+            .segment_frames
+            .is_multiple_of(generation.gop_frames);
+    let starts_at_zero = generation.pieces.first().is_some_and(|p| p.start == 0);
+    let gap_free = |ranges: &[FrameRange]| ranges.windows(2).all(|p| p[0].end == p[1].start);
+    // Audio and video must cover the same frames.
+    let ends = |ranges: &[FrameRange]| Some((ranges.first()?.start, ranges.last()?.end));
+    let audio_covers_video = generation.sound.is_empty()
+        || gap_free(&generation.sound) && ends(&generation.sound) == ends(&generation.pieces);
+    let begins = |frame: u64| {
+        if generation.keeps_top() {
+            generation.cuts.binary_search(&frame).is_ok()
+        } else {
+            // The first GOP may be a segment by itself.
+            let opening = frame == u64::from(generation.gop_frames);
+            segment > 0 && (frame.is_multiple_of(segment) || opening)
+        }
+    };
+    let on_segments = (generation.pieces.iter().chain(&generation.sound))
+        .all(|piece| begins(piece.start) && !piece.is_empty());
+    let even = (generation.renditions.iter()).all(|rendition| {
+        let size = rendition.resolution;
+        size.width >= 2 && size.height >= 2 && size == size.even()
+    });
+    let pieces = (generation.units.keys()).filter(|unit| matches!(unit, Unit::Piece(_)));
+    let sound = (generation.units.keys()).filter(|unit| matches!(unit, Unit::Audio(_)));
+    whole_gops
+        && starts_at_zero
+        && gap_free(&generation.pieces)
+        && audio_covers_video
+        && on_segments
+        && even
+        && !generation.renditions.is_empty()
+        && pieces.count() == generation.pieces.len()
+        && generation.units.contains_key(&Unit::Stills)
+        && sound.count() == generation.sound.len()
+        && generation.units.contains_key(&Unit::Subtitles) == generation.has_subtitles
+}
+
+fn units_and_jobs_agree(catalog: &Catalog, generation: &Generation, found: &mut Found) {
+    let mut jobs = BTreeMap::new();
+    for job in catalog.jobs_of_video(generation.video) {
+        if let Kind::Unit {
+            generation: of,
+            unit,
+        } = job.kind
+            && of == generation.id
+        {
+            found.require(
+                jobs.insert(unit, job).is_none(),
+                "a unit has one job",
+                job.id,
+            );
+        }
+    }
+    for (unit, state) in &generation.units {
+        let subject = || format!("{unit} of {}", generation.id);
+        let Some(job) = jobs.remove(unit) else {
+            // Jobs of published files are forgotten in the end.
+            let is_over = generation.stage == Stage::Published;
+            found.require(is_over, "a unit has one job", subject());
+            continue;
+        };
+        let agrees = match state {
+            UnitState::Pending => job.state != State::Done,
+            UnitState::Rendered { node, epoch, .. } => {
+                job.state == State::Done && job.epoch == *epoch && job.last_node == Some(*node)
+            }
+            UnitState::Published { .. } => job.state == State::Done,
+        };
+        found.require(agrees, "a unit is where its job is", subject());
+    }
+    found.require(jobs.is_empty(), "a job makes a unit", generation.id);
+}
+
+fn jobs_are_consistent(catalog: &Catalog, found: &mut Found) {
+    for job in catalog.jobs() {
+        let video = catalog.video(job.video);
+        found.require(video.is_some(), "a job has a video", job.id);
+        if let Kind::Unit { generation, .. } = job.kind {
+            found.require(
+                (catalog.generation(generation)).is_some_and(|g| g.stage != Stage::Retired),
+                "a job works for a generation that is wanted",
+                job.id,
+            );
+        }
+        if let State::Running { node, .. } = job.state {
+            found.require(
+                catalog.node(node).is_some() && job.epoch > 0 && job.last_node == Some(node),
+                "a running job has an epoch and a known node",
+                job.id,
+            );
+        }
+        let ended = matches!(
+            job.state.phase(),
+            Phase::Done | Phase::Failed | Phase::Cancelled
+        );
+        found.require(
+            ended == job.finished_at.is_some(),
+            "a job has an end exactly when it ended",
+            job.id,
+        );
+    }
+}
+
+/// Every unfinished video has a job that is pending or a result to publish; none is stuck.
+fn unfinished_videos_have_work(catalog: &Catalog, found: &mut Found) {
+    for video in catalog.videos() {
+        let alone = |kind| {
+            matches!(
+                kind,
+                Kind::Unit {
+                    unit: Unit::Clip | Unit::Proxy,
+                    ..
+                }
+            )
+        };
+        let mut jobs = (catalog.jobs_of_video(video.id)).filter(|job| !alone(job.kind));
+        let busy = jobs.any(|job| matches!(job.state, State::Waiting | State::Running { .. }));
+        let holds = match video.status {
+            Status::Uploading | Status::Failed | Status::Kept => !busy,
+            // Files in place are analysed a few at a time.
+            Status::Probing => busy || video.in_place.is_some(),
+            Status::Rendering => {
+                let pending = video.building.and_then(|id| catalog.generation(id));
+                let pending = pending.is_some_and(|generation| {
+                    (generation.units.values()).any(|state| *state == UnitState::Pending)
+                });
+                busy == pending
+            }
+            Status::Ready => true,
+        };
+        found.require(
+            holds,
+            "a video on its way has work, and a failed one has none",
+            video.id,
+        );
+    }
+}

@@ -1,0 +1,298 @@
+//! Pure: the replicated catalogue and its scheduler.
+//!
+//! Texts that `apply` puts into records and replies are state: with another wording, nodes of two
+//! versions would hold different catalogues.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::float_arithmetic,
+    clippy::iter_over_hash_type
+)]
+
+pub mod command;
+pub mod outcome;
+
+pub mod notify;
+pub mod playback;
+pub mod review;
+pub mod upload;
+
+pub mod idempotency;
+pub mod invariant;
+pub mod limits;
+pub mod request_dedup;
+pub mod snapshot;
+pub mod sorted_set;
+
+pub mod access;
+pub mod cluster;
+mod context;
+pub mod editing;
+mod index;
+pub mod library;
+mod lookup;
+pub mod render;
+mod tables;
+
+use std::collections::BTreeMap;
+use std::ops::Bound;
+use std::sync::Arc;
+
+use imbl::OrdMap;
+use protocol::cluster::format_level::{Level, Only};
+use protocol::id::{
+    BinId, BlobHash, CardId, ClipId, CommentId, GenerationId, JobId, MarkerId, NodeId, RuleId,
+    SearchId, UploadId, VideoId,
+};
+use protocol::time::Timestamp;
+
+pub use command::Command;
+pub use outcome::{Effect, Outcome, Rejection, Reply, Stamp};
+pub use request_dedup::Request;
+
+use access::api_token::{ApiToken, Charge};
+use access::audit_log::Entry;
+use access::caller::By;
+use access::users::{Moved, PeopleTables};
+use cluster::membership::Token;
+use cluster::node::Node;
+use cluster::settings::Settings;
+use context::Context;
+use editing::audio_sync::SyncedSoundTables;
+use editing::colour_transform::LookTable;
+use editing::proxy::ProxyTables;
+use editing::proxy_rule::Rule;
+use editing::subclip::Clip;
+use idempotency::StoredReplies;
+use index::SharedIndex;
+use library::bins::Bin;
+use library::in_place::InPlaceTables;
+use library::saved_search::SavedSearch;
+use library::trash::{Bundle, TrashedThread};
+use library::video::Video;
+use notify::NotifyTables;
+use playback::{SigningKey, Wish};
+use render::generation::Generation;
+use render::job::{Job, Work};
+use render::quarantine::Strikes;
+use request_dedup::{Session, SessionId};
+use review::ReviewTables;
+use review::comment::{Comment, Marker};
+use upload::Upload;
+use upload::card::Card;
+
+/// The whole catalogue. Cheap to clone: records are shared until they change.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Catalog {
+    /// Decides the layout of records and the rules of `apply`.
+    level: Level,
+    settings: Settings,
+    /// Time of the newest entry; `apply` clamps it, so it never decreases.
+    at: Timestamp,
+    // Where a library may have millions of records, a copy of the map shares its nodes.
+    videos: OrdMap<VideoId, Arc<Video>>,
+    uploads: OrdMap<UploadId, Arc<Upload>>,
+    generations: OrdMap<GenerationId, Arc<Generation>>,
+    clips: OrdMap<ClipId, Arc<Clip>>,
+    jobs: OrdMap<JobId, Arc<Job>>,
+    nodes: BTreeMap<NodeId, Arc<Node>>,
+    /// Edit proxies, presets and LUTs.
+    shelf: ProxyTables,
+    /// Few entries, so there is no index.
+    tokens: BTreeMap<BlobHash, Token>,
+    /// At most a thousand entries, so there is no index.
+    bins: BTreeMap<BinId, Bin>,
+    searches: BTreeMap<SearchId, SavedSearch>,
+    /// At most 500 entries, so there is no index.
+    rules: BTreeMap<RuleId, Rule>,
+    cards: OrdMap<CardId, Arc<Card>>,
+    /// Folders of a studio's storage.
+    in_place: InPlaceTables,
+    synced_sound: SyncedSoundTables,
+    looks: LookTable,
+    markers: OrdMap<MarkerId, Arc<Marker>>,
+    comments: OrdMap<CommentId, Arc<Comment>>,
+    /// Oldest first; the last one signs.
+    signing_keys: Vec<SigningKey>,
+    /// Pieces that viewers wait for, oldest first.
+    wishes: Vec<Wish>,
+    /// Requests already applied, by session.
+    sessions: BTreeMap<SessionId, Session>,
+    /// Client requests with an idempotency key.
+    asked: BTreeMap<BlobHash, StoredReplies>,
+    strikes: BTreeMap<(NodeId, Work), Strikes>,
+    api_tokens: BTreeMap<BlobHash, ApiToken>,
+    /// The token and size charged for each video.
+    charges: OrdMap<VideoId, Charge>,
+    people: PeopleTables,
+    /// Links, versions, verdicts and drawings.
+    reviews: ReviewTables,
+    /// Webhooks and their messages.
+    notify: NotifyTables,
+    trash: OrdMap<VideoId, Arc<Bundle>>,
+    trashed_threads: OrdMap<(VideoId, MarkerId), Arc<TrashedThread>>,
+    /// Only videos that left a lock or a bin behind.
+    moved: OrdMap<VideoId, Moved>,
+    /// By number.
+    history: BTreeMap<u64, Arc<Entry>>,
+    /// Derived from the records; only `tables` changes it.
+    index: SharedIndex,
+}
+
+impl Catalog {
+    /// A copy with the records alone, to be written as a snapshot: the index takes three quarters
+    /// of the time of a whole copy, in which nothing can be applied.
+    #[must_use]
+    pub fn records_alone(&self) -> Self {
+        Self {
+            index: SharedIndex::default(),
+            ..self.clone()
+        }
+    }
+
+    /// Total: any command, however stale, yields an outcome. Never panics, never waits.
+    pub fn apply(&mut self, stamp: Stamp, command: Command) -> Outcome {
+        self.apply_by(stamp, None, command)
+    }
+
+    /// As [`Self::apply`], for a person or a program: refused if the account behind `by` may not do
+    /// this, and written into the history if it changes something.
+    pub fn apply_by(&mut self, stamp: Stamp, by: Option<By>, command: Command) -> Outcome {
+        self.at = self.at.max(stamp.at);
+        self.shelf.luts.forget_unfinished(self.at);
+        let mut context = Context::new(self.at, stamp, by);
+        match self.carry_out(&mut context, command) {
+            Ok(reply) => Outcome::done(reply, context.into_effects()),
+            Err(rejection) => Outcome::refused(rejection),
+        }
+    }
+
+    /// Authorises a command, applies it, and writes its entries in the audit log.
+    fn carry_out(&mut self, context: &mut Context, command: Command) -> Result<Reply, Rejection> {
+        let deed = self.authorize(context.by, &command, self.level)?;
+        let reply = self.dispatch(context, command)?;
+        if let Some((by, deed)) = context.by.zip(deed)
+            && reply != Reply::Already
+        {
+            self.write_history(context, by.who, deed);
+        }
+        Ok(reply)
+    }
+
+    /// Every handler validates before it changes anything: a refused command has no effect.
+    fn dispatch(&mut self, context: &mut Context, command: Command) -> Result<Reply, Rejection> {
+        match command {
+            Command::AnnounceNode { node } => self.announce_node(context, *node),
+            Command::SetSettings { settings } => self.set_settings(settings),
+            Command::OpenUpload(command) => self.open_upload(context, command, None),
+            Command::CompleteUpload(command) => self.complete_upload(context, command),
+            Command::AbortUpload { upload } => self.abort_upload(context, upload),
+            Command::AssignJob(command) => self.assign_job(context, command),
+            Command::RenewLease(command) => self.renew_lease(context, command),
+            Command::FinishJob(command) => self.finish_job(context, command),
+            Command::FailJob(command) => self.fail_job(context, command),
+            Command::ReleaseJob(command) => self.release_job(context, command),
+            Command::RetryJob { job } => self.retry_job(context, job),
+            Command::CancelJob { job } => self.cancel_job(context, job),
+            Command::PublishUnit(command) => self.publish_unit(context, command),
+            Command::LoseUnit(command) => self.lose_unit(context, command),
+            Command::PublishGeneration { generation } => {
+                let reply = self.publish_generation(context, generation);
+                self.forget_finished_jobs();
+                reply
+            }
+            Command::RenameVideo(command) => self.rename_video(context, command),
+            Command::DeleteVideo { video } => self.delete_video(context, video),
+            Command::ForgetGeneration { generation } => self.forget_generation(context, generation),
+            Command::CreateClip(command) => self.create_clip(context, command),
+            Command::ChangeClip(command) => self.change_clip(context, command),
+            Command::DeleteClip { clip } => self.delete_clip(context, clip),
+            Command::RenderClip { clip } => self.render_clip(context, clip),
+            Command::Cluster(command) => self.change_cluster(context, command),
+            Command::Ingest(command) => self.change_ingest(context, command),
+            Command::Proxy(command) => self.change_proxies(context, command),
+            Command::Review(command) => self.review(context, command),
+            Command::Delivery(command) => self.change_delivery(context, command),
+            Command::Access(command) => self.change_access(context, command),
+            Command::Priority(command) => self.change_priority(context, command),
+            Command::Card(command) => self.change_cards(context, command),
+            Command::RaiseLevel(Only(command)) => self.raise_level(context, &command),
+            Command::People(Only(command)) => self.change_people(context, command),
+            Command::Trash(Only(command)) => self.change_trash(context, command),
+            Command::Note(Only(note)) => self.take_note(note),
+            Command::Share(Only(command)) => self.change_shares(context, command),
+            Command::Notify(Only(command)) => self.change_notify(context, command),
+            Command::Rule(Only(command)) => self.change_rules(context, command),
+            Command::InPlace(Only(command)) => self.change_in_place(context, command),
+            Command::SyncedSound(Only(command)) => self.change_synced_sound(context, command),
+            Command::SetLook(Only(command)) => self.set_look(context, command),
+            Command::Add(Only(additions)) => self.add_all(context, additions),
+        }
+    }
+
+    pub fn settings(&self) -> &Settings {
+        &self.settings
+    }
+
+    /// Time of the newest applied entry.
+    pub fn at(&self) -> Timestamp {
+        self.at
+    }
+
+    pub fn video(&self, id: VideoId) -> Option<&Arc<Video>> {
+        self.videos.get(&id)
+    }
+
+    pub fn upload(&self, id: UploadId) -> Option<&Arc<Upload>> {
+        self.uploads.get(&id)
+    }
+
+    pub fn generation(&self, id: GenerationId) -> Option<&Arc<Generation>> {
+        self.generations.get(&id)
+    }
+
+    pub fn clip(&self, id: ClipId) -> Option<&Arc<Clip>> {
+        self.clips.get(&id)
+    }
+
+    pub fn job(&self, id: JobId) -> Option<&Arc<Job>> {
+        self.jobs.get(&id)
+    }
+
+    pub fn node(&self, id: NodeId) -> Option<&Arc<Node>> {
+        self.nodes.get(&id)
+    }
+
+    pub fn videos(&self) -> impl Iterator<Item = &Arc<Video>> {
+        self.videos.values()
+    }
+
+    /// The videos after `after` in id order, or all videos.
+    pub fn videos_after(&self, after: Option<VideoId>) -> impl Iterator<Item = &Arc<Video>> {
+        let from = after.map_or(Bound::Unbounded, Bound::Excluded);
+        self.videos
+            .range((from, Bound::Unbounded))
+            .map(|(_, video)| video)
+    }
+
+    pub fn uploads(&self) -> impl Iterator<Item = &Arc<Upload>> {
+        self.uploads.values()
+    }
+
+    pub fn generations(&self) -> impl Iterator<Item = &Arc<Generation>> {
+        self.generations.values()
+    }
+
+    pub fn clips(&self) -> impl Iterator<Item = &Arc<Clip>> {
+        self.clips.values()
+    }
+
+    pub fn jobs(&self) -> impl Iterator<Item = &Arc<Job>> {
+        self.jobs.values()
+    }
+
+    pub fn nodes(&self) -> impl Iterator<Item = &Arc<Node>> {
+        self.nodes.values()
+    }
+}

@@ -1,0 +1,529 @@
+//! Pure: originals that stay on a studio's own storage: its folders, and the files in them.
+//!
+//! A file is a video as soon as it is found. Until its content has been read and hashed, a number
+//! made from the id of the video stands for the hash, and only nodes at the storage can read it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::Since;
+use protocol::id::{BlobHash, NodeId, ProjectId, VideoId};
+use protocol::job::Priority;
+use protocol::time::Timestamp;
+use protocol::upload::card::check_path;
+
+use super::tags::Labels;
+use super::video::{Status, Video};
+use crate::Catalog;
+use crate::context::Context;
+use crate::limits::{self, count};
+use crate::outcome::{Effect, Rejection, Reply};
+use crate::render::job::{Job, Kind};
+
+/// Maximum number of files in one command. An entry of the log has 64 KiB, so long paths allow
+/// fewer.
+pub const AT_ONCE: usize = 250;
+const FOLDERS_MAX: usize = 1_000;
+const NAME_MAX_CHARS: usize = 200;
+
+/// Where the original of a video lies.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct InPlace {
+    /// Name of the folder.
+    pub folder: String,
+    /// Below the folder, separated by `/`.
+    pub path: String,
+    pub modified_ns: i64,
+    /// Whether the video has the hash of the content, not only a number that stands for it.
+    pub is_hashed: bool,
+    pub missing: Option<Missing>,
+}
+
+/// Since when a file is not there, and why.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct Missing {
+    pub since: Timestamp,
+    pub why: Loss,
+}
+
+/// Why a file is not there. Append only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum Loss {
+    /// No file has its path, and none that was found elsewhere is the same.
+    Gone = 0,
+    /// Another file has its path.
+    Replaced = 1,
+}
+
+/// What shows that a file has changed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+pub struct FileState {
+    pub size_bytes: u64,
+    pub modified_ns: i64,
+}
+
+/// A folder whose files are videos of the library.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Folder {
+    /// Unique in the cluster.
+    pub name: String,
+    /// Nodes that can read it now.
+    pub nodes: BTreeSet<NodeId>,
+}
+
+/// A file whose video was deleted. It is not added again until it changes.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct LeftOut {
+    pub folder: String,
+    pub path: String,
+    pub state: FileState,
+}
+
+/// Changes to folders and their files, found by the nodes that can read them. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum InPlaceCommand {
+    /// A node can read a folder, or no longer.
+    Mount(Mount) = 0,
+    /// Files are new, were moved, or came back.
+    Found(FoundFiles) = 1,
+    /// Files are gone.
+    Lost {
+        folder: String,
+        videos: Vec<VideoId>,
+    } = 2,
+    /// Begins to analyse and render videos.
+    Render { videos: Vec<VideoId> } = 3,
+    /// The content of files was read.
+    Hashed { files: Vec<HashedFile> } = 4,
+}
+
+/// A node can read a folder, or no longer.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Mount {
+    pub folder: String,
+    pub node: NodeId,
+    pub is_mounted: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct FoundFiles {
+    pub folder: String,
+    pub files: Vec<FoundFile>,
+}
+
+/// The original of `video` lies at `path`. The video is created if there is none with this id.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct FoundFile {
+    pub video: VideoId,
+    pub path: String,
+    pub state: FileState,
+}
+
+/// The content of a file, which had this state before and after it was read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct HashedFile {
+    pub video: VideoId,
+    pub state: FileState,
+    pub hash: BlobHash,
+}
+
+/// One record of a snapshot. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum InPlaceRecord {
+    Folder(Folder) = 0,
+    LeftOut(LeftOut) = 1,
+}
+
+/// Folders of a studio's storage.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct InPlaceTables {
+    folders: BTreeMap<String, Folder>,
+    /// By folder and path.
+    left_out: BTreeMap<String, BTreeMap<String, FileState>>,
+}
+
+impl InPlaceTables {
+    pub(crate) fn records(&self) -> impl Iterator<Item = InPlaceRecord> {
+        let folders = self.folders.values().cloned();
+        let left_out = self.left_out.iter().flat_map(|(folder, files)| {
+            files.iter().map(|(path, state)| {
+                InPlaceRecord::LeftOut(LeftOut {
+                    folder: folder.clone(),
+                    path: path.clone(),
+                    state: *state,
+                })
+            })
+        });
+        folders.map(InPlaceRecord::Folder).chain(left_out)
+    }
+
+    pub(crate) fn load(&mut self, record: InPlaceRecord) {
+        match record {
+            InPlaceRecord::Folder(folder) => {
+                self.folders.insert(folder.name.clone(), folder);
+            }
+            InPlaceRecord::LeftOut(file) => {
+                let files = self.left_out.entry(file.folder).or_default();
+                files.insert(file.path, file.state);
+            }
+        }
+    }
+
+    /// After a restore, until the new nodes say what they can read.
+    pub(crate) fn without_nodes(record: InPlaceRecord) -> InPlaceRecord {
+        match record {
+            InPlaceRecord::Folder(folder) => InPlaceRecord::Folder(Folder {
+                nodes: BTreeSet::new(),
+                ..folder
+            }),
+            other @ InPlaceRecord::LeftOut(_) => other,
+        }
+    }
+}
+
+impl Video {
+    /// State of the file in which the original lies, if it was there when last looked at.
+    pub fn state_in_place(&self) -> Option<FileState> {
+        let place = self.in_place.as_deref()?;
+        place.missing.is_none().then_some(FileState {
+            size_bytes: self.size_bytes,
+            modified_ns: place.modified_ns,
+        })
+    }
+
+    /// Whether the original has not been read as a whole, so that its hash is not known.
+    pub fn is_unread(&self) -> bool {
+        let place = self.in_place.as_deref();
+        place.is_some_and(|place| !place.is_hashed)
+    }
+}
+
+impl Catalog {
+    /// The folders of a studio's storage.
+    pub fn folders(&self) -> impl Iterator<Item = &Folder> {
+        self.in_place.folders.values()
+    }
+
+    pub fn folder(&self, name: &str) -> Option<&Folder> {
+        self.in_place.folders.get(name)
+    }
+
+    /// The videos whose originals lie in a folder, after `path` in order of their paths.
+    pub fn videos_in_folder<'a>(
+        &'a self,
+        folder: &str,
+        path: Option<&str>,
+    ) -> impl Iterator<Item = &'a Video> {
+        let found = self.index.places.after(folder, path);
+        found.filter_map(|id| self.video(id).map(AsRef::as_ref))
+    }
+
+    /// The video whose original lies at `path` in a folder.
+    pub fn video_in_folder(&self, folder: &str, path: &str) -> Option<&Video> {
+        let id = self.index.places.find(folder, path)?;
+        self.video(id).map(AsRef::as_ref)
+    }
+
+    /// The state in which the video of a file was deleted.
+    pub fn left_out(&self, folder: &str, path: &str) -> Option<FileState> {
+        self.in_place.left_out.get(folder)?.get(path).copied()
+    }
+
+    /// The nodes that have the original of a video, or can read it where it lies.
+    pub fn holders(&self, video: &Video) -> Vec<NodeId> {
+        let mut holders = video.copies.clone();
+        if let Some(place) = video.in_place.as_deref().filter(|it| it.missing.is_none())
+            && let Some(folder) = self.folder(&place.folder)
+        {
+            let others = folder
+                .nodes
+                .iter()
+                .filter(|node| !video.copies.contains(node));
+            holders.extend(others);
+        }
+        holders
+    }
+
+    /// Number of copies of an original that the cluster stores. A file on a studio's own storage is
+    /// copied only if its project asks for it.
+    pub fn copies_wanted(&self, video: &Video) -> u32 {
+        if video.in_place.is_none() {
+            return self.copies_in(*video.project);
+        }
+        let project = self.project(*video.project);
+        project.and_then(|project| project.copies).unwrap_or(0)
+    }
+
+    pub(crate) fn change_in_place(
+        &mut self,
+        context: &mut Context,
+        command: InPlaceCommand,
+    ) -> Result<Reply, Rejection> {
+        match command {
+            InPlaceCommand::Mount(command) => self.mount_folder(context, command),
+            InPlaceCommand::Found(FoundFiles { folder, files }) => {
+                check_number(files.len())?;
+                self.folder_or_refuse(&folder)?;
+                let mut reply = Reply::Already;
+                for file in files {
+                    if self.file_found(context, &folder, file) {
+                        reply = Reply::Done;
+                    }
+                }
+                Ok(reply)
+            }
+            InPlaceCommand::Lost { folder, videos } => {
+                check_number(videos.len())?;
+                let mut reply = Reply::Already;
+                for id in videos {
+                    if self.file_lost(context, &folder, id, Loss::Gone) {
+                        reply = Reply::Done;
+                    }
+                }
+                Ok(reply)
+            }
+            InPlaceCommand::Render { videos } => {
+                check_number(videos.len())?;
+                for id in videos {
+                    self.begin_render(context, id);
+                }
+                Ok(Reply::Done)
+            }
+            InPlaceCommand::Hashed { files } => {
+                check_number(files.len())?;
+                let mut reply = Reply::Already;
+                for file in files {
+                    if self.file_hashed(context, file) {
+                        reply = Reply::Done;
+                    }
+                }
+                Ok(reply)
+            }
+        }
+    }
+
+    fn mount_folder(&mut self, context: &mut Context, command: Mount) -> Result<Reply, Rejection> {
+        let Mount {
+            folder: name,
+            node,
+            is_mounted,
+        } = command;
+        limits::check_line("the name of a folder", &name, NAME_MAX_CHARS)?;
+        if is_mounted {
+            self.member_or_refuse(node)?;
+        }
+        let known = self.in_place.folders.len() + usize::from(self.folder(&name).is_none());
+        limits::at_most("the number of folders", count(known), count(FOLDERS_MAX))?;
+        let folder = self.in_place.folders.entry(name.clone());
+        let nodes = &mut folder
+            .or_insert_with(|| Folder {
+                name,
+                nodes: BTreeSet::new(),
+            })
+            .nodes;
+        let is_changed = if is_mounted {
+            nodes.insert(node)
+        } else {
+            nodes.remove(&node)
+        };
+        if !is_changed {
+            return Ok(Reply::Already);
+        }
+        context.wake(Effect::NodeChanged(node));
+        Ok(Reply::Done)
+    }
+
+    /// A node that left the cluster reads nothing.
+    pub(crate) fn unmount_all(&mut self, node: NodeId) {
+        for folder in self.in_place.folders.values_mut() {
+            folder.nodes.remove(&node);
+        }
+    }
+
+    /// Whether anything changed.
+    fn file_found(&mut self, context: &mut Context, folder: &str, file: FoundFile) -> bool {
+        let FoundFile {
+            video: id,
+            path,
+            state,
+        } = file;
+        if check_path(&path).is_err() {
+            return false;
+        }
+        let there = self.index.places.find(folder, &path);
+        if let Some(there) = there.filter(|there| *there != id) {
+            let known = self.video(there).and_then(|video| video.state_in_place());
+            if known == Some(state) {
+                // Another node was faster.
+                return false;
+            }
+            self.file_lost(context, folder, there, Loss::Replaced);
+        }
+        let mut place = InPlace {
+            folder: folder.to_owned(),
+            path,
+            modified_ns: state.modified_ns,
+            is_hashed: false,
+            missing: None,
+        };
+        if let Ok(mut video) = self.video_or_refuse(id) {
+            let Some(known) = video.in_place.as_deref() else {
+                return false;
+            };
+            place.is_hashed = known.is_hashed;
+            if *known == place || video.size_bytes != state.size_bytes {
+                return false;
+            }
+            video.in_place = Since(Some(Box::new(place)));
+            self.put_video(context, video);
+            return true;
+        }
+        if self.original(id).is_some() || self.left_out(folder, &place.path) == Some(state) {
+            return false;
+        }
+        self.add_in_place(context, id, place, state.size_bytes)
+    }
+
+    fn add_in_place(
+        &mut self,
+        context: &mut Context,
+        id: VideoId,
+        place: InPlace,
+        size_bytes: u64,
+    ) -> bool {
+        let filename = place.path.rsplit('/').next().unwrap_or_default().to_owned();
+        let project = context.project();
+        let is_there = project == ProjectId::LIBRARY || self.project(project).is_some();
+        if !is_there || limits::check_filename(&filename, &self.settings).is_err() {
+            return false;
+        }
+        let video = Video {
+            id,
+            filename,
+            size_bytes,
+            created_at: context.at,
+            upload: None,
+            blob: Some(stand_in(id)),
+            copies: Vec::new(),
+            probe: None,
+            published: None,
+            building: None,
+            failure: None,
+            status: Status::Probing,
+            labels: Labels::default(),
+            slots: BTreeSet::new(),
+            is_kept: false,
+            is_upload_terminated: Since(false),
+            project: Since(project),
+            rules: Since::default(),
+            in_place: Since(Some(Box::new(place))),
+            shown_from: Since::default(),
+        };
+        self.put_video(context, video);
+        true
+    }
+
+    fn file_lost(&mut self, context: &mut Context, folder: &str, id: VideoId, why: Loss) -> bool {
+        let Ok(mut video) = self.video_or_refuse(id) else {
+            return false;
+        };
+        let Some(place) = video.in_place.as_deref_mut() else {
+            return false;
+        };
+        // A file that was replaced has no path by which it could be found again.
+        let is_told = |missing: Missing| missing.why == why || missing.why == Loss::Replaced;
+        if place.folder != folder || place.missing.is_some_and(is_told) {
+            return false;
+        }
+        let since = place.missing.map_or(context.at, |missing| missing.since);
+        place.missing = Some(Missing { since, why });
+        self.put_video(context, video);
+        true
+    }
+
+    /// Queues the analysis of a video, behind everything that was uploaded.
+    fn begin_render(&mut self, context: &mut Context, id: VideoId) {
+        let Some(video) = self.video(id) else { return };
+        let is_new = video.in_place.is_some() && video.probe.is_none() && video.failure.is_none();
+        if !is_new || self.jobs_of_video(id).next().is_some() {
+            return;
+        }
+        let job = context.job_id();
+        let job = Job {
+            priority: Priority::Low,
+            ..Job::new(job, id, Kind::Probe, context.at)
+        };
+        self.put_job(context, job);
+    }
+
+    fn file_hashed(&mut self, context: &mut Context, file: HashedFile) -> bool {
+        let HashedFile { video, state, hash } = file;
+        let Ok(mut video) = self.video_or_refuse(video) else {
+            return false;
+        };
+        // The file may be another one by now.
+        if video.state_in_place() != Some(state) || !video.is_unread() {
+            return false;
+        }
+        if let Some(place) = video.in_place.as_deref_mut() {
+            place.is_hashed = true;
+        }
+        video.blob = Some(hash);
+        self.put_video(context, video);
+        true
+    }
+
+    /// The file of a video that is deleted stays, and must not become a video again.
+    pub(crate) fn leave_out(&mut self, video: &Video) {
+        if let (Some(state), Some(place)) = (video.state_in_place(), video.in_place.as_deref()) {
+            let files = self.in_place.left_out.entry(place.folder.clone());
+            files.or_default().insert(place.path.clone(), state);
+        }
+    }
+
+    /// The file of a video that is there is not left out.
+    pub(crate) fn take_in(&mut self, video: &Video) {
+        let place = video.in_place.as_deref();
+        let Some(place) = place.filter(|place| place.missing.is_none()) else {
+            return;
+        };
+        let Some(files) = self.in_place.left_out.get_mut(&place.folder) else {
+            return;
+        };
+        files.remove(&place.path);
+        if files.is_empty() {
+            self.in_place.left_out.remove(&place.folder);
+        }
+    }
+
+    /// Another file may have taken the path of a video while that was in the trash.
+    pub(crate) fn settle_in_place(&self, video: &mut Video) {
+        let Some(place) = video.in_place.as_deref_mut() else {
+            return;
+        };
+        let taken = self.index.places.find(&place.folder, &place.path);
+        if taken.is_some() {
+            let since = place.missing.map_or(self.at, |missing| missing.since);
+            let why = Loss::Replaced;
+            place.missing = Some(Missing { since, why });
+        }
+    }
+
+    fn folder_or_refuse(&self, name: &str) -> Result<&Folder, Rejection> {
+        self.folder(name).ok_or_else(|| Rejection::NotFound {
+            what: format!("folder {name:?}"),
+        })
+    }
+}
+
+fn check_number(files: usize) -> Result<(), Rejection> {
+    limits::at_most("the number of files", count(files), count(AT_ONCE))
+}
+
+/// Stands for the hash of a file that has not been read.
+fn stand_in(video: VideoId) -> BlobHash {
+    BlobHash::of(format!("reelmesh unread original of video {video}").as_bytes())
+}

@@ -1,0 +1,9 @@
+//! Pure: videos, and how they are found, organised and deleted.
+
+pub mod bins;
+pub mod in_place;
+pub mod query;
+pub mod saved_search;
+pub mod tags;
+pub mod trash;
+pub mod video;

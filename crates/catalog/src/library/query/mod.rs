@@ -1,0 +1,453 @@
+//! Pure: paged lists of videos with filter, order and cursor, and what they can be filtered by.
+//!
+//! A page starts after the last item of the previous page, so videos added or removed meanwhile cause
+//! neither repeated nor skipped items. Only a jump into the middle of a list starts at an offset.
+
+mod folders;
+mod jobs;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use protocol::id::{BinId, CardId, ProjectId, VideoId};
+use protocol::media::FrameRate;
+use protocol::name::{searched, without_accents};
+use protocol::review_link::ReviewState;
+use protocol::time::Timestamp;
+use roaring::{MultiOps, RoaringBitmap};
+
+use super::video::{Status, Video};
+use crate::Catalog;
+use crate::index::{Facet, Key, Sort, folded};
+use crate::limits::count;
+use crate::review::pending_approval::WaitsFor;
+
+pub use jobs::{JobCursor, JobQuery};
+
+/// Maximum page size.
+pub const PAGE_MAX: usize = 1000;
+/// Videos that are compared to find versions of one film.
+const SIMILAR_MAX: usize = 200;
+
+/// Filter, order and cursor of a list of videos.
+#[derive(Debug, Clone, Default)]
+pub struct VideoQuery {
+    pub status: Option<Status>,
+    /// Words, in any order, case and composition, and with or without accents. Each has to be in the
+    /// name of the video, or in something that belongs to it: a tag, bin, card, camera, reel, subclip,
+    /// marker, comment, or the day of the recording.
+    pub text: Option<String>,
+    /// All of these tags, in any case and composition.
+    pub tags: Vec<String>,
+    /// This bin, and those inside it.
+    pub bin: Option<BinId>,
+    pub card: Option<CardId>,
+    /// A folder of a studio's storage, such as `san/Day 4`, and those inside it.
+    pub folder: Option<String>,
+    /// Frames per second.
+    pub rate: Option<FrameRate>,
+    /// A site with a copy of the original.
+    pub site: Option<String>,
+    /// Maker and model.
+    pub camera: Option<String>,
+    pub reel: Option<String>,
+    /// Day of the recording, such as `2026-12-20`.
+    pub shot: Option<String>,
+    pub hdr: Option<bool>,
+    /// Bits of each colour.
+    pub bits: Option<u8>,
+    /// Created at or after this time.
+    pub from: Option<Timestamp>,
+    /// Created before this time.
+    pub to: Option<Timestamp>,
+    /// What the verdicts on it come to.
+    pub review: Option<ReviewState>,
+    /// Only films that wait for this verdict.
+    pub waits_for: Option<WaitsFor>,
+    /// Without videos that have a newer version.
+    pub is_newest: bool,
+    /// Only videos of these projects.
+    pub projects: Option<BTreeSet<ProjectId>>,
+    pub order: VideoOrder,
+    /// Cursor from the previous page.
+    pub after: Option<VideoCursor>,
+    /// Number of videos that are skipped, counted from the cursor.
+    pub offset: usize,
+    /// Page size, 1 to [`PAGE_MAX`].
+    pub limit: usize,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum VideoOrder {
+    CreatedAt,
+    #[default]
+    CreatedAtDescending,
+    Filename,
+    FilenameDescending,
+    /// By duration, shortest first.
+    Length,
+    LengthDescending,
+}
+
+impl VideoOrder {
+    pub const ALL: [Self; 6] = [
+        Self::CreatedAt,
+        Self::CreatedAtDescending,
+        Self::Filename,
+        Self::FilenameDescending,
+        Self::Length,
+        Self::LengthDescending,
+    ];
+
+    const fn sort(self) -> Sort {
+        match self {
+            Self::CreatedAt | Self::CreatedAtDescending => Sort::Created,
+            Self::Filename | Self::FilenameDescending => Sort::Name,
+            Self::Length | Self::LengthDescending => Sort::Length,
+        }
+    }
+
+    const fn is_descending(self) -> bool {
+        matches!(
+            self,
+            Self::CreatedAtDescending | Self::FilenameDescending | Self::LengthDescending
+        )
+    }
+}
+
+/// Position in a list: sort key and id of an item; opaque to clients.
+#[derive(Debug, Clone, PartialEq, Eq, bincode::Encode, bincode::Decode)]
+pub struct VideoCursor {
+    /// Time or duration in milliseconds, or the folded name.
+    pub key: String,
+    pub id: VideoId,
+}
+
+/// One page of a list.
+#[derive(Debug, Clone)]
+pub struct Page<T, C> {
+    pub items: Vec<T>,
+    /// Cursor for the next page; `None` on the last page.
+    pub next: Option<C>,
+    /// Number of matches on all pages.
+    pub total: u64,
+}
+
+impl<T, C> Page<T, C> {
+    fn empty() -> Self {
+        Self {
+            items: Vec::new(),
+            next: None,
+            total: 0,
+        }
+    }
+}
+
+impl Catalog {
+    /// The first `limit` videos in a bin and in those inside it, by name.
+    pub(crate) fn videos_within_bin(&self, bin: BinId, limit: usize) -> Vec<VideoId> {
+        let query = VideoQuery {
+            bin: Some(bin),
+            order: VideoOrder::Filename,
+            limit,
+            ..VideoQuery::default()
+        };
+        let page = self.page_of_videos(&query);
+        page.items.iter().map(|video| video.id).collect()
+    }
+
+    /// Videos of a project with all `words` in their name, or in something that belongs to them.
+    pub(crate) fn videos_like(&self, project: ProjectId, words: &str) -> Vec<Arc<Video>> {
+        let query = VideoQuery {
+            text: Some(words.to_owned()),
+            projects: Some([project].into()),
+            limit: SIMILAR_MAX,
+            ..VideoQuery::default()
+        };
+        self.page_of_videos(&query).items
+    }
+
+    /// One page of the library.
+    pub fn page_of_videos(&self, query: &VideoQuery) -> Page<Arc<Video>, VideoCursor> {
+        let index = &self.index.videos.by_text;
+        let found = self.found(query);
+        let sort = query.order.sort();
+        let after = query.after.as_ref().and_then(|after| match sort {
+            Sort::Created => time_key(after).map(|(at, id)| Key::Created(at, id)),
+            Sort::Length => (after.key.parse().ok()).map(|length| Key::Length(length, after.id)),
+            Sort::Name => Some(Key::Name(&after.key, after.id)),
+        });
+        // One extra item shows whether there is another page.
+        let most = query.limit.clamp(1, PAGE_MAX) + 1;
+        let most = most.saturating_add(query.offset);
+        let first = index.first_of(&found, sort, query.order.is_descending(), after, most);
+        let total = usize::try_from(found.len()).unwrap_or(usize::MAX);
+        let places = (first.into_iter()).map(|named| Place {
+            created_at: named.created_at,
+            length_ms: named.length_ms,
+            name: &named.name,
+            id: named.id,
+        });
+        self.page_of(query, total, places)
+    }
+
+    /// All matches of `query`, on all pages.
+    fn found(&self, query: &VideoQuery) -> RoaringBitmap {
+        let index = &self.index.videos.by_text;
+        let mut found = index.with_status(query.status);
+        for word in searched(query.text.as_deref().unwrap_or_default()).split_whitespace() {
+            found &= self.with_word(word);
+        }
+        let tags = query.tags.iter().map(|tag| Facet::Tag(folded(tag)));
+        let rate = query.rate.map(|rate| Facet::Rate(rate.num(), rate.den()));
+        let named = |name: &Option<String>| name.as_deref().map(Arc::from);
+        let others = [
+            query.card.map(Facet::Card),
+            named(&query.camera).map(Facet::Camera),
+            named(&query.reel).map(Facet::Reel),
+            named(&query.shot).map(Facet::RecordedOn),
+            query.hdr.map(Facet::Hdr),
+            query.bits.map(Facet::Bits),
+        ];
+        for facet in tags.chain(others.into_iter().flatten()).chain(rate) {
+            match index.with(&facet) {
+                Some(set) => found &= set,
+                None => found.clear(),
+            }
+        }
+        if let Some(bin) = query.bin {
+            found &= self.in_bins(&self.with_descendants(bin));
+        }
+        if let Some(folder) = &query.folder {
+            let videos = self.videos_below(folder);
+            found &= index.set_of(videos.map(|video| (video.created_at, video.id)));
+        }
+        if let Some(site) = &query.site {
+            let there = (self.members().filter(|node| node.site == *site))
+                .filter_map(|node| index.with(&Facet::Holder(node.id)));
+            found &= there.union();
+        }
+        if let Some(projects) = &query.projects {
+            found &= self.in_projects(projects);
+        }
+        if query.review.is_some() || query.waits_for.is_some() {
+            let videos = self.in_review(query.review, query.waits_for.as_ref());
+            found &= index.set_of(videos.into_iter().filter_map(|id| {
+                let video = self.video(id)?;
+                Some((video.created_at, id))
+            }));
+        }
+        if query.is_newest {
+            found -= index.replaced();
+        }
+        if query.from.is_some() || query.to.is_some() {
+            found &= index.created_between(query.from, query.to);
+        }
+        found
+    }
+
+    /// The videos with `word`, which is folded and has no accents, in their name, their tags, bins, card,
+    /// camera or reel, in a subclip, marker or comment, as scene, take or note of the recording, or as
+    /// its day.
+    pub(crate) fn with_word(&self, word: &str) -> RoaringBitmap {
+        let index = &self.index.videos.by_text;
+        let mut found = index.find(word);
+        // One letter is somewhere in everything that was written.
+        if word.chars().count() < 2 {
+            return found;
+        }
+        let has_word = |text: &str| searched(text).contains(word);
+        for (facet, set) in index.facets() {
+            let is_wanted = match facet {
+                Facet::Tag(tag) => without_accents(tag).contains(word),
+                Facet::Camera(name)
+                | Facet::Reel(name)
+                | Facet::RecordedOn(name)
+                | Facet::Slate(name) => has_word(name),
+                Facet::Bin(id) => (self.with_ancestors(*id))
+                    .filter_map(|id| self.bin(id))
+                    .any(|bin| has_word(&bin.name)),
+                Facet::Card(id) => self.card(*id).is_some_and(|card| has_word(&card.name)),
+                Facet::Rate(..)
+                | Facet::Holder(_)
+                | Facet::Project(_)
+                | Facet::Hdr(_)
+                | Facet::Bits(_)
+                | Facet::Rule(..) => false,
+            };
+            if is_wanted {
+                found |= set;
+            }
+        }
+        let written = self.index.texts.find(word);
+        found |= index.set_of(written.filter_map(|id| {
+            let video = self.video(id)?;
+            Some((video.created_at, id))
+        }));
+        found
+    }
+
+    /// Cameras, and the number of videos of each.
+    pub fn cameras(&self, scope: &Scope) -> Vec<(&str, u64)> {
+        self.counted(scope, |facet| match facet {
+            Facet::Camera(name) => Some(name),
+            _ => None,
+        })
+    }
+
+    /// Reels, and the number of videos on each.
+    pub fn reels(&self, scope: &Scope) -> Vec<(&str, u64)> {
+        self.counted(scope, |facet| match facet {
+            Facet::Reel(name) => Some(name),
+            _ => None,
+        })
+    }
+
+    fn counted<'a>(
+        &'a self,
+        scope: &Scope,
+        name: impl Fn(&'a Facet) -> Option<&'a Arc<str>>,
+    ) -> Vec<(&'a str, u64)> {
+        let facets = self.index.videos.by_text.facets();
+        facets
+            .filter_map(|(facet, set)| Some((&**name(facet)?, scope.count(set))))
+            .filter(|(_, count)| *count > 0)
+            .collect()
+    }
+
+    /// The videos of `projects`.
+    pub(crate) fn in_projects(&self, projects: &BTreeSet<ProjectId>) -> RoaringBitmap {
+        let index = &self.index.videos.by_text;
+        (projects.iter())
+            .filter_map(|id| index.with(&Facet::Project(*id)))
+            .union()
+    }
+
+    /// Number of videos in a project.
+    pub fn count_in_project(&self, project: ProjectId) -> u64 {
+        let facet = Facet::Project(project);
+        (self.index.videos.by_text.with(&facet)).map_or(0, RoaringBitmap::len)
+    }
+
+    /// What is counted for an account that sees only `projects`; `None` for all.
+    pub fn scope(&self, projects: Option<&BTreeSet<ProjectId>>) -> Scope {
+        Scope(projects.map(|projects| Seen {
+            videos: self.in_projects(projects),
+            projects: projects.clone(),
+        }))
+    }
+
+    /// Frame rates in the library and the number of videos with each.
+    pub fn rates(&self, scope: &Scope) -> impl Iterator<Item = (FrameRate, u64)> {
+        (self.index.videos.by_text.facets()).filter_map(|(facet, set)| match facet {
+            Facet::Rate(num, den) => {
+                let count = scope.count(set);
+                Some((FrameRate::new(*num, *den)?, count)).filter(|_| count > 0)
+            }
+            _ => None,
+        })
+    }
+
+    /// The number of videos that are HDR, and of those that are not.
+    pub fn dynamic_ranges(&self, scope: &Scope) -> [u64; 2] {
+        let index = &self.index.videos.by_text;
+        [true, false].map(|hdr| {
+            index
+                .with(&Facet::Hdr(hdr))
+                .map_or(0, |set| scope.count(set))
+        })
+    }
+
+    /// Bits of each colour, and the number of videos with so many.
+    pub fn bit_depths(&self, scope: &Scope) -> Vec<(u8, u64)> {
+        let facets = self.index.videos.by_text.facets();
+        let depths = facets.filter_map(|(facet, set)| match facet {
+            Facet::Bits(bits) => Some((*bits, scope.count(set))),
+            _ => None,
+        });
+        depths.filter(|(_, count)| *count > 0).collect()
+    }
+
+    /// Sites and the number of videos with a copy of the original there.
+    pub fn sites(&self, scope: &Scope) -> Vec<(&str, u64)> {
+        let mut sites: BTreeMap<&str, RoaringBitmap> = BTreeMap::new();
+        for node in self.members() {
+            let set = self.index.videos.by_text.with(&Facet::Holder(node.id));
+            let all = sites.entry(&node.site).or_default();
+            if let Some(set) = set {
+                *all |= set;
+            }
+        }
+        (sites.into_iter())
+            .map(|(site, set)| (site, scope.count(&set)))
+            .collect()
+    }
+
+    /// The page of `places`, which are sorted and after the cursor.
+    fn page_of<'a>(
+        &self,
+        query: &VideoQuery,
+        total: usize,
+        places: impl Iterator<Item = Place<'a>>,
+    ) -> Page<Arc<Video>, VideoCursor> {
+        let mut places = places.skip(query.offset);
+        let limit = query.limit.clamp(1, PAGE_MAX);
+        let mut items = Vec::with_capacity(limit.min(total));
+        let mut last = None;
+        for place in places.by_ref().take(limit) {
+            items.extend(self.videos.get(&place.id).map(Arc::clone));
+            last = Some(place);
+        }
+        let next = places.next().and(last).map(|place| VideoCursor {
+            key: match query.order.sort() {
+                Sort::Created => place.created_at.as_millis().to_string(),
+                Sort::Length => place.length_ms.to_string(),
+                Sort::Name => place.name.to_string(),
+            },
+            id: place.id,
+        });
+        Page {
+            items,
+            next,
+            total: count(total),
+        }
+    }
+}
+
+/// The videos that are counted: all, or those of some projects.
+#[derive(Debug, Clone, Default)]
+pub struct Scope(Option<Seen>);
+
+#[derive(Debug, Clone)]
+struct Seen {
+    videos: RoaringBitmap,
+    projects: BTreeSet<ProjectId>,
+}
+
+impl Scope {
+    pub(crate) fn has(&self, project: ProjectId) -> bool {
+        let seen = self.0.as_ref();
+        seen.is_none_or(|seen| seen.projects.contains(&project))
+    }
+
+    pub(crate) fn count(&self, set: &RoaringBitmap) -> u64 {
+        match &self.0 {
+            None => set.len(),
+            Some(seen) => seen.videos.intersection_len(set),
+        }
+    }
+}
+
+/// A video in a list, with its sort keys.
+struct Place<'a> {
+    created_at: Timestamp,
+    length_ms: u32,
+    name: &'a Arc<str>,
+    id: VideoId,
+}
+
+/// A cursor of another order is ignored and yields the first page.
+fn time_key(after: &VideoCursor) -> Option<(Timestamp, VideoId)> {
+    let millis = after.key.parse().ok()?;
+    Some((Timestamp::from_millis(millis), after.id))
+}

@@ -1,0 +1,101 @@
+//! Pure: saved searches of the library.
+
+use bincode::{Decode, Encode};
+use protocol::id::{ProjectId, SearchId};
+use protocol::name::folded;
+use protocol::time::Timestamp;
+
+use crate::Catalog;
+use crate::context::Context;
+use crate::limits::{self, count};
+use crate::outcome::{Effect, Rejection, Reply};
+
+/// Maximum number of saved searches.
+const SEARCHES_MAX: usize = 1_000;
+const NAME_MAX_CHARS: usize = 100;
+const QUERY_MAX_CHARS: usize = 2_000;
+
+/// A search that everybody who sees its project can use.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct SavedSearch {
+    pub id: SearchId,
+    /// Unique in the project, regardless of case.
+    pub name: String,
+    /// Parameters of the library's address, such as `q=night&tag=Take`.
+    pub query: String,
+    pub project: ProjectId,
+    pub created_at: Timestamp,
+}
+
+/// Saves a search in the project of the request.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct SaveSearch {
+    pub search: SearchId,
+    pub name: String,
+    pub query: String,
+}
+
+impl Catalog {
+    pub fn search(&self, id: SearchId) -> Option<&SavedSearch> {
+        self.searches.get(&id)
+    }
+
+    pub fn searches(&self) -> impl Iterator<Item = &SavedSearch> {
+        self.searches.values()
+    }
+
+    pub(crate) fn save_search(
+        &mut self,
+        context: &mut Context,
+        command: SaveSearch,
+    ) -> Result<Reply, Rejection> {
+        let SaveSearch {
+            search: id,
+            name,
+            query,
+        } = command;
+        if self.search(id).is_some() {
+            return Ok(Reply::Already);
+        }
+        limits::check_line("the search's name", &name, NAME_MAX_CHARS)?;
+        limits::check_line("the search", &query, QUERY_MAX_CHARS)?;
+        let project = context.project();
+        let same = folded(&name);
+        let is_same =
+            |other: &&SavedSearch| other.project == project && folded(&other.name) == same;
+        if let Some(other) = self.searches().find(is_same) {
+            return Err(Rejection::Exists {
+                what: format!("a search called {:?}", other.name),
+            });
+        }
+        limits::at_most(
+            "the number of saved searches",
+            count(self.searches.len() + 1),
+            count(SEARCHES_MAX),
+        )?;
+        let search = SavedSearch {
+            id,
+            name,
+            query,
+            project,
+            created_at: context.at,
+        };
+        self.searches.insert(id, search);
+        context.wake(Effect::BinsChanged);
+        Ok(Reply::Done)
+    }
+
+    pub(crate) fn delete_search(
+        &mut self,
+        context: &mut Context,
+        id: SearchId,
+    ) -> Result<Reply, Rejection> {
+        if self.searches.remove(&id).is_none() {
+            return Err(Rejection::NotFound {
+                what: format!("search {id}"),
+            });
+        }
+        context.wake(Effect::BinsChanged);
+        Ok(Reply::Done)
+    }
+}

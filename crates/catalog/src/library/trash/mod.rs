@@ -1,0 +1,367 @@
+//! Pure: deleted videos, which can be restored until they are deleted for good.
+//!
+//! A video goes into the trash with everything that belongs to it, and comes back the same way. For
+//! all other parts of the catalogue it does not exist meanwhile. Only its original and its
+//! generations are still referenced, so that no sweep removes them.
+
+mod purge;
+mod thread;
+
+use std::sync::Arc;
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::{Level, Only};
+use protocol::id::{GenerationId, MarkerId, VideoId};
+use protocol::time::{Span, Timestamp};
+
+use super::video::Video;
+use crate::Catalog;
+use crate::access::api_token::Charge;
+use crate::access::caller::Who;
+use crate::command::Command;
+use crate::context::Context;
+use crate::editing::proxy::Proxy;
+use crate::editing::subclip::Clip;
+use crate::outcome::{Effect, Rejection, Reply};
+use crate::render::generation::{Generation, Stage};
+use crate::render::job::{Job, Kind};
+use crate::review::comment::{Comment, Marker};
+use crate::review::drawing::Stroke;
+use crate::upload::card::Card;
+use purge::Item;
+
+pub use thread::{ThreadRecord, TrashedThread};
+
+/// How long deleted videos are kept, unless the settings say otherwise.
+pub const KEPT_FOR: Span = Span::from_secs(30 * 24 * 3600);
+
+/// Changes to the trash. Append only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum TrashCommand {
+    /// Moves a video into the trash. An unfinished upload is deleted at once.
+    Put { video: VideoId } = 0,
+    /// Brings a video back with everything that belonged to it.
+    Restore { video: VideoId } = 1,
+    /// Deletes a video of the trash for good.
+    Delete { video: VideoId } = 2,
+    /// Brings a comment back with its replies and drawings.
+    RestoreThread(Only<3, (VideoId, MarkerId)>) = 3,
+    /// Deletes a comment thread in the trash permanently.
+    DeleteThread(Only<3, (VideoId, MarkerId)>) = 4,
+}
+
+/// A video in the trash.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Trashed {
+    pub video: Video,
+    pub deleted_at: Timestamp,
+    pub deleted_by: Option<Who>,
+    /// When it is deleted for good.
+    pub kept_until: Timestamp,
+    charge: Option<Charge>,
+    /// Cards that had no other file.
+    cards: Vec<Card>,
+}
+
+/// A record that belonged to a video in the trash.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+enum Part {
+    Generation(Generation) = 0,
+    Job(Job) = 1,
+    Clip(Clip) = 2,
+    Proxy(Proxy) = 3,
+    Marker(Marker) = 4,
+    Comment(Comment) = 5,
+    Stroke(Stroke) = 6,
+}
+
+/// One record of a snapshot. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct TrashRecord(Stored);
+
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+enum Stored {
+    Video(Box<Trashed>) = 0,
+    /// Follows the record of its video.
+    Part {
+        video: VideoId,
+        part: Box<Part>,
+    } = 1,
+}
+
+/// A video in the trash with its parts.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Bundle {
+    trashed: Trashed,
+    parts: Vec<Arc<Part>>,
+}
+
+impl Catalog {
+    /// The videos in the trash.
+    pub fn trash(&self) -> impl Iterator<Item = &Trashed> {
+        self.trash.values().map(|bundle| &bundle.trashed)
+    }
+
+    pub fn trashed(&self, video: VideoId) -> Option<&Trashed> {
+        self.trash.get(&video).map(|bundle| &bundle.trashed)
+    }
+
+    /// The command that deletes a video: into the trash, from the format level on that has one.
+    pub fn deletion(&self, video: VideoId) -> Command {
+        if self.level > Level::FIRST {
+            Command::Trash(Only(TrashCommand::Put { video }))
+        } else {
+            Command::DeleteVideo { video }
+        }
+    }
+
+    /// Whether a generation belongs to a video in the trash, so that its objects must stay.
+    pub fn is_in_trash(&self, video: VideoId, generation: GenerationId) -> bool {
+        self.trash.get(&video).is_some_and(|bundle| {
+            let mut parts = bundle.parts.iter();
+            parts.any(|part| matches!(&**part, Part::Generation(part) if part.id == generation))
+        })
+    }
+
+    pub(crate) fn change_trash(
+        &mut self,
+        context: &mut Context,
+        command: TrashCommand,
+    ) -> Result<Reply, Rejection> {
+        match command {
+            TrashCommand::Put { video } => self.put_into_trash(context, video),
+            TrashCommand::Restore { video } => {
+                let trashed = &self.trashed_or_refuse(video)?.video;
+                self.check_project_quota(*trashed.project, trashed.size_bytes)?;
+                self.restore_from_trash(context, video);
+                Ok(Reply::Done)
+            }
+            TrashCommand::Delete { video } => {
+                self.trashed_or_refuse(video)?;
+                self.purge(context, context.by, Item::Video(video))
+            }
+            TrashCommand::RestoreThread(Only((video, marker))) => {
+                self.restore_thread(context, video, marker)
+            }
+            TrashCommand::DeleteThread(Only((video, marker))) => {
+                self.thread_or_refuse(video, marker)?;
+                self.purge(context, context.by, Item::Thread(video, marker))
+            }
+        }
+    }
+
+    /// Moves a file that is stored only for `card` to the trash. Restoring it brings the card back too.
+    pub(crate) fn trash_card_file(&mut self, context: &mut Context, id: VideoId, card: &Card) {
+        // Refuses only a video that doesn't exist.
+        drop(self.put_into_trash(context, id));
+        if let Some(bundle) = self.trash.get_mut(&id)
+            && bundle.trashed.cards.is_empty()
+        {
+            Arc::make_mut(bundle).trashed.cards.push(card.clone());
+        }
+    }
+
+    fn put_into_trash(&mut self, context: &mut Context, id: VideoId) -> Result<Reply, Rejection> {
+        let video = self.video_or_refuse(id)?;
+        if video.blob.is_none() {
+            return self.delete_video(context, id);
+        }
+        let kept_for = self.settings.trash_kept_for.unwrap_or(KEPT_FOR);
+        let trashed = Trashed {
+            deleted_at: context.at,
+            deleted_by: context.by.map(|by| by.who),
+            kept_until: context.at + kept_for,
+            charge: self.charge(id).copied(),
+            cards: Vec::new(),
+            video,
+        };
+        self.move_to_trash(context, trashed);
+        Ok(Reply::Done)
+    }
+
+    fn move_to_trash(&mut self, context: &mut Context, mut trashed: Trashed) {
+        let id = trashed.video.id;
+        let mut parts = Vec::new();
+        for marker in self.marker_ids_of_video(id) {
+            let comments = self.comments_of_marker(marker).cloned();
+            let comments: Vec<Part> = comments.map(Part::Comment).collect();
+            parts.extend(self.marker(marker).cloned().map(Part::Marker));
+            parts.extend(comments);
+            parts.extend(self.take_strokes(marker).into_iter().map(Part::Stroke));
+            self.remove_marker(context, marker);
+        }
+        for clip in self.clip_ids_of_video(id) {
+            parts.extend(self.clip(clip).map(|clip| Part::Clip((**clip).clone())));
+            self.remove_clip(context, clip);
+        }
+        parts.extend(self.take_proxies(context, id).into_iter().map(Part::Proxy));
+        for job in self.job_ids_of_video(id) {
+            parts.extend(self.job(job).map(|job| Part::Job((**job).clone())));
+            self.remove_job(context, job);
+        }
+        for generation in self.generation_ids_of_video(id) {
+            let found = self.generation(generation);
+            // Retired ones are being swept already.
+            let Some(kept) = found.filter(|found| found.stage != Stage::Retired) else {
+                continue;
+            };
+            parts.push(Part::Generation((**kept).clone()));
+            self.remove_generation(context, generation);
+        }
+        let slots = trashed.video.slots.iter();
+        let cards: Vec<Card> = slots
+            .filter_map(|slot| self.card(slot.card).cloned())
+            .collect();
+        self.remove_video(context, id);
+        trashed.cards = cards;
+        trashed.cards.retain(|card| self.card(card.id).is_none());
+        trashed.cards.dedup_by_key(|card| card.id);
+        parts.sort_by_key(Part::rank);
+        self.load_bundle(Bundle {
+            trashed,
+            parts: parts.into_iter().map(Arc::new).collect(),
+        });
+        context.wake(Effect::TrashChanged);
+    }
+
+    fn restore_from_trash(&mut self, context: &mut Context, id: VideoId) {
+        let Some(bundle) = self.trash.remove(&id) else {
+            return;
+        };
+        let Bundle { trashed, parts } = Arc::unwrap_or_clone(bundle);
+        self.index.unlink_trash(&trashed.video);
+        let Trashed {
+            mut video,
+            charge,
+            cards,
+            ..
+        } = trashed;
+        for card in cards {
+            self.cards.entry(card.id).or_insert_with(|| Arc::new(card));
+        }
+        // The card may have been deleted, or uploaded again, meanwhile.
+        video.slots.retain(|slot| {
+            self.card(slot.card)
+                .is_some_and(|card| !card.empty.contains(&slot.path))
+                && !self.index.videos.by_slot.contains_key(slot)
+        });
+        video.labels.bins.retain(|bin| self.bins.contains_key(bin));
+        // The upload may have been begun again meanwhile, and belongs to the newer video then.
+        video.upload = (video.upload).filter(|upload| self.video_of_upload(*upload).is_none());
+        self.settle_in_place(&mut video);
+        video.labels.tags = self.spelled(*video.project, &video.labels.tags);
+        for part in &parts {
+            if let Part::Generation(generation) = &**part {
+                self.put_generation(context, generation.clone());
+            }
+        }
+        // A sidecar file without its card is shown like any other file.
+        let is_alone = video.is_kept && video.slots.is_empty();
+        video.is_kept &= !is_alone;
+        self.put_video(context, video);
+        for part in parts {
+            match Arc::unwrap_or_clone(part) {
+                Part::Generation(_) => {}
+                Part::Job(job) => self.put_job(context, job),
+                Part::Clip(clip) => self.put_clip(context, clip),
+                Part::Proxy(proxy) => self.put_proxy(context, proxy),
+                Part::Marker(marker) => self.put_marker(context, marker),
+                Part::Comment(comment) => self.put_comment(context, comment),
+                Part::Stroke(stroke) => self.put_stroke(stroke),
+            }
+        }
+        if let Some(charge) = charge {
+            self.load_charge(charge);
+        }
+        if is_alone {
+            let job = context.job_id();
+            self.put_job(context, Job::new(job, id, Kind::Probe, context.at));
+        }
+        context.wake(Effect::TrashChanged);
+    }
+
+    fn trashed_or_refuse(&self, id: VideoId) -> Result<&Trashed, Rejection> {
+        self.trashed(id).ok_or_else(|| Rejection::NotFound {
+            what: format!("video {id} in the trash"),
+        })
+    }
+
+    /// Changes the original of a video in the trash, such as its copies.
+    pub(crate) fn put_trashed(&mut self, context: &mut Context, video: Video) {
+        let Some(bundle) = self.trash.get_mut(&video.id) else {
+            return;
+        };
+        let mut new = (**bundle).clone();
+        new.trashed.video = video;
+        *bundle = Arc::new(new);
+        context.wake(Effect::TrashChanged);
+    }
+
+    fn load_bundle(&mut self, bundle: Bundle) {
+        self.index.link_trash(&bundle.trashed.video);
+        self.trash.insert(bundle.trashed.video.id, Arc::new(bundle));
+    }
+
+    pub(crate) fn load_trash(&mut self, TrashRecord(stored): TrashRecord) {
+        match stored {
+            Stored::Video(trashed) => self.load_bundle(Bundle {
+                trashed: *trashed,
+                parts: Vec::new(),
+            }),
+            Stored::Part { video, part } => {
+                if let Some(bundle) = self.trash.get_mut(&video) {
+                    Arc::make_mut(bundle).parts.push(Arc::from(part));
+                }
+            }
+        }
+    }
+
+    pub(crate) fn trash_records(&self) -> impl Iterator<Item = TrashRecord> {
+        self.trash.values().flat_map(|bundle| {
+            let video = bundle.trashed.video.id;
+            let parts = bundle.parts.iter().map(move |part| {
+                let part = Box::new((**part).clone());
+                Stored::Part { video, part }
+            });
+            let first = Stored::Video(Box::new(bundle.trashed.clone()));
+            std::iter::once(first).chain(parts).map(TrashRecord)
+        })
+    }
+
+    /// Brings everything back for `work`, and puts it into the trash again.
+    pub(crate) fn with_restored_trash(&mut self, work: impl FnOnce(&mut Self)) {
+        let stamp = crate::Stamp {
+            index: 0,
+            sequence: u16::MAX,
+            at: self.at,
+        };
+        let mut context = Context::new(self.at, stamp, None);
+        let trashed: Vec<Trashed> = self.trash().cloned().collect();
+        for trashed in &trashed {
+            self.restore_from_trash(&mut context, trashed.video.id);
+        }
+        work(self);
+        for trashed in trashed {
+            if let Ok(video) = self.video_or_refuse(trashed.video.id) {
+                self.move_to_trash(&mut context, Trashed { video, ..trashed });
+            }
+        }
+    }
+}
+
+impl Part {
+    /// Order in which parts are restored: a comment needs its marker.
+    const fn rank(&self) -> u8 {
+        match self {
+            Self::Generation(_) => 0,
+            Self::Job(_) => 1,
+            Self::Clip(_) => 2,
+            Self::Proxy(_) => 3,
+            Self::Marker(_) => 4,
+            Self::Comment(_) | Self::Stroke(_) => 5,
+        }
+    }
+}

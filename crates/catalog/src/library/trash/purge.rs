@@ -1,0 +1,141 @@
+//! Pure: permanent deletion. [`Catalog::purge`] is the only function that deletes a stored original, a
+//! card file or a comment thread, and it checks the lock and the permission and writes the audit entry.
+
+use protocol::cluster::format_level::Level;
+use protocol::id::{MarkerId, VideoId};
+use protocol::time::Timestamp;
+
+use crate::Catalog;
+use crate::access::audit_action::Action;
+use crate::access::authorize::Deed;
+use crate::access::caller::{By, Who};
+use crate::access::users::Act;
+use crate::context::Context;
+use crate::library::video::Video;
+use crate::outcome::{Effect, Rejection, Reply};
+
+/// What to delete permanently.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Item {
+    /// A video or a card file, with everything that belongs to it.
+    Video(VideoId),
+    /// A comment thread in the trash.
+    Thread(VideoId, MarkerId),
+}
+
+impl Catalog {
+    /// Deletes `item` permanently for `by`, which is `None` for expiry and for a full disk.
+    pub(super) fn purge(
+        &mut self,
+        context: &mut Context,
+        by: Option<By>,
+        item: Item,
+    ) -> Result<Reply, Rejection> {
+        let (Item::Video(id) | Item::Thread(id, _)) = item;
+        let video = self.original(id).ok_or_else(|| Rejection::NotFound {
+            what: format!("video {id}"),
+        })?;
+        self.require(&self.rights_of(by), Act::Manage, [*video.project])?;
+        self.check_lock(video, context.at)?;
+        let is_early = self
+            .trashed(id)
+            .is_some_and(|one| context.at < one.kept_until);
+        let action = match (item, by) {
+            (Item::Video(_), Some(_)) => Action::VideoPurge,
+            (Item::Video(_), None) if is_early => Action::VideoFreeSpace,
+            (Item::Video(_), None) => Action::VideoExpire,
+            (Item::Thread(..), Some(_)) => Action::CommentPurge,
+            (Item::Thread(..), None) => Action::CommentExpire,
+        };
+        let deed = Deed::on(video, Act::Manage, action);
+        match item {
+            Item::Video(_) => {
+                // Erased like any other video, which retires its generations.
+                self.restore_from_trash(context, id);
+                self.erase_video(context, id);
+            }
+            Item::Thread(_, marker) => {
+                self.trashed_threads.remove(&(id, marker));
+                context.wake(Effect::TrashChanged);
+            }
+        }
+        if by.is_some() || self.has_people() {
+            self.write_history(context, by.map_or(Who::CLUSTER, |by| by.who), deed);
+        }
+        Ok(Reply::Done)
+    }
+
+    /// Deletes a video without a stay in the trash.
+    pub(crate) fn delete_video(
+        &mut self,
+        context: &mut Context,
+        id: VideoId,
+    ) -> Result<Reply, Rejection> {
+        let video = self.video_or_refuse(id)?;
+        // An unfinished upload has no original yet. Level 1 has neither a trash nor locks, and its
+        // command kept that meaning at level 2.
+        if video.blob.is_none() || self.level() < Level::THIRD {
+            self.erase_video(context, id);
+            return Ok(Reply::Done);
+        }
+        self.purge(context, context.by, Item::Video(id))
+    }
+
+    /// Refuses while the project of a video is locked, or a project that it was moved from.
+    pub(super) fn check_lock(&self, video: &Video, at: Timestamp) -> Result<(), Rejection> {
+        let is_locked = |until: Option<Timestamp>| until.is_some_and(|until| at < until);
+        let project = self.project(*video.project);
+        if let Some(project) = project.filter(|project| is_locked(project.locked_until)) {
+            return Err(Rejection::WrongState {
+                what: format!("project {:?}", project.name),
+                state: match project
+                    .locked_until
+                    .filter(|_| self.level() >= Level::THIRD)
+                {
+                    Some(until) => format!("locked against permanent deletion until {until}"),
+                    None => "locked, so that no original of it can be deleted for good".to_owned(),
+                },
+            });
+        }
+        match self.locked_until(video).filter(|until| at < *until) {
+            Some(until) => Err(Rejection::WrongState {
+                what: format!("video {:?}", video.filename),
+                state: format!("locked until {until} by the project that it was moved from"),
+            }),
+            None => Ok(()),
+        }
+    }
+
+    fn erase_video(&mut self, context: &mut Context, id: VideoId) {
+        if let Some(upload) = self.video(id).and_then(|video| video.upload) {
+            self.remove_upload(context, upload);
+        }
+        for marker in self.marker_ids_of_video(id) {
+            self.remove_marker(context, marker);
+        }
+        let threads = self.trashed_threads_of(id).map(|thread| thread.marker.id);
+        for marker in threads.collect::<Vec<_>>() {
+            self.trashed_threads.remove(&(id, marker));
+        }
+        for clip in self.clip_ids_of_video(id) {
+            self.remove_clip(context, clip);
+        }
+        self.remove_proxies_of_video(context, id);
+        if self.level() >= Level::THIRD {
+            self.hand_over_links(id);
+        }
+        self.forget_version(id);
+        self.forget_verdicts(id);
+        self.forget_awaited(id);
+        self.forget_synced_sound(id);
+        self.forget_look(id);
+        self.moved.remove(&id);
+        for job in self.job_ids_of_video(id) {
+            self.remove_job(context, job);
+        }
+        for generation in self.generation_ids_of_video(id) {
+            self.retire_generation(context, generation);
+        }
+        self.remove_video(context, id);
+    }
+}

@@ -1,0 +1,145 @@
+//! Pure: the life cycle of a video: uploading, probing, rendering, ready or failed.
+
+use crate::command::RenameVideo;
+use std::collections::{BTreeMap, BTreeSet};
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::Since;
+use protocol::failure::Failure;
+use protocol::id::{BlobHash, GenerationId, NodeId, ProjectId, RuleId, UploadId, VideoId};
+use protocol::media::probe::Probe;
+use protocol::time::Timestamp;
+
+use super::in_place::InPlace;
+use super::tags::Labels;
+use crate::Catalog;
+use crate::context::Context;
+use crate::limits;
+use crate::outcome::{Rejection, Reply};
+use crate::upload::card::Slot;
+
+/// A video. Target size: less than 1 KiB, so that a million fit in memory.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Video {
+    pub id: VideoId,
+    /// Display name, never used as a path.
+    pub filename: String,
+    pub size_bytes: u64,
+    pub created_at: Timestamp,
+    /// The upload that created it. Kept after the upload record is deleted, so that a repeated
+    /// `CompleteUpload` is recognised.
+    pub upload: Option<UploadId>,
+    /// Hash of the original; `None` until the upload is complete.
+    pub blob: Option<BlobHash>,
+    /// Nodes that store a copy of the original. [`Catalog::holders`] has all that can read it.
+    pub copies: Vec<NodeId>,
+    pub probe: Option<Box<Probe>>,
+    /// The published generation, which is played.
+    pub published: Option<GenerationId>,
+    /// The generation being rendered.
+    pub building: Option<GenerationId>,
+    /// Why it could not be rendered; cleared by a retry.
+    pub failure: Option<Box<Failure>>,
+    /// Derived from the other fields; stored because lists are indexed by it.
+    pub status: Status,
+    /// Its tags, and the bins it is in.
+    pub labels: Labels,
+    /// Its paths on cards.
+    pub slots: BTreeSet<Slot>,
+    /// A sidecar file of a card: stored but not processed, and in no list of videos.
+    pub is_kept: bool,
+    /// Whether the client has deleted the finished upload, so that its address is gone.
+    pub is_upload_terminated: Since<2, bool>,
+    pub project: Since<2, ProjectId>,
+    /// The rules that were applied to it, with the revision of each.
+    pub rules: Since<2, BTreeMap<RuleId, u32>>,
+    /// Where its original lies, if it stays on a studio's storage.
+    pub in_place: Since<2, Option<Box<InPlace>>>,
+    /// The proxy of its camera from which it is rendered, if its own file cannot be decoded.
+    pub shown_from: Since<2, Option<VideoId>>,
+}
+
+/// Status of a video. Append only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+pub enum Status {
+    Uploading = 0,
+    Probing = 1,
+    Rendering = 2,
+    Ready = 3,
+    Failed = 4,
+    /// Not a video, but a sidecar file stored with a card.
+    Kept = 5,
+}
+
+impl Status {
+    pub const ALL: [Self; 6] = [
+        Self::Uploading,
+        Self::Probing,
+        Self::Rendering,
+        Self::Ready,
+        Self::Failed,
+        Self::Kept,
+    ];
+
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Uploading => "uploading",
+            Self::Probing => "probing",
+            Self::Rendering => "rendering",
+            Self::Ready => "ready",
+            Self::Failed => "failed",
+            Self::Kept => "kept",
+        }
+    }
+}
+
+impl Video {
+    /// Derives the status from the other fields.
+    ///
+    /// A video that is playable stays ready, whatever happens to a newer generation.
+    pub fn status_now(&self) -> Status {
+        if self.blob.is_none() {
+            Status::Uploading
+        } else if self.is_kept {
+            Status::Kept
+        } else if self.published.is_some() {
+            Status::Ready
+        } else if self.failure.is_some() {
+            Status::Failed
+        } else if self.building.is_none() {
+            Status::Probing
+        } else {
+            Status::Rendering
+        }
+    }
+}
+
+impl Catalog {
+    pub(crate) fn rename_video(
+        &mut self,
+        context: &mut Context,
+        command: RenameVideo,
+    ) -> Result<Reply, Rejection> {
+        let RenameVideo {
+            video: id,
+            filename,
+        } = command;
+        let mut video = self.video_or_refuse(id)?;
+        limits::check_filename(&filename, &self.settings)?;
+        if video.filename == filename {
+            return Ok(Reply::Already);
+        }
+        video.filename = filename;
+        self.put_video(context, video);
+        Ok(Reply::Done)
+    }
+
+    pub(crate) fn video_or_refuse(&self, id: VideoId) -> Result<Video, Rejection> {
+        self.videos
+            .get(&id)
+            .map(|video| (**video).clone())
+            .ok_or_else(|| Rejection::NotFound {
+                what: format!("video {id}"),
+            })
+    }
+}

@@ -1,0 +1,212 @@
+//! Pure: fixed limits on the content of the catalogue; configurable ones are in the settings.
+
+use protocol::cluster::format_level::Level;
+use protocol::codec;
+use protocol::failure::Failure;
+use protocol::media::probe::{AudioTrack, Probe};
+
+use super::outcome::Rejection;
+use crate::cluster::settings::Settings;
+
+/// Maximum number of open uploads in the cluster.
+pub const UPLOADS_MAX: usize = 10_000;
+/// Maximum number of nodes.
+pub const NODES_MAX: usize = 1_000;
+/// Maximum number of subclips per video.
+pub const CLIPS_PER_VIDEO_MAX: usize = 500;
+/// Maximum length of a subclip name in characters.
+pub const CLIP_NAME_MAX_CHARS: usize = 200;
+/// Maximum number of edit proxies per video.
+pub const PROXIES_PER_VIDEO_MAX: usize = 32;
+/// Maximum number of saved presets.
+pub const PRESETS_MAX: usize = 64;
+/// Maximum number of LUTs; each takes up to 1.6 MB.
+pub const LUTS_MAX: usize = 16;
+/// Maximum number of audio tracks stored from a probe.
+const AUDIO_TRACKS_MAX: usize = 32;
+/// Maximum number of remarks stored from a probe, and the size of each in bytes.
+const REMARKS_MAX: usize = 16;
+const REMARK_MAX_BYTES: usize = 300;
+/// Maximum length of the note on a take.
+const NOTE_MAX_BYTES: usize = 200;
+/// Maximum number of possible segment starts that are reported: all facts of a file travel in one
+/// command.
+const ENTRIES_MAX: usize = 10_000;
+/// Maximum number of subtitle tracks that are reported.
+const SUBTITLES_MAX: usize = 32;
+/// Maximum length of short names, such as codec names.
+const WORD_MAX_BYTES: usize = 64;
+
+/// Converts a length for [`at_most`].
+pub(super) fn count(length: usize) -> u64 {
+    u64::try_from(length).unwrap_or(u64::MAX)
+}
+
+/// Refuses a value above `limit`.
+pub(super) fn at_most(what: &str, given: u64, limit: u64) -> Result<(), Rejection> {
+    if given > limit {
+        return Err(Rejection::Limit {
+            what: what.to_owned(),
+            given,
+            limit,
+        });
+    }
+    Ok(())
+}
+
+/// Checks that a file name is display text: not empty, no control characters, not too long.
+pub(super) fn check_filename(filename: &str, settings: &Settings) -> Result<(), Rejection> {
+    let state = |state: &str| Rejection::WrongState {
+        what: "the file name".to_owned(),
+        state: state.to_owned(),
+    };
+    if filename.trim().is_empty() {
+        return Err(state("empty"));
+    }
+    at_most(
+        "the file name's number of characters",
+        count(filename.chars().count()),
+        u64::from(settings.filename_max_chars),
+    )?;
+    if filename.chars().any(char::is_control) {
+        return Err(state("not printable"));
+    }
+    Ok(())
+}
+
+/// Checks the name of a subclip by the same rules as a file name.
+pub(super) fn check_clip_name(name: &str) -> Result<(), Rejection> {
+    check_line("the subclip's name", name, CLIP_NAME_MAX_CHARS)
+}
+
+/// Checks one line of display text: not empty, no control characters, not too long.
+pub(super) fn check_line(what: &str, text: &str, max_chars: usize) -> Result<(), Rejection> {
+    if text.trim().is_empty() {
+        return Err(Rejection::WrongState {
+            what: what.to_owned(),
+            state: "empty".to_owned(),
+        });
+    }
+    check_chars(what, text, max_chars, char::is_control)
+}
+
+/// Checks multi-line display text, which may be empty.
+pub(super) fn check_text(what: &str, text: &str, max_chars: usize) -> Result<(), Rejection> {
+    check_chars(what, text, max_chars, |c| c.is_control() && c != '\n')
+}
+
+fn check_chars(
+    what: &str,
+    text: &str,
+    max_chars: usize,
+    is_bad: impl Fn(char) -> bool,
+) -> Result<(), Rejection> {
+    at_most(
+        &format!("{what}'s number of characters"),
+        count(text.chars().count()),
+        count(max_chars),
+    )?;
+    if text.chars().any(is_bad) {
+        return Err(Rejection::WrongState {
+            what: what.to_owned(),
+            state: "not printable".to_owned(),
+        });
+    }
+    Ok(())
+}
+
+/// Truncates `text` to at most `max_bytes`, at a character boundary.
+pub(super) fn cut(text: &mut String, max_bytes: usize) {
+    if text.len() > max_bytes {
+        text.truncate(text.floor_char_boundary(max_bytes));
+    }
+}
+
+/// Truncates the texts of a failure reported by a node.
+pub(super) fn bounded_failure(failure: Failure) -> Failure {
+    Failure::new(failure.class, failure.code, failure.message, failure.detail)
+}
+
+/// Shortens the facts of an unusual file, and leaves out those that `level` lacks, so that a node
+/// can report them in one command.
+pub fn fit_into_command(probe: &mut Probe, level: Level) {
+    *probe = bounded_probe(probe.clone());
+    let entries = std::mem::take(&mut probe.web.entries);
+    let step = entries.len().div_ceil(ENTRIES_MAX).max(1);
+    probe.web.entries = entries.into_iter().step_by(step).collect();
+    probe.subtitles.truncate(SUBTITLES_MAX);
+    for track in &mut probe.subtitles {
+        let texts = [
+            Some(&mut track.codec),
+            track.language.as_mut(),
+            track.label.as_mut(),
+        ];
+        for text in texts.into_iter().flatten() {
+            cut(text, WORD_MAX_BYTES);
+        }
+    }
+    // The programs of level 1 cannot find the frames of other containers, nor those of a variable
+    // rate.
+    let is_found = matches!(probe.container.as_str(), "mp4" | "mov" | "mxf")
+        && !probe.video.variable_frame_rate;
+    if level < Level::new(2) && !is_found {
+        probe.video.random_access = false;
+    }
+    let known = codec::encode_reduced(level, probe).and_then(|bytes| codec::decode(&bytes));
+    if let Ok(known) = known {
+        *probe = known;
+    }
+}
+
+/// Truncates the lists and texts of a probe, so that unusual files cannot create large video
+/// records.
+pub(super) fn bounded_probe(mut probe: Probe) -> Probe {
+    let word = |text: &mut String| cut(text, WORD_MAX_BYTES);
+    word(&mut probe.container);
+    word(&mut probe.video.codec);
+    word(&mut probe.video.chroma);
+    word(&mut probe.video.field_order);
+    word(&mut probe.video.colorimetry);
+    probe.audio.truncate(AUDIO_TRACKS_MAX);
+    for AudioTrack {
+        codec,
+        language,
+        label,
+        layout,
+        ..
+    } in &mut probe.audio
+    {
+        word(codec);
+        word(layout);
+        if let Some(label) = label {
+            word(label);
+        }
+        if let Some(language) = language {
+            word(language);
+        }
+    }
+    if let Some(timecode) = &mut probe.timecode {
+        word(&mut timecode.text);
+        word(&mut timecode.source);
+    }
+    let recording = &mut *probe.found.recording;
+    let names = [
+        &mut probe.reel,
+        &mut recording.at,
+        &mut recording.camera,
+        &mut recording.lens,
+        &mut recording.place,
+        &mut recording.log,
+        &mut recording.scene,
+        &mut recording.take,
+    ];
+    names.into_iter().flatten().for_each(word);
+    if let Some(note) = &mut recording.note {
+        cut(note, NOTE_MAX_BYTES);
+    }
+    probe.remarks.truncate(REMARKS_MAX);
+    for remark in &mut probe.remarks {
+        cut(remark, REMARK_MAX_BYTES);
+    }
+    probe
+}

@@ -1,0 +1,134 @@
+//! Pure: what happened, as people and programs are told it.
+
+use bincode::{Decode, Encode};
+use protocol::id::{MarkerId, ProjectId, ShareId, VideoId};
+use protocol::review_link::Decision;
+use protocol::time::Timestamp;
+use protocol::webhook::EventKind;
+
+use crate::Catalog;
+use crate::context::Context;
+use crate::library::video::Status;
+use crate::limits;
+
+/// Longest text in an event in bytes; the page has the whole one.
+const TEXT_MAX_BYTES: usize = 500;
+/// Longest name in an event in bytes.
+const NAME_MAX_BYTES: usize = 300;
+
+/// Something that happened. Names are those of that moment.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Event {
+    pub at: Timestamp,
+    pub project: ProjectId,
+    pub video: Option<VideoId>,
+    /// File name of the video, or title of the link.
+    pub subject: String,
+    /// Name of the person or program behind it; may be empty.
+    pub author: String,
+    pub what: What,
+}
+
+/// What happened. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum What {
+    VideoReady = 0,
+    VideoFailed { why: String } = 1,
+    CommentCreated { marker: MarkerId, text: String } = 2,
+    CommentResolved { marker: MarkerId, text: String } = 3,
+    VerdictSet { decision: Decision } = 4,
+    VersionAdded = 5,
+    ShareOpened { share: ShareId } = 6,
+    Test = 7,
+}
+
+impl What {
+    pub const fn kind(&self) -> EventKind {
+        match self {
+            Self::VideoReady => EventKind::VideoReady,
+            Self::VideoFailed { .. } => EventKind::VideoFailed,
+            Self::CommentCreated { .. } => EventKind::CommentCreated,
+            Self::CommentResolved { .. } => EventKind::CommentResolved,
+            Self::VerdictSet { .. } => EventKind::VerdictSet,
+            Self::VersionAdded => EventKind::VersionAdded,
+            Self::ShareOpened { .. } => EventKind::ShareOpened,
+            Self::Test => EventKind::Test,
+        }
+    }
+
+    fn bound(&mut self) {
+        match self {
+            Self::VideoFailed { why: text }
+            | Self::CommentCreated { text, .. }
+            | Self::CommentResolved { text, .. } => limits::cut(text, TEXT_MAX_BYTES),
+            Self::VideoReady
+            | Self::VerdictSet { .. }
+            | Self::VersionAdded
+            | Self::ShareOpened { .. }
+            | Self::Test => {}
+        }
+    }
+}
+
+impl Catalog {
+    /// Tells whoever wants to know it what happened to a video.
+    pub(crate) fn tell(&mut self, context: &mut Context, video: VideoId, author: &str, what: What) {
+        // Most clusters have no webhooks.
+        if !self.has_webhooks() {
+            return;
+        }
+        let Some(video) = self.video(video) else {
+            return;
+        };
+        let event = Event {
+            at: context.at,
+            project: *video.project,
+            video: Some(video.id),
+            subject: video.filename.clone(),
+            author: author.to_owned(),
+            what,
+        };
+        self.tell_event(context, event);
+    }
+
+    pub(crate) fn tell_event(&mut self, context: &mut Context, mut event: Event) {
+        limits::cut(&mut event.subject, NAME_MAX_BYTES);
+        limits::cut(&mut event.author, NAME_MAX_BYTES);
+        event.what.bound();
+        self.tell_webhooks(context, &event);
+    }
+
+    /// Tells that a video can be played, or cannot be rendered, if that is new.
+    pub(crate) fn tell_status(&mut self, context: &mut Context, id: VideoId, old: Option<Status>) {
+        let Some(video) = self.video(id) else {
+            return;
+        };
+        // One that comes back from the trash has no old status.
+        if old.is_none_or(|old| old == video.status) {
+            return;
+        }
+        let why = video.failure.as_ref();
+        let what = match video.status {
+            Status::Ready => What::VideoReady,
+            Status::Failed => What::VideoFailed {
+                why: why.map_or_else(String::new, |failure| failure.message.clone()),
+            },
+            Status::Uploading | Status::Probing | Status::Rendering | Status::Kept => return,
+        };
+        self.tell(context, id, "", what);
+    }
+
+    /// Name of the person or program that asked for a command; empty for a node.
+    pub(crate) fn name_behind(&self, context: &Context) -> String {
+        let account = context
+            .by
+            .as_ref()
+            .and_then(crate::access::authorize::account);
+        let Some(token) = account.and_then(|account| self.api_tokens.get(&account)) else {
+            return String::new();
+        };
+        let person = (*token.person).and_then(|id| self.person(id));
+        person.map_or_else(|| token.name.clone(), |person| person.shown().to_owned())
+    }
+}

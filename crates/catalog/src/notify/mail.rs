@@ -1,0 +1,300 @@
+//! Pure: what people are told because it concerns them, and what waits for their next mail.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use bincode::{Decode, Encode};
+use protocol::id::{CommentId, MarkerId, MessageId, PersonId, VideoId};
+use protocol::review_link::Decision;
+use protocol::role::{Concern, MailChoice};
+use protocol::time::{Span, Timestamp};
+
+use super::NotifyRecord;
+use crate::Catalog;
+use crate::access::caller::{Who, Writer};
+use crate::context::Context;
+use crate::outcome::{Effect, Rejection, Reply};
+use crate::playback::Secret;
+
+/// Maximum number of notices in one mail; above it, the oldest are dropped.
+const NOTICES_MAX: usize = 100;
+/// What happens within this time after the first notice is in the same mail.
+const COLLECTED_FOR: Span = Span::from_secs(600);
+const HOUR_MS: i64 = 3_600_000;
+const DAY_MS: i64 = 24 * HOUR_MS;
+
+/// Something that concerns a person. Its texts are looked up when it is told, since they may have
+/// changed or be gone by then.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Notice {
+    pub id: MessageId,
+    pub person: PersonId,
+    pub at: Timestamp,
+    pub reason: Concern,
+    pub video: VideoId,
+    /// Name of whoever did it; may be empty.
+    pub author: String,
+    pub remark: Remark,
+}
+
+/// What somebody said about a video. Append only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum Remark {
+    Note(MarkerId) = 0,
+    Reply(CommentId) = 1,
+    Verdict(Decision) = 2,
+    /// No words, but a film that waits for a verdict.
+    Asked = 3,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct MailTables {
+    /// Whether the cluster can send mail; without it, nothing waits.
+    pub(super) is_on: bool,
+    /// Signs the links that stop mail. It stays for ever, as do mails.
+    pub(super) key: Option<Secret>,
+    /// Those who have chosen.
+    pub(super) choices: BTreeMap<PersonId, MailChoice>,
+    /// What waits for the next mail of each person, the oldest first.
+    pub(super) notices: BTreeMap<PersonId, Vec<Arc<Notice>>>,
+}
+
+impl MailTables {
+    pub(super) fn records(&self) -> impl Iterator<Item = NotifyRecord> {
+        let is_on = self.is_on;
+        let key = self.key.map(|key| NotifyRecord::Mail { is_on, key });
+        let choices = self.choices.iter();
+        let choices = choices.map(|(&person, &choice)| NotifyRecord::MailChoice { person, choice });
+        let notices = self.notices.values().flatten();
+        let notices = notices.map(|notice| NotifyRecord::Notice(Box::new((**notice).clone())));
+        key.into_iter().chain(choices).chain(notices)
+    }
+}
+
+impl Catalog {
+    pub fn has_mail(&self) -> bool {
+        self.notify.mail.is_on
+    }
+
+    /// Signs the links that stop mail; `None` if there has never been mail.
+    pub fn mail_key(&self) -> Option<&Secret> {
+        self.notify.mail.key.as_ref()
+    }
+
+    pub fn mail_choice(&self, person: PersonId) -> MailChoice {
+        let choice = self.notify.mail.choices.get(&person);
+        choice.copied().unwrap_or_default()
+    }
+
+    /// What the next mail of each person has, and when it may be sent. Daily mails are sent at `hour`,
+    /// in UTC.
+    pub fn mails(&self, hour: u8) -> impl Iterator<Item = (PersonId, Timestamp, &[Arc<Notice>])> {
+        let waiting = self.notify.mail.notices.iter();
+        waiting.filter_map(move |(person, notices)| {
+            let first = notices.first()?.at;
+            let due = match self.mail_choice(*person) {
+                MailChoice::Soon => first + COLLECTED_FOR,
+                MailChoice::Daily => next_digest(first, hour),
+                MailChoice::Never => return None,
+            };
+            Some((*person, due, notices.as_slice()))
+        })
+    }
+
+    /// `key` counts if there is none yet.
+    pub(super) fn set_mail(&mut self, is_on: bool, key: Secret) -> Reply {
+        let mail = &mut self.notify.mail;
+        if mail.is_on == is_on {
+            return Reply::Already;
+        }
+        mail.is_on = is_on;
+        mail.key.get_or_insert(key);
+        mail.notices.clear();
+        Reply::Done
+    }
+
+    pub(super) fn choose_mail(
+        &mut self,
+        person: PersonId,
+        choice: MailChoice,
+    ) -> Result<Reply, Rejection> {
+        if self.person(person).is_none() {
+            return Err(Rejection::NotFound {
+                what: format!("person {person}"),
+            });
+        }
+        if self.mail_choice(person) == choice {
+            return Ok(Reply::Already);
+        }
+        let mail = &mut self.notify.mail;
+        mail.choices.insert(person, choice);
+        if choice == MailChoice::Never {
+            mail.notices.remove(&person);
+        }
+        Ok(Reply::Done)
+    }
+
+    /// Forgets what was in a mail, up to the notice `last`.
+    pub(super) fn mailed(&mut self, person: PersonId, last: MessageId) -> Reply {
+        let Some(notices) = self.notify.mail.notices.get_mut(&person) else {
+            return Reply::Already;
+        };
+        let Some(place) = notices.iter().position(|notice| notice.id == last) else {
+            return Reply::Already;
+        };
+        notices.drain(..=place);
+        if notices.is_empty() {
+            self.notify.mail.notices.remove(&person);
+        }
+        Reply::Done
+    }
+
+    /// Forgets a person who is removed.
+    pub(crate) fn forget_mail_of(&mut self, person: PersonId) {
+        self.notify.mail.choices.remove(&person);
+        self.notify.mail.notices.remove(&person);
+    }
+
+    /// Forgets all that waits: the cluster from which it was restored has sent it, or still does.
+    pub(crate) fn drop_notices(&mut self) {
+        self.notify.mail.notices.clear();
+    }
+
+    /// Tells those whom a remark concerns. Whether they may still see it is asked again when a mail is
+    /// sent.
+    pub(crate) fn tell_people(
+        &mut self,
+        context: &mut Context,
+        video: VideoId,
+        author: &str,
+        remark: Remark,
+    ) {
+        if !self.has_people() {
+            return;
+        }
+        for (person, reason) in self.concerned(context, video, remark) {
+            self.tell_person(context, video, author, remark, (person, reason));
+        }
+    }
+
+    /// Tells people that a film waits for their verdict.
+    pub(crate) fn tell_awaited(
+        &mut self,
+        context: &mut Context,
+        video: VideoId,
+        people: impl IntoIterator<Item = PersonId>,
+    ) {
+        let author = self.name_behind(context);
+        for person in people {
+            let asked = (person, Concern::Asked);
+            self.tell_person(context, video, &author, Remark::Asked, asked);
+        }
+    }
+
+    fn tell_person(
+        &mut self,
+        context: &mut Context,
+        video: VideoId,
+        author: &str,
+        remark: Remark,
+        (person, reason): (PersonId, Concern),
+    ) {
+        if Some(person) == self.person_behind(context) {
+            return;
+        }
+        let notice = Notice {
+            id: context.message_id(),
+            person,
+            at: context.at,
+            reason,
+            video,
+            author: author.to_owned(),
+            remark,
+        };
+        context.wake(Effect::Told(Box::new(notice.clone())));
+        if self.has_mail() && self.mail_choice(person) != MailChoice::Never {
+            let notices = self.notify.mail.notices.entry(person).or_default();
+            notices.push(Arc::new(notice));
+            if notices.len() > NOTICES_MAX {
+                notices.remove(0);
+            }
+        }
+    }
+
+    /// Those whom it concerns, with the strongest reason.
+    fn concerned(
+        &self,
+        context: &Context,
+        video: VideoId,
+        remark: Remark,
+    ) -> BTreeMap<PersonId, Concern> {
+        let Some(project) = self.video(video).map(|video| *video.project) else {
+            return BTreeMap::new();
+        };
+        let mut told = BTreeMap::new();
+        if let Some(Who::Guest { share, .. }) = context.by.map(|by| by.who) {
+            let maker = self.share(share).and_then(|share| share.created_by);
+            told.extend(maker.map(|person| (person, Concern::Guest)));
+        }
+        if let Remark::Reply(comment) = remark
+            && let Some(comment) = self.comment(comment)
+        {
+            let note = self.marker(comment.marker).and_then(|marker| *marker.by);
+            let replies = self.comments_of_marker(comment.marker);
+            let writers = replies.filter_map(|reply| *reply.by).chain(note);
+            let people = writers.filter_map(|writer| match writer {
+                Writer::Person(person) => Some((person, Concern::Replied)),
+                Writer::Guest(_) | Writer::Token(_) => None,
+            });
+            told.extend(people);
+        }
+        let mentioned = self.mentioned(self.text_of(remark).unwrap_or_default(), project);
+        let mentioned = mentioned.into_iter();
+        told.extend(mentioned.map(|person| (person, Concern::Mentioned)));
+        told.retain(|person, _| {
+            let person = self.person(*person);
+            person.is_some_and(|person| self.may_watch(person, project))
+        });
+        told
+    }
+
+    /// The marker of a remark; `None` if it is gone or has no words.
+    pub fn marker_of(&self, remark: Remark) -> Option<MarkerId> {
+        match remark {
+            Remark::Note(marker) => self.marker(marker).map(|marker| marker.id),
+            Remark::Reply(comment) => self.comment(comment).map(|comment| comment.marker),
+            Remark::Verdict(_) | Remark::Asked => None,
+        }
+    }
+
+    /// The text of a remark as it is now; `None` if it is gone or has no words.
+    pub fn text_of(&self, remark: Remark) -> Option<&str> {
+        match remark {
+            Remark::Note(marker) => self.marker(marker).map(|marker| marker.text.as_str()),
+            Remark::Reply(comment) => self.comment(comment).map(|comment| comment.text.as_str()),
+            Remark::Verdict(_) | Remark::Asked => None,
+        }
+    }
+}
+
+/// The first time after `at` when it is `hour`, in UTC.
+fn next_digest(at: Timestamp, hour: u8) -> Timestamp {
+    let offset = i64::from(hour) * HOUR_MS;
+    let days = (at.as_millis() - offset).div_euclid(DAY_MS) + 1;
+    Timestamp::from_millis(days * DAY_MS + offset)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn digests_are_sent_at_their_hour() {
+        let at = |hours: i64| Timestamp::from_millis(hours * HOUR_MS);
+        assert_eq!(next_digest(at(5), 6), at(6));
+        assert_eq!(next_digest(at(6), 6), at(30));
+        assert_eq!(next_digest(at(23), 6), at(30));
+        assert_eq!(next_digest(at(23), 0), at(24));
+    }
+}

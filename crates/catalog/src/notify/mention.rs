@@ -1,0 +1,125 @@
+//! Pure: finds the people whom a text mentions by `@` and their name.
+//!
+//! `web/src/mentions/find.ts` finds them in the same way, to show them.
+
+use std::collections::BTreeSet;
+
+use protocol::id::{PersonId, ProjectId};
+use protocol::name::folded;
+
+use crate::Catalog;
+use crate::access::users::{Act, Person};
+
+/// Each `@` is compared with the names of all people while a command is applied, so a text has to stop
+/// somewhere.
+const MENTIONS_MAX: usize = 20;
+
+impl Catalog {
+    /// Those who may watch the videos of a project, by name.
+    pub fn people_in(&self, project: ProjectId) -> Vec<&Person> {
+        let mut people: Vec<&Person> = self
+            .people()
+            .filter(|person| self.may_watch(person, project))
+            .collect();
+        people.sort_by_cached_key(|person| folded(person.shown()));
+        people
+    }
+
+    pub(super) fn may_watch(&self, person: &Person, project: ProjectId) -> bool {
+        self.permits(&self.rights(&person.account()), Act::Watch, project)
+    }
+
+    /// The people whom `text` mentions, among those who may watch the project.
+    pub(super) fn mentioned(&self, text: &str, project: ProjectId) -> BTreeSet<PersonId> {
+        if !text.contains('@') {
+            return BTreeSet::new();
+        }
+        let text = folded(text);
+        let people = self.people_in(project).into_iter();
+        let people: Vec<_> = people.map(|one| (one.id, names(one))).collect();
+        let found = places(&text).take(MENTIONS_MAX);
+        found.flat_map(|text| longest(text, &people)).collect()
+    }
+}
+
+/// What may follow an `@`, folded: the full name, the name to sign in with, and of an address the part
+/// before its own `@`.
+fn names(person: &Person) -> [String; 3] {
+    let local = person.name.split('@').next().unwrap_or_default();
+    [person.full_name.as_str(), person.name.as_str(), local].map(folded)
+}
+
+/// What follows each `@` that does not belong to an address.
+fn places(text: &str) -> impl Iterator<Item = &str> {
+    text.match_indices('@').filter_map(|(at, _)| {
+        let before = text[..at].chars().next_back();
+        let begins = !before.is_some_and(char::is_alphanumeric);
+        begins.then(|| &text[at + 1..])
+    })
+}
+
+/// The people with the longest name at the start of `text`: `@Ana Maria` does not mention Ana.
+fn longest(text: &str, people: &[(PersonId, [String; 3])]) -> Vec<PersonId> {
+    let length = |name: &String| {
+        let rest = text.strip_prefix(name.as_str())?;
+        let ends = !rest.starts_with(char::is_alphanumeric);
+        (ends && !name.is_empty()).then_some(name.len())
+    };
+    let found = people.iter().filter_map(|(id, names)| {
+        let longest = names.iter().filter_map(length).max()?;
+        Some((longest, *id))
+    });
+    let found: Vec<(usize, PersonId)> = found.collect();
+    let longest = found.iter().map(|(length, _)| *length).max();
+    let found = found.into_iter();
+    let found = found.filter(|(length, _)| Some(*length) == longest);
+    found.map(|(_, id)| id).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::time::Timestamp;
+
+    use super::*;
+
+    /// `expected` are places in the list of people.
+    #[track_caller]
+    fn check(text: &str, expected: &[usize]) {
+        let people = [
+            ["ana", "ana@studio.example", "ana"],
+            ["ana maria", "maria", "maria"],
+            ["élodie", "", ""],
+            ["", "ana@other.example", "ana"],
+        ];
+        let id = |number| PersonId::derived(Timestamp::from_millis(1), number, 0);
+        let people: Vec<_> = (0..)
+            .map(id)
+            .zip(people.map(|one| one.map(folded)))
+            .collect();
+        let text = folded(text);
+        let found: BTreeSet<_> = places(&text)
+            .flat_map(|text| longest(text, &people))
+            .collect();
+        let found = people
+            .iter()
+            .enumerate()
+            .filter(|(_, (id, _))| found.contains(id));
+        let found: Vec<usize> = found.map(|(place, _)| place).collect();
+        assert_eq!(found, expected, "{text}");
+    }
+
+    #[test]
+    fn the_longest_name_after_an_at_is_mentioned() {
+        check("@Ana: look", &[0, 3]);
+        check("see @ana maria, please", &[1]);
+        check("@ana marian", &[0, 3]);
+        check("(@ÉLODIE) @maria", &[1, 2]);
+        check("@ana@other.example", &[3]);
+    }
+
+    #[test]
+    fn an_address_mentions_nobody() {
+        check("write to me@maria or post@ana", &[]);
+        check("@anabel, @ ana, @", &[]);
+    }
+}

@@ -1,0 +1,148 @@
+//! Pure: tells other programs and people what happens: webhooks, mail, and what waits for them.
+
+pub mod event;
+pub mod mail;
+mod mention;
+pub mod webhook;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use bincode::{Decode, Encode};
+use protocol::id::{MessageId, PersonId, WebhookId};
+use protocol::role::MailChoice;
+
+use crate::Catalog;
+use crate::context::Context;
+use crate::outcome::{Rejection, Reply};
+use crate::playback::Secret;
+use mail::{MailTables, Notice};
+use webhook::{Answered, ChangeWebhook, CreateWebhook, Delivery, Webhook};
+
+/// Changes to webhooks and mail. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum NotifyCommand {
+    CreateWebhook(Box<CreateWebhook>) = 0,
+    ChangeWebhook(Box<ChangeWebhook>) = 1,
+    DeleteWebhook {
+        webhook: WebhookId,
+    } = 2,
+    /// Signs with a new secret. For a day, messages have a signature with the old one as well.
+    ReplaceSecret {
+        webhook: WebhookId,
+        secret: Secret,
+    } = 3,
+    /// Sends a message that says nothing, to see whether it arrives.
+    Test {
+        webhook: WebhookId,
+    } = 4,
+    SendAgain {
+        webhook: WebhookId,
+        message: MessageId,
+    } = 5,
+    /// What a receiver answered; proposed by the leader, which sends.
+    Answered(Box<Answered>) = 6,
+    /// Whether the cluster can send mail; proposed by the leader, which sends.
+    SetMail {
+        is_on: bool,
+        /// For the links that stop mail; counts if there is none yet.
+        key: Secret,
+    } = 7,
+    ChooseMail {
+        person: PersonId,
+        choice: MailChoice,
+    } = 8,
+    /// A mail was sent whose last notice was this one.
+    Mailed {
+        person: PersonId,
+        last: MessageId,
+    } = 9,
+}
+
+/// A record of a snapshot. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum NotifyRecord {
+    Webhook(Box<Webhook>) = 0,
+    /// In the order in which they are sent.
+    Delivery(Box<Delivery>) = 1,
+    /// Whether the cluster can send mail, and the key of the links that stop it.
+    Mail {
+        is_on: bool,
+        key: Secret,
+    } = 2,
+    MailChoice {
+        person: PersonId,
+        choice: MailChoice,
+    } = 3,
+    Notice(Box<Notice>) = 4,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct NotifyTables {
+    webhooks: BTreeMap<WebhookId, Webhook>,
+    /// Messages of each webhook, the first one to send first.
+    deliveries: BTreeMap<WebhookId, VecDeque<Arc<Delivery>>>,
+    mail: MailTables,
+}
+
+impl NotifyTables {
+    pub(super) fn records(&self) -> impl Iterator<Item = NotifyRecord> {
+        let webhooks = self.webhooks.values().cloned();
+        let deliveries = self.deliveries.values().flatten();
+        let deliveries = deliveries.map(|one| NotifyRecord::Delivery(Box::new((**one).clone())));
+        webhooks
+            .map(|webhook| NotifyRecord::Webhook(Box::new(webhook)))
+            .chain(deliveries)
+            .chain(self.mail.records())
+    }
+
+    pub(super) fn load(&mut self, record: NotifyRecord) {
+        match record {
+            NotifyRecord::Webhook(webhook) => {
+                self.webhooks.insert(webhook.id, *webhook);
+            }
+            NotifyRecord::Delivery(delivery) => {
+                let of_webhook = self.deliveries.entry(delivery.webhook).or_default();
+                of_webhook.push_back(Arc::from(delivery));
+            }
+            NotifyRecord::Mail { is_on, key } => {
+                self.mail.is_on = is_on;
+                self.mail.key = Some(key);
+            }
+            NotifyRecord::MailChoice { person, choice } => {
+                self.mail.choices.insert(person, choice);
+            }
+            NotifyRecord::Notice(notice) => {
+                let of_person = self.mail.notices.entry(notice.person).or_default();
+                of_person.push(Arc::from(notice));
+            }
+        }
+    }
+}
+
+impl Catalog {
+    pub(super) fn change_notify(
+        &mut self,
+        context: &mut Context,
+        command: NotifyCommand,
+    ) -> Result<Reply, Rejection> {
+        match command {
+            NotifyCommand::CreateWebhook(command) => self.create_webhook(context, *command),
+            NotifyCommand::ChangeWebhook(command) => self.change_webhook(context, *command),
+            NotifyCommand::DeleteWebhook { webhook } => self.delete_webhook(context, webhook),
+            NotifyCommand::ReplaceSecret { webhook, secret } => {
+                self.replace_webhook_secret(context, webhook, secret)
+            }
+            NotifyCommand::Test { webhook } => self.test_webhook(context, webhook),
+            NotifyCommand::SendAgain { webhook, message } => {
+                self.send_again(context, webhook, message)
+            }
+            NotifyCommand::Answered(command) => Ok(self.webhook_answered(context, *command)),
+            NotifyCommand::SetMail { is_on, key } => Ok(self.set_mail(is_on, key)),
+            NotifyCommand::ChooseMail { person, choice } => self.choose_mail(person, choice),
+            NotifyCommand::Mailed { person, last } => Ok(self.mailed(person, last)),
+        }
+    }
+}

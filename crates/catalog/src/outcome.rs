@@ -1,0 +1,158 @@
+//! Pure: the result of `apply`: reply or rejection, and effects.
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::Only;
+use protocol::id::{
+    ClipId, GenerationId, JobId, MarkerId, NodeId, ProjectId, ProxyId, UploadId, VideoId,
+};
+use protocol::time::Timestamp;
+
+use super::notify::mail::Notice;
+use crate::cluster::node::Role;
+
+/// Log position and proposal time of a command.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Stamp {
+    pub index: u64,
+    /// Position within the log entry, which may contain many commands.
+    pub sequence: u16,
+    pub at: Timestamp,
+}
+
+/// The result of a command.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Outcome {
+    pub reply: Result<Reply, Rejection>,
+    /// Wake-ups for other components. Losing one costs latency, never correctness.
+    pub effects: Vec<Effect>,
+}
+
+impl Outcome {
+    pub fn done(reply: Reply, effects: Vec<Effect>) -> Self {
+        Self {
+            reply: Ok(reply),
+            effects,
+        }
+    }
+
+    pub fn refused(rejection: Rejection) -> Self {
+        Self {
+            reply: Err(rejection),
+            effects: Vec::new(),
+        }
+    }
+}
+
+/// The reply to the proposer of a command.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum Reply {
+    Done = 0,
+    /// The command had already been applied; nothing changed.
+    Already = 1,
+    UploadOpened {
+        upload: UploadId,
+        video: VideoId,
+    } = 2,
+    UploadCompleted {
+        video: VideoId,
+    } = 3,
+    JobAssigned {
+        job: JobId,
+        epoch: u32,
+    } = 4,
+    /// A machine has its node id, from this or an earlier request.
+    NodeAdmitted {
+        node: NodeId,
+        role: Role,
+    } = 5,
+}
+
+/// Why a command was refused. A refused command changes nothing.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, thiserror::Error)]
+#[repr(u8)]
+pub enum Rejection {
+    #[error("there is no {what}")]
+    NotFound { what: String } = 0,
+    #[error("{what} exists already")]
+    Exists { what: String } = 1,
+    /// The job has a newer epoch: it was reassigned or is finished.
+    #[error("stale result: the job is at epoch {current}, but the result is from epoch {given}")]
+    Stale { given: u32, current: u32 } = 2,
+    #[error("{what} is {state}, so this cannot be done")]
+    WrongState { what: String, state: String } = 3,
+    #[error("{what} is {given}, but the limit is {limit}")]
+    Limit {
+        what: String,
+        given: u64,
+        limit: u64,
+    } = 4,
+    /// The proposer has already confirmed the reply to this request.
+    #[error("this request was answered before")]
+    Answered = 5,
+    #[error("this Idempotency-Key was used for another request; take a new key for each")]
+    KeyReused = 6,
+    /// The account that asked may not do this.
+    #[error("{}", .0.0)]
+    Denied(Only<2, String>) = 7,
+}
+
+/// Ends the name of the limit if a quota is exceeded.
+const QUOTA: &str = "keeps in bytes";
+
+impl Rejection {
+    /// Refuses `given` bytes of `owner`, such as a project, if they exceed its quota.
+    pub(super) fn check_quota(owner: &str, given: u64, limit: u64) -> Result<(), Self> {
+        super::limits::at_most(&format!("what {owner} {QUOTA}"), given, limit)
+    }
+
+    /// Whether a quota is exceeded: that of an API token or a project.
+    pub fn is_over_quota(&self) -> bool {
+        matches!(self, Self::Limit { what, .. } if what.ends_with(QUOTA))
+    }
+}
+
+/// What changed; wakes the loops that depend on it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Effect {
+    /// People, groups, projects or what they may do changed.
+    AccessChanged,
+    /// Bins, their content or tags changed.
+    BinsChanged,
+    ClipChanged(ClipId),
+    ClipDeleted {
+        clip: ClipId,
+        video: VideoId,
+    },
+    GenerationChanged(GenerationId),
+    /// The history has a new entry.
+    HistoryChanged,
+    JobChanged(JobId),
+    /// Rules for edit proxies changed.
+    RulesChanged,
+    /// Links, what they show, or who uses them changed.
+    SharesChanged,
+    /// A marker or its comments changed.
+    MarkerChanged(MarkerId),
+    MarkerDeleted {
+        marker: MarkerId,
+        video: VideoId,
+    },
+    NodeChanged(NodeId),
+    ProxyChanged(ProxyId),
+    ProxyDeleted {
+        proxy: ProxyId,
+        video: VideoId,
+    },
+    /// Somebody did what concerns a person. Without it, the person learns of it later, by mail.
+    Told(Box<Notice>),
+    TrashChanged,
+    UploadChanged(UploadId),
+    VideoChanged(VideoId),
+    VideoDeleted {
+        video: VideoId,
+        project: ProjectId,
+    },
+    /// Webhooks or their messages changed.
+    WebhooksChanged,
+}

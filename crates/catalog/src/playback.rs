@@ -1,0 +1,214 @@
+//! Pure: signing keys for private playback, and requests for segments not rendered yet.
+
+use std::fmt;
+use std::sync::Arc;
+
+use bincode::{Decode, Encode};
+use protocol::id::GenerationId;
+use protocol::job::Unit;
+use protocol::time::{Span, Timestamp};
+
+use super::Catalog;
+use super::context::Context;
+use super::outcome::{Effect, Rejection, Reply};
+use crate::render::generation::{Stage, UnitState};
+use crate::render::job::{Job, Kind, State};
+
+/// The current signing key and the previous one, whose grants are still valid.
+const KEYS_MAX: usize = 2;
+/// Lifetime of a viewer's request for a piece; a player that still waits repeats it.
+const WISH_LASTS: Span = Span::from_secs(60);
+/// Maximum number of requested pieces per video: after several seeks the newest requests count.
+const WISHES_PER_GENERATION: usize = 2;
+/// Maximum number of requested pieces in total, to bound the cost of scheduling them.
+const WISHES_MAX: usize = 64;
+
+/// Changes to delivery. Append only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum DeliveryCommand {
+    /// Adds a signing key.
+    AddKey(AddKey) = 0,
+    /// A viewer waits for a piece that is not rendered yet.
+    WantUnit(WantUnit) = 1,
+    /// The objects of a published generation are missing from the origin: render it again.
+    LoseGeneration { generation: GenerationId } = 2,
+}
+
+/// Adds a signing key and drops the oldest.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct AddKey {
+    /// The newest id that the proposer knew, or zero: if two nodes add a key at the same time, only
+    /// one succeeds.
+    pub after: u32,
+    pub secret: Secret,
+}
+
+/// A viewer waits for a piece that is not rendered yet.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct WantUnit {
+    pub generation: GenerationId,
+    pub unit: Unit,
+}
+
+/// Secret bytes whose `Debug` output is redacted.
+#[derive(Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct Secret(pub [u8; 32]);
+
+impl fmt::Debug for Secret {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Secret")
+    }
+}
+
+/// A key that signs grants for private playback.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct SigningKey {
+    /// Sequence number, starting at one.
+    pub id: u32,
+    pub secret: Secret,
+    pub added_at: Timestamp,
+}
+
+/// A request for a piece that a viewer waits for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct Wish {
+    pub generation: GenerationId,
+    pub unit: Unit,
+    pub until: Timestamp,
+}
+
+impl Catalog {
+    /// Whether playback needs a grant: by the settings, or since people have to sign in.
+    pub fn is_playback_private(&self) -> bool {
+        self.settings.delivery_private || self.has_people()
+    }
+
+    /// Signing keys, oldest first; the last one signs.
+    pub fn signing_keys(&self) -> &[SigningKey] {
+        &self.signing_keys
+    }
+
+    /// Requested pieces, oldest first; some may have expired.
+    pub fn wishes(&self) -> &[Wish] {
+        &self.wishes
+    }
+
+    /// Waiting jobs that render pieces requested by viewers.
+    pub(crate) fn wanted_jobs(&self, now: Timestamp) -> impl Iterator<Item = &Arc<Job>> {
+        let live = self.wishes.iter().filter(move |wish| now <= wish.until);
+        live.filter_map(|wish| {
+            let video = self.generations.get(&wish.generation)?.video;
+            let kind = Kind::Unit {
+                generation: wish.generation,
+                unit: wish.unit,
+            };
+            let mut jobs = self.jobs_of_video(video);
+            jobs.find(|job| job.kind == kind && job.state == State::Waiting)
+        })
+    }
+
+    /// Whether a viewer waits for the result of `job`.
+    pub fn is_wanted(&self, job: &Job, now: Timestamp) -> bool {
+        let Kind::Unit { generation, unit } = job.kind else {
+            return false;
+        };
+        let of_job = |wish: &&Wish| (wish.generation, wish.unit) == (generation, unit);
+        let wish = self.wishes.iter().find(of_job);
+        wish.is_some_and(|wish| now <= wish.until)
+    }
+
+    pub(super) fn change_delivery(
+        &mut self,
+        context: &mut Context,
+        command: DeliveryCommand,
+    ) -> Result<Reply, Rejection> {
+        match command {
+            DeliveryCommand::AddKey(command) => Ok(self.add_key(context.at, command)),
+            DeliveryCommand::WantUnit(command) => self.want_unit(context, command),
+            DeliveryCommand::LoseGeneration { generation } => {
+                self.lose_generation(context, generation)
+            }
+        }
+    }
+
+    fn add_key(&mut self, at: Timestamp, command: AddKey) -> Reply {
+        let AddKey { after, secret } = command;
+        let newest = self.signing_keys.last().map_or(0, |key| key.id);
+        if newest != after {
+            return Reply::Already;
+        }
+        self.signing_keys.push(SigningKey {
+            id: newest.wrapping_add(1),
+            secret,
+            added_at: at,
+        });
+        while self.signing_keys.len() > KEYS_MAX {
+            self.signing_keys.remove(0);
+        }
+        Reply::Done
+    }
+
+    fn want_unit(&mut self, context: &mut Context, command: WantUnit) -> Result<Reply, Rejection> {
+        let WantUnit {
+            generation: id,
+            unit,
+        } = command;
+        let at = context.at;
+        let found = self.generations.get(&id);
+        let found = found.ok_or_else(|| Rejection::NotFound {
+            what: format!("generation {id}"),
+        })?;
+        let state = found.units.get(&unit);
+        let waits = found.stage == Stage::Building && state == Some(&UnitState::Pending);
+        if !waits || !matches!(unit, Unit::Piece(_)) {
+            return Err(Rejection::WrongState {
+                what: format!("unit {unit} of generation {id}"),
+                state: "nothing that a viewer could wait for".to_owned(),
+            });
+        }
+        let is_same = |wish: &Wish| (wish.generation, wish.unit) == (id, unit);
+        self.wishes
+            .retain(|wish| at <= wish.until && !is_same(wish));
+        let of_video = |wish: &Wish| wish.generation == id;
+        while self.wishes.iter().filter(|wish| of_video(wish)).count() >= WISHES_PER_GENERATION {
+            let oldest = self.wishes.iter().position(of_video).unwrap_or_default();
+            self.wishes.remove(oldest);
+        }
+        while self.wishes.len() >= WISHES_MAX {
+            self.wishes.remove(0);
+        }
+        self.wishes.push(Wish {
+            generation: id,
+            unit,
+            until: at + WISH_LASTS,
+        });
+        context.wake(Effect::GenerationChanged(id));
+        Ok(Reply::Done)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn two_keys_are_valid_and_concurrent_rotations_add_one() {
+        let mut catalog = Catalog::default();
+        let add = |catalog: &mut Catalog, after, byte| {
+            let secret = Secret([byte; 32]);
+            catalog.add_key(Timestamp::from_millis(5), AddKey { after, secret })
+        };
+        assert_eq!(add(&mut catalog, 0, 1), Reply::Done);
+        assert_eq!(add(&mut catalog, 0, 2), Reply::Already);
+        assert_eq!(add(&mut catalog, 1, 3), Reply::Done);
+        assert_eq!(add(&mut catalog, 2, 4), Reply::Done);
+        let keys: Vec<_> = catalog
+            .signing_keys()
+            .iter()
+            .map(|key| (key.id, key.secret.0[0]))
+            .collect();
+        assert_eq!(keys, [(2, 3), (3, 4)]);
+        assert_eq!(format!("{:?}", catalog.signing_keys()[0].secret), "Secret");
+    }
+}

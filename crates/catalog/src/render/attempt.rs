@@ -1,0 +1,301 @@
+//! Pure: ends a job attempt: finished, failed, or lost without a fault of the job.
+
+use crate::command::{FailJob, FinishJob, ReleaseJob};
+use std::sync::Arc;
+
+use protocol::failure::{Failure, FailureClass};
+use protocol::id::{GenerationId, VideoId};
+use protocol::job::Unit;
+use protocol::media::probe::Probe;
+
+use super::generation::UnitState;
+use super::job::{Job, Kind, Lease, Phase, State};
+use super::plan;
+use crate::Catalog;
+use crate::command::{JobResult, UnitTotals};
+use crate::context::Context;
+use crate::library::video::Video;
+use crate::limits;
+use crate::outcome::{Rejection, Reply};
+use crate::render::scheduler::retry::{self, Verdict};
+
+/// Why an attempt was lost without a fault of the job.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Loss {
+    /// The job finished, but its result files were lost before they were published.
+    Files,
+    /// The lease lapsed or the node gave the job back.
+    Lease,
+}
+
+impl Catalog {
+    pub(crate) fn finish_job(
+        &mut self,
+        context: &mut Context,
+        command: FinishJob,
+    ) -> Result<Reply, Rejection> {
+        let FinishJob {
+            job: id,
+            epoch,
+            node,
+            result,
+        } = command;
+        let lease = Lease { epoch, node };
+        let job = self.job_or_refuse(id)?;
+        if job.state == State::Done && job.epoch == lease.epoch && job.last_node == Some(lease.node)
+        {
+            return Ok(Reply::Already);
+        }
+        job.check_lease(lease.epoch, lease.node)?;
+        let work = job.kind.work();
+        match (job.kind, result) {
+            (Kind::Probe, JobResult::Probe(probe)) => {
+                self.finish_probe(context, job, *probe)?;
+            }
+            (Kind::Unit { generation, unit }, JobResult::Unit(totals)) => {
+                self.check_totals(generation, unit, totals)?;
+                self.end_job(context, job, State::Done);
+                let state = UnitState::Rendered {
+                    node: lease.node,
+                    epoch: lease.epoch,
+                    totals,
+                };
+                self.unit_rendered(context, generation, unit, state);
+            }
+            (Kind::Probe, JobResult::Unit(_)) | (Kind::Unit { .. }, JobResult::Probe(_)) => {
+                return Err(Rejection::WrongState {
+                    what: format!("job {id}"),
+                    state: "of another kind than its result".to_owned(),
+                });
+            }
+        }
+        self.clear_strikes(lease.node, work);
+        Ok(Reply::Done)
+    }
+
+    pub(crate) fn fail_job(
+        &mut self,
+        context: &mut Context,
+        command: FailJob,
+    ) -> Result<Reply, Rejection> {
+        let FailJob {
+            job: id,
+            epoch,
+            node,
+            failure,
+        } = command;
+        let lease = Lease { epoch, node };
+        let mut job = self.job_or_refuse(id)?;
+        let failure = limits::bounded_failure(failure);
+        let ended = job.state.phase() != Phase::Running;
+        if ended && job.epoch == lease.epoch && job.failure.as_ref() == Some(&failure) {
+            return Ok(Reply::Already);
+        }
+        job.check_lease(lease.epoch, lease.node)?;
+        self.count_strike(lease.node, job.kind.work(), job.video, &failure);
+        job.failed_attempts = job.failed_attempts.saturating_add(1);
+        job.failure = Some(failure.clone());
+        let verdict = retry::after_failure(
+            failure.class,
+            job.failed_attempts,
+            self.settings.max_attempts,
+            self.settings.retry_backoff,
+        );
+        match verdict {
+            Verdict::Again { after } => {
+                job.wait(context.at + after);
+                self.put_job(context, job);
+            }
+            Verdict::GiveUp => self.give_up(context, job, State::Failed, failure),
+        }
+        Ok(Reply::Done)
+    }
+
+    pub(crate) fn release_job(
+        &mut self,
+        context: &mut Context,
+        command: ReleaseJob,
+    ) -> Result<Reply, Rejection> {
+        let ReleaseJob {
+            job: id,
+            epoch,
+            reason,
+        } = command;
+        let job = self.job_or_refuse(id)?;
+        match job.state {
+            State::Running { .. } if job.epoch == epoch => {
+                self.lose_attempt(context, job, Loss::Lease, &reason);
+                Ok(Reply::Done)
+            }
+            State::Waiting if job.epoch == epoch => Ok(Reply::Already),
+            _ => Err(job.stale(epoch)),
+        }
+    }
+
+    /// Requeues `job`, unless too many of its attempts were lost.
+    pub(crate) fn lose_attempt(
+        &mut self,
+        context: &mut Context,
+        mut job: Job,
+        loss: Loss,
+        reason: &str,
+    ) {
+        job.lost_attempts = job.lost_attempts.saturating_add(1);
+        let stopped = |video: &Arc<Video>| video.failure.is_some();
+        let alone = self.stands_alone(&job);
+        if !alone && self.videos.get(&job.video).is_some_and(stopped) {
+            // Other jobs of the video failed meanwhile; retrying those also revives this one.
+            self.end_job(context, job, State::Cancelled);
+            return;
+        }
+        // A lost node is not the job's fault, so the first losses are retried at once. Lost files
+        // may be lost again, so those retries always wait.
+        let free = match loss {
+            Loss::Files => 0,
+            Loss::Lease => 2,
+        };
+        let verdict = retry::after_loss(
+            job.lost_attempts,
+            free,
+            self.settings.max_lost_attempts,
+            self.settings.retry_backoff,
+        );
+        match verdict {
+            Verdict::Again { after } => {
+                job.wait(context.at + after);
+                self.put_job(context, job);
+            }
+            Verdict::GiveUp => {
+                let what = match loss {
+                    Loss::Files => "Its finished files were lost",
+                    Loss::Lease => "Its node was lost or gave it back",
+                };
+                let message = format!(
+                    "{what} {} times; look at the nodes, then retry.",
+                    job.lost_attempts
+                );
+                let failure =
+                    Failure::new(FailureClass::Resource, "attempts_lost", message, reason);
+                job.failure = Some(failure.clone());
+                self.give_up(context, job, State::Failed, failure);
+            }
+        }
+    }
+
+    /// Ends `job` without a result. The video can no longer be completed, so its other jobs are
+    /// cancelled too; a running attempt stops when it finds its assignment gone.
+    pub(crate) fn give_up(
+        &mut self,
+        context: &mut Context,
+        job: Job,
+        end: State,
+        failure: Failure,
+    ) {
+        let (id, video) = (job.id, job.video);
+        let has_failed = end == State::Failed;
+        let alone = self.note_failure(context, &job, Some(failure.clone()));
+        self.end_job(context, job, end);
+        if alone {
+            // The video still plays: a failed subclip or edit proxy does not affect it.
+            return;
+        }
+        let others: Vec<Job> = self
+            .jobs_of_video(video)
+            .filter(|other| other.id != id)
+            .filter(|other| matches!(other.state, State::Waiting | State::Running { .. }))
+            .filter(|other| !self.stands_alone(other))
+            .map(|other| (**other).clone())
+            .collect();
+        for other in others {
+            self.end_job(context, other, State::Cancelled);
+        }
+        if has_failed && self.show_from_proxy(context, video, &failure) {
+            return;
+        }
+        if let Some(video) = self.videos.get(&video) {
+            let mut video = (**video).clone();
+            video.failure = Some(Box::new(failure));
+            self.put_video(context, video);
+        }
+    }
+
+    fn finish_probe(
+        &mut self,
+        context: &mut Context,
+        mut job: Job,
+        probe: Probe,
+    ) -> Result<(), Rejection> {
+        let mut video = self.video_or_refuse(job.video)?;
+        let probe = limits::bounded_probe(probe);
+        let id = context.generation_id();
+        let planned = self.plan(id, video.id, context.at, &probe);
+        video.probe = Some(Box::new(probe));
+        let generation = match planned {
+            Ok(generation) => generation,
+            Err(failure) => {
+                // The file itself is at fault, so another node would fail too: no retry.
+                job.failed_attempts = job.failed_attempts.saturating_add(1);
+                job.failure = Some(failure.clone());
+                self.put_video(context, video);
+                self.give_up(context, job, State::Failed, failure);
+                return Ok(());
+            }
+        };
+        video.building = Some(id);
+        let priority = job.priority;
+        for unit in plan::units_in_order(&generation) {
+            let kind = Kind::Unit {
+                generation: id,
+                unit,
+            };
+            let mut job = Self::new_job(context, video.id, kind);
+            // The jobs planned from the probe inherit its priority.
+            job.priority = priority;
+            self.put_job(context, job);
+        }
+        self.put_generation(context, generation);
+        self.end_job(context, job, State::Done);
+        self.put_video(context, video);
+        Ok(())
+    }
+
+    fn new_job(context: &mut Context, video: VideoId, kind: Kind) -> Job {
+        let id = context.job_id();
+        Job::new(id, video, kind, context.at)
+    }
+
+    fn end_job(&mut self, context: &mut Context, mut job: Job, state: State) {
+        job.end(context, state);
+        self.put_job(context, job);
+    }
+
+    /// Rejects a piece whose frame count differs from the plan.
+    fn check_totals(
+        &self,
+        generation: GenerationId,
+        unit: Unit,
+        totals: UnitTotals,
+    ) -> Result<(), Rejection> {
+        let Some(generation) = self.generations.get(&generation) else {
+            return Err(Rejection::NotFound {
+                what: format!("generation {generation}"),
+            });
+        };
+        let number = match unit {
+            Unit::Piece(number) => number,
+            Unit::Clip | Unit::Proxy => 0,
+            Unit::Audio(_) | Unit::Stills | Unit::Subtitles => return Ok(()),
+        };
+        let wanted = usize::try_from(number)
+            .ok()
+            .and_then(|number| generation.pieces.get(number))
+            .map_or(0, |piece| piece.len());
+        if totals.frames != wanted {
+            return Err(Rejection::WrongState {
+                what: format!("the result of {unit}"),
+                state: format!("{} frames long instead of {wanted}", totals.frames),
+            });
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,135 @@
+//! Pure: camera raw and other clips that nodes cannot decode. They are shown from the small proxies
+//! that cameras record with them.
+
+use std::sync::Arc;
+
+use protocol::cluster::format_level::{Level, Since};
+use protocol::failure::Failure;
+use protocol::id::VideoId;
+use protocol::upload::card;
+
+use super::job::{Job, Kind};
+use crate::Catalog;
+use crate::context::Context;
+use crate::library::video::Video;
+use crate::upload::card::Slot;
+
+/// Codes of failures that say that a file cannot be decoded, whatever is done about it.
+const UNDECODABLE: [&str; 4] = [
+    "not_media",
+    "undecodable",
+    "unsupported_codec",
+    "unsupported_container",
+];
+
+impl Catalog {
+    /// The file from which a video is rendered: its own, or the proxy of its camera.
+    pub fn footage<'a>(&'a self, video: &'a Video) -> &'a Video {
+        let proxy = video.shown_from.and_then(|id| self.videos.get(&id));
+        proxy.map_or(video, AsRef::as_ref)
+    }
+
+    /// The raw file beside a video that the camera recorded as its proxy, with its path on the
+    /// card.
+    pub fn raw_beside(&self, video: &Video) -> Option<(&Slot, &Arc<Video>)> {
+        let mut clips = video.slots.iter().flat_map(|slot| self.clips_of(slot));
+        clips.find(|(slot, clip)| clip.is_kept && card::is_raw(&slot.path))
+    }
+
+    /// Whether nodes have a decoder for the raw clip at this path, and it is the first part of its
+    /// clip.
+    pub(crate) fn decodes_raw(&self, path: &str) -> bool {
+        let mut formats = self.settings.raw.iter();
+        let ending = path.rsplit_once('.').map_or("", |(_, ending)| ending);
+        formats.any(|format| format.eq_ignore_ascii_case(ending)) && !card::is_later_part(path)
+    }
+
+    /// Whether a raw clip has a proxy from which it can be shown.
+    pub(crate) fn has_proxy(&self, clip: &Slot) -> bool {
+        self.proxy_of(clip).is_some()
+    }
+
+    /// Renders a video from the proxy of its camera, if there is one and `failure` says that its
+    /// own file cannot be decoded.
+    pub(crate) fn show_from_proxy(
+        &mut self,
+        context: &mut Context,
+        id: VideoId,
+        failure: &Failure,
+    ) -> bool {
+        let found = self
+            .videos
+            .get(&id)
+            .filter(|video| video.probe.is_none() && UNDECODABLE.contains(&failure.code.as_str()));
+        let Some(found) = found else { return false };
+        let proxy = found.slots.iter().find_map(|slot| self.proxy_of(slot));
+        let is_tried = |proxy: &VideoId| *found.shown_from == Some(*proxy);
+        let Some(proxy) = proxy.filter(|proxy| !is_tried(proxy)) else {
+            return false;
+        };
+        let mut video = (**found).clone();
+        video.shown_from = Since(Some(proxy));
+        video.failure = None;
+        for job in self.job_ids_of_video(id) {
+            self.remove_job(context, job);
+        }
+        self.put_video(context, video);
+        let job = context.job_id();
+        self.put_job(context, Job::new(job, id, Kind::Probe, context.at));
+        true
+    }
+
+    /// Shows the clips of which a file that has just arrived is the proxy.
+    pub(crate) fn proxy_arrived(&mut self, context: &mut Context, proxy: VideoId) {
+        if self.level() < Level::new(2) {
+            return;
+        }
+        let Some(proxy) = self.videos.get(&proxy).filter(|proxy| proxy.is_kept) else {
+            return;
+        };
+        let clips = proxy.slots.iter().flat_map(|slot| self.clips_of(slot));
+        let clips: Vec<Video> = clips.map(|(_, clip)| (**clip).clone()).collect();
+        for clip in clips {
+            if let Some(failure) = &clip.failure {
+                self.show_from_proxy(context, clip.id, failure);
+            } else if clip.is_kept {
+                self.update_is_kept(context, clip);
+            }
+        }
+    }
+
+    /// The proxy that the camera recorded with the clip at `slot`, once it is whole.
+    fn proxy_of(&self, clip: &Slot) -> Option<VideoId> {
+        let files = self.files_from(clip, card::proxies_begin_with(&clip.path));
+        let mut proxies = files.filter(|(slot, file)| {
+            file.is_kept && file.blob.is_some() && card::is_proxy_of(&slot.path, &clip.path)
+        });
+        proxies.next().map(|(_, proxy)| proxy.id)
+    }
+
+    /// The clips of which the file at `slot` is the proxy.
+    fn clips_of(&self, proxy: &Slot) -> impl Iterator<Item = (&Slot, &Arc<Video>)> {
+        let path = proxy.path.clone();
+        self.files_from(proxy, card::clips_begin_with(&proxy.path))
+            .filter(move |(slot, _)| card::is_proxy_of(&path, &slot.path))
+    }
+
+    /// The files on the card of `slot` whose paths begin like one of these.
+    fn files_from(
+        &self,
+        slot: &Slot,
+        begins: Vec<String>,
+    ) -> impl Iterator<Item = (&Slot, &Arc<Video>)> {
+        let card = slot.card;
+        begins.into_iter().flat_map(move |begin| {
+            let first = Slot {
+                card,
+                path: begin.clone(),
+            };
+            let slots = self.index.videos.by_slot.range(first..);
+            slots
+                .take_while(move |(slot, _)| slot.card == card && slot.path.starts_with(&begin))
+                .filter_map(|(slot, id)| Some((slot, self.videos.get(id)?)))
+        })
+    }
+}

@@ -1,0 +1,50 @@
+//! Pure: the oldest finished jobs leave the catalogue once their results are published. They would be
+//! more than half of it.
+
+use protocol::cluster::format_level::Level;
+use protocol::id::JobId;
+
+use super::generation::Stage;
+use super::job::{Kind, Phase};
+use crate::Catalog;
+
+/// Finished jobs that people can look at.
+pub const KEPT: usize = 10_000;
+/// Most jobs that are looked at, and removed, at once: a catalogue of an older version has millions.
+const LOOKED_AT: usize = 10_000;
+const REMOVED: usize = 500;
+
+impl Catalog {
+    /// Removes the oldest finished jobs above [`KEPT`].
+    pub(crate) fn forget_finished_jobs(&mut self) {
+        if self.level() < Level::new(2) {
+            return;
+        }
+        let Some(done) = self.index.jobs.by_phase.get(&Phase::Done) else {
+            return;
+        };
+        let excess = done.len().saturating_sub(KEPT).min(REMOVED);
+        let oldest = done.iter().map(|(_, id)| *id).take(LOOKED_AT);
+        let gone = oldest.filter(|id| self.is_over(*id)).take(excess);
+        for id in gone.collect::<Vec<_>>() {
+            self.forget_job(id);
+        }
+    }
+
+    /// Whether nothing depends on a finished job any more.
+    fn is_over(&self, id: JobId) -> bool {
+        let Some(job) = self.job(id) else {
+            return false;
+        };
+        match job.kind {
+            Kind::Probe => {
+                let video = self.video(job.video);
+                video.is_some_and(|video| video.published.is_some() && video.building.is_none())
+            }
+            Kind::Unit { generation, .. } => {
+                let generation = self.generation(generation);
+                generation.is_some_and(|generation| generation.stage == Stage::Published)
+            }
+        }
+    }
+}

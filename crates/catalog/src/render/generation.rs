@@ -1,0 +1,342 @@
+//! Pure: generations: immutable sets of published files of a video, a subclip or an edit proxy.
+
+use crate::command::{LoseUnit, PublishUnit};
+
+use bincode::{Decode, Encode};
+use protocol::id::{GenerationId, NodeId, VideoId};
+use protocol::job::Unit;
+use protocol::media::probe::Probe;
+use protocol::media::{FrameRange, Rendition};
+use protocol::time::Timestamp;
+
+use super::attempt::Loss;
+use super::job::{Job, Kind};
+use super::passthrough;
+use super::units::Units;
+use crate::Catalog;
+use crate::command::UnitTotals;
+use crate::context::Context;
+use crate::outcome::{Effect, Rejection, Reply};
+
+/// A generation and the progress of each of its units.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Generation {
+    pub id: GenerationId,
+    pub video: VideoId,
+    pub created_at: Timestamp,
+    /// Highest first; empty for the file of a subclip or an edit proxy.
+    pub renditions: Vec<Rendition>,
+    /// Frames between forced IDR frames.
+    pub gop_frames: u32,
+    /// Frames of a full segment, a multiple of the GOP.
+    pub segment_frames: u32,
+    /// First frames of all segments if the top rendition is a copy of the source; empty if
+    /// everything is encoded and segments have a fixed length.
+    pub cuts: Vec<u64>,
+    /// Why the top rendition is encoded although a copy might be expected, as a subordinate clause.
+    pub encoded_because: String,
+    pub audio_kbps: u32,
+    /// Frame range of each audio piece, in order and without gaps; empty without audio. A piece
+    /// contains all tracks.
+    pub sound: Vec<FrameRange>,
+    /// Source frames of each video piece, in order and without gaps.
+    pub pieces: Vec<FrameRange>,
+    pub units: Units,
+    pub stage: Stage,
+    /// Whether the source has text subtitles.
+    pub has_subtitles: bool,
+}
+
+/// Progress of a unit. Append only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub enum UnitState {
+    Pending,
+    /// Its files are in the outbox of `node`; only the result of this epoch counts.
+    Rendered {
+        node: NodeId,
+        epoch: u32,
+        totals: UnitTotals,
+    },
+    /// Its files are in the origin.
+    Published {
+        totals: UnitTotals,
+    },
+}
+
+/// Life cycle of a generation. Append only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+pub enum Stage {
+    Building = 0,
+    Published = 1,
+    /// No longer referenced by a video: its objects are swept from the origin, then it is deleted.
+    Retired = 2,
+}
+
+impl Generation {
+    /// Whether the top rendition is a copy of the source.
+    pub fn keeps_top(&self) -> bool {
+        !self.cuts.is_empty()
+    }
+
+    /// Frames at which every rendition has a keyframe, if they are not at fixed intervals:
+    /// keyframes of the source at least `apart` frames away from each other.
+    pub fn keys(&self, probe: &Probe, frames: FrameRange, apart: u64) -> Vec<u64> {
+        let from = self.cuts.partition_point(|cut| *cut < frames.start);
+        let to = self.cuts.partition_point(|cut| *cut < frames.end);
+        let cuts = self.cuts.get(from..to).unwrap_or_default();
+        passthrough::keys(&probe.web.entries, cuts, frames.end, apart)
+    }
+
+    /// Whether it is the file of a subclip, without renditions and playlists.
+    pub fn is_of_clip(&self) -> bool {
+        self.units.contains_key(&Unit::Clip)
+    }
+
+    /// Whether it is the file of an edit proxy.
+    pub fn is_of_proxy(&self) -> bool {
+        self.units.contains_key(&Unit::Proxy)
+    }
+
+    /// Whether it is a single file for download, without playlists.
+    pub fn is_file(&self) -> bool {
+        self.is_of_clip() || self.is_of_proxy()
+    }
+
+    /// Whether every unit is in the origin, so that the playlists can be written.
+    pub fn is_whole(&self) -> bool {
+        !self.units.is_empty()
+            && self
+                .units
+                .values()
+                .all(|state| matches!(state, UnitState::Published { .. }))
+    }
+}
+
+impl Stage {
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Building => "being built",
+            Self::Published => "published",
+            Self::Retired => "retired",
+        }
+    }
+}
+
+impl Catalog {
+    /// Records that `node` rendered a unit in attempt `epoch`.
+    pub(crate) fn unit_rendered(
+        &mut self,
+        context: &mut Context,
+        id: GenerationId,
+        unit: Unit,
+        state: UnitState,
+    ) {
+        if let Some(generation) = self.generations.get(&id) {
+            let mut generation = (**generation).clone();
+            generation.units.insert(unit, state);
+            self.put_generation(context, generation);
+        }
+    }
+
+    pub(crate) fn publish_unit(
+        &mut self,
+        context: &mut Context,
+        command: PublishUnit,
+    ) -> Result<Reply, Rejection> {
+        let PublishUnit {
+            generation: id,
+            unit,
+            epoch,
+        } = command;
+        let (mut generation, state) = self.unit_or_refuse(id, unit)?;
+        if let UnitState::Published { .. } = state {
+            return Ok(Reply::Already);
+        }
+        generation.check_stage(Stage::Building)?;
+        match state {
+            UnitState::Rendered {
+                epoch: current,
+                totals,
+                ..
+            } if current == epoch => {
+                generation
+                    .units
+                    .insert(unit, UnitState::Published { totals });
+                // The job finishes only when its unit is published.
+                if let Some(job) = self.job_of_unit(&generation, unit) {
+                    context.wake(Effect::JobChanged(job.id));
+                }
+                self.put_generation(context, generation);
+                Ok(Reply::Done)
+            }
+            _ => Err(self.stale_unit(&generation, unit, epoch)),
+        }
+    }
+
+    pub(crate) fn lose_unit(
+        &mut self,
+        context: &mut Context,
+        command: LoseUnit,
+    ) -> Result<Reply, Rejection> {
+        let LoseUnit {
+            generation: id,
+            unit,
+            epoch,
+        } = command;
+        let (mut generation, state) = self.unit_or_refuse(id, unit)?;
+        generation.check_stage(Stage::Building)?;
+        let job = self.job_of_unit(&generation, unit);
+        match state {
+            UnitState::Rendered { epoch: current, .. } if current == epoch => {
+                generation.units.insert(unit, UnitState::Pending);
+                self.put_generation(context, generation);
+                if let Some(job) = job {
+                    self.lose_attempt(context, job, Loss::Files, "its files were lost");
+                }
+                Ok(Reply::Done)
+            }
+            UnitState::Published { .. } => Err(Rejection::WrongState {
+                what: format!("unit {unit} of generation {id}"),
+                state: "published".to_owned(),
+            }),
+            UnitState::Pending if job.is_some_and(|job| job.epoch == epoch) => Ok(Reply::Already),
+            _ => Err(self.stale_unit(&generation, unit, epoch)),
+        }
+    }
+
+    pub(crate) fn publish_generation(
+        &mut self,
+        context: &mut Context,
+        id: GenerationId,
+    ) -> Result<Reply, Rejection> {
+        let mut generation = self.generation_or_refuse(id)?;
+        if generation.stage == Stage::Published {
+            return Ok(Reply::Already);
+        }
+        generation.check_stage(Stage::Building)?;
+        if !generation.is_whole() {
+            return Err(Rejection::WrongState {
+                what: format!("generation {id}"),
+                state: "not whole yet".to_owned(),
+            });
+        }
+        if let Some(clip) = self.clip_of_generation(id) {
+            let clip = (**clip).clone();
+            generation.stage = Stage::Published;
+            self.put_generation(context, generation);
+            self.clip_published(context, clip, id);
+            return Ok(Reply::Done);
+        }
+        if let Some(proxy) = self.proxy_of_generation(id) {
+            let proxy = (**proxy).clone();
+            generation.stage = Stage::Published;
+            self.put_generation(context, generation);
+            self.proxy_published(context, proxy, id);
+            return Ok(Reply::Done);
+        }
+        let mut video = self.video_or_refuse(generation.video)?;
+        generation.stage = Stage::Published;
+        self.put_generation(context, generation);
+        if let Some(older) = video.published.replace(id) {
+            self.retire_generation(context, older);
+        }
+        video.building = None;
+        video.failure = None;
+        self.put_video(context, video);
+        Ok(Reply::Done)
+    }
+
+    pub(crate) fn forget_generation(
+        &mut self,
+        context: &mut Context,
+        id: GenerationId,
+    ) -> Result<Reply, Rejection> {
+        let Some(generation) = self.generations.get(&id) else {
+            return Ok(Reply::Already);
+        };
+        generation.check_stage(Stage::Retired)?;
+        self.remove_generation(context, id);
+        Ok(Reply::Done)
+    }
+
+    /// Retires a generation that is no longer referenced, so that its objects are swept from the
+    /// origin. Its jobs are deleted, because their results are not needed.
+    pub(crate) fn retire_generation(&mut self, context: &mut Context, id: GenerationId) {
+        let Some(generation) = self.generations.get(&id) else {
+            return;
+        };
+        if generation.stage == Stage::Retired {
+            return;
+        }
+        let mut generation = (**generation).clone();
+        generation.stage = Stage::Retired;
+        let jobs: Vec<_> = self
+            .jobs_of_video(generation.video)
+            .filter(|job| matches!(job.kind, Kind::Unit { generation, .. } if generation == id))
+            .map(|job| job.id)
+            .collect();
+        for job in jobs {
+            self.remove_job(context, job);
+        }
+        self.put_generation(context, generation);
+    }
+
+    pub(crate) fn generation_ids_of_video(&self, video: VideoId) -> Vec<GenerationId> {
+        self.index.generations.of_video(video).collect()
+    }
+
+    pub(crate) fn generation_or_refuse(&self, id: GenerationId) -> Result<Generation, Rejection> {
+        self.generations
+            .get(&id)
+            .map(|generation| (**generation).clone())
+            .ok_or_else(|| Rejection::NotFound {
+                what: format!("generation {id}"),
+            })
+    }
+
+    fn unit_or_refuse(
+        &self,
+        id: GenerationId,
+        unit: Unit,
+    ) -> Result<(Generation, UnitState), Rejection> {
+        let generation = self.generation_or_refuse(id)?;
+        match generation.units.get(&unit).copied() {
+            Some(state) => Ok((generation, state)),
+            None => Err(Rejection::NotFound {
+                what: format!("unit {unit} of generation {id}"),
+            }),
+        }
+    }
+
+    /// The job that renders `unit`.
+    fn job_of_unit(&self, generation: &Generation, unit: Unit) -> Option<Job> {
+        let kind = Kind::Unit {
+            generation: generation.id,
+            unit,
+        };
+        self.jobs_of_video(generation.video)
+            .find(|job| job.kind == kind)
+            .map(|job| (**job).clone())
+    }
+
+    /// The epoch of a rendered unit is that of its job, even if the job runs again.
+    fn stale_unit(&self, generation: &Generation, unit: Unit, epoch: u32) -> Rejection {
+        let job = self.job_of_unit(generation, unit);
+        Rejection::Stale {
+            given: epoch,
+            current: job.map_or(0, |job| job.epoch),
+        }
+    }
+}
+
+impl Generation {
+    pub(crate) fn check_stage(&self, wanted: Stage) -> Result<(), Rejection> {
+        if self.stage == wanted {
+            return Ok(());
+        }
+        Err(Rejection::WrongState {
+            what: format!("generation {}", self.id),
+            state: self.stage.as_str().to_owned(),
+        })
+    }
+}

@@ -1,0 +1,14 @@
+//! Pure: render jobs.
+
+pub(crate) mod attempt;
+pub(crate) mod camera_raw;
+pub mod finished_jobs;
+pub mod generation;
+pub mod job;
+pub(crate) mod passthrough;
+pub(crate) mod plan;
+pub mod priority;
+pub mod quarantine;
+pub(crate) mod republish;
+pub mod scheduler;
+pub mod units;

@@ -1,0 +1,223 @@
+//! Pure: plans the generation that renders a video.
+
+mod pieces;
+mod renditions;
+
+use protocol::cluster::format_level::Level;
+use protocol::failure::{Failure, FailureClass};
+use protocol::id::{GenerationId, VideoId};
+use protocol::job::Unit;
+use protocol::media::probe::Probe;
+use protocol::media::{Ladder, SHORTEST_SEGMENT_MS};
+use protocol::time::Timestamp;
+use protocol::worker::Encoder;
+
+use super::generation::{Generation, Stage, UnitState};
+use super::passthrough;
+use crate::Catalog;
+use crate::cluster::node::Node;
+use pieces::{
+    add_early_cut, gop_and_segment, pieces, pieces_between, shared_piece, shared_segment, sound,
+    split_first_gop,
+};
+use renditions::{add_av1, add_slower, below, renditions};
+
+/// Plans the generation that renders a source by `ladder`, with all units pending, for `nodes` that
+/// share the work, at the level of the cluster.
+///
+/// # Errors
+/// The failure to report if there is nothing to render.
+fn generation(
+    id: GenerationId,
+    video: VideoId,
+    at: Timestamp,
+    ladder: &Ladder,
+    probe: &Probe,
+    (nodes, level): (u64, Level),
+) -> Result<Generation, Failure> {
+    let track = &probe.video;
+    if track.frames == 0 || track.display.width == 0 || track.display.height == 0 {
+        return Err(Failure::new(
+            FailureClass::Input,
+            "no_pictures",
+            "The file has a video track without pictures; export it again.",
+            format!("{} frames of {}", track.frames, track.display),
+        ));
+    }
+    let (gop_frames, mut segment_frames) = gop_and_segment(ladder, track.frame_rate);
+    let per_piece = if track.random_access {
+        segment_frames = shared_segment(track.frames, gop_frames, segment_frames, nodes);
+        shared_piece(track.frames.div_ceil(segment_frames.into()), nodes)
+    } else {
+        // Without seekable keyframes, each piece would have to decode everything before it.
+        u64::MAX
+    };
+    let shortest = track.frame_rate.frames_in_ms(SHORTEST_SEGMENT_MS);
+    let mut renditions = renditions(ladder, track.display, track.frame_rate);
+    let (cuts, encoded_because) = match passthrough::cuts(ladder, probe, &renditions) {
+        Ok(cuts) => (
+            add_early_cut(cuts, &probe.web.entries, gop_frames.into(), shortest),
+            String::new(),
+        ),
+        Err(reason) => (Vec::new(), reason),
+    };
+    let pieces = if cuts.is_empty() {
+        split_first_gop(
+            pieces(track.frames, segment_frames, per_piece, shortest),
+            gop_frames,
+        )
+    } else {
+        below(probe.web.kbps, &mut renditions);
+        pieces_between(&cuts, track.frames, shared_piece(cuts.len() as u64, nodes))
+    };
+    let sound = if probe.audio.is_empty() {
+        Vec::new()
+    } else if cuts.is_empty() {
+        let segments = if per_piece == u64::MAX && level < Level::new(2) {
+            // With the programs of level 1, a single piece only plays when all of it is rendered.
+            1
+        } else {
+            track.frames / u64::from(segment_frames.max(1))
+        };
+        let start = |segment: u64| segment.saturating_mul(segment_frames.into());
+        sound(segments, start, track.frames)
+    } else {
+        let start = |segment: u64| usize::try_from(segment).ok().and_then(|n| cuts.get(n));
+        let start = |segment: u64| start(segment).copied().unwrap_or(track.frames);
+        sound(cuts.len() as u64, start, track.frames)
+    };
+    let mut generation = Generation {
+        id,
+        video,
+        created_at: at,
+        renditions,
+        gop_frames,
+        segment_frames,
+        cuts,
+        encoded_because,
+        audio_kbps: ladder.audio_kbps,
+        sound,
+        has_subtitles: !probe.subtitles.is_empty(),
+        pieces,
+        units: [].into(),
+        stage: Stage::Building,
+    };
+    generation.units = units_in_order(&generation)
+        .into_iter()
+        .map(|unit| (unit, UnitState::Pending))
+        .collect();
+    Ok(generation)
+}
+
+impl Catalog {
+    /// The generation with which a video with these facts is rendered now, with all units pending.
+    ///
+    /// # Errors
+    /// The failure to report if there is nothing to render.
+    pub fn plan(
+        &self,
+        id: GenerationId,
+        video: VideoId,
+        at: Timestamp,
+        probe: &Probe,
+    ) -> Result<Generation, Failure> {
+        let sharers = self.members().filter(|node| node.renders()).count() as u64;
+        let ladder = &self.settings.ladder;
+        let level = self.level();
+        let mut planned = generation(id, video, at, ladder, probe, (sharers, level))?;
+        if level >= Level::new(2) {
+            add_slower(&mut planned.renditions, probe.video.frame_rate);
+        }
+        if level >= Level::new(2) && *ladder.av1 && self.encodes_av1() {
+            add_av1(&mut planned.renditions);
+        }
+        Ok(planned)
+    }
+}
+
+impl Catalog {
+    /// Whether all nodes that render can encode AV1, so that any of them may get a piece.
+    fn encodes_av1(&self) -> bool {
+        let is_able = |node: &Node| {
+            let mut encoders = node.encoders.iter();
+            encoders.any(|name| Encoder::SvtAv1.is_element(name))
+        };
+        self.members().filter(|node| node.renders()).all(is_able)
+    }
+}
+
+/// The units of `generation` in the order in which they are needed: poster first.
+pub(crate) fn units_in_order(generation: &Generation) -> Vec<Unit> {
+    let pieces = (0..).zip(&generation.pieces).map(|(n, _)| Unit::Piece(n));
+    let sound = (0..).zip(&generation.sound).map(|(n, _)| Unit::Audio(n));
+    std::iter::once(Unit::Stills)
+        .chain(pieces)
+        .chain(sound)
+        .chain(generation.has_subtitles.then_some(Unit::Subtitles))
+        .collect()
+}
+
+fn narrow(value: u64) -> u32 {
+    u32::try_from(value).unwrap_or(u32::MAX)
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use protocol::media::{FrameRate, Resolution};
+
+    use super::*;
+
+    pub(crate) fn rate(num: u32, den: u32) -> FrameRate {
+        FrameRate::new(num, den).unwrap()
+    }
+
+    #[test]
+    fn only_seekable_sources_are_cut() {
+        let pieces = |random_access| {
+            let mut probe = probe();
+            probe.video.random_access = random_access;
+            let id = GenerationId::derived(Timestamp::from_millis(0), 1, 0);
+            let video = VideoId::derived(Timestamp::from_millis(0), 1, 0);
+            let at = Timestamp::from_millis(0);
+            let shared = (1, Level::NEWEST);
+            let planned = generation(id, video, at, &Ladder::default(), &probe, shared);
+            planned.unwrap().pieces.len()
+        };
+        assert_eq!((pieces(true), pieces(false)), (7, 1));
+    }
+
+    pub(crate) fn probe() -> Probe {
+        let size = Resolution {
+            width: 1920,
+            height: 1080,
+        };
+        Probe {
+            container: "mp4".to_owned(),
+            web: protocol::media::probe::Web::default(),
+            video: protocol::media::probe::VideoTrack {
+                codec: "h264".to_owned(),
+                coded: size,
+                display: size,
+                pixel_aspect: (1, 1),
+                rotation: 0,
+                frame_rate: rate(30, 1),
+                variable_frame_rate: false,
+                frames: 1800,
+                duration_ns: 60_000_000_000,
+                bit_depth: 8,
+                chroma: "4:2:0".to_owned(),
+                field_order: "progressive".to_owned(),
+                colorimetry: "bt709".to_owned(),
+                colour: protocol::media::probe::Colour::default(),
+                hdr: false,
+                random_access: true,
+            },
+            audio: Vec::new(),
+            timecode: None,
+            reel: None,
+            found: protocol::media::probe::Found::default(),
+            remarks: Vec::new(),
+            subtitles: Vec::new(),
+        }
+    }
+}

@@ -1,0 +1,279 @@
+//! Pure: cuts a video into segments, and into pieces that nodes render separately.
+
+use protocol::media::{FrameRange, FrameRate, Ladder};
+
+use super::narrow;
+
+/// Segments per piece. Fewer would cost more seeks in the source and more restarts of rate control;
+/// more would leave nodes idle at the end, and lose more work when a node fails.
+const SEGMENTS_PER_PIECE: u64 = 2;
+/// Number of single-segment pieces at the beginning of a video, so that playback can start early.
+const SHORT_PIECES: u64 = 2;
+/// Target number of pieces per rendering node, if the video is long enough: with fewer, some nodes
+/// would be idle while others render their last piece.
+const PIECES_PER_NODE: u64 = 4;
+/// Maximum number of pieces per video; longer videos get longer pieces.
+const PIECES_MAX: u64 = 1024;
+/// Each audio piece ends this many times later than the previous one; the first ends with the first
+/// segment. Every piece is encoded from the first frame on, so that there is no audible seam, yet
+/// little more than a tenth is encoded twice. Audio is available early and stays ahead of the
+/// video.
+const SOUND_GROWS: u64 = 8;
+
+/// Frames of a GOP and of a segment; a segment is a whole number of GOPs.
+pub(super) fn gop_and_segment(ladder: &Ladder, rate: FrameRate) -> (u32, u32) {
+    /// Above any realistic frame rate; keeps the product below within 32 bits.
+    const GOP_FRAMES_MAX: u64 = 1 << 20;
+    const GOPS_MAX: u64 = 1 << 10;
+
+    let gop = rate.frames_in_ms(ladder.gop_ms.into()).min(GOP_FRAMES_MAX);
+    let wanted = rate.frames_in_ms(ladder.segment_ms.into());
+    let gops = ((wanted + gop / 2) / gop).clamp(1, GOPS_MAX);
+    (narrow(gop), narrow(gop * gops))
+}
+
+/// Segment length in frames for a video shared by `nodes`. Short videos get shorter segments, since
+/// a piece cannot be smaller than a segment.
+pub(super) fn shared_segment(frames: u64, gop: u32, segment: u32, nodes: u64) -> u32 {
+    if nodes < 2 {
+        return segment;
+    }
+    let gop = gop.max(1);
+    let gops = frames.div_ceil(gop.into());
+    let wanted = gops.div_ceil(nodes.saturating_mul(PIECES_PER_NODE));
+    narrow(wanted.saturating_mul(gop.into())).clamp(gop, segment.max(gop))
+}
+
+/// Segments per piece for a video of `segments` shared by `nodes`.
+pub(super) fn shared_piece(segments: u64, nodes: u64) -> u64 {
+    if nodes < 2 {
+        return SEGMENTS_PER_PIECE;
+    }
+    (segments / nodes.saturating_mul(PIECES_PER_NODE)).clamp(1, SEGMENTS_PER_PIECE)
+}
+
+/// Cuts `frames` into pieces of whole segments; the last may be shorter. A remainder of fewer than
+/// `shortest` frames is added to the piece before it.
+pub(super) fn pieces(
+    frames: u64,
+    segment_frames: u32,
+    segments_per_piece: u64,
+    shortest: u64,
+) -> Vec<FrameRange> {
+    let segment = u64::from(segment_frames.max(1));
+    let tail = frames % segment;
+    let segments = match frames / segment {
+        full if full > 0 && tail < shortest => full,
+        full => full + u64::from(tail > 0),
+    };
+    let per_piece = segments_per_piece
+        .max(segments.div_ceil(PIECES_MAX))
+        .clamp(1, segments.max(1));
+    let short = if per_piece == SEGMENTS_PER_PIECE && segments > per_piece {
+        SHORT_PIECES.min(segments)
+    } else {
+        0
+    };
+    let count = short + (segments - short).div_ceil(per_piece);
+    let start = |number: u64| {
+        let before = number.min(short) + number.saturating_sub(short).saturating_mul(per_piece);
+        before.saturating_mul(segment)
+    };
+    (0..count)
+        .map(|number| FrameRange {
+            start: start(number),
+            end: match number + 1 {
+                next if next == count => frames,
+                next => start(next),
+            },
+        })
+        .collect()
+}
+
+/// Makes the first GOP of a video a piece and a segment by itself: it renders in a fraction of the
+/// time, so playback can start early.
+pub(super) fn split_first_gop(mut pieces: Vec<FrameRange>, gop_frames: u32) -> Vec<FrameRange> {
+    let gop = u64::from(gop_frames);
+    if let [first, _, ..] = &mut pieces[..]
+        && first.len() > gop
+    {
+        first.start = gop;
+        pieces.insert(0, FrameRange { start: 0, end: gop });
+    }
+    pieces
+}
+
+/// As `split_first_gop`, for a copy, which can only be cut at keyframes of the source.
+pub(super) fn add_early_cut(
+    mut cuts: Vec<u64>,
+    entries: &[u32],
+    gop: u64,
+    shortest: u64,
+) -> Vec<u64> {
+    if let [_, second, ..] = cuts[..] {
+        let fits = |key: &u64| *key >= gop && key.saturating_add(shortest) <= second;
+        if let Some(key) = entries.iter().copied().map(u64::from).find(fits) {
+            cuts.insert(1, key);
+        }
+    }
+    cuts
+}
+
+/// As `pieces`, for segments that begin at `cuts`.
+pub(super) fn pieces_between(
+    cuts: &[u64],
+    frames: u64,
+    segments_per_piece: u64,
+) -> Vec<FrameRange> {
+    let segments = cuts.len() as u64;
+    // Count segments as frames, so that the same rules apply.
+    pieces(segments, 1, segments_per_piece, 0)
+        .into_iter()
+        .map(|run| {
+            let at = |segment: u64| {
+                let cut = usize::try_from(segment).ok().and_then(|n| cuts.get(n));
+                cut.copied().unwrap_or(frames)
+            };
+            FrameRange {
+                start: at(run.start),
+                end: at(run.end),
+            }
+        })
+        .collect()
+}
+
+/// The audio pieces of a video of `frames` in `segments`; `start` gives the first frame of each.
+pub(super) fn sound(segments: u64, start: impl Fn(u64) -> u64, frames: u64) -> Vec<FrameRange> {
+    let mut pieces = Vec::new();
+    let (mut from, mut to) = (0, 1);
+    // Avoid a short last piece, which would be encoded from the first frame on for little gain.
+    while to * SOUND_GROWS / 2 < segments {
+        pieces.push(FrameRange {
+            start: start(from),
+            end: start(to),
+        });
+        from = to;
+        to *= SOUND_GROWS;
+    }
+    pieces.push(FrameRange {
+        start: start(from),
+        end: frames,
+    });
+    pieces
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::render::plan::tests::rate;
+
+    #[test]
+    fn the_first_audio_piece_is_short_in_a_long_video() {
+        let ends = |segments: u64| -> Vec<u64> {
+            let pieces = sound(segments, |segment| segment * 10, segments * 10 + 3);
+            assert_eq!(pieces[0].start, 0);
+            assert!(pieces.windows(2).all(|pair| pair[0].end == pair[1].start));
+            pieces.iter().map(|piece| piece.end).collect()
+        };
+        assert_eq!(ends(0), [3]);
+        assert_eq!(ends(1), [13]);
+        assert_eq!(ends(4), [43]);
+        assert_eq!(ends(10), [10, 103]);
+        assert_eq!(ends(1200), [10, 80, 640, 12_003]);
+    }
+
+    #[test]
+    fn segments_are_whole_gops_at_every_rate() {
+        for (num, den, expected) in [
+            (24000, 1001, (48, 144)),
+            (25, 1, (50, 150)),
+            (30000, 1001, (60, 180)),
+            (60, 1, (120, 360)),
+            (1, 10, (1, 1)),
+        ] {
+            let got = gop_and_segment(&Ladder::default(), rate(num, den));
+            assert_eq!(got, expected, "{num}/{den}");
+        }
+        let (gop, segment) = gop_and_segment(&Ladder::default(), rate(u32::MAX, 1));
+        assert_eq!(segment % gop, 0);
+    }
+
+    #[test]
+    fn pieces_cover_all_frames_in_whole_segments() {
+        for frames in [1, 149, 150, 151, 1800, 1_000_003] {
+            for per_piece in [1, 2, 7, u64::MAX] {
+                let pieces = pieces(frames, 150, per_piece, 13);
+                assert_eq!(pieces.first().unwrap().start, 0);
+                assert_eq!(pieces.last().unwrap().end, frames);
+                assert!(pieces.len() <= 1024);
+                assert!(pieces.iter().all(|p| p.start % 150 == 0 && !p.is_empty()));
+                assert!(pieces.windows(2).all(|w| w[0].end == w[1].start));
+            }
+        }
+        assert_eq!(pieces(1800, 150, u64::MAX, 13).len(), 1);
+        let starts: Vec<u64> = pieces(1800, 150, 2, 13).iter().map(|p| p.start).collect();
+        assert_eq!(starts, [0, 150, 300, 600, 900, 1200, 1500]);
+    }
+
+    #[test]
+    fn the_first_piece_is_one_gop_where_there_are_several() {
+        let ends = |frames| {
+            let pieces = split_first_gop(pieces(frames, 150, 2, 13), 50);
+            pieces.iter().map(|piece| piece.end).collect::<Vec<_>>()
+        };
+        assert_eq!(ends(1200), [50, 150, 300, 600, 900, 1200]);
+        assert_eq!(ends(300), [300]);
+        assert_eq!(ends(40), [40]);
+        assert_eq!(split_first_gop(pieces(700, 50, 2, 13), 50)[0].end, 50);
+    }
+
+    #[test]
+    fn a_copy_gets_a_short_first_segment_at_an_early_keyframe() {
+        let check = |cuts: &[u64], entries: &[u32]| add_early_cut(cuts.to_vec(), entries, 50, 13);
+        assert_eq!(check(&[0, 150, 300], &[0, 25, 75, 150]), [0, 75, 150, 300]);
+        assert_eq!(check(&[0, 150, 300], &[0, 140, 150]), [0, 150, 300]);
+        assert_eq!(check(&[0], &[0, 75]), [0]);
+    }
+
+    #[test]
+    fn a_short_tail_joins_the_previous_piece() {
+        let ends = |frames| {
+            let pieces = pieces(frames, 150, 2, 13);
+            pieces.iter().map(|piece| piece.end).collect::<Vec<_>>()
+        };
+        assert_eq!(ends(600), [150, 300, 600]);
+        assert_eq!(ends(612), [150, 300, 612]);
+        assert_eq!(ends(613), [150, 300, 600, 613]);
+        assert_eq!(ends(5), [5]);
+        assert_eq!(ends(312), [312]);
+    }
+
+    #[test]
+    fn a_short_video_has_pieces_for_all_nodes() {
+        let count = |frames: u64, nodes| {
+            let segment = shared_segment(frames, 60, 180, nodes);
+            let per_piece = shared_piece(frames.div_ceil(segment.into()), nodes);
+            (segment, pieces(frames, segment, per_piece, 15).len())
+        };
+        // One minute at 30 frames per second.
+        assert_eq!(count(1800, 1), (180, 6), "one node");
+        assert_eq!(count(1800, 2), (180, 10));
+        assert_eq!(count(1800, 4), (120, 15));
+        assert_eq!(count(1800, 50), (60, 30), "at least one GOP");
+        // An hour is long enough without shorter segments.
+        assert_eq!(count(108_000, 4), (180, 301));
+        assert_eq!(count(1, u64::MAX), (60, 1));
+    }
+
+    #[test]
+    fn pieces_of_a_copy_begin_where_its_segments_do() {
+        let cuts: Vec<u64> = (0..7).map(|n| n * 190).collect();
+        let starts: Vec<u64> = pieces_between(&cuts, 1300, 2)
+            .iter()
+            .map(|p| p.start)
+            .collect();
+        assert_eq!(starts, [0, 190, 380, 760, 1140]);
+        let one = pieces_between(&[0], 100, 2);
+        assert_eq!((one.len(), one[0].end), (1, 100));
+    }
+}

@@ -1,0 +1,70 @@
+//! Pure: job priorities set by users.
+//!
+//! A priority orders waiting jobs only; running jobs are not interrupted. `scheduler::placement`
+//! applies it.
+
+use bincode::{Decode, Encode};
+use protocol::id::JobId;
+use protocol::job::Priority;
+
+use super::job::State;
+use crate::Catalog;
+use crate::context::Context;
+use crate::outcome::{Rejection, Reply};
+
+/// Changes to priorities. Append only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum PriorityCommand {
+    /// Sets the priority of a job.
+    Set(SetPriority) = 0,
+}
+
+/// Sets the priority of a job and of all waiting jobs of its video, because single pieces of a
+/// render are useless. The job of a subclip or an edit proxy is set alone.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct SetPriority {
+    pub job: JobId,
+    pub priority: Priority,
+}
+
+impl Catalog {
+    pub(crate) fn change_priority(
+        &mut self,
+        context: &mut Context,
+        command: PriorityCommand,
+    ) -> Result<Reply, Rejection> {
+        match command {
+            PriorityCommand::Set(command) => self.set_priority(context, command),
+        }
+    }
+
+    fn set_priority(
+        &mut self,
+        context: &mut Context,
+        command: SetPriority,
+    ) -> Result<Reply, Rejection> {
+        let SetPriority { job: id, priority } = command;
+        let job = self.job_or_refuse(id)?;
+        if !matches!(job.state, State::Waiting | State::Running { .. }) {
+            return Err(job.wrong_state());
+        }
+        let alone = self.stands_alone(&job);
+        let mut changed = false;
+        for sibling in self.job_ids_of_video(job.video) {
+            let mut sibling = self.job_or_refuse(sibling)?;
+            let belongs = if alone {
+                sibling.id == id
+            } else {
+                !self.stands_alone(&sibling)
+            };
+            let open = matches!(sibling.state, State::Waiting | State::Running { .. });
+            if belongs && open && sibling.priority != priority {
+                sibling.priority = priority;
+                self.put_job(context, sibling);
+                changed = true;
+            }
+        }
+        Ok(if changed { Reply::Done } else { Reply::Already })
+    }
+}

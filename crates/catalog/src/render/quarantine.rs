@@ -1,0 +1,149 @@
+//! Pure: quarantine: bars a node for a while from work at which it fails repeatedly.
+
+use bincode::{Decode, Encode};
+use protocol::failure::{Failure, FailureClass};
+use protocol::id::{NodeId, VideoId};
+use protocol::time::{Span, Timestamp};
+
+use super::job::Work;
+use crate::Catalog;
+
+/// Consecutive failures that bar a node. They must concern several videos, since one file may be at
+/// fault.
+const IN_A_ROW: u32 = 3;
+pub(crate) const VIDEOS: u32 = 2;
+/// Duration of the first bar; doubles each time until the node succeeds.
+const FIRST_BAR: Span = Span::from_secs(600);
+pub(crate) const BAR_MAX: Span = Span::from_secs(2 * 3600);
+
+/// Consecutive failures of one node at one kind of work since its last success or start.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Strikes {
+    pub node: NodeId,
+    pub work: Work,
+    pub in_a_row: u32,
+    /// Number of different videos among them, counted when the video changes.
+    pub videos: u32,
+    pub last_video: VideoId,
+    /// Message of the last failure.
+    pub why: String,
+    pub bars: u32,
+    /// The node receives no such work until then.
+    pub barred_until: Option<Timestamp>,
+}
+
+impl Catalog {
+    /// Consecutive failures by node and kind of work.
+    pub fn strikes(&self) -> impl Iterator<Item = &Strikes> {
+        self.strikes.values()
+    }
+
+    /// Counts a failure of `node` at `work`, unless the file is at fault.
+    pub(crate) fn count_strike(
+        &mut self,
+        node: NodeId,
+        work: Work,
+        video: VideoId,
+        failure: &Failure,
+    ) {
+        match failure.class {
+            FailureClass::Input | FailureClass::Cancelled => return,
+            FailureClass::Crashed
+            | FailureClass::Internal
+            | FailureClass::Resource
+            | FailureClass::Verification => {}
+        }
+        let at = self.at;
+        let strikes = self.strikes.entry((node, work)).or_insert_with(|| Strikes {
+            node,
+            work,
+            in_a_row: 0,
+            videos: 0,
+            last_video: video,
+            why: String::new(),
+            bars: 0,
+            barred_until: None,
+        });
+        strikes.in_a_row = strikes.in_a_row.saturating_add(1);
+        if strikes.videos == 0 || strikes.last_video != video {
+            strikes.videos = strikes.videos.saturating_add(1);
+        }
+        strikes.last_video = video;
+        strikes.why.clone_from(&failure.message);
+        let barred = strikes.barred_until.is_some_and(|until| until > at);
+        if strikes.in_a_row >= IN_A_ROW && strikes.videos >= VIDEOS && !barred {
+            let time = FIRST_BAR.saturating_mul(1 << strikes.bars.min(16));
+            strikes.barred_until = Some(at + time.min(BAR_MAX));
+            strikes.bars = strikes.bars.saturating_add(1);
+        }
+    }
+
+    /// Clears the failures after a success.
+    pub(crate) fn clear_strikes(&mut self, node: NodeId, work: Work) {
+        self.strikes.remove(&(node, work));
+    }
+
+    /// Clears all failures when `node` restarts or is removed.
+    pub(crate) fn clear_all_strikes(&mut self, node: NodeId) {
+        self.strikes.retain(|&(of, _), _| of != node);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const NODE: NodeId = NodeId(1);
+
+    fn video(number: u64) -> VideoId {
+        VideoId::derived(Timestamp::default(), number, 0)
+    }
+
+    fn fail(catalog: &mut Catalog, secs: i64, of: u64, class: FailureClass) {
+        catalog.at = Timestamp::from_millis(secs * 1000);
+        let failure = Failure::new(class, "test", "It broke.", "");
+        catalog.count_strike(NODE, Work::Piece, video(of), &failure);
+    }
+
+    fn barred_until(catalog: &Catalog) -> Option<i64> {
+        let strikes = catalog.strikes().next()?;
+        strikes.barred_until.map(|until| until.as_millis() / 1000)
+    }
+
+    #[test]
+    fn repeated_failures_bar_a_node_for_increasing_times() {
+        let mut catalog = Catalog::default();
+        for of in [1, 1, 1, 1] {
+            fail(&mut catalog, 0, of, FailureClass::Crashed);
+        }
+        assert_eq!(barred_until(&catalog), None, "the file may be at fault");
+        fail(&mut catalog, 10, 2, FailureClass::Crashed);
+        assert_eq!(barred_until(&catalog), Some(610));
+        // Jobs that were already running when the node was barred.
+        fail(&mut catalog, 20, 3, FailureClass::Crashed);
+        assert_eq!(barred_until(&catalog), Some(610));
+        fail(&mut catalog, 700, 3, FailureClass::Crashed);
+        assert_eq!(barred_until(&catalog), Some(1900));
+    }
+
+    #[test]
+    fn success_and_restart_clear_failures_and_bad_files_do_not_count() {
+        let mut catalog = Catalog::default();
+        for of in 0..9 {
+            fail(&mut catalog, 0, of, FailureClass::Input);
+        }
+        assert_eq!(catalog.strikes().count(), 0);
+        for of in [1, 2] {
+            fail(&mut catalog, 0, of, FailureClass::Crashed);
+        }
+        catalog.clear_strikes(NODE, Work::Piece);
+        fail(&mut catalog, 0, 3, FailureClass::Crashed);
+        assert_eq!(barred_until(&catalog), None);
+        for of in [4, 5] {
+            fail(&mut catalog, 0, of, FailureClass::Crashed);
+        }
+        assert!(barred_until(&catalog).is_some());
+        catalog.clear_all_strikes(NODE);
+        assert_eq!(catalog.strikes().count(), 0);
+    }
+}

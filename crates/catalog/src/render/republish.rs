@@ -1,0 +1,80 @@
+//! Pure: re-renders published files missing from the origin, under their old names.
+
+use std::collections::BTreeSet;
+
+use protocol::id::GenerationId;
+
+use super::generation::{Stage, UnitState};
+use super::job::{Job, Kind};
+use crate::Catalog;
+use crate::context::Context;
+use crate::outcome::{Rejection, Reply};
+
+impl Catalog {
+    pub(crate) fn lose_generation(
+        &mut self,
+        context: &mut Context,
+        id: GenerationId,
+    ) -> Result<Reply, Rejection> {
+        let mut generation = self.generation_or_refuse(id)?;
+        if generation.stage == Stage::Building {
+            return Ok(Reply::Already);
+        }
+        generation.check_stage(Stage::Published)?;
+        for state in generation.units.values_mut() {
+            *state = UnitState::Pending;
+        }
+        generation.stage = Stage::Building;
+        let (video, building) = (generation.video, Some(id));
+        let is_of_generation =
+            |kind: Kind| matches!(kind, Kind::Unit { generation, .. } if generation == id);
+        let jobs = self.jobs_of_video(video);
+        let jobs: Vec<_> = jobs
+            .filter(|job| is_of_generation(job.kind))
+            .map(|job| (**job).clone())
+            .collect();
+        let kept: BTreeSet<Kind> = jobs.iter().map(|job| job.kind).collect();
+        for mut job in jobs {
+            (job.failed_attempts, job.lost_attempts) = (0, 0);
+            job.wait(context.at);
+            self.put_job(context, job);
+        }
+        let kinds = generation.units.keys().map(|unit| Kind::Unit {
+            generation: id,
+            unit: *unit,
+        });
+        // The others were forgotten after they had finished.
+        for kind in kinds.filter(|kind| !kept.contains(kind)) {
+            let job = context.job_id();
+            self.put_job(context, Job::new(job, video, kind, context.at));
+        }
+        self.put_generation(context, generation);
+        // A newer generation that is already being rendered replaces the lost one.
+        let newer = if let Some(clip) = self.clip_of_generation(id) {
+            let mut clip = (**clip).clone();
+            clip.rendered = None;
+            let newer = clip.rendering;
+            clip.rendering = newer.or(building);
+            self.put_clip(context, clip);
+            newer
+        } else if let Some(proxy) = self.proxy_of_generation(id) {
+            let mut proxy = (**proxy).clone();
+            proxy.rendered = None;
+            let newer = proxy.rendering;
+            proxy.rendering = newer.or(building);
+            self.put_proxy(context, proxy);
+            newer
+        } else {
+            let mut video = self.video_or_refuse(video)?;
+            video.published = None;
+            let newer = video.building;
+            video.building = newer.or(building);
+            self.put_video(context, video);
+            newer
+        };
+        if newer.is_some() {
+            self.retire_generation(context, id);
+        }
+        Ok(Reply::Done)
+    }
+}

@@ -1,0 +1,145 @@
+//! Pure: estimates the disk space and time that a job needs.
+
+use crate::Catalog;
+use crate::render::generation::Generation;
+use crate::render::job::{Job, Kind};
+use protocol::cluster::format_level::Level;
+use protocol::job::Unit;
+use protocol::media::FrameRange;
+use protocol::media::probe::Probe;
+
+/// Size of a result with a few images or none.
+const SMALL_BYTES: u64 = 16 << 20;
+/// Index of a file, and the parts of chunks around a piece that it does not need.
+const INDEX_BYTES: u64 = 16 << 20;
+/// Cost of a probe or a few stills, in equivalent megapixels.
+const SMALL_MEGAPIXELS: u64 = 200;
+/// Cost of a second of audio, in equivalent megapixels.
+const SOUND_MEGAPIXELS_PER_S: u64 = 1;
+
+/// Estimated size of the result, rather too high than too low. The node reserves this much, and the
+/// scheduler skips nodes with less free space.
+pub fn result_bytes(catalog: &Catalog, job: &Job) -> u64 {
+    let Some((generation, unit)) = unit_of(catalog, job) else {
+        return SMALL_BYTES;
+    };
+    let video = catalog.video(job.video);
+    let probe = video.and_then(|video| video.probe.as_deref());
+    let (Some(video), Some(probe)) = (video, probe) else {
+        return SMALL_BYTES;
+    };
+    let (kbps, ns) = match unit {
+        Unit::Piece(_) => {
+            let renditions = generation.renditions.iter();
+            let kbps = renditions.map(|r| u64::from(r.video_kbps)).sum();
+            let rate = probe.video.frame_rate;
+            (kbps, rate.frame_to_ns(frames_of(generation, unit)))
+        }
+        Unit::Audio(_) => {
+            // Each track separately, and a mix.
+            let renditions = probe.audio.len() as u64 + 1;
+            let kbps = u64::from(generation.audio_kbps) * renditions;
+            let rate = probe.video.frame_rate;
+            (kbps, rate.frame_to_ns(frames_of(generation, unit)))
+        }
+        Unit::Clip => {
+            // Its share of the original, the frames decoded before the in point, and temporary
+            // encoder output before it is joined.
+            let frames = u128::from(frames_of(generation, unit));
+            let share = u128::from(catalog.footage(video).size_bytes) * frames;
+            let share = share / u128::from(probe.video.frames.max(1));
+            return clamp(share * 4).saturating_add(64 << 20);
+        }
+        Unit::Proxy => return proxy_bytes(catalog, generation, probe),
+        Unit::Stills | Unit::Subtitles => return SMALL_BYTES,
+    };
+    // Twice the target of the encoder, since bit rates at high frame rates exceed it.
+    clamp(u128::from(kbps) * 125 * 2 * u128::from(ns) / 1_000_000_000)
+}
+
+/// Bytes of the original that a node without a copy has to fetch for `job`, out of `size_bytes`.
+pub(super) fn source_bytes(catalog: &Catalog, job: &Job, size_bytes: u64) -> u64 {
+    // The programs of level 1 fetch the whole file for each piece.
+    let Some((generation, unit @ Unit::Piece(_))) =
+        unit_of(catalog, job).filter(|_| catalog.level() >= Level::new(2))
+    else {
+        return size_bytes;
+    };
+    let probe = catalog.video(job.video).and_then(|v| v.probe.as_deref());
+    if generation.pieces.len() < 2 || !probe.is_some_and(Probe::locates_parts) {
+        return size_bytes;
+    }
+    let all: u64 = generation.pieces.iter().map(|piece| piece.len()).sum();
+    let share = u128::from(size_bytes) * u128::from(frames_of(generation, unit));
+    let share = clamp(share / u128::from(all.max(1)));
+    share.saturating_add(INDEX_BYTES).min(size_bytes)
+}
+
+/// Twice the file, since the parts exist beside the joined file for a moment. Four bits per pixel
+/// is more than any of the codecs needs.
+fn proxy_bytes(catalog: &Catalog, generation: &Generation, probe: &Probe) -> u64 {
+    let size = catalog
+        .proxy_of_generation(generation.id)
+        .and_then(|proxy| proxy.preset.size(&probe.video).ok())
+        .unwrap_or(probe.video.display);
+    let pixels = u128::from(size.width) * u128::from(size.height);
+    let pictures = pixels * u128::from(probe.video.frames) / 2;
+    let sound = probe.audio.iter().map(|track| {
+        let second = u128::from(track.sample_rate) * u128::from(track.channels);
+        // At most 24 bits per sample.
+        second * 3 * u128::from(probe.video.duration_ns) / 1_000_000_000
+    });
+    clamp((pictures + sound.sum::<u128>()) * 2).saturating_add(64 << 20)
+}
+
+/// Frames to encode in megapixels, or the equivalent for other work.
+pub(super) fn megapixels(catalog: &Catalog, job: &Job) -> u64 {
+    let Some((generation, unit)) = unit_of(catalog, job) else {
+        return SMALL_MEGAPIXELS;
+    };
+    let probe = catalog.video(job.video).and_then(|v| v.probe.as_deref());
+    let size = |width: u32, height: u32| u64::from(width) * u64::from(height);
+    let pixels = match unit {
+        Unit::Piece(_) => {
+            let renditions = generation.renditions.iter();
+            let pixels = renditions.map(|r| size(r.resolution.width, r.resolution.height));
+            pixels.sum()
+        }
+        Unit::Clip | Unit::Proxy => probe.map_or(0, |probe| {
+            size(probe.video.display.width, probe.video.display.height)
+        }),
+        Unit::Stills | Unit::Subtitles => return SMALL_MEGAPIXELS,
+        Unit::Audio(number) => {
+            // Audio pieces are encoded from the first frame on.
+            let frames = range(&generation.sound, number).map_or(0, |piece| piece.end);
+            let ns = probe.map_or(0, |probe| probe.video.frame_rate.frame_to_ns(frames));
+            let seconds = ns / 1_000_000_000;
+            return SMALL_MEGAPIXELS.saturating_add(seconds * SOUND_MEGAPIXELS_PER_S);
+        }
+    };
+    pixels.saturating_mul(frames_of(generation, unit)) / 1_000_000
+}
+
+fn unit_of<'a>(catalog: &'a Catalog, job: &Job) -> Option<(&'a Generation, Unit)> {
+    match job.kind {
+        Kind::Probe => None,
+        Kind::Unit { generation, unit } => Some((catalog.generation(generation)?.as_ref(), unit)),
+    }
+}
+
+fn frames_of(generation: &Generation, unit: Unit) -> u64 {
+    let range = match unit {
+        Unit::Piece(number) => range(&generation.pieces, number),
+        Unit::Audio(number) => range(&generation.sound, number),
+        _ => generation.pieces.first(),
+    };
+    range.map_or(0, |range| range.len())
+}
+
+fn range(ranges: &[FrameRange], number: u32) -> Option<&FrameRange> {
+    ranges.get(usize::try_from(number).ok()?)
+}
+
+fn clamp(bytes: u128) -> u64 {
+    u64::try_from(bytes).unwrap_or(u64::MAX)
+}

@@ -1,0 +1,121 @@
+//! Pure: verdicts: what each person thinks of a version.
+//!
+//! A verdict stays when the link by which it was given is gone, so it has the link's title.
+
+use std::collections::BTreeMap;
+
+use bincode::{Decode, Encode};
+use protocol::id::{GuestId, PersonId, VideoId};
+use protocol::name::folded;
+use protocol::review_link::Decision;
+use protocol::time::Timestamp;
+
+use super::pending_approval::of_video;
+use crate::Catalog;
+use crate::access::caller::{Who, Writer};
+use crate::context::Context;
+use crate::limits::{self, count};
+use crate::notify::event::What;
+use crate::notify::mail::Remark;
+use crate::outcome::{Effect, Rejection, Reply};
+use crate::review::comment::AUTHOR_MAX_CHARS;
+
+/// Maximum number of verdicts on a video; guests may give half of them.
+const VERDICTS_PER_VIDEO_MAX: usize = 200;
+
+/// Whose verdict it is. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[repr(u8)]
+pub enum Reviewer {
+    Person(PersonId) = 0,
+    Guest(GuestId) = 1,
+    /// Somebody in a cluster without people, by the folded name.
+    Named(String) = 2,
+}
+
+/// The verdict of one person on one version.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Verdict {
+    pub video: VideoId,
+    pub reviewer: Reviewer,
+    pub name: String,
+    pub decision: Decision,
+    pub at: Timestamp,
+    /// Title of the link by which a guest gave it.
+    pub link: Option<String>,
+}
+
+/// Gives, changes or takes back a verdict.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct SetVerdict {
+    pub video: VideoId,
+    pub name: String,
+    pub decision: Option<Decision>,
+}
+
+pub(super) type VerdictTable = BTreeMap<(VideoId, Reviewer), Verdict>;
+
+impl Catalog {
+    /// The verdicts on a version, oldest first.
+    pub fn verdicts(&self, video: VideoId) -> Vec<&Verdict> {
+        let mut found: Vec<&Verdict> = of_video(&self.reviews.verdicts, video).collect();
+        found.sort_by_key(|verdict| verdict.at);
+        found
+    }
+
+    pub(super) fn set_verdict(
+        &mut self,
+        context: &mut Context,
+        command: SetVerdict,
+    ) -> Result<Reply, Rejection> {
+        let SetVerdict {
+            video,
+            name,
+            decision,
+        } = command;
+        self.video_or_refuse(video)?;
+        let reviewer = match self.writer_behind(context) {
+            Some(Writer::Person(person)) => Reviewer::Person(person),
+            Some(Writer::Guest(guest)) => Reviewer::Guest(guest),
+            Some(Writer::Token(_)) | None => Reviewer::Named(folded(&name)),
+        };
+        limits::check_line("the name", &name, AUTHOR_MAX_CHARS)?;
+        let key = (video, reviewer.clone());
+        let known = self.reviews.verdicts.get(&key);
+        if known.map(|verdict| verdict.decision) == decision {
+            return Ok(Reply::Already);
+        }
+        let Some(decision) = decision else {
+            self.reviews.verdicts.remove(&key);
+            context.wake(Effect::VideoChanged(video));
+            return Ok(Reply::Done);
+        };
+        let is_guest = matches!(reviewer, Reviewer::Guest(_));
+        let most = VERDICTS_PER_VIDEO_MAX / if is_guest { 2 } else { 1 };
+        let others = self.verdicts(video).len() + usize::from(known.is_none());
+        limits::at_most("the number of verdicts", count(others), count(most))?;
+        let link = match context.by.map(|by| by.who) {
+            Some(Who::Guest { share, .. }) => self.share(share).map(|share| share.title.clone()),
+            _ => None,
+        };
+        let verdict = Verdict {
+            video,
+            reviewer,
+            name,
+            decision,
+            at: context.at,
+            link,
+        };
+        let name = verdict.name.clone();
+        self.reviews.verdicts.insert(key, verdict);
+        context.wake(Effect::VideoChanged(video));
+        self.tell(context, video, &name, What::VerdictSet { decision });
+        self.tell_people(context, video, &name, Remark::Verdict(decision));
+        Ok(Reply::Done)
+    }
+
+    /// Forgets the verdicts on a video that is deleted for good.
+    pub(crate) fn forget_verdicts(&mut self, video: VideoId) {
+        self.reviews.verdicts.retain(|(of, _), _| *of != video);
+    }
+}

@@ -1,0 +1,562 @@
+//! Pure: markers on frames of a video, and their comments.
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::{Level, Since};
+use protocol::id::{CommentId, MarkerId, VideoId};
+use protocol::marker::Colour;
+use protocol::media::FrameRange;
+use protocol::time::Timestamp;
+
+use crate::Catalog;
+use crate::access::caller::{By, Writer};
+use crate::access::users::Act;
+use crate::context::Context;
+use crate::index::TextSource;
+use crate::limits::{self, count};
+use crate::notify::event::What;
+use crate::notify::mail::Remark;
+use crate::outcome::{Effect, Rejection, Reply};
+
+/// Maximum number of markers per video.
+pub const MARKERS_PER_VIDEO_MAX: usize = 2_000;
+/// Maximum number of comments per marker.
+pub const COMMENTS_PER_MARKER_MAX: usize = 200;
+/// Maximum total size of texts per video: a request for its markers returns all of them.
+pub const TEXTS_PER_VIDEO_MAX_BYTES: u64 = 4 << 20;
+/// Maximum length of a marker or comment text in characters.
+pub const TEXT_MAX_CHARS: usize = 4_000;
+/// Maximum length of an author name in characters.
+pub const AUTHOR_MAX_CHARS: usize = 80;
+
+/// Replaces the text of a comment that its author deleted, while the replies of others stay.
+pub const WITHDRAWN_TEXT: &str = "[deleted]";
+
+/// A note on one frame or a range of frames.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Marker {
+    pub id: MarkerId,
+    pub video: VideoId,
+    /// Frames of the source; the end is exclusive. A marker on one frame has a range of length one.
+    pub frames: FrameRange,
+    pub colour: Colour,
+    /// May be empty or have several lines.
+    pub text: String,
+    /// Author name as entered; may be empty.
+    pub author: String,
+    pub created_at: Timestamp,
+    /// When the text was last edited.
+    pub edited_at: Option<Timestamp>,
+    pub resolved: Option<Resolved>,
+    /// Who set it, if they had signed in or have a link.
+    pub by: Since<2, Option<Writer>>,
+    /// Whether people with a link see it too.
+    pub is_shared: Since<2, bool>,
+    /// The note on an older version that this one repeats.
+    pub carried: Since<2, Option<Carried>>,
+}
+
+/// Where a note on an older version came from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct Carried {
+    pub from: MarkerId,
+    /// Whether the frame was found for certain.
+    pub is_sure: bool,
+}
+
+/// Who resolved a marker, and when.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Resolved {
+    pub at: Timestamp,
+    pub by: String,
+}
+
+/// A reply to a marker.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Comment {
+    pub id: CommentId,
+    /// The video of the marker.
+    pub video: VideoId,
+    pub marker: MarkerId,
+    pub text: String,
+    pub author: String,
+    pub created_at: Timestamp,
+    pub edited_at: Option<Timestamp>,
+    /// Who wrote it, if they had signed in or have a link.
+    pub by: Since<2, Option<Writer>>,
+    /// Whether people with a link see it too, if they see the marker.
+    pub is_shared: Since<2, bool>,
+}
+
+/// Puts a marker on a video.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct CreateMarker {
+    pub marker: MarkerId,
+    pub video: VideoId,
+    /// One frame or a range; the end is exclusive.
+    pub frames: FrameRange,
+    pub colour: Colour,
+    pub text: String,
+    pub author: String,
+    /// Whether people with a link see it too. What they write themselves always is.
+    pub is_shared: Since<2, bool>,
+    pub carried: Since<2, Option<Carried>>,
+}
+
+/// Changes a marker. Fields that are `None` stay unchanged.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct ChangeMarker {
+    pub marker: MarkerId,
+    pub frames: Option<FrameRange>,
+    pub colour: Option<Colour>,
+    pub text: Option<String>,
+    /// Resolves or reopens the marker, with the name of the user who does so.
+    pub resolved: Option<bool>,
+    pub by: String,
+    /// The text that is replaced. Refused if somebody else has changed it meanwhile.
+    pub previous: Since<2, Option<String>>,
+    pub is_shared: Since<2, Option<bool>>,
+}
+
+/// Replies to a marker.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct CreateComment {
+    pub comment: CommentId,
+    pub marker: MarkerId,
+    pub text: String,
+    pub author: String,
+    pub is_shared: Since<2, bool>,
+}
+
+/// Changes the text of a comment.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct ChangeComment {
+    pub comment: CommentId,
+    pub text: String,
+    /// As for a marker.
+    pub previous: Since<2, Option<String>>,
+    pub is_shared: Since<3, Option<bool>>,
+}
+
+impl Catalog {
+    pub fn marker(&self, id: MarkerId) -> Option<&Marker> {
+        self.markers.get(&id).map(AsRef::as_ref)
+    }
+
+    pub fn comment(&self, id: CommentId) -> Option<&Comment> {
+        self.comments.get(&id).map(AsRef::as_ref)
+    }
+
+    pub fn markers(&self) -> impl Iterator<Item = &Marker> {
+        self.markers.values().map(AsRef::as_ref)
+    }
+
+    pub fn comments(&self) -> impl Iterator<Item = &Comment> {
+        self.comments.values().map(AsRef::as_ref)
+    }
+
+    /// The markers of one video in frame order.
+    pub fn markers_of_video(&self, video: VideoId) -> impl Iterator<Item = &Marker> {
+        let set = self.index.markers.by_video.get(&video);
+        (set.into_iter().flatten()).filter_map(|(_, id)| self.marker(*id))
+    }
+
+    /// Number of unresolved markers of a video.
+    pub fn count_of_open_markers(&self, video: VideoId) -> u64 {
+        (self.index.markers.open.get(&video)).map_or(0, |set| count(set.len()))
+    }
+
+    /// The comments of one marker, oldest first.
+    pub fn comments_of_marker(&self, marker: MarkerId) -> impl Iterator<Item = &Comment> {
+        let set = self.index.markers.by_marker.get(&marker);
+        (set.into_iter().flatten()).filter_map(|(_, id)| self.comment(*id))
+    }
+
+    pub(crate) fn create_marker(
+        &mut self,
+        context: &mut Context,
+        command: CreateMarker,
+    ) -> Result<Reply, Rejection> {
+        let marker = Marker {
+            id: command.marker,
+            video: command.video,
+            frames: command.frames,
+            colour: command.colour,
+            text: command.text,
+            author: command.author,
+            created_at: context.at,
+            edited_at: None,
+            resolved: None,
+            by: Since(self.writer_behind(context)),
+            is_shared: Since(*command.is_shared || Self::guest_behind(context).is_some()),
+            carried: command.carried,
+        };
+        if let Some(known) = self.marker(marker.id) {
+            // A repeated command: the proposer did not receive the first reply.
+            let created_at = known.created_at;
+            return if *known
+                == (Marker {
+                    created_at,
+                    ..marker
+                }) {
+                Ok(Reply::Already)
+            } else {
+                Err(exists(format!("marker {}", known.id)))
+            };
+        }
+        self.check_frames("the marker", marker.video, marker.frames)?;
+        limits::check_text("the marker's text", &marker.text, TEXT_MAX_CHARS)?;
+        check_author(&marker.author)?;
+        self.check_number_of_markers(context, marker.video)?;
+        self.check_room(context, marker.video, &marker.text)?;
+        let written = marker.clone();
+        self.put_marker(context, marker);
+        // Notes that came along from an older version are no news.
+        if written.carried.is_none() {
+            self.tell_remark(context, &written, &written.author, Remark::Note(written.id));
+        }
+        Ok(Reply::Done)
+    }
+
+    pub(crate) fn change_marker(
+        &mut self,
+        context: &mut Context,
+        command: ChangeMarker,
+    ) -> Result<Reply, Rejection> {
+        let ChangeMarker {
+            marker: id,
+            frames,
+            colour,
+            text,
+            resolved,
+            by,
+            previous: Since(previous),
+            is_shared: Since(is_shared),
+        } = command;
+        let old = self.marker_or_refuse(id)?;
+        let mut marker = old.clone();
+        let is_looked_at = frames.is_some() || text.is_some();
+        if let Some(frames) = frames {
+            self.check_frames("the marker", marker.video, frames)?;
+            marker.frames = frames;
+        }
+        if let Some(colour) = colour {
+            marker.colour = colour;
+        }
+        if let Some(text) = text.filter(|text| *text != marker.text) {
+            check_previous(previous.as_deref(), &marker.text)?;
+            limits::check_text("the marker's text", &text, TEXT_MAX_CHARS)?;
+            self.check_room(context, marker.video, &text)?;
+            marker.text = text;
+            marker.edited_at = Some(context.at);
+        }
+        if let Some(is_shared) = is_shared {
+            marker.is_shared = Since(is_shared);
+        }
+        // Whoever moves a carried note, or writes in it, has looked at its frame.
+        if is_looked_at && let Some(carried) = &mut marker.carried.0 {
+            carried.is_sure = true;
+        }
+        check_author(&by)?;
+        match resolved {
+            Some(true) if marker.resolved.is_none() => {
+                marker.resolved = Some(Resolved { at: context.at, by });
+            }
+            Some(false) => marker.resolved = None,
+            Some(true) | None => {}
+        }
+        if marker == old {
+            return Ok(Reply::Already);
+        }
+        let changed = marker.clone();
+        self.put_marker(context, marker);
+        // The page sets a marker first, and its text when it is written.
+        if old.text.is_empty() {
+            self.tell_remark(context, &changed, &changed.author, Remark::Note(id));
+        }
+        if let Some(resolved) = changed.resolved.filter(|_| old.resolved.is_none()) {
+            let (marker, text) = (id, changed.text);
+            let what = What::CommentResolved { marker, text };
+            self.tell(context, changed.video, &resolved.by, what);
+        }
+        Ok(Reply::Done)
+    }
+
+    pub(crate) fn delete_marker(
+        &mut self,
+        context: &mut Context,
+        id: MarkerId,
+    ) -> Result<Reply, Rejection> {
+        let marker = self.marker_or_refuse(id)?;
+        if self.level() < Level::THIRD {
+            self.remove_marker(context, id);
+        } else if self.must_keep_thread(context.by, id) {
+            self.withdraw(context, marker)?;
+        } else {
+            self.trash_thread(context, marker)?;
+        }
+        Ok(Reply::Done)
+    }
+
+    /// Whether a thread has replies or drawings that `by` has no permission to delete.
+    pub(crate) fn must_keep_thread(&self, by: Option<By>, id: MarkerId) -> bool {
+        let video = self.marker(id).and_then(|marker| self.video(marker.video));
+        let moderates = |project| self.permits(&self.rights_of(by), Act::Moderate, project);
+        let own = self.writer_of(by);
+        let replies = self.comments_of_marker(id).map(|reply| *reply.by);
+        let mut authors = replies.chain(self.strokes(id).map(|stroke| stroke.by));
+        video.is_some_and(|video| !moderates(*video.project)) && authors.any(|author| author != own)
+    }
+
+    pub(crate) fn has_shared_replies(&self, id: MarkerId) -> bool {
+        self.comments_of_marker(id).any(|reply| *reply.is_shared)
+    }
+
+    pub(crate) fn check_number_of_markers(
+        &self,
+        context: &Context,
+        video: VideoId,
+    ) -> Result<(), Rejection> {
+        limits::at_most(
+            "the video's number of markers",
+            count(self.markers_of_video(video).count() + 1),
+            room(context, count(MARKERS_PER_VIDEO_MAX)),
+        )
+    }
+
+    pub(crate) fn create_comment(
+        &mut self,
+        context: &mut Context,
+        command: CreateComment,
+    ) -> Result<Reply, Rejection> {
+        let CreateComment {
+            comment: id,
+            marker,
+            text,
+            author,
+            is_shared: Since(is_shared),
+        } = command;
+        let marked = self.marker_or_refuse(marker)?;
+        let video = marked.video;
+        if let Some(known) = self.comment(id) {
+            let same = known.marker == marker && known.text == text && known.author == author;
+            return if same {
+                Ok(Reply::Already)
+            } else {
+                Err(exists(format!("comment {id}")))
+            };
+        }
+        check_comment(&text)?;
+        check_author(&author)?;
+        limits::at_most(
+            "the marker's number of comments",
+            count(self.comments_of_marker(marker).count() + 1),
+            count(COMMENTS_PER_MARKER_MAX),
+        )?;
+        self.check_room(context, video, &text)?;
+        let comment = Comment {
+            id,
+            video,
+            marker,
+            text,
+            author,
+            created_at: context.at,
+            edited_at: None,
+            by: Since(self.writer_behind(context)),
+            is_shared: Since(is_shared || Self::guest_behind(context).is_some()),
+        };
+        let author = comment.author.clone();
+        self.put_comment(context, comment);
+        self.tell_remark(context, &marked, &author, Remark::Reply(id));
+        Ok(Reply::Done)
+    }
+
+    /// Tells people and programs about a new text at a marker.
+    fn tell_remark(&mut self, context: &mut Context, at: &Marker, author: &str, remark: Remark) {
+        let text = self.text_of(remark).unwrap_or_default().to_owned();
+        if text.is_empty() {
+            return;
+        }
+        let what = What::CommentCreated {
+            marker: at.id,
+            text,
+        };
+        self.tell(context, at.video, author, what);
+        self.tell_people(context, at.video, author, remark);
+    }
+
+    pub(crate) fn change_comment(
+        &mut self,
+        context: &mut Context,
+        command: ChangeComment,
+    ) -> Result<Reply, Rejection> {
+        let ChangeComment {
+            comment: id,
+            text,
+            previous: Since(previous),
+            is_shared: Since(is_shared),
+        } = command;
+        let mut comment = self.comment_or_refuse(id)?;
+        let is_shared = is_shared.unwrap_or(*comment.is_shared);
+        if comment.text == text && *comment.is_shared == is_shared {
+            return Ok(Reply::Already);
+        }
+        if comment.text != text {
+            check_previous(previous.as_deref(), &comment.text)?;
+            check_comment(&text)?;
+            self.check_room(context, comment.video, &text)?;
+            comment.text = text;
+            comment.edited_at = Some(context.at);
+        }
+        comment.is_shared = Since(is_shared);
+        self.put_comment(context, comment);
+        Ok(Reply::Done)
+    }
+
+    pub(crate) fn delete_comment(
+        &mut self,
+        context: &mut Context,
+        id: CommentId,
+    ) -> Result<Reply, Rejection> {
+        self.comment_or_refuse(id)?;
+        self.remove_comment(context, id);
+        Ok(Reply::Done)
+    }
+
+    pub(crate) fn marker_ids_of_video(&self, video: VideoId) -> Vec<MarkerId> {
+        self.markers_of_video(video)
+            .map(|marker| marker.id)
+            .collect()
+    }
+
+    /// Checks that `text` fits into the text limit of the video.
+    pub(crate) fn check_room(
+        &self,
+        context: &Context,
+        video: VideoId,
+        text: &str,
+    ) -> Result<(), Rejection> {
+        let there = self.index.markers.bytes.get(&video).copied().unwrap_or(0);
+        limits::at_most(
+            "the video's markers and comments' number of bytes",
+            there + count(text.len()),
+            room(context, TEXTS_PER_VIDEO_MAX_BYTES),
+        )
+    }
+
+    pub(crate) fn marker_or_refuse(&self, id: MarkerId) -> Result<Marker, Rejection> {
+        self.marker(id).cloned().ok_or_else(|| Rejection::NotFound {
+            what: format!("marker {id}"),
+        })
+    }
+
+    fn comment_or_refuse(&self, id: CommentId) -> Result<Comment, Rejection> {
+        self.comment(id)
+            .cloned()
+            .ok_or_else(|| Rejection::NotFound {
+                what: format!("comment {id}"),
+            })
+    }
+
+    // Inserting and removing records with index updates, as in `tables`.
+
+    pub(crate) fn put_marker(&mut self, context: &mut Context, marker: Marker) {
+        context.wake(Effect::MarkerChanged(marker.id));
+        self.load_marker(marker);
+    }
+
+    /// Removes a marker with its comments.
+    pub(crate) fn remove_marker(&mut self, context: &mut Context, id: MarkerId) {
+        let comments: Vec<_> = self
+            .comments_of_marker(id)
+            .map(|comment| comment.id)
+            .collect();
+        for comment in comments {
+            if let Some(old) = self.comments.remove(&comment) {
+                self.index
+                    .texts
+                    .remove(old.video, TextSource::Comment(old.id));
+                self.index.markers.commented(Some(&old), None);
+            }
+        }
+        drop(self.take_strokes(id));
+        if let Some(old) = self.markers.remove(&id) {
+            self.index.texts.remove(old.video, TextSource::Marker(id));
+            self.index.markers.updated(Some(&old), None);
+            context.wake(Effect::MarkerDeleted {
+                marker: id,
+                video: old.video,
+            });
+        }
+    }
+
+    pub(crate) fn put_comment(&mut self, context: &mut Context, comment: Comment) {
+        context.wake(Effect::MarkerChanged(comment.marker));
+        self.load_comment(comment);
+    }
+
+    fn remove_comment(&mut self, context: &mut Context, id: CommentId) {
+        if let Some(old) = self.comments.remove(&id) {
+            self.index.texts.remove(old.video, TextSource::Comment(id));
+            self.index.markers.commented(Some(&old), None);
+            context.wake(Effect::MarkerChanged(old.marker));
+        }
+    }
+
+    pub(crate) fn load_marker(&mut self, marker: Marker) {
+        let new = std::sync::Arc::new(marker);
+        let place = TextSource::Marker(new.id);
+        self.index.texts.put(new.video, place, &new.text);
+        let old = self.markers.insert(new.id, std::sync::Arc::clone(&new));
+        self.index.markers.updated(old.as_deref(), Some(&new));
+    }
+
+    pub(crate) fn load_comment(&mut self, comment: Comment) {
+        let new = std::sync::Arc::new(comment);
+        let place = TextSource::Comment(new.id);
+        self.index.texts.put(new.video, place, &new.text);
+        let old = self.comments.insert(new.id, std::sync::Arc::clone(&new));
+        self.index.markers.commented(old.as_deref(), Some(&new));
+    }
+}
+
+/// The part of `limit` that the one who asks may use. Guests get half, so that a stranger with a link
+/// cannot leave the team without room.
+fn room(context: &Context, limit: u64) -> u64 {
+    match Catalog::guest_behind(context) {
+        Some(_) => limit / 2,
+        None => limit,
+    }
+}
+
+/// Rejects an empty comment.
+fn check_comment(text: &str) -> Result<(), Rejection> {
+    if text.trim().is_empty() {
+        return Err(Rejection::WrongState {
+            what: "the comment".to_owned(),
+            state: "empty".to_owned(),
+        });
+    }
+    limits::check_text("the comment", text, TEXT_MAX_CHARS)
+}
+
+/// Refuses a change to a text that its author has not seen.
+fn check_previous(previous: Option<&str>, current: &str) -> Result<(), Rejection> {
+    if previous.is_none_or(|previous| previous == current) {
+        return Ok(());
+    }
+    Err(Rejection::WrongState {
+        what: "the text".to_owned(),
+        state: "changed by somebody else meanwhile".to_owned(),
+    })
+}
+
+fn check_author(author: &str) -> Result<(), Rejection> {
+    if author.is_empty() {
+        return Ok(());
+    }
+    limits::check_line("the author's name", author, AUTHOR_MAX_CHARS)
+}
+
+fn exists(what: String) -> Rejection {
+    Rejection::Exists { what }
+}

@@ -1,0 +1,173 @@
+//! Pure: drawings on the frames of a marker.
+//!
+//! Each line is a record of its own, so that two people who draw at once lose nothing. Places belong
+//! to the displayed frame and not to the player, so a drawing stays in place at every size.
+
+use std::collections::BTreeMap;
+
+use bincode::{Decode, Encode};
+use protocol::id::{MarkerId, StrokeId, VideoId};
+use protocol::marker::Colour;
+use protocol::review_link::{Point, Shape};
+
+use crate::Catalog;
+use crate::access::caller::{By, Who, Writer};
+use crate::context::Context;
+use crate::limits::{self, count};
+use crate::outcome::{Effect, Rejection, Reply};
+
+/// Maximum number of drawings on one marker, and of points in all of them: together about 32 KiB.
+const STROKES_PER_MARKER_MAX: usize = 200;
+const POINTS_PER_MARKER_MAX: usize = 8_000;
+/// A request for the comments of a video returns all of its drawings.
+pub const POINTS_PER_VIDEO_MAX: usize = 200_000;
+
+/// One line, arrow or box.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Stroke {
+    pub id: StrokeId,
+    pub marker: MarkerId,
+    pub shape: Shape,
+    pub colour: Colour,
+    /// Width of the line, in the unit of [`Point`].
+    pub width: u16,
+    pub points: Vec<Point>,
+    pub by: Option<Writer>,
+}
+
+/// Draws on the frames of a marker.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Draw {
+    pub stroke: StrokeId,
+    pub marker: MarkerId,
+    pub shape: Shape,
+    pub colour: Colour,
+    pub width: u16,
+    pub points: Vec<Point>,
+}
+
+pub(super) type StrokeTable = BTreeMap<(MarkerId, StrokeId), Stroke>;
+
+impl Catalog {
+    /// The drawings of a marker, in the order in which they were begun.
+    pub fn strokes(&self, marker: MarkerId) -> impl Iterator<Item = &Stroke> {
+        let found = self.reviews.strokes.range((marker, StrokeId::LEAST)..);
+        let found = found.take_while(move |((of, _), _)| *of == marker);
+        found.map(|(_, stroke)| stroke)
+    }
+
+    pub fn stroke(&self, marker: MarkerId, id: StrokeId) -> Option<&Stroke> {
+        self.reviews.strokes.get(&(marker, id))
+    }
+
+    pub(super) fn draw(
+        &mut self,
+        context: &mut Context,
+        command: Draw,
+    ) -> Result<Reply, Rejection> {
+        let Draw {
+            stroke: id,
+            marker,
+            shape,
+            colour,
+            width,
+            points,
+        } = command;
+        self.marker_or_refuse(marker)?;
+        if self.stroke(marker, id).is_some() {
+            return Ok(Reply::Already);
+        }
+        let least = if shape == Shape::Pen { 1 } else { 2 };
+        if points.len() < least {
+            return Err(Rejection::WrongState {
+                what: "the drawing".to_owned(),
+                state: "without enough points".to_owned(),
+            });
+        }
+        let (strokes, before) = self.strokes(marker).fold((1, 0), |(strokes, points), one| {
+            (strokes + 1, points + one.points.len())
+        });
+        limits::at_most(
+            "the marker's number of drawings",
+            count(strokes),
+            count(STROKES_PER_MARKER_MAX),
+        )?;
+        limits::at_most(
+            "the number of points in the marker's drawings",
+            count(before + points.len()),
+            count(POINTS_PER_MARKER_MAX),
+        )?;
+        let stroke = Stroke {
+            id,
+            marker,
+            shape,
+            colour,
+            width,
+            points,
+            by: self.writer_behind(context),
+        };
+        self.reviews.strokes.insert((marker, id), stroke);
+        context.wake(Effect::MarkerChanged(marker));
+        Ok(Reply::Done)
+    }
+
+    /// Refuses a drawing for which its video has no room.
+    pub(crate) fn check_points(&self, by: Option<By>, draw: &Draw) -> Result<(), Rejection> {
+        let is_new = self.stroke(draw.marker, draw.stroke).is_none();
+        match self.marker(draw.marker).filter(|_| is_new) {
+            Some(marker) => self.check_points_of_video(by, marker.video, draw.points.len()),
+            None => Ok(()),
+        }
+    }
+
+    /// Guests get half of the room, as for comments.
+    pub(crate) fn check_points_of_video(
+        &self,
+        by: Option<By>,
+        video: VideoId,
+        more: usize,
+    ) -> Result<(), Rejection> {
+        if more == 0 {
+            return Ok(());
+        }
+        let strokes = self
+            .markers_of_video(video)
+            .flat_map(|marker| self.strokes(marker.id));
+        let points: usize = strokes.map(|stroke| stroke.points.len()).sum();
+        let is_guest = by.is_some_and(|by| matches!(by.who, Who::Guest { .. }));
+        limits::at_most(
+            "the number of points in the video's drawings",
+            count(points + more),
+            count(POINTS_PER_VIDEO_MAX / if is_guest { 2 } else { 1 }),
+        )
+    }
+
+    pub(super) fn delete_stroke(
+        &mut self,
+        context: &mut Context,
+        marker: MarkerId,
+        id: StrokeId,
+    ) -> Result<Reply, Rejection> {
+        if self.reviews.strokes.remove(&(marker, id)).is_none() {
+            return Err(Rejection::NotFound {
+                what: format!("drawing {id}"),
+            });
+        }
+        context.wake(Effect::MarkerChanged(marker));
+        Ok(Reply::Done)
+    }
+
+    /// Removes the drawings of a marker, and returns them.
+    pub(crate) fn take_strokes(&mut self, marker: MarkerId) -> Vec<Stroke> {
+        let ids: Vec<StrokeId> = self.strokes(marker).map(|stroke| stroke.id).collect();
+        let strokes = &mut self.reviews.strokes;
+        ids.into_iter()
+            .filter_map(|id| strokes.remove(&(marker, id)))
+            .collect()
+    }
+
+    pub(crate) fn put_stroke(&mut self, stroke: Stroke) {
+        let key = (stroke.marker, stroke.id);
+        self.reviews.strokes.insert(key, stroke);
+    }
+}

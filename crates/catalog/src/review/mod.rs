@@ -1,0 +1,157 @@
+//! Pure: review commands: tags, bins, saved searches, subclip order, markers, comments, drawings,
+//! versions and verdicts.
+
+pub mod approval;
+pub mod carry_comments;
+pub mod drawing;
+pub mod pending_approval;
+pub mod review_link;
+pub mod version;
+
+pub mod comment;
+mod tables;
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::Only;
+use protocol::id::{BinId, ClipId, CommentId, MarkerId, SearchId, StrokeId, VideoId};
+
+use super::Catalog;
+use super::context::Context;
+use super::limits::{self, count};
+use super::outcome::{Rejection, Reply};
+use crate::library::bins::{CreateBin, MoveBin, RenameBin};
+use crate::library::saved_search::SaveSearch;
+use crate::library::tags::SetLabels;
+use approval::SetVerdict;
+use carry_comments::CarryNotes;
+use comment::{ChangeComment, ChangeMarker, CreateComment, CreateMarker};
+use drawing::Draw;
+use pending_approval::AskForVerdict;
+use version::AddVersion;
+
+pub use tables::ReviewRecord;
+pub(crate) use tables::ReviewTables;
+
+/// Changes to what people say about videos, and how they sort them. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum ReviewCommand {
+    /// Changes tags and bins of many videos at once.
+    Label(SetLabels) = 0,
+    CreateBin(CreateBin) = 1,
+    RenameBin(RenameBin) = 2,
+    /// Deletes a bin and those inside it; their videos stay in the library.
+    DeleteBin {
+        bin: BinId,
+    } = 3,
+    /// Orders the subclips of a video.
+    OrderClips(OrderClips) = 4,
+    CreateMarker(CreateMarker) = 5,
+    ChangeMarker(ChangeMarker) = 6,
+    /// Moves a comment thread to the trash. Without the permission to delete the replies of others,
+    /// it removes only the text.
+    DeleteMarker {
+        marker: MarkerId,
+    } = 7,
+    CreateComment(CreateComment) = 8,
+    ChangeComment(ChangeComment) = 9,
+    DeleteComment {
+        comment: CommentId,
+    } = 10,
+    MoveBin(Only<2, MoveBin>) = 11,
+    SaveSearch(Only<2, SaveSearch>) = 12,
+    DeleteSearch {
+        search: Only<2, SearchId>,
+    } = 13,
+    Draw(Only<2, Draw>) = 14,
+    DeleteStroke {
+        stroke: Only<2, (MarkerId, StrokeId)>,
+    } = 15,
+    AddVersion(Only<2, AddVersion>) = 16,
+    /// Makes a video a film of its own again.
+    RemoveVersion {
+        video: Only<2, VideoId>,
+    } = 17,
+    SetVerdict(Only<2, SetVerdict>) = 18,
+    CarryNotes(Only<2, CarryNotes>) = 19,
+    AskForVerdict(Only<2, AskForVerdict>) = 20,
+}
+
+/// Orders the subclips of a video; those not listed follow, sorted by in point.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct OrderClips {
+    pub video: VideoId,
+    pub clips: Vec<ClipId>,
+}
+
+impl Catalog {
+    pub(super) fn review(
+        &mut self,
+        context: &mut Context,
+        command: ReviewCommand,
+    ) -> Result<Reply, Rejection> {
+        match command {
+            ReviewCommand::Label(command) => self.set_labels(context, command),
+            ReviewCommand::CreateBin(command) => self.create_bin(context, command),
+            ReviewCommand::RenameBin(command) => self.rename_bin(context, command),
+            ReviewCommand::MoveBin(Only(command)) => self.move_bin(context, command),
+            ReviewCommand::DeleteBin { bin } => self.delete_bin(context, bin),
+            ReviewCommand::SaveSearch(Only(command)) => self.save_search(context, command),
+            ReviewCommand::DeleteSearch {
+                search: Only(search),
+            } => self.delete_search(context, search),
+            ReviewCommand::OrderClips(command) => self.order_clips(context, command),
+            ReviewCommand::CreateMarker(command) => self.create_marker(context, command),
+            ReviewCommand::ChangeMarker(command) => self.change_marker(context, command),
+            ReviewCommand::DeleteMarker { marker } => self.delete_marker(context, marker),
+            ReviewCommand::CreateComment(command) => self.create_comment(context, command),
+            ReviewCommand::ChangeComment(command) => self.change_comment(context, command),
+            ReviewCommand::DeleteComment { comment } => self.delete_comment(context, comment),
+            ReviewCommand::Draw(Only(command)) => self.draw(context, command),
+            ReviewCommand::DeleteStroke {
+                stroke: Only((marker, stroke)),
+            } => self.delete_stroke(context, marker, stroke),
+            ReviewCommand::AddVersion(Only(command)) => self.add_version(context, command),
+            ReviewCommand::RemoveVersion { video: Only(video) } => {
+                self.remove_version(context, video)
+            }
+            ReviewCommand::SetVerdict(Only(command)) => self.set_verdict(context, command),
+            ReviewCommand::CarryNotes(Only(command)) => self.carry_notes(context, command),
+            ReviewCommand::AskForVerdict(Only(command)) => self.ask_for_verdict(context, command),
+        }
+    }
+
+    fn order_clips(
+        &mut self,
+        context: &mut Context,
+        command: OrderClips,
+    ) -> Result<Reply, Rejection> {
+        let OrderClips { video, clips } = command;
+        self.video_or_refuse(video)?;
+        limits::at_most(
+            "the list's number of subclips",
+            count(clips.len()),
+            count(limits::CLIPS_PER_VIDEO_MAX),
+        )?;
+        for id in &clips {
+            if self.clip(*id).is_none_or(|clip| clip.video != video) {
+                return Err(Rejection::NotFound {
+                    what: format!("clip {id} in video {video}"),
+                });
+            }
+        }
+        let mut reply = Reply::Already;
+        for id in self.clip_ids_of_video(video) {
+            let place = clips.iter().position(|wanted| *wanted == id);
+            let rank = place.and_then(|place| u32::try_from(place).ok());
+            let Some(clip) = self.clip(id).filter(|clip| clip.rank != rank) else {
+                continue;
+            };
+            let mut clip = (**clip).clone();
+            clip.rank = rank;
+            self.put_clip(context, clip);
+            reply = Reply::Done;
+        }
+        Ok(reply)
+    }
+}

@@ -1,0 +1,262 @@
+//! Pure: whose verdict a film waits for, and what all verdicts on a version come to.
+//!
+//! The newest version of a film waits for people who were asked, for those who judged an earlier
+//! version, and for the guests of links that ask for verdicts.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bincode::{Decode, Encode};
+use protocol::id::{PersonId, ProjectId, VideoId};
+use protocol::name::folded;
+use protocol::review_link::{Decision, ReviewState};
+
+use super::approval::{Reviewer, Verdict};
+use super::review_link::{Share, ShareItem};
+use crate::Catalog;
+use crate::access::users::{Act, Person};
+use crate::context::Context;
+use crate::limits::{self, count};
+use crate::outcome::{Effect, Rejection, Reply};
+use crate::review::comment::AUTHOR_MAX_CHARS;
+
+/// Maximum number of people who are asked for a verdict on a video.
+const ASKED_MAX: usize = 100;
+
+/// Asks somebody for a verdict on a film, or no longer.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct AskForVerdict {
+    pub video: VideoId,
+    /// A person, or a name where nobody signs in.
+    pub reviewer: Reviewer,
+    /// Used where nobody signs in.
+    pub name: String,
+    pub is_asked: bool,
+}
+
+pub(super) type AskedTable = BTreeMap<(VideoId, Reviewer), AskForVerdict>;
+
+/// Somebody whose verdict a film waits for.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Awaited {
+    /// The name of the person or guest, or the title of a link whose guests have not judged yet.
+    pub name: String,
+    pub person: Option<PersonId>,
+    /// Title of the link of a guest.
+    pub link: Option<String>,
+}
+
+/// Whose verdicts a list of films waits for.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum WaitsFor {
+    Person(PersonId),
+    /// A name of a person or guest, or the title of a link.
+    Name(String),
+}
+
+impl WaitsFor {
+    fn is(&self, awaited: &Awaited) -> bool {
+        match self {
+            Self::Person(person) => awaited.person == Some(*person),
+            Self::Name(name) => folded(&awaited.name) == folded(name),
+        }
+    }
+}
+
+impl Catalog {
+    pub(super) fn ask_for_verdict(
+        &mut self,
+        context: &mut Context,
+        command: AskForVerdict,
+    ) -> Result<Reply, Rejection> {
+        let project = *self.video_or_refuse(command.video)?.project;
+        match &command.reviewer {
+            Reviewer::Person(person) if command.is_asked => {
+                if !self.may_judge(*person, project) {
+                    return Err(Rejection::NotFound {
+                        what: format!("person {person} among the reviewers of the project"),
+                    });
+                }
+            }
+            Reviewer::Person(_) | Reviewer::Guest(_) => {}
+            Reviewer::Named(_) => limits::check_line("the name", &command.name, AUTHOR_MAX_CHARS)?,
+        }
+        let key = (command.video, command.reviewer.clone());
+        if self.reviews.asked.get(&key) == Some(&command) {
+            return Ok(Reply::Already);
+        }
+        let others = of_video(&self.reviews.asked, command.video).count();
+        limits::at_most(
+            "the number of people who are asked for a verdict",
+            count(others + 1),
+            count(ASKED_MAX),
+        )?;
+        let AskForVerdict {
+            video, is_asked, ..
+        } = command;
+        context.wake(Effect::VideoChanged(video));
+        self.reviews.asked.insert(key.clone(), command);
+        if let Reviewer::Person(person) = key.1
+            && is_asked
+        {
+            self.tell_awaited(context, video, [person]);
+        }
+        Ok(Reply::Done)
+    }
+
+    /// Whose verdict a version waits for; nobody's if it is not the newest one.
+    pub fn awaited(&self, video: VideoId) -> Vec<Awaited> {
+        let versions = self.versions(video);
+        let Some(project) = self.video(video).map(|video| *video.project) else {
+            return Vec::new();
+        };
+        if versions.last() != Some(&video) {
+            return Vec::new();
+        }
+        let mut expected: BTreeMap<&Reviewer, &str> = BTreeMap::new();
+        for version in &versions {
+            for asked in of_video(&self.reviews.asked, *version) {
+                if asked.is_asked {
+                    expected.insert(&asked.reviewer, &asked.name);
+                } else {
+                    expected.remove(&asked.reviewer);
+                }
+            }
+            for verdict in of_video(&self.reviews.verdicts, *version) {
+                expected.insert(&verdict.reviewer, &verdict.name);
+            }
+        }
+        for verdict in of_video(&self.reviews.verdicts, video) {
+            expected.remove(&verdict.reviewer);
+        }
+        let has_people = self.has_people();
+        let named = |(reviewer, name): (&&Reviewer, &&str)| match reviewer {
+            Reviewer::Person(id) if self.may_judge(*id, project) => Some(Awaited {
+                name: self.person(*id)?.shown().to_owned(),
+                person: Some(*id),
+                link: None,
+            }),
+            Reviewer::Named(_) if !has_people => Some(Awaited {
+                name: (*name).to_owned(),
+                person: None,
+                link: None,
+            }),
+            // Guests are expected for as long as their link works.
+            Reviewer::Person(_) | Reviewer::Named(_) | Reviewer::Guest(_) => None,
+        };
+        let mut awaited: Vec<Awaited> = expected.iter().filter_map(named).collect();
+        for share in self.shares_that_ask(video, &versions) {
+            // A visit is noted a while after the verdict.
+            let is_by_link = |verdict: &Verdict| match verdict.reviewer {
+                Reviewer::Guest(guest) => {
+                    verdict.link.as_ref() == Some(&share.title)
+                        || self.visit(share.id, guest).is_some()
+                }
+                Reviewer::Person(_) | Reviewer::Named(_) => false,
+            };
+            let link = Some(share.title.clone());
+            let judged = versions.iter();
+            let judged = judged.flat_map(|version| of_video(&self.reviews.verdicts, *version));
+            let judged = judged.filter(|verdict| is_by_link(verdict));
+            let guests: BTreeSet<&Reviewer> = judged.map(|verdict| &verdict.reviewer).collect();
+            let waiting = guests.iter().filter_map(|guest| expected.get(*guest));
+            awaited.extend(waiting.map(|name| Awaited {
+                name: (*name).to_owned(),
+                person: None,
+                link: link.clone(),
+            }));
+            if guests.is_empty() {
+                awaited.push(Awaited {
+                    name: share.title.clone(),
+                    person: None,
+                    link,
+                });
+            }
+        }
+        awaited
+    }
+
+    /// What all verdicts on a version come to: one request for changes counts more than any approval.
+    pub fn review_state(&self, video: VideoId) -> Option<ReviewState> {
+        let verdicts = || of_video(&self.reviews.verdicts, video);
+        if verdicts().any(|verdict| verdict.decision == Decision::NeedsChanges) {
+            return Some(ReviewState::NeedsChanges);
+        }
+        if !self.awaited(video).is_empty() {
+            return Some(ReviewState::Waiting);
+        }
+        verdicts().next().map(|_| ReviewState::Approved)
+    }
+
+    /// The videos in this state that wait for this verdict; `None` matches all.
+    pub(crate) fn in_review(
+        &self,
+        state: Option<ReviewState>,
+        waits_for: Option<&WaitsFor>,
+    ) -> BTreeSet<VideoId> {
+        let reviews = &self.reviews;
+        let judged = reviews.verdicts.keys().chain(reviews.asked.keys());
+        let linked = reviews.shares.by_video.keys();
+        let named = judged.map(|(video, _)| video).chain(linked);
+        let mut found: BTreeSet<VideoId> = named
+            .flat_map(|video| [*video, self.newest_version(*video)])
+            .collect();
+        found.retain(|video| {
+            state.is_none_or(|state| self.review_state(*video) == Some(state))
+                && waits_for
+                    .is_none_or(|wanted| self.awaited(*video).iter().any(|one| wanted.is(one)))
+        });
+        found
+    }
+
+    /// Forgets who was asked for a verdict on a video that is deleted for good.
+    pub(crate) fn forget_awaited(&mut self, video: VideoId) {
+        self.reviews.asked.retain(|(of, _), _| *of != video);
+    }
+
+    /// The people who may give verdicts in a project.
+    pub fn reviewers(&self, project: ProjectId) -> impl Iterator<Item = &Person> {
+        let people = self.people();
+        people.filter(move |person| self.may_judge(person.id, project))
+    }
+
+    fn may_judge(&self, person: PersonId, project: ProjectId) -> bool {
+        self.person(person).is_some_and(|person| {
+            self.permits(&self.rights(&person.account()), Act::Comment, project)
+        })
+    }
+
+    /// The links that ask their guests for a verdict on `video`, by name. Those in a shared bin are not
+    /// waited for: a bin has all the takes of a day.
+    fn shares_that_ask<'a>(
+        &'a self,
+        video: VideoId,
+        versions: &'a [VideoId],
+    ) -> impl Iterator<Item = &'a Share> {
+        let shares = &self.reviews.shares;
+        let naming = versions
+            .iter()
+            .filter_map(|version| shares.by_video.get(version));
+        let naming: BTreeSet<_> = naming.flatten().copied().collect();
+        naming.into_iter().filter_map(move |id| {
+            let share = self.open_share(id, self.at())?;
+            let shows = share.items.iter().any(|item| match item {
+                ShareItem::Video(named) => *named == video,
+                ShareItem::NewestOf(named) => versions.contains(named),
+                ShareItem::Clip(_) | ShareItem::Bin(_) => false,
+            });
+            (share.verdicts && shows).then_some(share)
+        })
+    }
+}
+
+/// What a table has about a video.
+pub(super) fn of_video<T>(
+    table: &BTreeMap<(VideoId, Reviewer), T>,
+    video: VideoId,
+) -> impl Iterator<Item = &T> {
+    let from = (video, Reviewer::Person(PersonId::LEAST));
+    let found = table.range(from..);
+    found
+        .take_while(move |((of, _), _)| *of == video)
+        .map(|(_, one)| one)
+}

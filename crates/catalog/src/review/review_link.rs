@@ -1,0 +1,632 @@
+//! Pure: links by which people without an account watch, comment and decide.
+//!
+//! A link belongs to its project, so it works on when the person who made it leaves. Every request of
+//! a guest is checked against the link as it is at that moment: see [`Catalog::open_share`] and
+//! [`Catalog::shares_video`].
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::Only;
+use protocol::id::{BinId, ClipId, GuestId, PersonId, ProjectId, ShareId, VideoId};
+use protocol::review_link::Download;
+use protocol::time::Timestamp;
+
+use crate::Catalog;
+use crate::access::caller::Who;
+use crate::context::Context;
+use crate::limits::{self, count};
+use crate::notify::event::{Event, What};
+use crate::outcome::{Effect, Rejection, Reply};
+
+/// Maximum number of links, ended ones included.
+const SHARES_MAX: usize = 50_000;
+/// Maximum number of items behind one link.
+pub const ITEMS_MAX: usize = 100;
+/// Maximum number of videos that a link shows; a bin may have more.
+pub const VIDEOS_MAX: usize = 500;
+const TITLE_MAX_CHARS: usize = 200;
+const WELCOME_MAX_CHARS: usize = 2_000;
+const PASSPHRASE_MAX_BYTES: usize = 300;
+/// Maximum number of guests that are remembered for each link; the first to be forgotten is the one
+/// who was not there for the longest time.
+const VISITS_MAX: usize = 500;
+const GUEST_NAME_MAX_CHARS: usize = 80;
+
+/// The part of a link's address that cannot be guessed. Kept in clear, so that the link can be copied
+/// again.
+#[derive(Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct ShareSecret(pub [u8; 16]);
+
+impl fmt::Debug for ShareSecret {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("ShareSecret")
+    }
+}
+
+/// The hash of a passphrase as a PHC string.
+#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+pub struct PassphraseHash(pub String);
+
+impl fmt::Debug for PassphraseHash {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("PassphraseHash")
+    }
+}
+
+/// Something that a link shows. Append only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[repr(u8)]
+pub enum ShareItem {
+    Video(VideoId) = 0,
+    Clip(ClipId) = 1,
+    /// All videos in a bin and in those inside it.
+    Bin(BinId) = 2,
+    /// The newest version of this video, whatever it is when somebody looks.
+    NewestOf(VideoId) = 3,
+}
+
+/// A link.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Share {
+    pub id: ShareId,
+    pub secret: ShareSecret,
+    pub project: ProjectId,
+    pub title: String,
+    /// A few words above the videos; may be empty.
+    pub welcome: String,
+    pub items: Vec<ShareItem>,
+    pub passphrase: Option<PassphraseHash>,
+    /// `None`: until somebody ends it.
+    pub ends_at: Option<Timestamp>,
+    /// When somebody ended it.
+    pub ended_at: Option<Timestamp>,
+    pub comments: bool,
+    pub verdicts: bool,
+    pub downloads: BTreeSet<Download>,
+    pub created_at: Timestamp,
+    pub created_by: Option<PersonId>,
+}
+
+/// What a guest has watched with a link.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Visit {
+    pub share: ShareId,
+    pub guest: GuestId,
+    /// As the guest wrote it with a comment or a verdict; empty before.
+    pub name: String,
+    pub first_at: Timestamp,
+    pub last_at: Timestamp,
+    /// How much of each video was played, in thousandths.
+    pub watched: BTreeMap<VideoId, u16>,
+}
+
+/// The frame that everybody with the link sees while they watch together.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Leading {
+    pub share: ShareId,
+    /// Name of the one who leads.
+    pub name: String,
+    pub guest: GuestId,
+    pub video: VideoId,
+    /// The frame that was shown at `at`.
+    pub frame: u64,
+    pub is_playing: bool,
+    pub at: Timestamp,
+}
+
+/// Changes to links. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum ShareCommand {
+    Create(Box<CreateShare>) = 0,
+    Change(Box<ChangeShare>) = 1,
+    Delete {
+        share: ShareId,
+    } = 2,
+    /// What guests have watched since the last time; proposed by the node that they use.
+    Visited {
+        visits: Vec<Visit>,
+    } = 3,
+    Lead(Lead) = 4,
+}
+
+/// Creates a link in the project of the request.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct CreateShare {
+    pub share: ShareId,
+    pub secret: ShareSecret,
+    pub title: String,
+    pub welcome: String,
+    pub items: Vec<ShareItem>,
+    pub passphrase: Option<PassphraseHash>,
+    pub ends_at: Option<Timestamp>,
+    pub comments: bool,
+    pub verdicts: bool,
+    pub downloads: BTreeSet<Download>,
+}
+
+/// Changes a link. Fields that are `None` stay unchanged.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct ChangeShare {
+    pub share: ShareId,
+    pub title: Option<String>,
+    pub welcome: Option<String>,
+    pub items: Option<Vec<ShareItem>>,
+    /// `Some(None)` removes it. Guests have to type the new one.
+    pub passphrase: Option<Option<PassphraseHash>>,
+    pub ends_at: Option<Option<Timestamp>>,
+    /// `true` ends the link at once, `false` opens it again.
+    pub is_ended: Option<bool>,
+    pub comments: Option<bool>,
+    pub verdicts: Option<bool>,
+    pub downloads: Option<BTreeSet<Download>>,
+}
+
+/// Shows everybody with the link the same frame; `video` is `None` to stop that.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Lead {
+    pub share: ShareId,
+    pub guest: GuestId,
+    pub name: String,
+    pub video: Option<VideoId>,
+    pub frame: u64,
+    pub is_playing: bool,
+}
+
+/// Links, their guests, and who leads.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct ShareTables {
+    pub(super) shares: BTreeMap<ShareId, Share>,
+    pub(super) visits: BTreeMap<(ShareId, GuestId), Visit>,
+    pub(super) leading: BTreeMap<ShareId, Leading>,
+    /// Derived: the links that name a video, or its newest version.
+    pub(super) by_video: BTreeMap<VideoId, BTreeSet<ShareId>>,
+}
+
+impl ShareTables {
+    pub(super) fn put(&mut self, share: Share) {
+        self.remove(share.id);
+        for video in named(&share) {
+            self.by_video.entry(video).or_default().insert(share.id);
+        }
+        self.shares.insert(share.id, share);
+    }
+
+    fn remove(&mut self, id: ShareId) {
+        let Some(share) = self.shares.remove(&id) else {
+            return;
+        };
+        for video in named(&share) {
+            if let Some(shares) = self.by_video.get_mut(&video) {
+                shares.remove(&id);
+                if shares.is_empty() {
+                    self.by_video.remove(&video);
+                }
+            }
+        }
+    }
+}
+
+/// The videos that a link names one by one.
+fn named(share: &Share) -> impl Iterator<Item = VideoId> {
+    share.items.iter().filter_map(|item| match item {
+        ShareItem::Video(video) | ShareItem::NewestOf(video) => Some(*video),
+        ShareItem::Clip(_) | ShareItem::Bin(_) => None,
+    })
+}
+
+impl Share {
+    /// Whether the link is there for guests at `now`.
+    pub fn is_open(&self, now: Timestamp) -> bool {
+        self.ended_at.is_none() && self.ends_at.is_none_or(|end| now < end)
+    }
+}
+
+impl Catalog {
+    pub fn share(&self, id: ShareId) -> Option<&Share> {
+        self.reviews.shares.shares.get(&id)
+    }
+
+    pub fn shares(&self) -> impl Iterator<Item = &Share> {
+        self.reviews.shares.shares.values()
+    }
+
+    /// Who used a link.
+    pub fn visits(&self, share: ShareId) -> impl Iterator<Item = &Visit> {
+        let all = &self.reviews.shares.visits;
+        let of_share = (share, GuestId::LEAST)..;
+        let of_share = all.range(of_share).map(|(_, visit)| visit);
+        of_share.take_while(move |visit| visit.share == share)
+    }
+
+    pub fn visit(&self, share: ShareId, guest: GuestId) -> Option<&Visit> {
+        self.reviews.shares.visits.get(&(share, guest))
+    }
+
+    pub fn leading(&self, share: ShareId) -> Option<&Leading> {
+        self.reviews.shares.leading.get(&share)
+    }
+
+    /// The link, if guests may use it at `now`.
+    pub fn open_share(&self, id: ShareId, now: Timestamp) -> Option<&Share> {
+        let share = self.share(id).filter(|share| share.is_open(now))?;
+        let project = self.project(share.project);
+        let is_closed = project.is_some_and(|project| project.is_closed);
+        (!is_closed).then_some(share)
+    }
+
+    /// Whether a link shows a video at this moment.
+    pub fn shares_video(&self, share: &Share, id: VideoId) -> bool {
+        let Some(video) = self.video(id) else {
+            return false;
+        };
+        *video.project == share.project
+            && !video.is_kept
+            && share.items.iter().any(|item| match item {
+                ShareItem::Video(named) => *named == id,
+                ShareItem::Clip(clip) => self.clip(*clip).is_some_and(|clip| clip.video == id),
+                ShareItem::Bin(bin) => {
+                    let mut bins = video.labels.bins.iter();
+                    bins.any(|own| self.with_ancestors(*own).any(|one| one == *bin))
+                }
+                ShareItem::NewestOf(named) => self.newest_version(*named) == id,
+            })
+    }
+
+    /// What a link shows at this moment: videos, or a subclip of one, in the order of its items.
+    pub fn shared(&self, share: &Share) -> Vec<(VideoId, Option<ClipId>)> {
+        let mut shown = Vec::new();
+        for item in &share.items {
+            match *item {
+                ShareItem::Video(id) => shown.push((id, None)),
+                ShareItem::NewestOf(id) => shown.push((self.newest_version(id), None)),
+                ShareItem::Clip(id) => {
+                    shown.extend(self.clip(id).map(|clip| (clip.video, Some(id))));
+                }
+                ShareItem::Bin(bin) => {
+                    let videos = self.videos_within_bin(bin, VIDEOS_MAX);
+                    shown.extend(videos.into_iter().map(|id| (id, None)));
+                }
+            }
+        }
+        let mut seen = BTreeSet::new();
+        shown.retain(|(video, clip)| {
+            self.shares_video(share, *video) && seen.insert((*video, *clip))
+        });
+        shown.truncate(VIDEOS_MAX);
+        shown
+    }
+
+    pub(crate) fn change_shares(
+        &mut self,
+        context: &mut Context,
+        command: ShareCommand,
+    ) -> Result<Reply, Rejection> {
+        match command {
+            ShareCommand::Create(command) => self.create_share(context, *command),
+            ShareCommand::Change(command) => self.change_share(context, *command),
+            ShareCommand::Delete { share } => {
+                self.wake_named(context, &self.share_or_refuse(share)?);
+                self.forget_share(share);
+                context.wake(Effect::SharesChanged);
+                Ok(Reply::Done)
+            }
+            ShareCommand::Visited { visits } => Ok(self.visited(context, visits)),
+            ShareCommand::Lead(command) => self.lead(context, command),
+        }
+    }
+
+    fn create_share(
+        &mut self,
+        context: &mut Context,
+        command: CreateShare,
+    ) -> Result<Reply, Rejection> {
+        if self.share(command.share).is_some() {
+            return Ok(Reply::Already);
+        }
+        limits::at_most(
+            "the number of links",
+            count(self.reviews.shares.shares.len() + 1),
+            count(SHARES_MAX),
+        )?;
+        let share = Share {
+            id: command.share,
+            secret: command.secret,
+            project: context.project(),
+            title: command.title,
+            welcome: command.welcome,
+            items: command.items,
+            passphrase: command.passphrase,
+            ends_at: command.ends_at,
+            ended_at: None,
+            comments: command.comments,
+            verdicts: command.verdicts,
+            downloads: command.downloads,
+            created_at: context.at,
+            created_by: self.person_behind(context),
+        };
+        self.check_share(context, &share, true)?;
+        self.wake_named(context, &share);
+        self.reviews.shares.put(share);
+        context.wake(Effect::SharesChanged);
+        Ok(Reply::Done)
+    }
+
+    fn change_share(
+        &mut self,
+        context: &mut Context,
+        command: ChangeShare,
+    ) -> Result<Reply, Rejection> {
+        let old = self.share_or_refuse(command.share)?;
+        let mut share = old.clone();
+        let has_new_items = command.items.is_some();
+        share.title = command.title.unwrap_or(share.title);
+        share.welcome = command.welcome.unwrap_or(share.welcome);
+        share.items = command.items.unwrap_or(share.items);
+        share.passphrase = command.passphrase.unwrap_or(share.passphrase);
+        share.ends_at = command.ends_at.unwrap_or(share.ends_at);
+        share.comments = command.comments.unwrap_or(share.comments);
+        share.verdicts = command.verdicts.unwrap_or(share.verdicts);
+        share.downloads = command.downloads.unwrap_or(share.downloads);
+        match command.is_ended {
+            Some(true) => share.ended_at = share.ended_at.or(Some(context.at)),
+            Some(false) => share.ended_at = None,
+            None => {}
+        }
+        if share == old {
+            return Ok(Reply::Already);
+        }
+        self.check_share(context, &share, has_new_items)?;
+        self.wake_named(context, &share);
+        self.reviews.shares.leading.remove(&share.id);
+        self.reviews.shares.put(share);
+        context.wake(Effect::SharesChanged);
+        Ok(Reply::Done)
+    }
+
+    /// Tells the team that films wait for other people than before.
+    fn wake_named(&self, context: &mut Context, share: &Share) {
+        for video in named(share) {
+            context.wake(Effect::VideoChanged(self.newest_version(video)));
+        }
+    }
+
+    fn check_share(
+        &self,
+        context: &Context,
+        share: &Share,
+        has_new_items: bool,
+    ) -> Result<(), Rejection> {
+        limits::check_line("the link's title", &share.title, TITLE_MAX_CHARS)?;
+        limits::check_text("the link's welcome", &share.welcome, WELCOME_MAX_CHARS)?;
+        let is_past = share.ends_at.is_some_and(|end| end <= context.at);
+        if is_past && share.ended_at.is_none() {
+            return Err(refused("the link's end", "in the past"));
+        }
+        if let Some(PassphraseHash(hash)) = &share.passphrase {
+            limits::at_most(
+                "the passphrase's number of bytes",
+                count(hash.len()),
+                count(PASSPHRASE_MAX_BYTES),
+            )?;
+        }
+        if !has_new_items {
+            return Ok(());
+        }
+        if share.items.is_empty() {
+            return Err(refused("the link", "without a video"));
+        }
+        limits::at_most(
+            "the link's number of items",
+            count(share.items.len()),
+            count(ITEMS_MAX),
+        )?;
+        for item in &share.items {
+            if self.project_of_item(*item) != Some(share.project) {
+                let what = match item {
+                    ShareItem::Video(id) | ShareItem::NewestOf(id) => format!("video {id}"),
+                    ShareItem::Clip(id) => format!("clip {id}"),
+                    ShareItem::Bin(id) => format!("bin {id}"),
+                };
+                return Err(Rejection::NotFound {
+                    what: format!("{what} in the project of the link"),
+                });
+            }
+        }
+        Ok(())
+    }
+
+    /// The project of something that a link could show.
+    pub fn project_of_item(&self, item: ShareItem) -> Option<ProjectId> {
+        let of_video = |id: VideoId| Some(*self.video(id)?.project);
+        match item {
+            ShareItem::Video(id) | ShareItem::NewestOf(id) => of_video(id),
+            ShareItem::Clip(id) => of_video(self.clip(id)?.video),
+            ShareItem::Bin(id) => Some(*self.bin(id)?.project),
+        }
+    }
+
+    pub(super) fn share_or_refuse(&self, id: ShareId) -> Result<Share, Rejection> {
+        self.share(id).cloned().ok_or_else(|| Rejection::NotFound {
+            what: format!("link {id}"),
+        })
+    }
+
+    fn forget_share(&mut self, id: ShareId) {
+        let tables = &mut self.reviews.shares;
+        tables.remove(id);
+        tables.leading.remove(&id);
+        tables.visits.retain(|(share, _), _| *share != id);
+    }
+
+    /// Makes the links to the newest version of a video follow its stack when the video is purged.
+    pub(crate) fn hand_over_links(&mut self, video: VideoId) {
+        let mut others = self.versions_with_trashed(video).into_iter();
+        let Some(heir) = others.rfind(|other| *other != video) else {
+            return;
+        };
+        let ids = self
+            .reviews
+            .shares
+            .by_video
+            .get(&video)
+            .cloned()
+            .unwrap_or_default();
+        for id in ids {
+            let Some(mut share) = self.share(id).cloned() else {
+                continue;
+            };
+            for item in &mut share.items {
+                if *item == ShareItem::NewestOf(video) {
+                    *item = ShareItem::NewestOf(heir);
+                }
+            }
+            self.reviews.shares.put(share);
+        }
+    }
+
+    /// Removes the links of a project that is removed.
+    pub(crate) fn forget_shares_of(&mut self, project: ProjectId) {
+        let of_project = self.shares().filter(|share| share.project == project);
+        let ids: Vec<ShareId> = of_project.map(|share| share.id).collect();
+        for id in ids {
+            self.forget_share(id);
+        }
+    }
+
+    /// Ends all links: somebody may have ended one since the backup that is being restored.
+    pub(crate) fn end_shares(&mut self) {
+        for share in self.reviews.shares.shares.values_mut() {
+            share.ended_at = share.ended_at.or(Some(self.at));
+        }
+        self.reviews.shares.leading.clear();
+    }
+
+    fn visited(&mut self, context: &mut Context, visits: Vec<Visit>) -> Reply {
+        let mut reply = Reply::Already;
+        for mut visit in visits {
+            if self.share(visit.share).is_none() {
+                continue;
+            }
+            limits::cut(&mut visit.name, GUEST_NAME_MAX_CHARS);
+            let tables = &mut self.reviews.shares;
+            let key = (visit.share, visit.guest);
+            if let Some(known) = tables.visits.get(&key) {
+                visit.first_at = known.first_at;
+                if visit.name.is_empty() {
+                    visit.name.clone_from(&known.name);
+                }
+                for (video, watched) in &known.watched {
+                    let new = visit.watched.entry(*video).or_default();
+                    *new = (*new).max(*watched);
+                }
+            }
+            let is_new = !tables.visits.contains_key(&key);
+            while visit.watched.len() > VIDEOS_MAX {
+                visit.watched.pop_first();
+            }
+            visit.last_at = visit.last_at.min(context.at);
+            let author = visit.name.clone();
+            tables.visits.insert(key, visit);
+            if is_new {
+                self.tell_opened(context, key.0, author);
+            }
+            self.drop_oldest_visit(key.0);
+            reply = Reply::Done;
+        }
+        if reply == Reply::Done {
+            context.wake(Effect::SharesChanged);
+        }
+        reply
+    }
+
+    fn tell_opened(&mut self, context: &mut Context, id: ShareId, author: String) {
+        let Some(share) = self.share(id) else {
+            return;
+        };
+        let event = Event {
+            at: context.at,
+            project: share.project,
+            video: None,
+            subject: share.title.clone(),
+            author,
+            what: What::ShareOpened { share: id },
+        };
+        self.tell_event(context, event);
+    }
+
+    fn drop_oldest_visit(&mut self, share: ShareId) {
+        if self.visits(share).count() <= VISITS_MAX {
+            return;
+        }
+        let oldest = self.visits(share).min_by_key(|visit| visit.last_at);
+        if let Some(guest) = oldest.map(|visit| visit.guest) {
+            self.reviews.shares.visits.remove(&(share, guest));
+        }
+    }
+
+    fn lead(&mut self, context: &mut Context, command: Lead) -> Result<Reply, Rejection> {
+        let share = self.share_or_refuse(command.share)?;
+        let Some(video) = command.video else {
+            let leader = self.leading(share.id).map(|leading| leading.guest);
+            if leader != Some(command.guest) {
+                return Ok(Reply::Already);
+            }
+            self.reviews.shares.leading.remove(&share.id);
+            context.wake(Effect::SharesChanged);
+            return Ok(Reply::Done);
+        };
+        limits::check_text("the name", &command.name, GUEST_NAME_MAX_CHARS)?;
+        if !self.shares_video(&share, video) {
+            return Err(Rejection::NotFound {
+                what: format!("video {video} behind this link"),
+            });
+        }
+        let leading = Leading {
+            share: share.id,
+            name: command.name,
+            guest: command.guest,
+            video,
+            frame: command.frame,
+            is_playing: command.is_playing,
+            at: context.at,
+        };
+        self.reviews.shares.leading.insert(share.id, leading);
+        context.wake(Effect::SharesChanged);
+        Ok(Reply::Done)
+    }
+
+    /// Refuses what a link does not allow its guests at this moment. Everything that they may change
+    /// belongs to a video.
+    pub(crate) fn check_guest(
+        &self,
+        context_at: Timestamp,
+        share: ShareId,
+        video: Option<VideoId>,
+        allows: impl Fn(&Share) -> bool,
+    ) -> Result<(), Rejection> {
+        let share = self.open_share(share, context_at);
+        let shows = |share: &&Share| video.is_some_and(|video| self.shares_video(share, video));
+        let may = share.filter(shows).is_some_and(allows);
+        may.then_some(()).ok_or_else(|| {
+            Rejection::Denied(Only("this link does not allow it, or has ended".to_owned()))
+        })
+    }
+
+    /// The guest who asked for a command.
+    pub(crate) fn guest_behind(context: &Context) -> Option<GuestId> {
+        match context.by.map(|by| by.who) {
+            Some(Who::Guest { guest, .. }) => Some(guest),
+            _ => None,
+        }
+    }
+}
+
+fn refused(what: &str, state: &str) -> Rejection {
+    Rejection::WrongState {
+        what: what.to_owned(),
+        state: state.to_owned(),
+    }
+}

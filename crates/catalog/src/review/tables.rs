@@ -1,0 +1,83 @@
+//! Pure: the records of links, versions, verdicts and drawings.
+
+use bincode::{Decode, Encode};
+
+use super::approval::{Verdict, VerdictTable};
+use super::carry_comments::{Carry, CarryTable};
+use super::drawing::{Stroke, StrokeTable};
+use super::pending_approval::{AskForVerdict, AskedTable};
+use super::review_link::{Leading, Share, ShareTables, Visit};
+use super::version::{Stack, StackTables};
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct ReviewTables {
+    pub(super) shares: ShareTables,
+    pub(super) stacks: StackTables,
+    pub(super) verdicts: VerdictTable,
+    pub(super) strokes: StrokeTable,
+    pub(super) carries: CarryTable,
+    pub(super) asked: AskedTable,
+}
+
+/// One record of a snapshot. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum ReviewRecord {
+    Share(Share) = 0,
+    Visit(Visit) = 1,
+    Leading(Leading) = 2,
+    Stack(Stack) = 3,
+    Verdict(Verdict) = 4,
+    Stroke(Stroke) = 5,
+    Carry(Carry) = 6,
+    Asked(AskForVerdict) = 7,
+}
+
+impl ReviewTables {
+    pub(crate) fn records(&self) -> impl Iterator<Item = ReviewRecord> {
+        let shares = &self.shares;
+        let links = shares.shares.values().cloned().map(ReviewRecord::Share);
+        let visits = shares.visits.values().cloned().map(ReviewRecord::Visit);
+        let leading = shares.leading.values().cloned();
+        let stacks = self.stacks.all().cloned().map(ReviewRecord::Stack);
+        let verdicts = self.verdicts.values().cloned().map(ReviewRecord::Verdict);
+        let strokes = self.strokes.values().cloned().map(ReviewRecord::Stroke);
+        let carries = self.carries.values().cloned().map(ReviewRecord::Carry);
+        let asked = self.asked.values().cloned().map(ReviewRecord::Asked);
+        links
+            .chain(visits)
+            .chain(leading.map(ReviewRecord::Leading))
+            .chain(stacks)
+            .chain(verdicts)
+            .chain(strokes)
+            .chain(carries)
+            .chain(asked)
+    }
+
+    pub(crate) fn load(&mut self, record: ReviewRecord) {
+        match record {
+            ReviewRecord::Share(share) => self.shares.put(share),
+            ReviewRecord::Visit(visit) => {
+                self.shares.visits.insert((visit.share, visit.guest), visit);
+            }
+            ReviewRecord::Leading(leading) => {
+                self.shares.leading.insert(leading.share, leading);
+            }
+            ReviewRecord::Stack(stack) => self.stacks.put(stack),
+            ReviewRecord::Verdict(verdict) => {
+                let key = (verdict.video, verdict.reviewer.clone());
+                self.verdicts.insert(key, verdict);
+            }
+            ReviewRecord::Stroke(stroke) => {
+                self.strokes.insert((stroke.marker, stroke.id), stroke);
+            }
+            ReviewRecord::Carry(carry) => {
+                self.carries.insert(carry.to, carry);
+            }
+            ReviewRecord::Asked(asked) => {
+                let key = (asked.video, asked.reviewer.clone());
+                self.asked.insert(key, asked);
+            }
+        }
+    }
+}

@@ -1,0 +1,239 @@
+//! Pure: converts the catalogue to a sequence of records and back.
+//!
+//! Separate records rather than one large document: a reader needs no more memory than the
+//! catalogue itself, and damage is located to one record.
+
+use std::iter::Peekable;
+use std::sync::Arc;
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::{Level, Only};
+use protocol::time::Timestamp;
+
+use super::Catalog;
+use super::idempotency::StoredReplies;
+use super::index::Unsorted;
+use super::notify::NotifyRecord;
+use super::playback::{SigningKey, Wish};
+use super::request_dedup::Session;
+use super::review::ReviewRecord;
+use super::upload::Upload;
+use crate::access::api_token::{ApiToken, Charge};
+use crate::access::audit_log::Entry;
+use crate::access::users::{Moved, PeopleRecord};
+use crate::cluster::membership::Token;
+use crate::cluster::node::Node;
+use crate::cluster::settings::Settings;
+use crate::editing::audio_sync::SyncedSoundRecord;
+use crate::editing::colour_transform::{Look, LookOf};
+use crate::editing::proxy::ProxyRecord;
+use crate::editing::proxy_rule::Rule;
+use crate::editing::subclip::Clip;
+use crate::library::bins::Bin;
+use crate::library::in_place::InPlaceRecord;
+use crate::library::saved_search::SavedSearch;
+use crate::library::trash::{ThreadRecord, TrashRecord};
+use crate::library::video::Video;
+use crate::render::generation::Generation;
+use crate::render::job::Job;
+use crate::render::quarantine::Strikes;
+use crate::review::comment::{Comment, Marker};
+use crate::upload::card::Card;
+
+/// One record of a snapshot, encoded at the level of the catalogue. Append only; a new variant
+/// contains an [`Only`].
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum Record {
+    Head {
+        settings: Settings,
+        at: Timestamp,
+    } = 0,
+    Video(Video) = 1,
+    Upload(Upload) = 2,
+    Generation(Generation) = 3,
+    Job(Job) = 4,
+    Node(Node) = 5,
+    Clip(Clip) = 6,
+    Token(Token) = 7,
+    Bin(Bin) = 8,
+    Marker(Marker) = 9,
+    Comment(Comment) = 10,
+    Proxy(ProxyRecord) = 11,
+    SigningKey(SigningKey) = 12,
+    Wish(Wish) = 13,
+    Session(Session) = 14,
+    Strikes(Strikes) = 15,
+    ApiToken(ApiToken) = 16,
+    /// Follows the record of its token.
+    Charge(Charge) = 17,
+    StoredReplies(StoredReplies) = 18,
+    Card(Card) = 19,
+    /// The level of the cluster; missing at the first one.
+    Level(Only<2, Level>) = 20,
+    People(Only<2, PeopleRecord>) = 21,
+    /// Follows the records of cards, bins and API tokens.
+    Trash(Only<2, TrashRecord>) = 22,
+    History(Only<2, Entry>) = 23,
+    Search(Only<2, SavedSearch>) = 24,
+    Review(Only<2, ReviewRecord>) = 25,
+    Notify(Only<2, NotifyRecord>) = 26,
+    Rule(Only<2, Rule>) = 27,
+    /// Follows the records of videos.
+    InPlace(Only<2, InPlaceRecord>) = 28,
+    SyncedSound(Only<2, SyncedSoundRecord>) = 29,
+    Look(Only<2, (LookOf, Look)>) = 30,
+    Moved(Only<3, Moved>) = 31,
+    TrashedThread(Only<3, ThreadRecord>) = 32,
+}
+
+impl Catalog {
+    /// All records, in an order that depends only on the content.
+    pub fn records(&self) -> impl Iterator<Item = Record> {
+        std::iter::once(Record::Head {
+            settings: self.settings.clone(),
+            at: self.at,
+        })
+        .chain((self.level > Level::FIRST).then_some(Record::Level(Only(self.level))))
+        .chain(self.videos.values().map(|v| Record::Video((**v).clone())))
+        .chain(self.uploads.values().map(|u| Record::Upload((**u).clone())))
+        .chain(
+            self.generations
+                .values()
+                .map(|g| Record::Generation((**g).clone())),
+        )
+        .chain(self.jobs.values().map(|j| Record::Job((**j).clone())))
+        .chain(self.nodes.values().map(|n| Record::Node((**n).clone())))
+        .chain(self.clips.values().map(|c| Record::Clip((**c).clone())))
+        .chain(self.tokens.values().map(|t| Record::Token(t.clone())))
+        .chain(self.shelf.records(self.level).map(Record::Proxy))
+        .chain(self.bins.values().map(|b| Record::Bin(b.clone())))
+        .chain(self.markers.values().map(|m| Record::Marker((**m).clone())))
+        .chain((self.comments.values()).map(|c| Record::Comment((**c).clone())))
+        .chain(self.signing_keys.iter().map(|k| Record::SigningKey(*k)))
+        .chain(self.wishes.iter().map(|w| Record::Wish(*w)))
+        .chain(self.sessions.values().map(|s| Record::Session(s.clone())))
+        .chain(self.strikes.values().map(|s| Record::Strikes(s.clone())))
+        .chain(self.api_tokens().map(|t| Record::ApiToken(t.clone())))
+        .chain(self.charges().map(|c| Record::Charge(*c)))
+        .chain(
+            self.asked
+                .values()
+                .map(|a| Record::StoredReplies(a.clone())),
+        )
+        .chain(self.cards.values().map(|c| Record::Card((**c).clone())))
+        .chain(self.people.records().map(|p| Record::People(Only(p))))
+        .chain(self.trash_records().map(|t| Record::Trash(Only(t))))
+        .chain((self.history.values()).map(|e| Record::History(Only((**e).clone()))))
+        .chain((self.searches.values()).map(|s| Record::Search(Only(s.clone()))))
+        .chain(self.reviews.records().map(|r| Record::Review(Only(r))))
+        .chain(self.notify.records().map(|n| Record::Notify(Only(n))))
+        .chain(self.rules.values().map(|r| Record::Rule(Only(r.clone()))))
+        .chain(self.in_place.records().map(|r| Record::InPlace(Only(r))))
+        .chain((self.synced_sound.records()).map(|r| Record::SyncedSound(Only(r))))
+        .chain((self.looks.iter()).map(|(of, look)| Record::Look(Only((of.clone(), look.clone())))))
+        .chain(self.moved.values().map(|m| Record::Moved(Only(m.clone()))))
+        .chain(
+            self.thread_records()
+                .map(|t| Record::TrashedThread(Only(t))),
+        )
+    }
+
+    /// Builds a catalogue from `records`, with new indexes.
+    pub fn from_records(records: impl IntoIterator<Item = Record>) -> Self {
+        let mut catalog = Self::default();
+        let mut records = records.into_iter().peekable();
+        catalog.load_videos(&mut records);
+        for record in records {
+            catalog.load(record);
+        }
+        catalog
+    }
+
+    /// Loads the videos, which come first, and indexes them together.
+    fn load_videos(&mut self, records: &mut Peekable<impl Iterator<Item = Record>>) {
+        let is_first = |record: &Record| {
+            matches!(
+                record,
+                Record::Head { .. } | Record::Level(_) | Record::Video(_)
+            )
+        };
+        let mut unsorted = Unsorted::default();
+        while let Some(record) = records.next_if(is_first) {
+            match record {
+                Record::Video(video) => self.load_first_video(video, &mut unsorted),
+                other => self.load(other),
+            }
+        }
+        self.index.videos.sort(unsorted);
+    }
+
+    fn load(&mut self, record: Record) {
+        match record {
+            Record::Head { settings, at } => {
+                self.settings = settings;
+                self.at = at;
+            }
+            Record::Level(Only(level)) => self.level = level,
+            Record::Video(video) => self.load_video(video),
+            Record::Upload(upload) => self.load_upload(upload),
+            Record::Generation(generation) => self.load_generation(generation),
+            Record::Job(job) => self.load_job(job),
+            Record::Node(node) => self.load_node(node),
+            Record::Clip(clip) => self.load_clip(clip),
+            Record::Proxy(record) => self.shelf.load(record),
+            Record::Token(token) => {
+                self.tokens.insert(token.hash, token);
+            }
+            Record::Bin(bin) => {
+                self.bins.insert(bin.id, bin);
+            }
+            Record::Marker(marker) => self.load_marker(marker),
+            Record::Comment(comment) => self.load_comment(comment),
+            Record::SigningKey(key) => self.signing_keys.push(key),
+            Record::Wish(wish) => self.wishes.push(wish),
+            Record::Session(session) => {
+                self.sessions.insert(session.id, session);
+            }
+            Record::Strikes(strikes) => {
+                let key = (strikes.node, strikes.work);
+                self.strikes.insert(key, strikes);
+            }
+            Record::ApiToken(token) => {
+                // Recomputed from the charges that follow.
+                let token = ApiToken {
+                    used_bytes: 0,
+                    ..token
+                };
+                self.api_tokens.insert(token.hash, token);
+            }
+            Record::Charge(charge) => self.load_charge(charge),
+            Record::StoredReplies(asked) => self.load_asked(asked),
+            Record::People(Only(record)) => self.people.load(record),
+            Record::Trash(Only(record)) => self.load_trash(record),
+            Record::History(Only(entry)) => {
+                self.history.insert(entry.number, Arc::new(entry));
+            }
+            Record::Search(Only(search)) => {
+                self.searches.insert(search.id, search);
+            }
+            Record::Review(Only(record)) => self.load_review(record),
+            Record::Notify(Only(record)) => self.notify.load(record),
+            Record::Rule(Only(rule)) => {
+                self.rules.insert(rule.id, rule);
+            }
+            Record::InPlace(Only(record)) => self.in_place.load(record),
+            Record::SyncedSound(Only(record)) => self.synced_sound.load(record),
+            Record::Look(Only((of, look))) => {
+                self.looks.insert(of, look);
+            }
+            Record::Moved(Only(moved)) => {
+                self.moved.insert(moved.video, moved);
+            }
+            Record::TrashedThread(Only(record)) => self.load_thread(record),
+            Record::Card(card) => {
+                self.cards.insert(card.id, Arc::new(card));
+            }
+        }
+    }
+}

@@ -1,0 +1,198 @@
+//! Pure: inserts and removes records; the only code that updates indexes and adds effects.
+
+use std::sync::Arc;
+
+use protocol::id::{ClipId, GenerationId, JobId, ProjectId, UploadId, VideoId};
+
+use super::Catalog;
+use super::context::Context;
+use super::index::{TextSource, Unsorted};
+use super::outcome::Effect;
+use super::upload::Upload;
+use crate::cluster::node::Node;
+use crate::editing::subclip::Clip;
+use crate::library::video::Video;
+use crate::render::generation::Generation;
+use crate::render::job::Job;
+
+impl Catalog {
+    /// Stores `video` with its status recomputed.
+    pub(super) fn put_video(&mut self, context: &mut Context, mut video: Video) {
+        video.status = video.status_now();
+        context.wake(Effect::VideoChanged(video.id));
+        let (id, old) = (video.id, self.video(video.id).map(|old| old.status));
+        self.load_video(video);
+        self.tell_status(context, id, old);
+    }
+
+    pub(super) fn remove_video(&mut self, context: &mut Context, id: VideoId) {
+        if let Some(old) = self.videos.remove(&id) {
+            self.index.videos.updated(Some(&old), None);
+            self.index.places.updated(Some(&old), None);
+            self.index.texts.remove(id, TextSource::Path);
+            self.leave_out(&old);
+            if self.has_versions(id) {
+                self.index_versions(id);
+            }
+            self.release_charge(id);
+            self.forget_empty_cards(&old);
+            self.wake_videos_of_sound(context, id);
+            context.wake(Effect::VideoDeleted {
+                video: id,
+                project: *old.project,
+            });
+        }
+    }
+
+    pub(super) fn put_upload(&mut self, context: &mut Context, upload: Upload) {
+        context.wake(Effect::UploadChanged(upload.id));
+        self.load_upload(upload);
+    }
+
+    pub(super) fn remove_upload(&mut self, context: &mut Context, id: UploadId) {
+        if let Some(old) = self.uploads.remove(&id) {
+            self.unlink_key(&old);
+            context.wake(Effect::UploadChanged(id));
+        }
+    }
+
+    pub(super) fn put_generation(&mut self, context: &mut Context, generation: Generation) {
+        context.wake(Effect::GenerationChanged(generation.id));
+        self.load_generation(generation);
+    }
+
+    pub(super) fn remove_generation(&mut self, context: &mut Context, id: GenerationId) {
+        if let Some(old) = self.generations.remove(&id) {
+            self.index.generations.updated(Some(&old), None);
+            context.wake(Effect::GenerationChanged(id));
+        }
+    }
+
+    pub(super) fn put_clip(&mut self, context: &mut Context, clip: Clip) {
+        context.wake(Effect::ClipChanged(clip.id));
+        self.load_clip(clip);
+    }
+
+    pub(super) fn remove_clip(&mut self, context: &mut Context, id: ClipId) {
+        if let Some(old) = self.clips.remove(&id) {
+            self.index.texts.remove(old.video, TextSource::Clip(id));
+            self.index.clips.updated(Some(&old), None);
+            context.wake(Effect::ClipDeleted {
+                clip: id,
+                video: old.video,
+            });
+        }
+    }
+
+    pub(super) fn put_job(&mut self, context: &mut Context, job: Job) {
+        context.wake(Effect::JobChanged(job.id));
+        self.load_job(job);
+    }
+
+    pub(super) fn remove_job(&mut self, context: &mut Context, id: JobId) {
+        if self.jobs.contains_key(&id) {
+            self.forget_job(id);
+            context.wake(Effect::JobChanged(id));
+        }
+    }
+
+    /// Removes a finished job, of which nobody needs to hear.
+    pub(super) fn forget_job(&mut self, id: JobId) {
+        if let Some(old) = self.jobs.remove(&id) {
+            let project = self.project_of(old.video);
+            self.index.jobs.updated(project, Some(&old), None);
+        }
+    }
+
+    pub(super) fn put_node(&mut self, context: &mut Context, node: Node) {
+        context.wake(Effect::NodeChanged(node.id));
+        self.load_node(node);
+    }
+
+    // Without effects, for loading snapshots.
+
+    fn project_of(&self, video: VideoId) -> ProjectId {
+        self.video(video)
+            .map_or(ProjectId::LIBRARY, |video| *video.project)
+    }
+
+    /// Loads one of the first videos of a snapshot, before anything that belongs to them.
+    pub(super) fn load_first_video(&mut self, video: Video, unsorted: &mut Unsorted) {
+        let new = Arc::new(video);
+        self.index.videos.load(&new, unsorted);
+        if new.in_place.is_some() {
+            self.index_place(None, &new);
+        }
+        self.videos.insert(new.id, new);
+    }
+
+    pub(super) fn load_video(&mut self, video: Video) {
+        let new = Arc::new(video);
+        let before = self.project_of(new.id);
+        if before != *new.project {
+            // Jobs are indexed by the project of their video.
+            let jobs: Vec<_> = self.jobs_of_video(new.id).cloned().collect();
+            for job in jobs {
+                self.index.jobs.updated(before, Some(&job), None);
+                self.index.jobs.updated(*new.project, None, Some(&job));
+            }
+        }
+        let old = self.videos.insert(new.id, Arc::clone(&new));
+        self.index.videos.updated(old.as_deref(), Some(&new));
+        let before = old.as_deref().and_then(|old| old.in_place.as_deref());
+        if before != new.in_place.as_deref() {
+            self.index_place(old.as_deref(), &new);
+        }
+        if self.has_versions(new.id) {
+            self.index_versions(new.id);
+        }
+    }
+
+    /// Indexes where the original of a video lies on a studio's storage.
+    fn index_place(&mut self, old: Option<&Video>, new: &Video) {
+        self.index.places.updated(old, Some(new));
+        let path = new.in_place.as_deref().map_or("", |place| &place.path);
+        self.index.texts.put(new.id, TextSource::Path, path);
+        self.take_in(new);
+    }
+
+    pub(super) fn load_upload(&mut self, upload: Upload) {
+        if let Some(key) = upload.key {
+            self.index.uploads_by_key.insert(key, upload.id);
+        }
+        self.uploads.insert(upload.id, Arc::new(upload));
+    }
+
+    fn unlink_key(&mut self, upload: &Upload) {
+        if let Some(key) = &upload.key
+            && self.index.uploads_by_key.get(key) == Some(&upload.id)
+        {
+            self.index.uploads_by_key.remove(key);
+        }
+    }
+
+    pub(super) fn load_generation(&mut self, generation: Generation) {
+        let new = Arc::new(generation);
+        let old = self.generations.insert(new.id, Arc::clone(&new));
+        self.index.generations.updated(old.as_deref(), Some(&new));
+    }
+
+    pub(super) fn load_clip(&mut self, clip: Clip) {
+        let new = Arc::new(clip);
+        let place = TextSource::Clip(new.id);
+        self.index.texts.put(new.video, place, &new.name);
+        let old = self.clips.insert(new.id, Arc::clone(&new));
+        self.index.clips.updated(old.as_deref(), Some(&new));
+    }
+
+    pub(super) fn load_job(&mut self, job: Job) {
+        let new = Arc::new(job);
+        let old = self.jobs.insert(new.id, Arc::clone(&new));
+        let project = self.project_of(new.video);
+        self.index.jobs.updated(project, old.as_deref(), Some(&new));
+    }
+
+    pub(super) fn load_node(&mut self, node: Node) {
+        self.nodes.insert(node.id, Arc::new(node));
+    }
+}

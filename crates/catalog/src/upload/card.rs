@@ -1,0 +1,348 @@
+//! Pure: cards: folders uploaded as a whole, in which every file keeps its path.
+//!
+//! A file of a card is either a normal video or a sidecar file that is stored without being
+//! processed. A card exists as long as at least one of its files does.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::ops::Bound;
+use std::sync::Arc;
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::Level;
+use protocol::id::{CardId, VideoId};
+use protocol::time::Timestamp;
+use protocol::upload::card::{self, Place};
+
+use crate::Catalog;
+use crate::context::Context;
+use crate::index::Facet;
+use crate::library::query::Scope;
+use crate::library::tags::Labels;
+use crate::library::video::Video;
+use crate::limits::{self, count};
+use crate::outcome::{Rejection, Reply};
+use crate::render::job::{Job, Kind};
+
+/// Maximum number of cards in the library.
+pub const CARDS_MAX: usize = 100_000;
+/// Maximum length of a card name in characters.
+pub const CARD_NAME_MAX_CHARS: usize = 255;
+/// Maximum number of card paths that refer to one file, over all cards.
+pub const SLOTS_PER_VIDEO_MAX: usize = 32;
+
+/// A folder uploaded as a whole.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Card {
+    pub id: CardId,
+    /// Display name: the name of the folder.
+    pub name: String,
+    pub created_at: Timestamp,
+    /// Paths of empty files: there is no content to store, only the path.
+    pub empty: BTreeSet<String>,
+}
+
+/// The path of a file on a card.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+pub struct Slot {
+    pub card: CardId,
+    /// Relative to the card's folder, separated by `/`.
+    pub path: String,
+}
+
+impl Slot {
+    pub(crate) fn of(place: &Place) -> Self {
+        Self {
+            card: place.card,
+            path: place.path.clone(),
+        }
+    }
+}
+
+/// Changes to cards. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum CardCommand {
+    /// Adds a file to a card.
+    File(AddFile) = 0,
+    /// Removes a card. Its videos stay, and the files stored only for it go to the trash.
+    Delete { card: CardId } = 1,
+}
+
+/// Adds a file to a card and creates the card if needed.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct AddFile {
+    /// `None` is an empty file.
+    pub video: Option<VideoId>,
+    pub place: Place,
+}
+
+impl Catalog {
+    pub fn card(&self, id: CardId) -> Option<&Card> {
+        self.cards.get(&id).map(AsRef::as_ref)
+    }
+
+    pub fn cards(&self) -> impl Iterator<Item = &Arc<Card>> {
+        self.cards.values()
+    }
+
+    /// Number of files on a card, without the empty ones.
+    pub fn count_on_card(&self, card: CardId, scope: &Scope) -> u64 {
+        let facet = Facet::Card(card);
+        (self.index.videos.by_text.with(&facet)).map_or(0, |videos| scope.count(videos))
+    }
+
+    /// The newest `limit` cards, newest first.
+    pub fn newest_cards(&self, limit: usize) -> Vec<&Arc<Card>> {
+        let mut cards: Vec<_> = self.cards().collect();
+        cards.sort_by_key(|card| (Reverse(card.created_at), card.id));
+        cards.truncate(limit);
+        cards
+    }
+
+    /// The files of a card in path order, without the empty ones.
+    pub fn files_of_card(&self, card: CardId) -> impl Iterator<Item = (&str, &Arc<Video>)> {
+        let first = Slot {
+            card,
+            path: String::new(),
+        };
+        let from = (Bound::Included(first), Bound::Unbounded);
+        let slots = self.index.videos.by_slot.range(from);
+        slots
+            .take_while(move |(slot, _)| slot.card == card)
+            .filter_map(|(slot, id)| Some((slot.path.as_str(), self.videos.get(id)?)))
+    }
+
+    /// The file at a path of a card.
+    pub(crate) fn file_at(&self, slot: &Slot) -> Option<VideoId> {
+        self.index.videos.by_slot.get(slot).copied()
+    }
+
+    /// The files that `command` leaves without a card, and whether the card is then empty and removed.
+    pub(crate) fn displaced_by(&self, command: &CardCommand) -> (BTreeSet<VideoId>, bool) {
+        match command {
+            CardCommand::File(file) => {
+                let before = self.file_at(&Slot::of(&file.place));
+                let before = before
+                    .filter(|id| Some(*id) != file.video)
+                    .and_then(|id| self.video(id));
+                let before = before.filter(|video| video.is_kept && video.slots.len() == 1);
+                (before.map(|video| video.id).into_iter().collect(), false)
+            }
+            CardCommand::Delete { card } => {
+                let files = self.files_of_card(*card).map(|(_, file)| file);
+                let (own, others): (Vec<&Arc<Video>>, Vec<_>) = files.partition(|file| {
+                    file.is_kept && file.slots.iter().all(|slot| slot.card == *card)
+                });
+                let is_gone = !own.is_empty() && others.is_empty();
+                (own.iter().map(|file| file.id).collect(), is_gone)
+            }
+        }
+    }
+
+    pub(crate) fn change_cards(
+        &mut self,
+        context: &mut Context,
+        command: CardCommand,
+    ) -> Result<Reply, Rejection> {
+        match command {
+            CardCommand::File(command) => self.add_file(context, command),
+            CardCommand::Delete { card } => self.delete_card(context, card),
+        }
+    }
+
+    fn add_file(&mut self, context: &mut Context, command: AddFile) -> Result<Reply, Rejection> {
+        let AddFile { video: id, place } = command;
+        let Place { card, name, path } = place;
+        limits::check_line("the card's name", &name, CARD_NAME_MAX_CHARS)?;
+        card::check_path(&path).map_err(|_| Rejection::WrongState {
+            what: "the path".to_owned(),
+            state: "none of a file on a card".to_owned(),
+        })?;
+        let slot = Slot { card, path };
+        let video = id.map(|id| self.video_or_refuse(id)).transpose()?;
+        let before = self.file_at(&slot);
+        let is_there = match id {
+            Some(_) => before == id,
+            None => (self.card(card)).is_some_and(|card| card.empty.contains(&slot.path)),
+        };
+        if is_there {
+            return Ok(Reply::Already);
+        }
+        if let Some(video) = &video {
+            limits::at_most(
+                "the file's number of places on cards",
+                count(video.slots.len() + 1),
+                count(SLOTS_PER_VIDEO_MAX),
+            )?;
+        }
+        let mut updated = if let Some(known) = self.cards.get(&card) {
+            let files = self.files_of_card(card).count() + known.empty.len();
+            limits::at_most(
+                "the card's number of files",
+                count(files + 1),
+                count(card::FILES_MAX),
+            )?;
+            (**known).clone()
+        } else {
+            limits::at_most(
+                "the library's number of cards",
+                count(self.cards.len() + 1),
+                count(CARDS_MAX),
+            )?;
+            Card {
+                id: card,
+                name,
+                created_at: context.at,
+                empty: BTreeSet::new(),
+            }
+        };
+
+        // The card was uploaded before, and this file has changed since.
+        if let Some(before) = before {
+            self.leave_card(context, before, &slot);
+        }
+        updated.empty.remove(&slot.path);
+        if id.is_none() {
+            updated.empty.insert(slot.path.clone());
+        }
+        self.cards.insert(card, Arc::new(updated));
+        if let Some(mut video) = video {
+            video.slots.insert(slot.clone());
+            self.update_is_kept(context, video);
+            self.keep_sound_of(context, &slot);
+            // Its content may have been known already.
+            if let Some(id) = id {
+                self.proxy_arrived(context, id);
+            }
+        }
+        Ok(Reply::Done)
+    }
+
+    /// Whether the file at `slot` is a video, sound that belongs to no clip beside it, or camera
+    /// raw with a proxy.
+    fn is_entry(&self, slot: &Slot) -> bool {
+        if card::is_video(&slot.path) {
+            return true;
+        }
+        // Programs of the first level only store these.
+        if self.level() < Level::new(2) {
+            return false;
+        }
+        if card::is_sound(&slot.path) {
+            let mut beside = self.files_beside(slot);
+            return !beside.any(|(path, _)| card::is_sound_of(&slot.path, path));
+        }
+        card::is_raw(&slot.path) && (self.decodes_raw(&slot.path) || self.has_proxy(slot))
+    }
+
+    /// The files in the folder of `slot` and below it.
+    fn files_beside(&self, slot: &Slot) -> impl Iterator<Item = (&str, VideoId)> {
+        let folder = slot.path.rfind('/').map_or("", |end| &slot.path[..=end]);
+        let first = Slot {
+            card: slot.card,
+            path: folder.to_owned(),
+        };
+        let slots = self.index.videos.by_slot.range(first..);
+        let (card, folder) = (slot.card, folder.to_owned());
+        slots
+            .take_while(move |(slot, _)| slot.card == card && slot.path.starts_with(&folder))
+            .map(|(slot, id)| (slot.path.as_str(), *id))
+    }
+
+    /// Sound that arrived before its clip becomes a sidecar file.
+    fn keep_sound_of(&mut self, context: &mut Context, clip: &Slot) {
+        if !card::is_video(&clip.path) {
+            return;
+        }
+        let sounds = self.files_beside(clip);
+        let sounds = sounds.filter(|(path, _)| card::is_sound_of(path, &clip.path));
+        let sounds: Vec<VideoId> = sounds.map(|(_, id)| id).collect();
+        for id in sounds {
+            if let Some(sound) = self.videos.get(&id).filter(|sound| !sound.is_kept) {
+                let sound = (**sound).clone();
+                self.update_is_kept(context, sound);
+            }
+        }
+    }
+
+    /// Decides whether a file is a video or a sidecar file that is only stored.
+    pub(crate) fn update_is_kept(&mut self, context: &mut Context, mut video: Video) {
+        let was_kept = video.is_kept;
+        // A file that was probed successfully stays a video.
+        video.is_kept =
+            video.probe.is_none() && !video.slots.iter().any(|slot| self.is_entry(slot));
+        let (id, is_kept, is_whole) = (video.id, video.is_kept, video.blob.is_some());
+        if is_kept {
+            video.failure = None;
+            video.labels = Labels::default();
+            for job in self.job_ids_of_video(id) {
+                self.remove_job(context, job);
+            }
+        }
+        self.put_video(context, video);
+        if was_kept && !is_kept && is_whole {
+            let job = context.job_id();
+            self.put_job(context, Job::new(job, id, Kind::Probe, context.at));
+        }
+    }
+
+    fn delete_card(&mut self, context: &mut Context, id: CardId) -> Result<Reply, Rejection> {
+        if self.card(id).is_none() {
+            return Err(Rejection::NotFound {
+                what: format!("card {id}"),
+            });
+        }
+        let slots: Vec<(Slot, VideoId)> = self
+            .files_of_card(id)
+            .map(|(path, video)| {
+                let path = path.to_owned();
+                (Slot { card: id, path }, video.id)
+            })
+            .collect();
+        for (slot, video) in slots {
+            self.leave_card(context, video, &slot);
+        }
+        self.cards.remove(&id);
+        Ok(Reply::Done)
+    }
+
+    /// Removes a file from a card. If it was stored for this card only, it goes to the trash.
+    fn leave_card(&mut self, context: &mut Context, id: VideoId, slot: &Slot) {
+        let Some(video) = self.videos.get(&id) else {
+            return;
+        };
+        let mut video = (**video).clone();
+        video.slots.remove(slot);
+        let is_orphan = video.is_kept && video.slots.is_empty();
+        if is_orphan
+            && self.level() >= Level::THIRD
+            && let Some(card) = self.card(slot.card)
+        {
+            let card = Card {
+                id: card.id,
+                name: card.name.clone(),
+                created_at: card.created_at,
+                empty: BTreeSet::new(),
+            };
+            self.trash_card_file(context, id, &card);
+        } else if is_orphan {
+            // The released rule, for old logs. `proposal` trashes such files first.
+            if let Some(upload) = video.upload {
+                self.remove_upload(context, upload);
+            }
+            self.remove_video(context, id);
+        } else {
+            self.put_video(context, video);
+        }
+    }
+
+    /// Deletes the cards whose last file was `video`.
+    pub(crate) fn forget_empty_cards(&mut self, video: &Video) {
+        for slot in &video.slots {
+            if self.files_of_card(slot.card).next().is_none() {
+                self.cards.remove(&slot.card);
+            }
+        }
+    }
+}

@@ -1,0 +1,226 @@
+//! Pure: open uploads. The list of received chunks is kept by the node that stores them.
+
+pub mod card;
+pub mod resume;
+
+use std::collections::BTreeSet;
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::Since;
+use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
+use protocol::time::Timestamp;
+use protocol::upload::FileKey;
+
+use super::Catalog;
+use super::command::{Command, CompleteUpload};
+use super::context::Context;
+use super::limits::{self, count};
+use super::outcome::{Rejection, Reply};
+use crate::access::api_token::{AccessCommand, OpenCharged};
+use crate::access::users::Act;
+use crate::library::tags::Labels;
+use crate::library::trash::TrashCommand;
+use crate::library::video::{Status, Video};
+use crate::render::job::{Job, Kind};
+use resume::{IngestCommand, Mirror, OpenWithKey};
+
+/// An open upload; deleted when it is complete.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Upload {
+    pub id: UploadId,
+    pub video: VideoId,
+    /// The node whose spool holds the chunks.
+    pub node: NodeId,
+    pub opened_at: Timestamp,
+    /// Key by which a client finds the upload at any node; `None` for HTTP uploads.
+    pub key: Option<FileKey>,
+    /// Another node that also stores the chunks.
+    pub mirror: Option<Mirror>,
+    /// The previous node, if it still has chunks that this one lacks.
+    pub donor: Option<NodeId>,
+}
+
+/// Opens an upload and creates its video in state `uploading`.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct OpenUpload {
+    pub upload: UploadId,
+    pub video: VideoId,
+    pub filename: String,
+    pub size_bytes: u64,
+    /// The node that receives the chunks.
+    pub node: NodeId,
+}
+
+impl OpenUpload {
+    /// The command that opens the upload. `key` identifies the file, so that the upload can be
+    /// resumed on another node; `token` is the API token that the file is charged to.
+    ///
+    /// The variant in the log depends on which of the two there are.
+    pub fn into_command(self, key: Option<FileKey>, token: Option<BlobHash>) -> Command {
+        match (token, key) {
+            (Some(token), key) => Command::Access(AccessCommand::OpenUpload(OpenCharged {
+                token,
+                open: self,
+                key,
+            })),
+            (None, Some(key)) => {
+                Command::Ingest(IngestCommand::Open(OpenWithKey { open: self, key }))
+            }
+            (None, None) => Command::OpenUpload(self),
+        }
+    }
+}
+
+impl Catalog {
+    pub(super) fn open_upload(
+        &mut self,
+        context: &mut Context,
+        command: OpenUpload,
+        key: Option<FileKey>,
+    ) -> Result<Reply, Rejection> {
+        let OpenUpload {
+            upload,
+            video,
+            filename,
+            size_bytes,
+            node,
+        } = command;
+        if let Some(open) = self.uploads.get(&upload) {
+            // A repeated command: the proposer did not receive the first reply.
+            return Ok(Reply::UploadOpened {
+                upload,
+                video: open.video,
+            });
+        }
+        if self.index.videos.by_upload.contains_key(&upload) {
+            return Err(Rejection::Exists {
+                what: format!("upload {upload}"),
+            });
+        }
+        // Also in the trash, from which it could come back.
+        if self.original(video).is_some() {
+            return Err(Rejection::Exists {
+                what: format!("video {video}"),
+            });
+        }
+        limits::check_filename(&filename, &self.settings)?;
+        limits::at_most(
+            "the file's size in bytes",
+            size_bytes,
+            self.settings.upload_max_bytes,
+        )?;
+        limits::at_most(
+            "the number of open uploads",
+            count(self.uploads.len() + 1),
+            count(limits::UPLOADS_MAX),
+        )?;
+        self.check_project_quota(context.project(), size_bytes)?;
+
+        self.put_upload(
+            context,
+            Upload {
+                id: upload,
+                video,
+                node,
+                opened_at: context.at,
+                key,
+                mirror: None,
+                donor: None,
+            },
+        );
+        self.put_video(
+            context,
+            Video {
+                id: video,
+                filename,
+                size_bytes,
+                created_at: context.at,
+                upload: Some(upload),
+                blob: None,
+                copies: Vec::new(),
+                probe: None,
+                published: None,
+                building: None,
+                failure: None,
+                status: Status::Uploading,
+                labels: Labels::default(),
+                slots: BTreeSet::new(),
+                is_kept: false,
+                is_upload_terminated: Since(false),
+                rules: Since::default(),
+                in_place: Since::default(),
+                shown_from: Since::default(),
+                project: Since(context.project()),
+            },
+        );
+        Ok(Reply::UploadOpened { upload, video })
+    }
+
+    pub(super) fn complete_upload(
+        &mut self,
+        context: &mut Context,
+        command: CompleteUpload,
+    ) -> Result<Reply, Rejection> {
+        let CompleteUpload { upload, blob, node } = command;
+        let mut video = self.video_of_upload_or_refuse(upload)?;
+        if let Some(known) = video.blob {
+            if known == blob {
+                return Ok(Reply::Already);
+            }
+            return Err(Rejection::WrongState {
+                what: format!("upload {upload}"),
+                state: "complete with other content".to_owned(),
+            });
+        }
+        let id = video.id;
+        video.blob = Some(blob);
+        video.copies = vec![node];
+        let is_kept = video.is_kept;
+        self.remove_upload(context, upload);
+        self.put_video(context, video);
+        if !is_kept {
+            let job = context.job_id();
+            self.put_job(context, Job::new(job, id, Kind::Probe, context.at));
+        }
+        self.proxy_arrived(context, id);
+        if !self.may_keep_upload(id) {
+            self.change_trash(context, TrashCommand::Put { video: id })?;
+        }
+        Ok(Reply::UploadCompleted { video: id })
+    }
+
+    /// Whether the account that began an upload may still add videos to its project. A video of
+    /// somebody who may not goes into the trash, where a manager finds it.
+    fn may_keep_upload(&self, video: VideoId) -> bool {
+        let project = self.video(video).map(|video| *video.project);
+        let (Some(project), Some(owner)) = (project, self.owner(video)) else {
+            return true;
+        };
+        !self.has_people() || self.permits(&self.rights(&owner), Act::Edit, project)
+    }
+
+    pub(super) fn abort_upload(
+        &mut self,
+        context: &mut Context,
+        upload: UploadId,
+    ) -> Result<Reply, Rejection> {
+        let video = self.video_of_upload_or_refuse(upload)?;
+        if video.blob.is_some() {
+            return Err(Rejection::WrongState {
+                what: format!("upload {upload}"),
+                state: "complete".to_owned(),
+            });
+        }
+        self.remove_upload(context, upload);
+        self.remove_video(context, video.id);
+        Ok(Reply::Done)
+    }
+
+    pub(super) fn video_of_upload_or_refuse(&self, upload: UploadId) -> Result<Video, Rejection> {
+        self.video_of_upload(upload)
+            .map(|video| (**video).clone())
+            .ok_or_else(|| Rejection::NotFound {
+                what: format!("upload {upload}"),
+            })
+    }
+}

@@ -1,0 +1,297 @@
+//! Pure: uploads across nodes: resume by file key, move, mirror, deduplicate.
+
+use std::collections::BTreeSet;
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::{Only, Since};
+use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
+use protocol::upload::FileKey;
+
+use super::{OpenUpload, Upload};
+use crate::Catalog;
+use crate::context::Context;
+use crate::library::tags::Labels;
+use crate::library::video::{Status, Video};
+use crate::limits;
+use crate::outcome::{Rejection, Reply};
+use crate::render::job::{Job, Kind};
+
+/// Changes to uploads and originals. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum IngestCommand {
+    /// Opens an upload that any node can resume.
+    Open(OpenWithKey) = 0,
+    /// Continues an upload on another node.
+    Move(MoveUpload) = 1,
+    /// Sets or removes the mirror of an upload.
+    Mirror(MirrorUpload) = 2,
+    /// Creates a video from an original that the cluster already has.
+    Adopt(AdoptOriginal) = 3,
+    /// The upload no longer needs its donor.
+    Gathered(Gathered) = 4,
+    /// The client has deleted a finished upload: its video stays, but its address is gone.
+    Terminate { upload: Only<2, UploadId> } = 5,
+}
+
+/// Opens an upload with a file key, by which any node finds it again.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct OpenWithKey {
+    pub open: OpenUpload,
+    pub key: FileKey,
+}
+
+/// Continues the upload on node `to`. Refused if it is no longer on node `from`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct MoveUpload {
+    pub upload: UploadId,
+    pub from: NodeId,
+    pub to: NodeId,
+    /// A running node that still has chunks, which `to` will fetch.
+    pub donor: Option<NodeId>,
+}
+
+/// Sets the second node that stores every chunk that `node` acknowledges.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct MirrorUpload {
+    pub upload: UploadId,
+    pub node: NodeId,
+    pub mirror: Option<Mirror>,
+}
+
+/// Creates a video from an original that the cluster already has, without an upload.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct AdoptOriginal {
+    pub video: VideoId,
+    pub filename: String,
+    pub size_bytes: u64,
+    pub blob: BlobHash,
+}
+
+/// `node` has fetched all chunks from the donor, which may delete its copies.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct Gathered {
+    pub upload: UploadId,
+    pub node: NodeId,
+}
+
+/// A second node that receives every chunk before it is acknowledged.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct Mirror {
+    pub node: NodeId,
+    /// Whether it also has the chunks acknowledged before it became the mirror.
+    pub is_complete: bool,
+}
+
+impl Catalog {
+    /// The open upload of the file with this key.
+    pub fn upload_by_key(&self, key: &FileKey) -> Option<&Upload> {
+        let upload = self.index.uploads_by_key.get(key)?;
+        self.uploads.get(upload).map(AsRef::as_ref)
+    }
+
+    /// Whether any original has this size.
+    pub fn has_original_of_size(&self, size_bytes: u64) -> bool {
+        self.index
+            .videos
+            .by_size
+            .range((size_bytes, VideoId::LEAST)..)
+            .next()
+            .is_some_and(|&(size, _)| size == size_bytes)
+    }
+
+    fn terminate_upload(
+        &mut self,
+        context: &mut Context,
+        upload: UploadId,
+    ) -> Result<Reply, Rejection> {
+        let mut video = self.video_of_upload_or_refuse(upload)?;
+        if video.blob.is_none() {
+            return Err(Rejection::WrongState {
+                what: format!("upload {upload}"),
+                state: "unfinished".to_owned(),
+            });
+        }
+        if *video.is_upload_terminated {
+            return Ok(Reply::Already);
+        }
+        video.is_upload_terminated = Since(true);
+        self.put_video(context, video);
+        Ok(Reply::Done)
+    }
+
+    pub(crate) fn change_ingest(
+        &mut self,
+        context: &mut Context,
+        command: IngestCommand,
+    ) -> Result<Reply, Rejection> {
+        match command {
+            IngestCommand::Open(command) => self.open_with_key(context, command),
+            IngestCommand::Move(command) => self.move_upload(context, command),
+            IngestCommand::Gathered(command) => self.gathered(context, command),
+            IngestCommand::Terminate {
+                upload: Only(upload),
+            } => self.terminate_upload(context, upload),
+            IngestCommand::Mirror(command) => self.mirror_upload(context, command),
+            IngestCommand::Adopt(command) => self.adopt_original(context, command),
+        }
+    }
+
+    fn open_with_key(
+        &mut self,
+        context: &mut Context,
+        command: OpenWithKey,
+    ) -> Result<Reply, Rejection> {
+        let OpenWithKey { open, key } = command;
+        if let Some(known) = self.upload_by_key(&key)
+            && known.id != open.upload
+        {
+            return Err(Rejection::Exists {
+                what: "an upload of this very file".to_owned(),
+            });
+        }
+        self.open_upload(context, open, Some(key))
+    }
+
+    fn move_upload(
+        &mut self,
+        context: &mut Context,
+        command: MoveUpload,
+    ) -> Result<Reply, Rejection> {
+        let MoveUpload {
+            upload,
+            from,
+            to,
+            donor,
+        } = command;
+        let mut open = self.upload_or_refuse(upload)?;
+        if open.node == to {
+            return Ok(Reply::Already);
+        }
+        if open.node != from {
+            return Err(Rejection::WrongState {
+                what: format!("upload {upload}"),
+                state: format!("at node {} by now", open.node),
+            });
+        }
+        open.node = to;
+        open.mirror = None;
+        open.donor = donor.filter(|&donor| donor != to);
+        self.put_upload(context, open);
+        Ok(Reply::Done)
+    }
+
+    fn gathered(&mut self, context: &mut Context, command: Gathered) -> Result<Reply, Rejection> {
+        let mut open = self.upload_or_refuse(command.upload)?;
+        // The upload may have moved again, and then it has another donor.
+        if open.node != command.node || open.donor.is_none() {
+            return Ok(Reply::Already);
+        }
+        open.donor = None;
+        self.put_upload(context, open);
+        Ok(Reply::Done)
+    }
+
+    fn mirror_upload(
+        &mut self,
+        context: &mut Context,
+        command: MirrorUpload,
+    ) -> Result<Reply, Rejection> {
+        let MirrorUpload {
+            upload,
+            node,
+            mirror,
+        } = command;
+        let mut open = self.upload_or_refuse(upload)?;
+        if open.node != node || mirror.is_some_and(|mirror| mirror.node == node) {
+            return Err(Rejection::WrongState {
+                what: format!("upload {upload}"),
+                state: format!("at node {}", open.node),
+            });
+        }
+        if open.mirror == mirror {
+            return Ok(Reply::Already);
+        }
+        open.mirror = mirror;
+        self.put_upload(context, open);
+        Ok(Reply::Done)
+    }
+
+    fn adopt_original(
+        &mut self,
+        context: &mut Context,
+        command: AdoptOriginal,
+    ) -> Result<Reply, Rejection> {
+        let AdoptOriginal {
+            video: id,
+            filename,
+            size_bytes,
+            blob,
+        } = command;
+        limits::check_filename(&filename, &self.settings)?;
+        // After a restore no node may have a copy, and then the file must be uploaded.
+        let known = || {
+            let videos = self.originals_of_blob(&blob);
+            videos.filter(|video| !video.copies.is_empty())
+        };
+        let project = context.project();
+        let same_name = known().find(|video| {
+            (video.filename == filename && *video.project == project || video.id == id)
+                && self.videos.contains_key(&video.id)
+        });
+        if let Some(known) = same_name {
+            return Ok(Reply::UploadCompleted { video: known.id });
+        }
+        let known = known().next();
+        let copies = match known {
+            Some(known) if known.size_bytes == size_bytes => known.copies.clone(),
+            _ => {
+                return Err(Rejection::NotFound {
+                    what: "original with these bytes".to_owned(),
+                });
+            }
+        };
+        if self.original(id).is_some() {
+            return Err(Rejection::Exists {
+                what: format!("video {id}"),
+            });
+        }
+        self.check_project_quota(project, size_bytes)?;
+        self.put_video(
+            context,
+            Video {
+                id,
+                filename,
+                size_bytes,
+                created_at: context.at,
+                upload: None,
+                blob: Some(blob),
+                copies,
+                probe: None,
+                published: None,
+                building: None,
+                failure: None,
+                status: Status::Probing,
+                labels: Labels::default(),
+                slots: BTreeSet::new(),
+                is_kept: false,
+                is_upload_terminated: Since(false),
+                rules: Since::default(),
+                in_place: Since::default(),
+                shown_from: Since::default(),
+                project: Since(context.project()),
+            },
+        );
+        let job = context.job_id();
+        self.put_job(context, Job::new(job, id, Kind::Probe, context.at));
+        Ok(Reply::UploadCompleted { video: id })
+    }
+
+    fn upload_or_refuse(&self, upload: UploadId) -> Result<Upload, Rejection> {
+        let open = self.uploads.get(&upload);
+        open.map(|open| (**open).clone())
+            .ok_or_else(|| Rejection::NotFound {
+                what: format!("upload {upload}"),
+            })
+    }
+}

@@ -1,0 +1,317 @@
+//! Sound that was recorded apart: which videos it is compared with, and which sound a video plays
+//! with.
+
+use std::collections::BTreeMap;
+
+use catalog::command::Command;
+use catalog::editing::audio_sync::search::Search;
+use catalog::editing::audio_sync::{
+    Choice, FoundBy, FoundSound, SettleSound, SoundPlace, SoundState, SyncedSoundCommand,
+};
+use catalog::editing::proxy::{CreateProxy, ProxyCommand};
+use catalog::library::trash::TrashCommand;
+use catalog::render::job::{Job, Kind, State};
+use catalog::{Catalog, Rejection, Reply};
+use protocol::cluster::format_level::{Only, Since};
+use protocol::id::VideoId;
+use protocol::media::FrameRate;
+use protocol::media::probe::{Probe, VideoTrack};
+
+use crate::world::{
+    World, add, at_ms, complete, finish_probe, node, preset, probe, proxy_id, rendered, video_id,
+};
+
+const SECOND: i64 = 1_000_000_000;
+
+struct Library {
+    world: World,
+    now: i64,
+}
+
+impl Library {
+    fn new() -> Self {
+        let mut library = Self {
+            world: World::default(),
+            now: 0,
+        };
+        let node = Box::new(node(1));
+        library.apply(Command::AnnounceNode { node }).expect("new");
+        library
+    }
+
+    fn apply(&mut self, command: Command) -> Result<Reply, Rejection> {
+        self.now += 1000;
+        let reply = self.world.apply(at_ms(self.now), command).reply;
+        self.world.assert_sound();
+        reply
+    }
+
+    fn add(&mut self, number: u64, found: Probe) {
+        self.now += 1000;
+        add(&mut self.world, number, "a.mov", self.now);
+        complete(&mut self.world, number);
+        finish_probe(&mut self.world, number, found);
+    }
+
+    /// A video of a minute.
+    fn shoot(&mut self, number: u64) {
+        self.add(number, video());
+        self.render(number);
+    }
+
+    /// A recording of a minute.
+    fn record(&mut self, number: u64) {
+        self.add(number, recording());
+        self.render(number);
+    }
+
+    fn render(&mut self, number: u64) {
+        let jobs = self.world.catalog.jobs_of_video(video_id(number));
+        let jobs: Vec<Job> = jobs.map(|job| (**job).clone()).collect();
+        let mut last = None;
+        for job in jobs {
+            let Kind::Unit { generation, .. } = job.kind else {
+                continue;
+            };
+            if job.state != State::Waiting {
+                continue;
+            }
+            let until = at_ms(self.now + 60_000);
+            for command in rendered(&self.world.catalog, &job, until) {
+                self.apply(command).expect("in order");
+            }
+            last = Some(generation);
+        }
+        let generation = last.expect("something was rendered");
+        self.apply(Command::PublishGeneration { generation })
+            .expect("complete");
+    }
+
+    fn change(&mut self, command: SyncedSoundCommand) -> Result<Reply, Rejection> {
+        self.apply(Command::SyncedSound(Only(command)))
+    }
+
+    fn find(&mut self, recording: u64, video: u64, is_sure: bool) {
+        let found = SyncedSoundCommand::Found(FoundSound {
+            recording: video_id(recording),
+            until: video_id(video),
+            places: vec![SoundPlace {
+                video: video_id(video),
+                start_ns: -SECOND,
+                found_by: FoundBy::Listening,
+                is_sure,
+            }],
+        });
+        assert_eq!(self.change(found), Ok(Reply::Done));
+    }
+
+    fn settle(
+        &mut self,
+        video: u64,
+        recording: u64,
+        start_ns: Option<i64>,
+        choice: Choice,
+    ) -> Result<Reply, Rejection> {
+        self.change(SyncedSoundCommand::Settle(SettleSound {
+            video: video_id(video),
+            recording: video_id(recording),
+            start_ns,
+            choice,
+        }))
+    }
+
+    fn searches(&self) -> Vec<Search> {
+        let seen = BTreeMap::new();
+        let searches = self.world.catalog.sound_searches(&seen);
+        searches
+            .filter(|search| !search.videos.is_empty())
+            .collect()
+    }
+
+    fn used(&self, video: u64) -> Option<VideoId> {
+        let used = self.world.catalog.used_sound(video_id(video));
+        used.map(|pair| pair.recording)
+    }
+}
+
+fn video() -> Probe {
+    let mut found = probe(1920, 1080, 1500, true);
+    found.video.duration_ns = 60 * SECOND.unsigned_abs();
+    found
+}
+
+fn recording() -> Probe {
+    let mut found = video();
+    let rate = FrameRate::new(25, 1).expect("not zero");
+    found.video = VideoTrack::plain(rate, 60 * SECOND.unsigned_abs());
+    found
+}
+
+#[test]
+fn a_recording_is_compared_once_with_each_video_of_its_day() {
+    let mut library = Library::new();
+    library.shoot(1);
+    library.record(2);
+    library.shoot(3);
+    library.record(4);
+    // Still on its way: later ones are compared now, and asked for again.
+    library.add(5, video());
+    library.shoot(6);
+    let searches = library.searches();
+    let found: Vec<_> = searches
+        .iter()
+        .map(|search| (search.recording, &search.videos[..], search.until))
+        .collect();
+    let videos = [1, 3, 6].map(video_id);
+    assert_eq!(
+        found,
+        [
+            (video_id(4), &videos[..], video_id(4)),
+            (video_id(2), &videos[..], video_id(4)),
+        ]
+    );
+    library.find(4, 4, false);
+    let left = library.searches();
+    assert_eq!(left[0].videos, [video_id(6)]);
+    library.render(5);
+    assert_eq!(library.searches()[0].videos, [5, 6].map(video_id));
+}
+
+#[test]
+fn what_was_shot_on_other_days_or_in_other_projects_is_left_out() {
+    let on = |day: &str, mut found: Probe| {
+        found.found.recording.at = Some(format!("2026-12-{day}T10:00:00"));
+        found
+    };
+    let mut library = Library::new();
+    library.add(1, on("20", recording()));
+    library.render(1);
+    for (number, day) in [(2, "18"), (3, "19"), (4, "21"), (5, "22")] {
+        library.add(number, on(day, video()));
+        library.render(number);
+    }
+    assert_eq!(library.searches()[0].videos, [3, 4].map(video_id));
+}
+
+#[test]
+fn a_video_plays_with_the_first_recording_that_is_sure() {
+    let mut library = Library::new();
+    library.shoot(1);
+    library.record(2);
+    library.record(3);
+    library.record(4);
+    library.find(2, 1, false);
+    assert_eq!(library.used(1), None);
+    library.find(3, 1, true);
+    library.find(4, 1, true);
+    assert_eq!(library.used(1), Some(video_id(3)));
+    // One click settles the doubt.
+    let done = library.settle(1, 2, None, Choice::Use);
+    assert_eq!(done, Ok(Reply::Done));
+    assert_eq!(library.used(1), Some(video_id(2)));
+    assert_eq!(library.settle(1, 2, None, Choice::Use), Ok(Reply::Already));
+    let pair = library.world.catalog.synced_sound(video_id(1), video_id(2));
+    assert_eq!(pair.map(|pair| pair.state), Some(SoundState::Right));
+    library.settle(1, 2, None, Choice::Keep).expect("known");
+    assert_eq!(library.used(1), None);
+}
+
+#[test]
+fn what_a_person_said_is_not_found_again() {
+    let mut library = Library::new();
+    library.shoot(1);
+    library.record(2);
+    library.find(2, 1, true);
+    library.settle(1, 2, None, Choice::Wrong).expect("known");
+    library.find(2, 1, true);
+    let offered = |catalog: &Catalog| catalog.synced_sounds().count();
+    assert_eq!(
+        (library.used(1), offered(&library.world.catalog)),
+        (None, 0)
+    );
+    // Somebody changes their mind, and moves the sound.
+    let done = library.settle(1, 2, Some(SECOND), Choice::Use);
+    assert_eq!(done, Ok(Reply::Done));
+    library.find(2, 1, true);
+    let pair = *library.world.catalog.used_sound(video_id(1)).expect("used");
+    assert_eq!((pair.start_ns, pair.found_by), (SECOND, FoundBy::Person));
+}
+
+#[test]
+fn edit_proxies_with_the_recording_are_made_again_when_it_changes() {
+    let mut library = Library::new();
+    library.shoot(1);
+    library.record(2);
+    for (number, name) in [(1, "camera"), (2, "synced")] {
+        let preset = protocol::preset::Preset {
+            synced_sound: Since(name == "synced"),
+            ..preset(name, 540)
+        };
+        let create = ProxyCommand::Create(CreateProxy {
+            proxy: proxy_id(number),
+            video: video_id(1),
+            preset: name.to_owned(),
+        });
+        for command in [ProxyCommand::SavePreset { preset }, create] {
+            library.apply(Command::Proxy(command)).expect("valid");
+        }
+        library.render(1);
+    }
+    let waiting = |library: &Library| {
+        let proxies = library.world.catalog.proxies();
+        let waiting = proxies.filter(|proxy| proxy.rendering.is_some());
+        let waiting: Vec<_> = waiting.map(|proxy| proxy.preset.name.clone()).collect();
+        waiting.join(" ")
+    };
+    assert_eq!(waiting(&library), "");
+    library.find(2, 1, false);
+    assert_eq!(waiting(&library), "", "nobody has said that it is right");
+    library.settle(1, 2, None, Choice::Use).expect("found");
+    assert_eq!(waiting(&library), "synced");
+    // Moved before the file was ready: only the last place counts.
+    library.settle(1, 2, Some(0), Choice::Use).expect("found");
+    library.render(1);
+    assert_eq!(waiting(&library), "");
+    library.settle(1, 2, None, Choice::Keep).expect("known");
+    assert_eq!(waiting(&library), "synced");
+}
+
+#[test]
+fn sound_that_does_not_meet_the_video_is_refused() {
+    let mut library = Library::new();
+    library.shoot(1);
+    library.record(2);
+    let mut refuse = |video, recording, start| {
+        let reply = library.settle(video, recording, start, Choice::Use);
+        assert!(reply.is_err(), "{reply:?}");
+    };
+    refuse(1, 2, None);
+    refuse(1, 2, Some(60 * SECOND));
+    refuse(1, 2, Some(-60 * SECOND));
+    refuse(1, 2, Some(i64::MIN));
+    refuse(2, 1, Some(0));
+    refuse(1, 1, Some(0));
+    refuse(1, 9, Some(0));
+}
+
+#[test]
+fn sound_comes_back_from_the_trash_and_goes_with_a_deletion() {
+    let mut library = Library::new();
+    library.shoot(1);
+    library.record(2);
+    library.find(2, 1, true);
+    let recording = video_id(2);
+    let trash = |library: &mut Library, command| {
+        let command = Command::Trash(Only(command));
+        library.apply(command).expect("there");
+    };
+    trash(&mut library, TrashCommand::Put { video: recording });
+    assert_eq!(library.used(1), None);
+    trash(&mut library, TrashCommand::Restore { video: recording });
+    assert_eq!(library.used(1), Some(recording));
+    library
+        .apply(Command::DeleteVideo { video: recording })
+        .expect("there");
+    let pair = library.world.catalog.synced_sound(video_id(1), recording);
+    assert_eq!(pair, None);
+}

@@ -1,0 +1,149 @@
+//! Camera raw and its proxies: what becomes a video, and from which file it is rendered.
+
+use catalog::Command;
+use catalog::cluster::format_level::RaiseLevel;
+use catalog::command::{AssignJob, FailJob};
+use catalog::library::video::Status;
+use catalog::render::job::State;
+use catalog::upload::card::{AddFile, CardCommand};
+use protocol::cluster::format_level::{Level, Only};
+use protocol::failure::{Failure, FailureClass};
+use protocol::id::NodeId;
+use protocol::upload::card::Place;
+
+use crate::world::{World, add, at_ms, card_id, complete, finish_probe, node, probe, video_id};
+
+struct Card(World);
+
+impl Card {
+    fn new() -> Self {
+        let mut world = World::default();
+        let node = Box::new(node(1));
+        let announce = Command::AnnounceNode { node };
+        world.apply(at_ms(0), announce).reply.expect("new");
+        let raise = Command::RaiseLevel(Only(RaiseLevel {
+            to: Level::new(2),
+            nodes: [NodeId(1)].into(),
+        }));
+        world.apply(at_ms(0), raise).reply.expect("the next one");
+        Self(world)
+    }
+
+    fn begin(&mut self, number: u64, path: &str) {
+        let name = path.rsplit('/').next().expect("a name");
+        add(&mut self.0, number, name, 1000);
+        let place = Place {
+            card: card_id(1),
+            name: "A001".to_owned(),
+            path: path.to_owned(),
+        };
+        let video = Some(video_id(number));
+        let file = CardCommand::File(AddFile { video, place });
+        self.apply(Command::Card(file));
+    }
+
+    fn upload(&mut self, number: u64, path: &str) {
+        self.begin(number, path);
+        complete(&mut self.0, number);
+        self.0.assert_sound();
+    }
+
+    fn apply(&mut self, command: Command) {
+        let reply = self.0.apply(at_ms(1000), command).reply;
+        reply.expect("in order");
+        self.0.assert_sound();
+    }
+
+    /// A worker cannot read the file that it was given.
+    fn fail_probe(&mut self, number: u64, code: &str) {
+        let jobs = self.0.catalog.jobs_of_video(video_id(number));
+        let mut waiting = jobs.filter(|job| job.state == State::Waiting);
+        let job = waiting.next().expect("a probe");
+        let (id, epoch, node) = (job.id, job.epoch + 1, NodeId(1));
+        drop(waiting);
+        self.apply(Command::AssignJob(AssignJob {
+            job: id,
+            node,
+            lease_until: at_ms(15_000),
+        }));
+        let failure = Failure::new(FailureClass::Input, code, "It cannot be read.", "");
+        self.apply(Command::FailJob(FailJob {
+            job: id,
+            epoch,
+            node,
+            failure,
+        }));
+    }
+
+    fn status(&self, number: u64) -> Status {
+        let video = self.0.catalog.video(video_id(number));
+        video.expect("there").status
+    }
+
+    /// Number of the file from which a video is rendered.
+    fn footage(&self, number: u64) -> u64 {
+        let catalog = &self.0.catalog;
+        let video = catalog.video(video_id(number)).expect("there");
+        let footage = catalog.footage(video).id;
+        let mut numbers = 1..9;
+        numbers
+            .find(|number| video_id(*number) == footage)
+            .expect("one of them")
+    }
+}
+
+#[test]
+fn raw_clips_are_shown_from_the_proxies_of_their_camera() {
+    let mut card = Card::new();
+    card.upload(1, "A001_C001.braw");
+    assert_eq!(card.status(1), Status::Kept, "nothing can show it yet");
+    card.begin(2, "Proxy/A001_C001.mp4");
+    assert_eq!(card.status(1), Status::Kept, "the proxy is not whole");
+    complete(&mut card.0, 2);
+    assert_eq!(card.status(1), Status::Probing);
+    // Where there is a decoder, it is rendered from its own file.
+    assert_eq!(card.footage(1), 1);
+    card.fail_probe(1, "not_media");
+    assert_eq!((card.status(1), card.footage(1)), (Status::Probing, 2));
+    finish_probe(&mut card.0, 1, probe(1920, 1080, 100, true));
+    assert_eq!(card.status(1), Status::Rendering);
+    assert_eq!(card.status(2), Status::Kept);
+
+    // The other way round.
+    card.upload(3, "Proxy/A001_C002.mp4");
+    card.upload(4, "A001_C002.braw");
+    card.upload(5, "A001_C003.braw");
+    let states = [3, 4, 5].map(|number| card.status(number));
+    assert_eq!(states, [Status::Kept, Status::Probing, Status::Kept]);
+}
+
+#[test]
+fn a_clip_that_cannot_be_decoded_waits_for_its_proxy() {
+    let mut card = Card::new();
+    card.upload(1, "XDROOT/Clip/C0001.MXF");
+    card.fail_probe(1, "unsupported_codec");
+    assert_eq!(card.status(1), Status::Failed);
+    card.upload(2, "XDROOT/Sub/C0001S01.MP4");
+    assert_eq!((card.status(1), card.footage(1)), (Status::Probing, 2));
+    // The proxy is broken as well: the clip says so, and does not try it for ever.
+    card.fail_probe(1, "undecodable");
+    assert_eq!(card.status(1), Status::Failed);
+}
+
+#[test]
+fn a_video_knows_the_raw_file_beside_it() {
+    let mut card = Card::new();
+    card.upload(1, "DCIM/100NZ8/DSC_0001.MP4");
+    card.upload(2, "DCIM/100NZ8/DSC_0001.NEV");
+    card.upload(3, "DCIM/100NZ8/DSC_0002.MP4");
+    let raw = |number| {
+        let catalog = &card.0.catalog;
+        let video = catalog.video(video_id(number)).expect("there");
+        catalog.raw_beside(video).map(|(_, raw)| raw.id)
+    };
+    assert_eq!((raw(1), raw(3)), (Some(video_id(2)), None));
+    assert_eq!(
+        [1, 2].map(|number| card.status(number)),
+        [Status::Probing, Status::Kept]
+    );
+}

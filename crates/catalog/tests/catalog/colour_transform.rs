@@ -1,0 +1,88 @@
+//! Looks of log footage: which choice counts for a video.
+
+use catalog::editing::colour_transform::{Look, LookOf, SetLook};
+use catalog::{Command, Rejection, Reply};
+use protocol::cluster::format_level::Only;
+use protocol::id::ProjectId;
+use protocol::media::probe::Probe;
+
+use crate::world::{World, add, at_ms, blob, complete, finish_probe, node, probe, video_id};
+
+struct Library(World);
+
+impl Library {
+    fn new() -> Self {
+        let mut world = World::default();
+        let node = Box::new(node(1));
+        let announce = Command::AnnounceNode { node };
+        world.apply(at_ms(0), announce).reply.expect("new");
+        Self(world)
+    }
+
+    fn add(&mut self, number: u64, change: impl FnOnce(&mut Probe)) {
+        add(&mut self.0, number, "a.mov", 1000);
+        complete(&mut self.0, number);
+        let mut found = probe(1920, 1080, 100, true);
+        change(&mut found);
+        finish_probe(&mut self.0, number, found);
+    }
+
+    fn set(&mut self, of: LookOf, look: Option<Look>) -> Result<Reply, Rejection> {
+        let command = Command::SetLook(Only(SetLook { of, look }));
+        let reply = self.0.apply(at_ms(2000), command).reply;
+        self.0.assert_sound();
+        reply
+    }
+
+    fn look(&self, number: u64) -> Option<Look> {
+        let video = self.0.catalog.video(video_id(number)).expect("there");
+        self.0.catalog.look(video).map(|(look, _)| look)
+    }
+}
+
+fn curve(name: &str) -> Look {
+    Look::Curve(name.to_owned())
+}
+
+#[test]
+fn the_choice_for_one_clip_counts_before_those_for_its_camera_and_project() {
+    let mut library = Library::new();
+    let sony = |log: Option<&str>| {
+        let log = log.map(str::to_owned);
+        move |found: &mut Probe| {
+            found.found.recording.camera = Some("Sony FX6".to_owned());
+            found.found.recording.log = log;
+        }
+    };
+    library.add(1, sony(Some("s-log3")));
+    library.add(2, sony(None));
+    library.add(3, |_| {});
+    library.add(4, |found| found.video.hdr = true);
+    let looks = |library: &Library| [1, 2, 3, 4].map(|number| library.look(number));
+    assert_eq!(looks(&library), [Some(curve("s-log3")), None, None, None]);
+
+    let project = LookOf::Project(ProjectId::LIBRARY);
+    let done = library.set(project.clone(), Some(curve("logc3")));
+    assert_eq!(done, Ok(Reply::Done));
+    let logc3 = Some(curve("logc3"));
+    let all = [logc3.clone(), logc3.clone(), logc3.clone(), None];
+    assert_eq!(looks(&library), all);
+
+    // Clips without a named curve are others than those with one.
+    let video = library.0.catalog.video(video_id(2)).expect("there");
+    let camera = LookOf::camera(video).expect("named");
+    library
+        .set(camera, Some(curve("s-log2")))
+        .expect("a camera");
+    let off = library.set(LookOf::Video(video_id(3)), Some(Look::Off));
+    assert_eq!(off, Ok(Reply::Done));
+    let all = [logc3, Some(curve("s-log2")), Some(Look::Off), None];
+    assert_eq!(looks(&library), all);
+
+    library.set(project, None).expect("chosen");
+    assert_eq!(library.look(1), Some(curve("s-log3")));
+    let unknown = library.set(LookOf::Video(video_id(1)), Some(Look::Lut(blob(1))));
+    assert!(unknown.is_err());
+    let of_hdr = library.set(LookOf::Video(video_id(4)), Some(curve("logc3")));
+    assert!(matches!(of_hdr, Err(Rejection::WrongState { .. })));
+}

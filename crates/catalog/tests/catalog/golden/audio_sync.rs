@@ -1,0 +1,57 @@
+//! Samples of sound that was recorded apart.
+
+use catalog::Command;
+use catalog::editing::audio_sync::{
+    Choice, FoundBy, FoundSound, SettleSound, SoundPlace, SoundState, SyncedSound,
+    SyncedSoundCommand, SyncedSoundRecord,
+};
+use catalog::snapshot::Record;
+use protocol::cluster::format_level::Only;
+
+use crate::world::video_id;
+
+pub(super) fn commands() -> Vec<Command> {
+    let found = SyncedSoundCommand::Found(FoundSound {
+        recording: video_id(4),
+        until: video_id(5),
+        places: vec![SoundPlace {
+            video: video_id(3),
+            start_ns: -1_500_000_000,
+            found_by: FoundBy::Listening,
+            is_sure: true,
+        }],
+    });
+    let settle = SyncedSoundCommand::Settle(SettleSound {
+        video: video_id(3),
+        recording: video_id(4),
+        start_ns: Some(40_000_000),
+        choice: Choice::Keep,
+    });
+    let commands = [found, settle].into_iter();
+    commands
+        .map(|command| Command::SyncedSound(Only(command)))
+        .collect()
+}
+
+pub(super) const fn name_of(command: &SyncedSoundCommand) -> &'static str {
+    match command {
+        SyncedSoundCommand::Found(_) => "synced_sound_found",
+        SyncedSoundCommand::Settle(_) => "synced_sound_settle",
+    }
+}
+
+pub(super) fn records() -> Vec<(&'static str, Record)> {
+    let pair = SyncedSoundRecord::Pair(SyncedSound {
+        video: video_id(3),
+        recording: video_id(4),
+        start_ns: -1_500_000_000,
+        found_by: FoundBy::Person,
+        state: SoundState::Wrong,
+        is_used: false,
+    });
+    let until = SyncedSoundRecord::Until(video_id(4), video_id(5));
+    vec![
+        ("synced_sound", Record::SyncedSound(Only(pair))),
+        ("synced_sound_until", Record::SyncedSound(Only(until))),
+    ]
+}

@@ -1,0 +1,42 @@
+//! Samples of the looks of log footage.
+
+use catalog::Command;
+use catalog::editing::colour_transform::{Camera, Look, LookOf, SetLook};
+use catalog::snapshot::Record;
+use protocol::cluster::format_level::Only;
+
+use super::project_id;
+use crate::world::{blob, video_id};
+
+fn camera() -> LookOf {
+    LookOf::Camera(Camera {
+        project: project_id(),
+        name: "Sony ILME-FX6".to_owned(),
+        log: "s-log3".to_owned(),
+    })
+}
+
+pub(super) fn command() -> Command {
+    Command::SetLook(Only(SetLook {
+        of: camera(),
+        look: Some(Look::Lut(blob(1))),
+    }))
+}
+
+pub(super) fn records() -> Vec<(&'static str, Record)> {
+    let record = |of, look| Record::Look(Only((of, look)));
+    vec![
+        (
+            "look_of_camera",
+            record(camera(), Look::Curve("s-log3-cine".to_owned())),
+        ),
+        (
+            "look_of_project",
+            record(LookOf::Project(project_id()), Look::Lut(blob(2))),
+        ),
+        (
+            "look_of_video",
+            record(LookOf::Video(video_id(3)), Look::Off),
+        ),
+    ]
+}

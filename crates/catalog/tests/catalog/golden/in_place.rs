@@ -1,0 +1,107 @@
+//! Samples of originals that stay on a studio's storage.
+
+use catalog::Command;
+use catalog::library::in_place::{
+    FileState, Folder, FoundFile, FoundFiles, HashedFile, InPlace, InPlaceCommand, InPlaceRecord,
+    LeftOut, Loss, Missing, Mount,
+};
+use catalog::library::video::Video;
+use catalog::snapshot::Record;
+use protocol::cluster::format_level::{Only, Since};
+use protocol::id::NodeId;
+
+use crate::world::{at_ms, blob, video_id};
+
+const PATH: &str = "Day 4/A001/名.mov";
+
+fn folder() -> String {
+    "san".to_owned()
+}
+
+const fn state() -> FileState {
+    FileState {
+        size_bytes: 1 << 33,
+        modified_ns: -300,
+    }
+}
+
+pub(super) fn commands() -> Vec<Command> {
+    let video = video_id(3);
+    let commands = [
+        InPlaceCommand::Mount(Mount {
+            folder: folder(),
+            node: NodeId(3),
+            is_mounted: true,
+        }),
+        InPlaceCommand::Found(FoundFiles {
+            folder: folder(),
+            files: vec![FoundFile {
+                video,
+                path: PATH.to_owned(),
+                state: state(),
+            }],
+        }),
+        InPlaceCommand::Lost {
+            folder: folder(),
+            videos: vec![video],
+        },
+        InPlaceCommand::Render {
+            videos: vec![video],
+        },
+        InPlaceCommand::Hashed {
+            files: vec![HashedFile {
+                video,
+                state: state(),
+                hash: blob(1),
+            }],
+        },
+    ];
+    let commands = commands.into_iter();
+    commands
+        .map(|command| Command::InPlace(Only(command)))
+        .collect()
+}
+
+pub(super) const fn name_of(command: &InPlaceCommand) -> &'static str {
+    match command {
+        InPlaceCommand::Mount(_) => "in_place_mount",
+        InPlaceCommand::Found(_) => "in_place_found",
+        InPlaceCommand::Lost { .. } => "in_place_lost",
+        InPlaceCommand::Render { .. } => "in_place_render",
+        InPlaceCommand::Hashed { .. } => "in_place_hashed",
+    }
+}
+
+pub(super) fn records() -> Vec<(&'static str, Record)> {
+    let nodes = [NodeId(1), NodeId(3)].into();
+    let name = folder();
+    let place = InPlace {
+        folder: folder(),
+        path: PATH.to_owned(),
+        modified_ns: state().modified_ns,
+        is_hashed: true,
+        missing: Some(Missing {
+            since: at_ms(1),
+            why: Loss::Replaced,
+        }),
+    };
+    let video = Video {
+        in_place: Since(Some(Box::new(place))),
+        shown_from: Since::default(),
+        ..super::video()
+    };
+    let left_out = LeftOut {
+        folder: folder(),
+        path: PATH.to_owned(),
+        state: state(),
+    };
+    let folder = InPlaceRecord::Folder(Folder { name, nodes });
+    vec![
+        ("folder", Record::InPlace(Only(folder))),
+        (
+            "left_out",
+            Record::InPlace(Only(InPlaceRecord::LeftOut(left_out))),
+        ),
+        ("video_in_place", Record::Video(video)),
+    ]
+}

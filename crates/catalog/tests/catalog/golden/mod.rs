@@ -1,0 +1,1305 @@
+//! Checks the stored bytes of every command and record at every level. See [`Golden`].
+
+use catalog::command::{
+    AssignJob, ChangeClip, CompleteUpload, CreateClip, FailJob, FinishJob, LoseUnit, PublishUnit,
+    ReleaseJob, RenameVideo, RenewLease,
+};
+use std::collections::BTreeMap;
+
+use crate::bytes::Golden;
+use crate::world::{
+    at_ms, bin_id, blob, card_id, comment_id, failure, file_key, marker_id, node, probe, proxy_id,
+    upload_id, video_id,
+};
+use catalog::access::api_token::{
+    AccessCommand, ApiToken, Charge, CreateApiToken, OpenCharged, ReplaceSecret, Scope, SetQuota,
+    SetScope,
+};
+use catalog::access::audit_log::Note;
+use catalog::access::caller::{By, Who};
+use catalog::access::users::{
+    ChangePerson, ChangeProject, CreatePerson, CreateProject, EnterByDirectory, Group, Identity,
+    Invitation, Invite, Member, MoveVideos, PeopleCommand, PeopleRecord, SetMember, SetPassword,
+    SignIn,
+};
+use catalog::cluster::format_level::RaiseLevel;
+use catalog::cluster::membership::{
+    AddCopy, AdmitNode, ClusterCommand, CreateToken, DrainNode, DropCopy, PlaceNode, Token,
+    TokenUse,
+};
+use catalog::cluster::node::Role;
+use catalog::cluster::settings::Settings;
+use catalog::command::{Command, JobResult, UnitTotals};
+use catalog::editing::proxy::{CreateProxy, Proxy, ProxyCommand, ProxyRecord};
+use catalog::editing::subclip::Clip;
+use catalog::idempotency::{IdempotencyKey, StoredReplies};
+use catalog::library::bins::{Bin, CreateBin, MoveBin, RenameBin};
+use catalog::library::saved_search::SaveSearch;
+use catalog::library::tags::{Labels, SetLabels};
+use catalog::library::trash::TrashCommand;
+use catalog::library::video::{Status, Video};
+use catalog::notify::NotifyCommand;
+use catalog::playback::{AddKey, DeliveryCommand, Secret, SigningKey, WantUnit, Wish};
+use catalog::render::generation::{Generation, Stage, UnitState};
+use catalog::render::job::{Job, Kind, State, Work};
+use catalog::render::priority::{PriorityCommand, SetPriority};
+use catalog::render::quarantine::Strikes;
+use catalog::request_dedup::{Request, RequestId, Session, SessionId};
+use catalog::review::comment::{
+    ChangeComment, ChangeMarker, Comment, CreateComment, CreateMarker, Marker, Resolved,
+};
+use catalog::review::review_link::ShareCommand;
+use catalog::review::{OrderClips, ReviewCommand};
+use catalog::snapshot::Record;
+use catalog::upload::card::{AddFile, Card, CardCommand, Slot};
+use catalog::upload::resume::{
+    AdoptOriginal, Gathered, IngestCommand, Mirror, MirrorUpload, MoveUpload, OpenWithKey,
+};
+use catalog::upload::{OpenUpload, Upload};
+use catalog::{Catalog, Rejection, Reply, Stamp};
+use protocol::cluster::format_level::{Level, Only, Since};
+use protocol::failure::FailureClass;
+use protocol::id::{
+    ClipId, GenerationId, GroupId, JobId, NodeId, PersonId, ProjectId, SearchId, VideoId,
+};
+use protocol::job::{Priority, Progress, Unit};
+use protocol::marker::Colour;
+use protocol::media::probe::SourceTimecode;
+use protocol::media::{FrameRange, Rendition, Resolution};
+use protocol::preset::{BurnIn, EditCodec, Lut, Preset};
+use protocol::role::AccessLevel;
+use protocol::subclip::Mode;
+use protocol::upload::card::Place;
+
+mod audio_sync;
+mod colour_transforms;
+mod in_place;
+mod reviews;
+mod rules;
+mod safety;
+mod webhooks;
+
+const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/catalog/golden");
+
+/// Hashes of the files of released levels, the first level first.
+const RELEASED: [&str; 2] = [
+    "4194304f3654592b37cc7f47074527b3a6165d48d70377d2259e8961d796e57d",
+    "ee48a94cc582bdc01589d8c06ca4f98e14bc7735228233af420410c8c30f3b0e",
+];
+
+fn job_id() -> JobId {
+    JobId::derived(at_ms(0), 5, 6)
+}
+
+fn generation_id() -> GenerationId {
+    GenerationId::derived(at_ms(0), 7, 8)
+}
+
+fn clip_id() -> ClipId {
+    ClipId::derived(at_ms(0), 9, 10)
+}
+
+fn request_id() -> RequestId {
+    RequestId {
+        session: SessionId {
+            node: NodeId(3),
+            start: 0x1234_5678_9abc_def0,
+        },
+        number: 300,
+        answered_below: 299,
+    }
+}
+
+fn once() -> IdempotencyKey {
+    IdempotencyKey {
+        key: blob(7),
+        request: blob(8),
+        number: 1,
+    }
+}
+
+fn session() -> Session {
+    let replies = [(299, Ok(Reply::Done)), (300, Err(Rejection::Answered))];
+    Session {
+        id: request_id().session,
+        last_at: at_ms(3),
+        answered_below: 299,
+        replies: BTreeMap::from(replies),
+    }
+}
+
+fn strikes() -> Strikes {
+    Strikes {
+        node: NodeId(2),
+        work: Work::Clip,
+        in_a_row: 3,
+        videos: 2,
+        last_video: video_id(1),
+        why: "The worker crashed.".to_owned(),
+        bars: 1,
+        barred_until: Some(at_ms(600_000)),
+    }
+}
+
+const fn totals() -> UnitTotals {
+    UnitTotals {
+        objects: 37,
+        size_bytes: 123_456_789,
+        frames: 1500,
+    }
+}
+
+fn full_probe() -> protocol::media::probe::Probe {
+    let mut probe = probe(1920, 1080, 1500, true);
+    probe.timecode = Some(SourceTimecode {
+        text: "01:00:00;00".to_owned(),
+        drop_frame: true,
+        source: "tmcd".to_owned(),
+    });
+    probe.remarks = vec!["The frame rate varies.".to_owned()];
+    probe
+}
+
+/// Exhaustive match, so that a new variant cannot be forgotten here.
+pub(crate) fn name_of_command(command: &Command) -> &'static str {
+    match command {
+        Command::AnnounceNode { .. } => "announce_node",
+        Command::SetSettings { .. } => "set_settings",
+        Command::Add(_) => "add",
+        Command::OpenUpload(_) => "open_upload",
+        Command::CompleteUpload(_) => "complete_upload",
+        Command::AbortUpload { .. } => "abort_upload",
+        Command::AssignJob(_) => "assign_job",
+        Command::RenewLease(_) => "renew_lease",
+        Command::FinishJob(FinishJob {
+            result: JobResult::Probe(_),
+            ..
+        }) => "finish_job_probe",
+        Command::FinishJob(FinishJob {
+            result: JobResult::Unit(_),
+            ..
+        }) => "finish_job_unit",
+        Command::FailJob(_) => "fail_job",
+        Command::ReleaseJob(_) => "release_job",
+        Command::RetryJob { .. } => "retry_job",
+        Command::CancelJob { .. } => "cancel_job",
+        Command::Priority(PriorityCommand::Set(_)) => "priority_set",
+        Command::PublishUnit(_) => "publish_unit",
+        Command::LoseUnit(_) => "lose_unit",
+        Command::PublishGeneration { .. } => "publish_generation",
+        Command::RenameVideo(_) => "rename_video",
+        Command::DeleteVideo { .. } => "delete_video",
+        Command::ForgetGeneration { .. } => "forget_generation",
+        Command::CreateClip(_) => "create_clip",
+        Command::ChangeClip(_) => "change_clip",
+        Command::DeleteClip { .. } => "delete_clip",
+        Command::RenderClip { .. } => "render_clip",
+        Command::Cluster(command) => match command {
+            ClusterCommand::CreateToken(_) => "cluster_create_token",
+            ClusterCommand::AdmitNode(_) => "cluster_admit_node",
+            ClusterCommand::PlaceNode(_) => "cluster_place_node",
+            ClusterCommand::DrainNode(_) => "cluster_drain_node",
+            ClusterCommand::RemoveNode { .. } => "cluster_remove_node",
+            ClusterCommand::AddCopy(_) => "cluster_add_copy",
+            ClusterCommand::DropCopy(_) => "cluster_drop_copy",
+        },
+        Command::Ingest(command) => match command {
+            IngestCommand::Open(_) => "ingest_open",
+            IngestCommand::Move(_) => "ingest_move",
+            IngestCommand::Mirror(_) => "ingest_mirror",
+            IngestCommand::Adopt(_) => "ingest_adopt",
+            IngestCommand::Gathered(_) => "ingest_gathered",
+            IngestCommand::Terminate { .. } => "ingest_terminate",
+        },
+        Command::Proxy(command) => match command {
+            ProxyCommand::Create(_) => "proxy_create",
+            ProxyCommand::Delete { .. } => "proxy_delete",
+            ProxyCommand::SavePreset { .. } => "proxy_save_preset",
+            ProxyCommand::DeletePreset { .. } => "proxy_delete_preset",
+            ProxyCommand::SaveLut { .. } => "proxy_save_lut",
+            ProxyCommand::DeleteLut { .. } => "proxy_delete_lut",
+            ProxyCommand::SaveLutPart(_) => "proxy_save_lut_part",
+        },
+        Command::Review(command) => name_of_review_command(command),
+        Command::Delivery(command) => match command {
+            DeliveryCommand::AddKey(_) => "delivery_add_key",
+            DeliveryCommand::WantUnit(_) => "delivery_want_unit",
+            DeliveryCommand::LoseGeneration { .. } => "delivery_lose_generation",
+        },
+        Command::Card(command) => match command {
+            CardCommand::File(_) => "card_file",
+            CardCommand::Delete { .. } => "card_delete",
+        },
+        Command::RaiseLevel(_) => "raise_level",
+        Command::People(Only(command)) => name_of_people_command(command),
+        Command::Trash(Only(command)) => match command {
+            TrashCommand::Put { .. } => "trash_put",
+            TrashCommand::Restore { .. } => "trash_restore",
+            TrashCommand::Delete { .. } => "trash_delete",
+            TrashCommand::RestoreThread(_) => "trash_restore_thread",
+            TrashCommand::DeleteThread(_) => "trash_delete_thread",
+        },
+        Command::Note(Only(note)) => name_of_note(*note),
+        Command::Share(Only(command)) => match command {
+            ShareCommand::Create(_) => "share_create",
+            ShareCommand::Change(_) => "share_change",
+            ShareCommand::Delete { .. } => "share_delete",
+            ShareCommand::Visited { .. } => "share_visited",
+            ShareCommand::Lead(_) => "share_lead",
+        },
+        Command::Notify(Only(command)) => name_of_notify_command(command),
+        Command::Rule(Only(command)) => rules::name_of(command),
+        Command::InPlace(Only(command)) => in_place::name_of(command),
+        Command::SyncedSound(Only(command)) => audio_sync::name_of(command),
+        Command::SetLook(_) => "set_look",
+        Command::Access(command) => match command {
+            AccessCommand::CreateToken(_) => "access_create_token",
+            AccessCommand::RevokeToken { .. } => "access_revoke_token",
+            AccessCommand::SetQuota(_) => "access_set_quota",
+            AccessCommand::OpenUpload(_) => "access_open_upload",
+            AccessCommand::ReplaceSecret(_) => "access_replace_secret",
+            AccessCommand::SetScope(_) => "access_set_scope",
+        },
+    }
+}
+
+const fn name_of_review_command(command: &ReviewCommand) -> &'static str {
+    match command {
+        ReviewCommand::Label(_) => "review_label",
+        ReviewCommand::CreateBin(_) => "review_create_bin",
+        ReviewCommand::RenameBin(_) => "review_rename_bin",
+        ReviewCommand::DeleteBin { .. } => "review_delete_bin",
+        ReviewCommand::OrderClips(_) => "review_order_clips",
+        ReviewCommand::CreateMarker(_) => "review_create_marker",
+        ReviewCommand::ChangeMarker(_) => "review_change_marker",
+        ReviewCommand::DeleteMarker { .. } => "review_delete_marker",
+        ReviewCommand::CreateComment(_) => "review_create_comment",
+        ReviewCommand::ChangeComment(_) => "review_change_comment",
+        ReviewCommand::DeleteComment { .. } => "review_delete_comment",
+        ReviewCommand::MoveBin(_) => "review_move_bin",
+        ReviewCommand::SaveSearch(_) => "review_save_search",
+        ReviewCommand::Draw(_) => "review_draw",
+        ReviewCommand::DeleteStroke { .. } => "review_delete_stroke",
+        ReviewCommand::AddVersion(_) => "review_add_version",
+        ReviewCommand::RemoveVersion { .. } => "review_remove_version",
+        ReviewCommand::SetVerdict(_) => "review_set_verdict",
+        ReviewCommand::CarryNotes(_) => "review_carry_notes",
+        ReviewCommand::AskForVerdict(_) => "review_ask_for_verdict",
+        ReviewCommand::DeleteSearch { .. } => "review_delete_search",
+    }
+}
+
+const fn name_of_note(note: Note) -> &'static str {
+    match note {
+        Note::Original { .. } => "note_original",
+        Note::Backup => "note_backup",
+        Note::Keys => "note_keys",
+        Note::Archived { .. } => "note_archived",
+    }
+}
+
+const fn name_of_people_command(command: &PeopleCommand) -> &'static str {
+    match command {
+        PeopleCommand::CreatePerson(_) => "people_create_person",
+        PeopleCommand::ChangePerson(_) => "people_change_person",
+        PeopleCommand::RemovePerson { .. } => "people_remove_person",
+        PeopleCommand::Invite(_) => "people_invite",
+        PeopleCommand::SetPassword(_) => "people_set_password",
+        PeopleCommand::SignIn(_) => "people_sign_in",
+        PeopleCommand::SignOut { .. } => "people_sign_out",
+        PeopleCommand::PutGroup { .. } => "people_put_group",
+        PeopleCommand::RemoveGroup { .. } => "people_remove_group",
+        PeopleCommand::CreateProject(_) => "people_create_project",
+        PeopleCommand::ChangeProject(_) => "people_change_project",
+        PeopleCommand::RemoveProject { .. } => "people_remove_project",
+        PeopleCommand::SetMember(_) => "people_set_member",
+        PeopleCommand::MoveVideos(_) => "people_move_videos",
+        PeopleCommand::EnterByDirectory(_) => "people_enter_by_directory",
+        PeopleCommand::LeaveByDirectory { .. } => "people_leave_by_directory",
+    }
+}
+
+const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
+    match command {
+        NotifyCommand::CreateWebhook(_) => "webhook_create",
+        NotifyCommand::ChangeWebhook(_) => "webhook_change",
+        NotifyCommand::DeleteWebhook { .. } => "webhook_delete",
+        NotifyCommand::ReplaceSecret { .. } => "webhook_replace_secret",
+        NotifyCommand::Test { .. } => "webhook_test",
+        NotifyCommand::SendAgain { .. } => "webhook_send_again",
+        NotifyCommand::Answered(_) => "webhook_answered",
+        NotifyCommand::SetMail { .. } => "mail_set",
+        NotifyCommand::ChooseMail { .. } => "mail_choose",
+        NotifyCommand::Mailed { .. } => "mail_sent",
+    }
+}
+
+const COMMANDS: usize = 129;
+
+fn person_id() -> PersonId {
+    PersonId::derived(at_ms(0), 1, 11)
+}
+
+fn project_id() -> ProjectId {
+    ProjectId::derived(at_ms(0), 2, 12)
+}
+
+fn group() -> Group {
+    Group {
+        id: GroupId::derived(at_ms(0), 3, 13),
+        name: "Ton".to_owned(),
+        members: [person_id()].into(),
+        directory_name: Some("ton".to_owned()),
+    }
+}
+
+fn identity() -> Identity {
+    Identity {
+        issuer: "https://login.studio.example".to_owned(),
+        subject: "8a1f".to_owned(),
+    }
+}
+
+fn invitation() -> Invitation {
+    Invitation {
+        hash: blob(9),
+        valid_until: at_ms(3_600_000),
+    }
+}
+
+fn people_commands() -> [PeopleCommand; 16] {
+    let (person, project) = (person_id(), project_id());
+    [
+        PeopleCommand::CreatePerson(CreatePerson {
+            person,
+            name: "ana@studio.example".to_owned(),
+            full_name: "Ana Sá".to_owned(),
+            is_admin: true,
+            invitation: Some(invitation()),
+        }),
+        PeopleCommand::ChangePerson(ChangePerson {
+            person,
+            name: None,
+            full_name: Some("Ana".to_owned()),
+            is_admin: Some(false),
+            is_disabled: Some(true),
+        }),
+        PeopleCommand::RemovePerson { person },
+        PeopleCommand::Invite(Invite {
+            person,
+            invitation: invitation(),
+        }),
+        PeopleCommand::SetPassword(SetPassword {
+            person,
+            password: "$argon2id$v=19$m=19456,t=2,p=1$c2FsdA$aGFzaA".to_owned(),
+            invitation: Some(blob(9)),
+        }),
+        PeopleCommand::SignIn(SignIn {
+            credential: blob(10),
+            person,
+            label: "Firefox".to_owned(),
+            valid_until: at_ms(86_400_000),
+            is_by_directory: true,
+            sso_session: Since(None),
+        }),
+        PeopleCommand::SignOut {
+            credential: blob(10),
+        },
+        PeopleCommand::PutGroup { group: group() },
+        PeopleCommand::RemoveGroup { group: group().id },
+        PeopleCommand::CreateProject(CreateProject {
+            project,
+            name: "Küste".to_owned(),
+        }),
+        PeopleCommand::ChangeProject(ChangeProject {
+            project,
+            name: None,
+            viewers_download: Some(true),
+            editors_download_originals: None,
+            editors_share: Some(false),
+            is_sealed: Some(false),
+            is_closed: Some(true),
+            locked_until: Some(at_ms(1)),
+            quota_bytes: Some(1 << 40),
+            copies: Some(3),
+            share: Some(20),
+            preset: Some("prores-lt".to_owned()),
+        }),
+        PeopleCommand::RemoveProject { project },
+        PeopleCommand::SetMember(SetMember {
+            project,
+            member: Member::Group(group().id),
+            level: Some(AccessLevel::Editor),
+        }),
+        PeopleCommand::MoveVideos(MoveVideos {
+            videos: vec![video_id(3)],
+            to: project,
+        }),
+        PeopleCommand::EnterByDirectory(EnterByDirectory {
+            identity: identity(),
+            join: Some(person),
+            invitation: None,
+            new: person,
+            name: "ana@studio.example".to_owned(),
+            full_name: "Ana Sá".to_owned(),
+            groups: Some(["ton".to_owned()].into()),
+            is_admin: Some(true),
+        }),
+        PeopleCommand::LeaveByDirectory {
+            identity: identity(),
+        },
+    ]
+}
+
+/// Records of a catalogue with a person, a group, a project, a sign-in, an entry in the history,
+/// and a video in the trash.
+fn people_records() -> Vec<(&'static str, Record)> {
+    let mut world = World::default();
+    let mut apply = |command: Command| {
+        let by = By {
+            who: Who::Machine(NodeId(1)),
+            project: ProjectId::LIBRARY,
+        };
+        world.index += 1;
+        let stamp = Stamp {
+            index: world.index,
+            sequence: 0,
+            at: at_ms(0),
+        };
+        let done = world.catalog.apply_by(stamp, Some(by), command);
+        done.reply.expect("accepted");
+    };
+    for number in [0, 5, 7, 9, 12, 14] {
+        apply(Command::People(Only(people_commands()[number].clone())));
+    }
+    let (upload, video) = (upload_id(1), video_id(3));
+    apply(Command::OpenUpload(OpenUpload {
+        upload,
+        video,
+        filename: "a.mov".to_owned(),
+        size_bytes: 1,
+        node: NodeId(1),
+    }));
+    apply(Command::CompleteUpload(CompleteUpload {
+        upload,
+        blob: blob(1),
+        node: NodeId(1),
+    }));
+    apply(Command::Trash(Only(TrashCommand::Put { video })));
+    apply(Command::Review(save_search()));
+    let mut found = BTreeMap::new();
+    for record in world.catalog.records() {
+        let name = match &record {
+            Record::People(Only(PeopleRecord::Person(_))) => "person",
+            Record::People(Only(PeopleRecord::Group(_))) => "group",
+            Record::People(Only(PeopleRecord::Project(project))) if project.id == project_id() => {
+                "project"
+            }
+            Record::People(Only(PeopleRecord::Credential(_))) => "credential",
+            Record::Trash(_) if found.contains_key("trash_video") => "trash_part",
+            Record::Trash(_) => "trash_video",
+            Record::History(_) => "history",
+            Record::Search(_) => "search",
+            _ => continue,
+        };
+        found.entry(name).or_insert(record);
+    }
+    assert_eq!(found.len(), 8);
+    found.into_iter().collect()
+}
+
+/// A catalogue with the number of its commands.
+#[derive(Default)]
+struct World {
+    catalog: Catalog,
+    index: u64,
+}
+
+fn commands() -> Vec<Command> {
+    let (job, generation, video) = (job_id(), generation_id(), video_id(3));
+    let (epoch, unit) = (4, Unit::Piece(2));
+    let mut announced = node(2);
+    announced.draining = true;
+    let mut commands = vec![
+        Command::AnnounceNode {
+            node: Box::new(announced),
+        },
+        Command::SetSettings {
+            settings: Settings::default(),
+        },
+        Command::OpenUpload(OpenUpload {
+            upload: upload_id(1),
+            video,
+            filename: "Ünïcode 名.mov".to_owned(),
+            size_bytes: 1 << 33,
+            node: NodeId(1),
+        }),
+        Command::CompleteUpload(CompleteUpload {
+            upload: upload_id(1),
+            blob: blob(1),
+            node: NodeId(1),
+        }),
+        Command::AbortUpload {
+            upload: upload_id(1),
+        },
+        Command::AssignJob(AssignJob {
+            job,
+            node: NodeId(300),
+            lease_until: at_ms(15_000),
+        }),
+        Command::RenewLease(RenewLease {
+            job,
+            epoch,
+            node: NodeId(1),
+            lease_until: at_ms(-1),
+            progress: Progress {
+                done: 251,
+                total: 70_000,
+            },
+        }),
+        Command::FinishJob(FinishJob {
+            job,
+            epoch,
+            node: NodeId(1),
+            result: JobResult::Probe(Box::new(full_probe())),
+        }),
+        Command::FinishJob(FinishJob {
+            job,
+            epoch,
+            node: NodeId(1),
+            result: JobResult::Unit(totals()),
+        }),
+        Command::FailJob(FailJob {
+            job,
+            epoch,
+            node: NodeId(1),
+            failure: failure(FailureClass::Verification),
+        }),
+        Command::ReleaseJob(ReleaseJob {
+            job,
+            epoch,
+            reason: "the lease lapsed".to_owned(),
+        }),
+        Command::RetryJob { job },
+        Command::CancelJob { job },
+        Command::PublishUnit(PublishUnit {
+            generation,
+            unit,
+            epoch,
+        }),
+        Command::LoseUnit(LoseUnit {
+            generation,
+            unit: Unit::Audio(1),
+            epoch,
+        }),
+        Command::PublishGeneration { generation },
+        Command::RenameVideo(RenameVideo {
+            video,
+            filename: "b.mp4".to_owned(),
+        }),
+        Command::DeleteVideo { video },
+        Command::ForgetGeneration { generation },
+    ];
+    commands.extend(cluster_commands().map(Command::Cluster));
+    commands.extend(ingest_commands().map(Command::Ingest));
+    commands.extend(proxy_commands().map(Command::Proxy));
+    commands.extend(delivery_commands().map(Command::Delivery));
+    commands.extend(access_commands().map(Command::Access));
+    commands.extend(card_commands().map(Command::Card));
+    commands.push(Command::Priority(PriorityCommand::Set(SetPriority {
+        job,
+        priority: Priority::High,
+    })));
+    commands.extend(commands_of_people(video));
+    commands.push(Command::RaiseLevel(Only(RaiseLevel {
+        to: Level::new(2),
+        nodes: [NodeId(1), NodeId(300)].into(),
+    })));
+    commands
+}
+
+/// Commands about people, the trash and what was read.
+fn commands_of_people(video: VideoId) -> impl Iterator<Item = Command> {
+    let people = people_commands().map(|command| Command::People(Only(command)));
+    let trash = [
+        TrashCommand::Put { video },
+        TrashCommand::Restore { video },
+        TrashCommand::Delete { video },
+    ];
+    let trash = trash.map(|command| Command::Trash(Only(command)));
+    let notes = [
+        Note::Original { video },
+        Note::Backup,
+        Note::Keys,
+        Note::Archived { last: 300 },
+    ];
+    let notes = notes.map(|note| Command::Note(Only(note)));
+    people.into_iter().chain(trash).chain(notes)
+}
+
+fn card_commands() -> [CardCommand; 2] {
+    let card = card_id(1);
+    [
+        CardCommand::File(AddFile {
+            video: Some(video_id(3)),
+            place: Place {
+                card,
+                name: "A001 名".to_owned(),
+                path: "CLIP/C0001.MP4".to_owned(),
+            },
+        }),
+        CardCommand::Delete { card },
+    ]
+}
+
+fn access_commands() -> [AccessCommand; 6] {
+    let name = "edit bay 名".to_owned();
+    [
+        AccessCommand::CreateToken(CreateApiToken {
+            token: blob(1),
+            name: name.clone(),
+            quota_bytes: Some(500 << 30),
+            scope: Since(None),
+        }),
+        AccessCommand::RevokeToken { name: name.clone() },
+        AccessCommand::SetQuota(SetQuota {
+            name: name.clone(),
+            quota_bytes: None,
+        }),
+        AccessCommand::SetScope(Only(SetScope {
+            name: name.clone(),
+            scope: Some(Scope {
+                projects: Some([(project_id(), AccessLevel::Viewer)].into()),
+                valid_until: Some(at_ms(5)),
+            }),
+        })),
+        AccessCommand::ReplaceSecret(Only(ReplaceSecret {
+            name,
+            token: blob(2),
+            previous_until: at_ms(86_400_000),
+        })),
+        AccessCommand::OpenUpload(OpenCharged {
+            token: blob(1),
+            open: OpenUpload {
+                upload: upload_id(1),
+                video: video_id(3),
+                filename: "a.mov".to_owned(),
+                size_bytes: 1 << 33,
+                node: NodeId(1),
+            },
+            key: None,
+        }),
+    ]
+}
+
+fn cluster_commands() -> [ClusterCommand; 7] {
+    let (node, video, blob) = (NodeId(2), video_id(3), blob(1));
+    [
+        ClusterCommand::CreateToken(CreateToken {
+            token: blob,
+            role: Role::Worker,
+            expires_at: at_ms(3_600_000),
+        }),
+        ClusterCommand::AdmitNode(AdmitNode {
+            token: blob,
+            key: crate::world::blob(2),
+            name: "edge-2".to_owned(),
+            site: "berlin".to_owned(),
+            address: "10.0.0.2:7443".to_owned(),
+            levels: Since::default(),
+        }),
+        ClusterCommand::PlaceNode(PlaceNode {
+            node,
+            site: "berlin".to_owned(),
+            role: Role::Voter,
+            address: "10.0.0.2:7443".to_owned(),
+        }),
+        ClusterCommand::DrainNode(DrainNode {
+            node,
+            draining: true,
+        }),
+        ClusterCommand::RemoveNode { node },
+        ClusterCommand::AddCopy(AddCopy { video, blob, node }),
+        ClusterCommand::DropCopy(DropCopy { video, blob, node }),
+    ]
+}
+
+fn ingest_commands() -> [IngestCommand; 6] {
+    let (upload, node) = (upload_id(1), NodeId(2));
+    [
+        IngestCommand::Open(OpenWithKey {
+            open: OpenUpload {
+                upload,
+                video: video_id(3),
+                filename: "a.mov".to_owned(),
+                size_bytes: 1 << 33,
+                node,
+            },
+            key: file_key(1),
+        }),
+        IngestCommand::Move(MoveUpload {
+            upload,
+            from: NodeId(1),
+            to: node,
+            donor: Some(NodeId(1)),
+        }),
+        IngestCommand::Gathered(Gathered { upload, node }),
+        IngestCommand::Terminate {
+            upload: Only(upload),
+        },
+        IngestCommand::Mirror(MirrorUpload {
+            upload,
+            node,
+            mirror: Some(Mirror {
+                node: NodeId(3),
+                is_complete: false,
+            }),
+        }),
+        IngestCommand::Adopt(AdoptOriginal {
+            video: video_id(4),
+            filename: "b.mov".to_owned(),
+            size_bytes: 1 << 33,
+            blob: blob(1),
+        }),
+    ]
+}
+
+fn preset() -> Preset {
+    Preset {
+        name: "own-1".to_owned(),
+        version: 3,
+        codec: EditCodec::DnxhrLb,
+        lines: 540,
+        lut: Some(lut().hash()),
+        burn_in: BurnIn {
+            timecode: true,
+            name: false,
+        },
+        look: Since::default(),
+        synced_sound: Since::default(),
+    }
+}
+
+fn lut() -> Lut {
+    Lut {
+        name: "Täg".to_owned(),
+        size: 2,
+        table: (0..24).map(|number| number * 2849).collect(),
+    }
+}
+
+fn proxy_commands() -> [ProxyCommand; 7] {
+    let proxy = proxy_id(1);
+    [
+        ProxyCommand::Create(CreateProxy {
+            proxy,
+            video: video_id(3),
+            preset: "prores-proxy".to_owned(),
+        }),
+        ProxyCommand::Delete { proxy },
+        ProxyCommand::SavePreset { preset: preset() },
+        ProxyCommand::DeletePreset {
+            name: "own-1".to_owned(),
+        },
+        ProxyCommand::SaveLut {
+            lut: Box::new(lut()),
+        },
+        ProxyCommand::DeleteLut { lut: lut().hash() },
+        ProxyCommand::SaveLutPart(Only(lut().parts().remove(0))),
+    ]
+}
+
+fn proxy() -> Proxy {
+    Proxy {
+        id: proxy_id(1),
+        video: video_id(3),
+        preset: preset(),
+        created_at: at_ms(0),
+        rendering: None,
+        rendered: Some(generation_id()),
+        failure: Some(failure(FailureClass::Input)),
+        rule: Since::default(),
+    }
+}
+
+fn proxy_records() -> [(&'static str, Record); 4] {
+    [
+        ("proxy", Record::Proxy(ProxyRecord::Proxy(proxy()))),
+        ("preset", Record::Proxy(ProxyRecord::Preset(preset()))),
+        ("lut", Record::Proxy(ProxyRecord::Lut(lut()))),
+        (
+            "lut_part",
+            Record::Proxy(ProxyRecord::LutPart(Only((
+                at_ms(0),
+                lut().parts().remove(0),
+            )))),
+        ),
+    ]
+}
+
+fn review_commands() -> [ReviewCommand; 14] {
+    let (video, bin, marker, comment) = (video_id(3), bin_id(1), marker_id(2), comment_id(3));
+    let (text, author) = ("Zu dunkel 名\nhier".to_owned(), "Ruth".to_owned());
+    [
+        ReviewCommand::Label(SetLabels {
+            videos: vec![video],
+            add_tags: vec!["Day 4".to_owned()],
+            remove_tags: vec!["day 3".to_owned()],
+            add_bins: vec![bin],
+            remove_bins: vec![bin_id(2)],
+        }),
+        ReviewCommand::CreateBin(CreateBin {
+            bin,
+            name: "Dailies".to_owned(),
+            parent: Since(None),
+        }),
+        ReviewCommand::RenameBin(RenameBin {
+            bin,
+            name: "Rushes".to_owned(),
+        }),
+        ReviewCommand::DeleteBin { bin },
+        ReviewCommand::OrderClips(OrderClips {
+            video,
+            clips: vec![clip_id()],
+        }),
+        ReviewCommand::CreateMarker(CreateMarker {
+            marker,
+            video,
+            frames: FrameRange { start: 1, end: 2 },
+            colour: Colour::Magenta,
+            text: text.clone(),
+            author: author.clone(),
+            is_shared: Since::default(),
+            carried: Since::default(),
+        }),
+        ReviewCommand::ChangeMarker(ChangeMarker {
+            marker,
+            frames: Some(FrameRange { start: 1, end: 300 }),
+            colour: Some(Colour::Blue),
+            text: Some(text.clone()),
+            resolved: Some(true),
+            by: author.clone(),
+            previous: Since(None),
+            is_shared: Since::default(),
+        }),
+        ReviewCommand::DeleteMarker { marker },
+        ReviewCommand::CreateComment(CreateComment {
+            comment,
+            marker,
+            text: text.clone(),
+            author,
+            is_shared: Since::default(),
+        }),
+        ReviewCommand::ChangeComment(ChangeComment {
+            is_shared: Since(None),
+            comment,
+            text,
+            previous: Since(None),
+        }),
+        ReviewCommand::DeleteComment { comment },
+        ReviewCommand::MoveBin(Only(MoveBin {
+            bin,
+            parent: Some(bin_id(2)),
+        })),
+        save_search(),
+        ReviewCommand::DeleteSearch {
+            search: Only(SearchId::derived(at_ms(0), 1, 30)),
+        },
+    ]
+}
+
+fn save_search() -> ReviewCommand {
+    ReviewCommand::SaveSearch(Only(SaveSearch {
+        search: SearchId::derived(at_ms(0), 1, 30),
+        name: "Night 名".to_owned(),
+        query: "q=night&tag=Take".to_owned(),
+    }))
+}
+
+fn delivery_commands() -> [DeliveryCommand; 3] {
+    [
+        DeliveryCommand::AddKey(AddKey {
+            after: 1,
+            secret: Secret([7; 32]),
+        }),
+        DeliveryCommand::WantUnit(WantUnit {
+            generation: generation_id(),
+            unit: Unit::Piece(300),
+        }),
+        DeliveryCommand::LoseGeneration {
+            generation: generation_id(),
+        },
+    ]
+}
+
+fn clip_commands() -> Vec<Command> {
+    let video = video_id(3);
+    vec![
+        Command::CreateClip(CreateClip {
+            clip: clip_id(),
+            video,
+            name: "Täke 名".to_owned(),
+            frames: FrameRange {
+                start: 300,
+                end: 70_000,
+            },
+            mode: Mode::Instant,
+        }),
+        Command::ChangeClip(ChangeClip {
+            clip: clip_id(),
+            name: Some("a".to_owned()),
+            frames: Some(FrameRange { start: 1, end: 2 }),
+            mode: Some(Mode::Encode),
+        }),
+        Command::DeleteClip { clip: clip_id() },
+        Command::RenderClip { clip: clip_id() },
+    ]
+}
+
+fn signing_key() -> Record {
+    Record::SigningKey(SigningKey {
+        id: 2,
+        secret: Secret([7; 32]),
+        added_at: at_ms(0),
+    })
+}
+
+fn wish() -> Record {
+    Record::Wish(Wish {
+        generation: generation_id(),
+        unit: Unit::Piece(300),
+        until: at_ms(60_000),
+    })
+}
+
+fn token() -> Record {
+    Record::Token(Token {
+        hash: blob(1),
+        role: Role::Learner,
+        expires_at: at_ms(3_600_000),
+        used_by: Some(TokenUse {
+            node: NodeId(2),
+            key: blob(2),
+        }),
+    })
+}
+
+fn video() -> Video {
+    Video {
+        id: video_id(3),
+        filename: "a.mp4".to_owned(),
+        size_bytes: 1 << 33,
+        created_at: at_ms(0),
+        upload: Some(upload_id(1)),
+        blob: Some(blob(1)),
+        copies: vec![NodeId(1), NodeId(2)],
+        probe: Some(Box::new(full_probe())),
+        published: Some(generation_id()),
+        building: None,
+        failure: Some(Box::new(failure(FailureClass::Internal))),
+        status: Status::Ready,
+        labels: Labels {
+            tags: ["Day 4".to_owned()].into(),
+            bins: [bin_id(1)].into(),
+        },
+        slots: [Slot {
+            card: card_id(1),
+            path: "CLIP/C0001.MP4".to_owned(),
+        }]
+        .into(),
+        is_kept: false,
+        is_upload_terminated: Since(false),
+        project: Since::default(),
+        rules: Since::default(),
+        in_place: Since::default(),
+        shown_from: Since::default(),
+    }
+}
+
+fn rendition() -> Rendition {
+    Rendition {
+        name: "720p".to_owned(),
+        resolution: Resolution {
+            width: 1280,
+            height: 720,
+        },
+        video_kbps: 2800,
+        skipped: Since(0),
+        codec: Since::default(),
+    }
+}
+
+fn records() -> Vec<(&'static str, Record)> {
+    let rendition = rendition();
+    let rendered = UnitState::Rendered {
+        node: NodeId(2),
+        epoch: 3,
+        totals: totals(),
+    };
+    let generation = Generation {
+        id: generation_id(),
+        video: video_id(3),
+        created_at: at_ms(0),
+        renditions: vec![rendition],
+        gop_frames: 50,
+        segment_frames: 150,
+        cuts: vec![0, 180],
+        encoded_because: "its key pictures lie up to 10.0 s apart".to_owned(),
+        audio_kbps: 128,
+        sound: vec![FrameRange {
+            start: 0,
+            end: 1500,
+        }],
+        has_subtitles: false,
+        pieces: vec![FrameRange {
+            start: 0,
+            end: 1500,
+        }],
+        units: [
+            (Unit::Piece(0), rendered),
+            (Unit::Audio(0), UnitState::Published { totals: totals() }),
+            (Unit::Stills, UnitState::Pending),
+        ]
+        .into(),
+        stage: Stage::Building,
+    };
+    let job = |state| Job {
+        id: job_id(),
+        video: video_id(3),
+        kind: Kind::Unit {
+            generation: generation_id(),
+            unit: Unit::Stills,
+        },
+        state,
+        epoch: 4,
+        failed_attempts: 1,
+        lost_attempts: 2,
+        created_at: at_ms(0),
+        started_at: Some(at_ms(1)),
+        finished_at: None,
+        not_before: at_ms(2),
+        failure: Some(failure(FailureClass::Crashed)),
+        last_node: Some(NodeId(2)),
+        priority: Priority::Low,
+    };
+    let running = State::Running {
+        node: NodeId(2),
+        lease_until: at_ms(15_000),
+        progress: Progress { done: 1, total: 3 },
+    };
+    let mut probing = job(State::Waiting);
+    probing.kind = Kind::Probe;
+    [
+        (
+            "head",
+            Record::Head {
+                settings: Settings::default(),
+                at: at_ms(0),
+            },
+        ),
+        ("video", Record::Video(video())),
+        (
+            "upload",
+            Record::Upload(Upload {
+                id: upload_id(1),
+                video: video_id(3),
+                node: NodeId(1),
+                opened_at: at_ms(0),
+                key: Some(file_key(1)),
+                mirror: Some(Mirror {
+                    node: NodeId(2),
+                    is_complete: true,
+                }),
+                donor: Some(NodeId(3)),
+            }),
+        ),
+        ("generation", Record::Generation(generation)),
+        ("job_probe_waiting", Record::Job(probing)),
+        ("job_running", Record::Job(job(running))),
+        ("job_done", Record::Job(job(State::Done))),
+        ("job_failed", Record::Job(job(State::Failed))),
+        ("job_cancelled", Record::Job(job(State::Cancelled))),
+        ("node", Record::Node(node(1))),
+        ("clip", Record::Clip(clip())),
+        ("token", token()),
+        ("signing_key", signing_key()),
+        ("wish", wish()),
+        ("level", Record::Level(Only(Level::new(2)))),
+    ]
+    .into_iter()
+    .chain(access_records())
+    .collect()
+}
+
+fn access_records() -> [(&'static str, Record); 5] {
+    [
+        (
+            "asked",
+            Record::StoredReplies(StoredReplies {
+                key: once().key,
+                request: once().request,
+                at: at_ms(5),
+                replies: BTreeMap::from([(0, Ok(Reply::Done))]),
+            }),
+        ),
+        ("session", Record::Session(session())),
+        ("strikes", Record::Strikes(strikes())),
+        (
+            "api_token",
+            Record::ApiToken(ApiToken {
+                hash: blob(1),
+                name: "edit bay".to_owned(),
+                quota_bytes: Some(500 << 30),
+                used_bytes: 1 << 33,
+                created_at: at_ms(0),
+                previous: Since::default(),
+                person: Since::default(),
+                scope: Since::default(),
+            }),
+        ),
+        (
+            "charge",
+            Record::Charge(Charge {
+                video: video_id(3),
+                token: blob(1),
+                size_bytes: 1 << 33,
+            }),
+        ),
+    ]
+}
+
+fn clip() -> Clip {
+    Clip {
+        id: clip_id(),
+        video: video_id(3),
+        name: "Täke 名".to_owned(),
+        frames: FrameRange {
+            start: 300,
+            end: 70_000,
+        },
+        mode: Mode::Smart,
+        created_at: at_ms(0),
+        rendering: Some(generation_id()),
+        rendered: None,
+        failure: Some(failure(FailureClass::Crashed)),
+        rank: Some(3),
+    }
+}
+
+fn notes() -> [(&'static str, Record); 4] {
+    [
+        (
+            "card",
+            Record::Card(Card {
+                id: card_id(1),
+                name: "A001 名".to_owned(),
+                created_at: at_ms(0),
+                empty: ["LAST.TXT".to_owned()].into(),
+            }),
+        ),
+        (
+            "bin",
+            Record::Bin(Bin {
+                id: bin_id(1),
+                name: "Dailies".to_owned(),
+                created_at: at_ms(0),
+                project: Since::default(),
+                parent: Since::default(),
+            }),
+        ),
+        (
+            "marker",
+            Record::Marker(Marker {
+                id: marker_id(2),
+                video: video_id(3),
+                frames: FrameRange { start: 1, end: 300 },
+                colour: Colour::Cyan,
+                text: "Zu dunkel 名\nhier".to_owned(),
+                author: "Ruth".to_owned(),
+                created_at: at_ms(0),
+                edited_at: Some(at_ms(1)),
+                resolved: Some(Resolved {
+                    at: at_ms(2),
+                    by: "Jan".to_owned(),
+                }),
+                by: Since::default(),
+                is_shared: Since::default(),
+                carried: Since::default(),
+            }),
+        ),
+        (
+            "comment",
+            Record::Comment(Comment {
+                id: comment_id(3),
+                video: video_id(3),
+                marker: marker_id(2),
+                text: "Heller".to_owned(),
+                author: String::new(),
+                created_at: at_ms(0),
+                edited_at: None,
+                by: Since::default(),
+                is_shared: Since::default(),
+            }),
+        ),
+    ]
+}
+
+/// One of every command.
+pub(crate) fn samples() -> Vec<Command> {
+    let mut commands = commands();
+    commands.extend(clip_commands());
+    commands.extend(review_commands().map(Command::Review));
+    commands.extend(reviews::commands());
+    commands.extend(webhooks::commands());
+    commands.extend(rules::commands());
+    commands.extend(in_place::commands());
+    commands.extend(audio_sync::commands());
+    commands.push(colour_transforms::command());
+    commands.extend(safety::commands());
+    commands
+}
+
+#[test]
+fn stored_bytes_never_change() {
+    let mut golden = Golden::read(FOLDER);
+    let commands = samples();
+    let names: std::collections::BTreeSet<_> = commands.iter().map(name_of_command).collect();
+    assert_eq!(names.len(), COMMANDS, "one sample of every command");
+    for command in commands {
+        let name = format!("command_{}", name_of_command(&command));
+        golden.check(&name, &command);
+        let logged = format!("{command:?}");
+        assert!(
+            !logged.contains("$argon2id$"),
+            "no hash of a password is logged"
+        );
+    }
+    let request = Request {
+        id: Some(request_id()),
+        once: Some(once()),
+        by: Since::default(),
+        command: Command::RetryJob { job: job_id() },
+    };
+    golden.check("request", &request);
+    let by = By {
+        who: Who::Account(blob(1)),
+        project: project_id(),
+    };
+    let asked = Request {
+        by: Since(Some(by)),
+        ..request
+    };
+    golden.check("request_by_somebody", &asked);
+    let records = records().into_iter().chain(proxy_records());
+    let records = records.chain(people_records()).chain(reviews::records());
+    let records = records.chain(webhooks::records()).chain(rules::records());
+    let records = records.chain(in_place::records());
+    let records = records.chain(audio_sync::records());
+    let records = records
+        .chain(colour_transforms::records())
+        .chain(safety::records());
+    for (name, record) in records.chain(notes()) {
+        golden.check(&format!("record_{name}"), &record);
+    }
+    golden.finish(&RELEASED);
+}

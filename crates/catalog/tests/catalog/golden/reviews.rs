@@ -1,0 +1,235 @@
+//! Samples of links, versions, verdicts and drawings.
+
+use std::collections::BTreeMap;
+
+use catalog::Command;
+use catalog::access::caller::Writer;
+use catalog::review::approval::{Reviewer, SetVerdict, Verdict};
+use catalog::review::carry_comments::{CarriedNote, Carry, CarryNotes};
+use catalog::review::drawing::{Draw, Stroke};
+use catalog::review::pending_approval::AskForVerdict;
+use catalog::review::review_link::{
+    ChangeShare, CreateShare, Lead, Leading, PassphraseHash, Share, ShareCommand, ShareItem,
+    ShareSecret, Visit,
+};
+use catalog::review::version::{AddVersion, Stack};
+use catalog::review::{ReviewCommand, ReviewRecord};
+use catalog::snapshot::Record;
+use protocol::cluster::format_level::Only;
+use protocol::id::{GuestId, ShareId, StackId, StrokeId};
+use protocol::marker::Colour;
+use protocol::media::FrameRange;
+use protocol::review_link::{Decision, Download, Point, Shape};
+
+use super::{clip_id, person_id, project_id};
+use crate::world::{at_ms, bin_id, marker_id, video_id};
+
+fn share_id() -> ShareId {
+    ShareId::derived(at_ms(0), 1, 40)
+}
+
+fn guest_id() -> GuestId {
+    GuestId::derived(at_ms(0), 1, 41)
+}
+
+fn stack_id() -> StackId {
+    StackId::derived(at_ms(0), 1, 42)
+}
+
+fn stroke_id() -> StrokeId {
+    StrokeId::derived(at_ms(0), 1, 43)
+}
+
+fn items() -> Vec<ShareItem> {
+    vec![
+        ShareItem::Video(video_id(3)),
+        ShareItem::Clip(clip_id()),
+        ShareItem::Bin(bin_id(1)),
+        ShareItem::NewestOf(video_id(4)),
+    ]
+}
+
+fn passphrase() -> PassphraseHash {
+    PassphraseHash("$argon2id$v=19$m=1,t=1,p=1$c2FsdA$aGFzaA".to_owned())
+}
+
+fn visit() -> Visit {
+    Visit {
+        share: share_id(),
+        guest: guest_id(),
+        name: "Ruth 名".to_owned(),
+        first_at: at_ms(1),
+        last_at: at_ms(2),
+        watched: BTreeMap::from([(video_id(3), 940)]),
+    }
+}
+
+fn asked() -> AskForVerdict {
+    AskForVerdict {
+        video: video_id(3),
+        reviewer: Reviewer::Person(person_id()),
+        name: String::new(),
+        is_asked: true,
+    }
+}
+
+pub(super) fn commands() -> Vec<Command> {
+    let (video, marker, share) = (video_id(3), marker_id(2), share_id());
+    let review = [
+        ReviewCommand::Draw(Only(Draw {
+            stroke: stroke_id(),
+            marker,
+            shape: Shape::Arrow,
+            colour: Colour::Yellow,
+            width: 300,
+            points: vec![Point(0, 65_535), Point(300, 1)],
+        })),
+        ReviewCommand::DeleteStroke {
+            stroke: Only((marker, stroke_id())),
+        },
+        ReviewCommand::AddVersion(Only(AddVersion {
+            video,
+            onto: video_id(4),
+            stack: stack_id(),
+        })),
+        ReviewCommand::RemoveVersion { video: Only(video) },
+        ReviewCommand::SetVerdict(Only(SetVerdict {
+            video,
+            name: "Ruth".to_owned(),
+            decision: Some(Decision::NeedsChanges),
+        })),
+        ReviewCommand::CarryNotes(Only(CarryNotes {
+            from: video_id(4),
+            to: video,
+            notes: vec![CarriedNote {
+                from: marker,
+                marker: marker_id(3),
+                frames: Some(FrameRange { start: 3, end: 400 }),
+                is_sure: true,
+            }],
+        })),
+        ReviewCommand::AskForVerdict(Only(asked())),
+    ];
+    let shares = [
+        ShareCommand::Create(Box::new(CreateShare {
+            share,
+            secret: ShareSecret([7; 16]),
+            title: "Cut 3 名".to_owned(),
+            welcome: "Hello".to_owned(),
+            items: items(),
+            passphrase: Some(passphrase()),
+            ends_at: Some(at_ms(9)),
+            comments: true,
+            verdicts: false,
+            downloads: Download::ALL.into(),
+        })),
+        ShareCommand::Change(Box::new(ChangeShare {
+            share,
+            title: Some("Cut 4".to_owned()),
+            welcome: None,
+            items: Some(items()),
+            passphrase: Some(None),
+            ends_at: Some(None),
+            is_ended: Some(true),
+            comments: None,
+            verdicts: Some(true),
+            downloads: Some([Download::Proxy].into()),
+        })),
+        ShareCommand::Delete { share },
+        ShareCommand::Visited {
+            visits: vec![visit()],
+        },
+        ShareCommand::Lead(Lead {
+            share,
+            guest: guest_id(),
+            name: "Ruth".to_owned(),
+            video: Some(video),
+            frame: 300,
+            is_playing: true,
+        }),
+    ];
+    let review = review.into_iter().map(Command::Review);
+    let shares = shares.map(|command| Command::Share(Only(command)));
+    review.chain(shares).collect()
+}
+
+pub(super) fn records() -> Vec<(&'static str, Record)> {
+    let records = [
+        (
+            "share",
+            ReviewRecord::Share(Share {
+                id: share_id(),
+                secret: ShareSecret([7; 16]),
+                project: project_id(),
+                title: "Cut 3 名".to_owned(),
+                welcome: String::new(),
+                items: items(),
+                passphrase: Some(passphrase()),
+                ends_at: None,
+                ended_at: Some(at_ms(9)),
+                comments: true,
+                verdicts: true,
+                downloads: [Download::Original].into(),
+                created_at: at_ms(0),
+                created_by: Some(person_id()),
+            }),
+        ),
+        ("visit", ReviewRecord::Visit(visit())),
+        (
+            "leading",
+            ReviewRecord::Leading(Leading {
+                share: share_id(),
+                name: "Ruth".to_owned(),
+                guest: guest_id(),
+                video: video_id(3),
+                frame: 300,
+                is_playing: false,
+                at: at_ms(3),
+            }),
+        ),
+        (
+            "stack",
+            ReviewRecord::Stack(Stack {
+                id: stack_id(),
+                videos: vec![video_id(3), video_id(4)],
+            }),
+        ),
+        (
+            "verdict",
+            ReviewRecord::Verdict(Verdict {
+                video: video_id(3),
+                reviewer: Reviewer::Guest(guest_id()),
+                name: "Ruth".to_owned(),
+                decision: Decision::Approved,
+                at: at_ms(4),
+                link: Some("Cut 3".to_owned()),
+            }),
+        ),
+        (
+            "stroke",
+            ReviewRecord::Stroke(Stroke {
+                id: stroke_id(),
+                marker: marker_id(2),
+                shape: Shape::Pen,
+                colour: Colour::Red,
+                width: 200,
+                points: vec![Point(1, 300)],
+                by: Some(Writer::Guest(guest_id())),
+            }),
+        ),
+        (
+            "carry",
+            ReviewRecord::Carry(Carry {
+                from: video_id(4),
+                to: video_id(3),
+                carried_at: Some(at_ms(5)),
+                gone: vec![marker_id(2)],
+            }),
+        ),
+        ("ask_for_verdict", ReviewRecord::Asked(asked())),
+    ];
+    records
+        .into_iter()
+        .map(|(name, record)| (name, Record::Review(Only(record))))
+        .collect()
+}

@@ -1,0 +1,107 @@
+//! Samples of format level 3: the trash of comments, moves, and additions.
+
+use catalog::Command;
+use catalog::access::audit_log::Entry;
+use catalog::access::caller::{Who, Writer};
+use catalog::access::users::{Moved, PeopleRecord};
+use catalog::command::CreateClip;
+use catalog::editing::bulk_add::Addition;
+use catalog::library::trash::{ThreadRecord, TrashCommand, TrashedThread};
+use catalog::review::comment::{Comment, Marker};
+use catalog::snapshot::Record;
+use protocol::cluster::format_level::{Only, Since};
+use protocol::marker::Colour;
+use protocol::media::FrameRange;
+use protocol::subclip::Mode;
+
+use super::project_id;
+use crate::model::generate::new_marker;
+use crate::world::{at_ms, bin_id, blob, clip_id, comment_id, marker_id, video_id};
+
+const FRAMES: FrameRange = FrameRange { start: 1, end: 300 };
+
+pub(super) fn commands() -> [Command; 3] {
+    let thread = Only((video_id(3), marker_id(2)));
+    let clip = CreateClip {
+        clip: clip_id(1),
+        video: video_id(3),
+        name: "Take 名".to_owned(),
+        frames: FRAMES,
+        mode: Mode::Smart,
+    };
+    let marker = Addition::Marker(new_marker(2, video_id(3)), Vec::new());
+    [
+        Command::Trash(Only(TrashCommand::RestoreThread(thread))),
+        Command::Trash(Only(TrashCommand::DeleteThread(thread))),
+        Command::Add(Only(vec![Addition::Clip(clip), marker])),
+    ]
+}
+
+pub(super) fn records() -> [(&'static str, Record); 5] {
+    let by = Since(Some(Writer::Token(Only(blob(1)))));
+    let marker = Marker {
+        id: marker_id(2),
+        video: video_id(3),
+        frames: FRAMES,
+        colour: Colour::Cyan,
+        text: "Too dark 名".to_owned(),
+        author: "Robot".to_owned(),
+        created_at: at_ms(0),
+        edited_at: None,
+        resolved: None,
+        by,
+        is_shared: Since(true),
+        carried: Since(None),
+    };
+    let reply = Comment {
+        id: comment_id(3),
+        video: video_id(3),
+        marker: marker_id(2),
+        text: "Agreed".to_owned(),
+        author: String::new(),
+        created_at: at_ms(1),
+        edited_at: None,
+        by,
+        is_shared: Since(false),
+    };
+    let thread = TrashedThread {
+        marker,
+        replies: Vec::new(),
+        drawings: Vec::new(),
+        deleted_at: at_ms(2),
+        deleted_by: Some(Who::Account(blob(1))),
+        kept_until: at_ms(3),
+    };
+    let moved = Moved {
+        video: video_id(3),
+        locked_until: Some(at_ms(4)),
+        bins: [bin_id(1)].into(),
+    };
+    let entry = Entry {
+        number: 300,
+        at: at_ms(5),
+        who: Who::CLUSTER,
+        action: "rule.create".to_owned(),
+        subject: "Dailies".to_owned(),
+        project: project_id(),
+        video: None,
+        seal: blob(2),
+        is_of_project: Since(true),
+    };
+    [
+        (
+            "trashed_thread",
+            Record::TrashedThread(Only(ThreadRecord::Thread(Box::new(thread)))),
+        ),
+        (
+            "trashed_reply",
+            Record::TrashedThread(Only(ThreadRecord::Reply(reply))),
+        ),
+        ("moved", Record::Moved(Only(moved))),
+        (
+            "was_sealed",
+            Record::People(Only(PeopleRecord::WasSealed(Only(project_id())))),
+        ),
+        ("entry_of_project", Record::History(Only(entry))),
+    ]
+}

@@ -1,0 +1,186 @@
+//! Samples of webhooks and their messages.
+
+use catalog::Command;
+use catalog::notify::event::{Event, What};
+use catalog::notify::mail::{Notice, Remark};
+use catalog::notify::webhook::{
+    Answer, Answered, ChangeWebhook, CreateWebhook, Delivery, DeliveryState, Failing, Off,
+    TargetUrl, Webhook,
+};
+use catalog::notify::{NotifyCommand, NotifyRecord};
+use catalog::playback::Secret;
+use catalog::snapshot::Record;
+use protocol::cluster::format_level::Only;
+use protocol::id::{MessageId, ShareId, WebhookId};
+use protocol::review_link::Decision;
+use protocol::role::{Concern, MailChoice};
+use protocol::webhook::{EventKind, Format};
+
+use super::{person_id, project_id};
+use crate::world::{at_ms, comment_id, marker_id, video_id};
+
+fn webhook_id() -> WebhookId {
+    WebhookId::derived(at_ms(0), 1, 50)
+}
+
+fn message_id() -> MessageId {
+    MessageId::derived(at_ms(0), 1, 51)
+}
+
+fn url() -> TargetUrl {
+    TargetUrl("https://hooks.example/a?b=名".to_owned())
+}
+
+pub(super) fn commands() -> Vec<Command> {
+    let (webhook, message) = (webhook_id(), message_id());
+    let commands = [
+        NotifyCommand::CreateWebhook(Box::new(CreateWebhook {
+            webhook,
+            url: url(),
+            kinds: EventKind::ALL.into(),
+            project: Some(project_id()),
+            format: Format::Slack,
+            secret: Secret([7; 32]),
+        })),
+        NotifyCommand::ChangeWebhook(Box::new(ChangeWebhook {
+            webhook,
+            url: Some(url()),
+            kinds: Some([EventKind::VideoReady].into()),
+            format: None,
+            is_on: Some(false),
+        })),
+        NotifyCommand::DeleteWebhook { webhook },
+        NotifyCommand::ReplaceSecret {
+            webhook,
+            secret: Secret([8; 32]),
+        },
+        NotifyCommand::Test { webhook },
+        NotifyCommand::SendAgain { webhook, message },
+        NotifyCommand::Answered(Box::new(Answered {
+            webhook,
+            message,
+            answer: Answer::Status(404),
+        })),
+        NotifyCommand::SetMail {
+            is_on: true,
+            key: Secret([8; 32]),
+        },
+        NotifyCommand::ChooseMail {
+            person: person_id(),
+            choice: MailChoice::Daily,
+        },
+        NotifyCommand::Mailed {
+            person: person_id(),
+            last: message,
+        },
+    ];
+    commands
+        .into_iter()
+        .map(|command| Command::Notify(Only(command)))
+        .collect()
+}
+
+fn notice(reason: Concern, remark: Remark) -> NotifyRecord {
+    NotifyRecord::Notice(Box::new(Notice {
+        id: message_id(),
+        person: person_id(),
+        at: at_ms(1),
+        reason,
+        video: video_id(3),
+        author: "Ruth".to_owned(),
+        remark,
+    }))
+}
+
+pub(super) fn records() -> Vec<(&'static str, Record)> {
+    let webhook = Webhook {
+        id: webhook_id(),
+        url: url(),
+        kinds: [EventKind::CommentCreated, EventKind::ShareOpened].into(),
+        project: None,
+        format: Format::Standard,
+        secret: Secret([7; 32]),
+        previous: Some((Secret([8; 32]), at_ms(9))),
+        created_at: at_ms(0),
+        off: Some(Off::Failing),
+        failing: Some(Failing {
+            since: at_ms(1),
+            last_at: at_ms(2),
+            tries: 300,
+        }),
+        dropped: 3,
+    };
+    let delivery = |what| {
+        let delivery = Delivery {
+            webhook: webhook_id(),
+            message: message_id(),
+            event: Event {
+                at: at_ms(1),
+                project: project_id(),
+                video: Some(video_id(3)),
+                subject: "cut_v4 名.mov".to_owned(),
+                author: "Ruth".to_owned(),
+                what,
+            },
+            state: DeliveryState::Waiting,
+            tries: 2,
+            answer: Some((at_ms(2), Answer::Error("no answer".to_owned()))),
+        };
+        NotifyRecord::Delivery(Box::new(delivery))
+    };
+    let (marker, text) = (marker_id(2), "Zu dunkel".to_owned());
+    let share = ShareId::derived(at_ms(0), 1, 40);
+    let decision = Decision::Approved;
+    let why = text.clone();
+    let records = [
+        ("webhook", NotifyRecord::Webhook(Box::new(webhook))),
+        ("told_ready", delivery(What::VideoReady)),
+        ("told_failed", delivery(What::VideoFailed { why })),
+        (
+            "told_comment",
+            delivery(What::CommentCreated {
+                marker,
+                text: text.clone(),
+            }),
+        ),
+        (
+            "told_resolved",
+            delivery(What::CommentResolved { marker, text }),
+        ),
+        ("told_verdict", delivery(What::VerdictSet { decision })),
+        ("told_version", delivery(What::VersionAdded)),
+        ("told_opened", delivery(What::ShareOpened { share })),
+        ("told_test", delivery(What::Test)),
+        (
+            "mail",
+            NotifyRecord::Mail {
+                is_on: true,
+                key: Secret([8; 32]),
+            },
+        ),
+        (
+            "mail_choice",
+            NotifyRecord::MailChoice {
+                person: person_id(),
+                choice: MailChoice::Never,
+            },
+        ),
+        (
+            "notice_note",
+            notice(Concern::Mentioned, Remark::Note(marker_id(1))),
+        ),
+        (
+            "notice_reply",
+            notice(Concern::Replied, Remark::Reply(comment_id(1))),
+        ),
+        (
+            "notice_verdict",
+            notice(Concern::Guest, Remark::Verdict(Decision::Approved)),
+        ),
+        ("notice_asked", notice(Concern::Asked, Remark::Asked)),
+    ];
+    records
+        .into_iter()
+        .map(|(name, record)| (name, Record::Notify(Only(record))))
+        .collect()
+}

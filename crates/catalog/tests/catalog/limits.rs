@@ -1,0 +1,54 @@
+//! What a node reports fits into one command, however unusual the file.
+
+use catalog::command::{FinishJob, JobResult};
+use catalog::limits::fit_into_command;
+use catalog::{Command, Request};
+use protocol::cluster::format_level::{Level, Since};
+use protocol::codec;
+use protocol::id::{JobId, NodeId};
+use protocol::media::probe::{Keyframes, Recording, SubtitleTrack};
+
+use crate::world::{at_ms, probe};
+
+#[test]
+fn the_facts_of_any_file_fit_into_a_command() {
+    let long = "名".repeat(1000);
+    let mut facts = probe(1920, 1080, 1 << 24, true);
+    let mut track = facts.audio[0].clone();
+    track.label = Some(long.clone());
+    track.codec.clone_from(&long);
+    facts.audio = vec![track; 500];
+    facts.remarks = vec![long.clone(); 500];
+    let subtitles = SubtitleTrack {
+        codec: "text".to_owned(),
+        language: Some(long.clone()),
+        label: Some(long),
+    };
+    facts.subtitles = vec![subtitles; 500];
+    // A keyframe every second for more than four hours.
+    facts.web.entries = (0..16_384).map(|second| (1 << 23) + second * 25).collect();
+    facts.found.key_pictures = Keyframes::of(facts.web.entries.clone(), 1 << 24);
+    // What the first level lacks would be refused with all the rest.
+    facts.found.recording = Since(Recording {
+        at: Some("2026-12-20".to_owned()),
+        ..Recording::default()
+    });
+    let mut reported = facts.clone();
+    fit_into_command(&mut reported, Level::new(2));
+    assert_eq!(reported.found.recording, facts.found.recording);
+    fit_into_command(&mut reported, Level::FIRST);
+    assert_eq!(reported.web.entries.len(), 8192);
+    let request = Request {
+        by: Since::default(),
+        id: None,
+        once: None,
+        command: Command::FinishJob(FinishJob {
+            job: JobId::derived(at_ms(0), 1, 1),
+            epoch: 1,
+            node: NodeId(1),
+            result: JobResult::Probe(Box::new(reported)),
+        }),
+    };
+    let size = codec::encode(&request).expect("small").len();
+    assert!(size < 63 << 10, "{size} bytes");
+}

@@ -1,0 +1,195 @@
+//! What people are told by mail, and when.
+
+use catalog::access::users::{ChangePerson, PeopleCommand};
+use catalog::notify::NotifyCommand;
+use catalog::notify::mail::Remark;
+use catalog::playback::Secret;
+use catalog::review::ReviewCommand;
+use catalog::review::approval::Reviewer;
+use catalog::review::comment::CreateComment;
+use catalog::review::pending_approval::AskForVerdict;
+use catalog::{Catalog, Command, Reply};
+use protocol::cluster::format_level::{Only, Since};
+use protocol::id::PersonId;
+use protocol::review_link::Decision;
+use protocol::role::{Concern, MailChoice};
+use protocol::time::Span;
+
+use crate::review::{pin, share, stacked, verdict, video};
+use crate::users::{ADMIN, World, member, person};
+use crate::world::{bytes_of, comment_id, marker_id, video_id};
+
+const VIEWER: u64 = 1;
+const REVIEWER: u64 = 2;
+const EDITOR: u64 = 3;
+/// Somebody who is not in the project.
+const OUTSIDER: u64 = 5;
+
+fn reply(number: u64, to: u64, text: &str) -> Command {
+    Command::Review(ReviewCommand::CreateComment(CreateComment {
+        comment: comment_id(number),
+        marker: marker_id(to),
+        text: text.to_owned(),
+        author: String::new(),
+        is_shared: Since::default(),
+    }))
+}
+
+fn notify(command: NotifyCommand) -> Command {
+    Command::Notify(Only(command))
+}
+
+impl World {
+    /// The usual cinema with mail, and somebody who is in no project.
+    fn with_mail() -> Self {
+        let mut world = Self::cinema();
+        world.people(crate::users::create(OUTSIDER, false));
+        world.turn_mail(true);
+        world
+    }
+
+    fn turn_mail(&mut self, is_on: bool) {
+        let key = Secret([7; 32]);
+        let set = notify(NotifyCommand::SetMail { is_on, key });
+        assert_eq!(self.apply(None, set), Ok(Reply::Done));
+    }
+
+    fn choose(&mut self, number: u64, choice: MailChoice) {
+        let person = person(number);
+        let choose = notify(NotifyCommand::ChooseMail { person, choice });
+        assert_eq!(self.apply(None, choose), Ok(Reply::Done));
+    }
+
+    /// What waits for each person, and why.
+    #[track_caller]
+    fn check(&self, expected: &[(u64, &[Concern])]) {
+        let mails = self.catalog.mails(6);
+        let mails = mails.map(|(person, _, notices)| {
+            let reasons = notices.iter().map(|notice| notice.reason);
+            (person, reasons.collect())
+        });
+        let expected = expected.iter();
+        let expected = expected.map(|(number, reasons)| (person(*number), reasons.to_vec()));
+        let expected: Vec<(PersonId, Vec<Concern>)> = expected.collect();
+        assert_eq!(mails.collect::<Vec<_>>(), expected);
+        let restored = Catalog::from_records(self.catalog.records().collect::<Vec<_>>());
+        assert_eq!(bytes_of(&restored), bytes_of(&self.catalog));
+    }
+}
+
+#[test]
+fn people_are_told_of_mentions_and_replies_but_not_of_their_own() {
+    let mut world = World::with_mail();
+    let text = "@person1 and @PERSON3@studio.example: look. @person5 @person2";
+    world.by(REVIEWER, pin(1, 1, text)).expect("pinned");
+    world.check(&[
+        (VIEWER, &[Concern::Mentioned]),
+        (EDITOR, &[Concern::Mentioned]),
+    ]);
+    world.by(EDITOR, reply(1, 1, "done")).expect("written");
+    world
+        .by(REVIEWER, reply(2, 1, "@person3 thanks"))
+        .expect("written");
+    world.check(&[
+        (VIEWER, &[Concern::Mentioned]),
+        (REVIEWER, &[Concern::Replied]),
+        (EDITOR, &[Concern::Mentioned, Concern::Mentioned]),
+    ]);
+}
+
+#[test]
+fn people_are_told_that_a_film_waits_for_their_verdict() {
+    let mut world = World::with_mail();
+    let ask = ReviewCommand::AskForVerdict(Only(AskForVerdict {
+        video: video_id(1),
+        reviewer: Reviewer::Person(person(REVIEWER)),
+        name: String::new(),
+        is_asked: true,
+    }));
+    world.by(EDITOR, Command::Review(ask)).expect("asked");
+    world.check(&[(REVIEWER, &[Concern::Asked])]);
+    let yes = verdict(1, Some(Decision::Approved));
+    world.by(REVIEWER, yes).expect("decided");
+    // And again for the next version.
+    world.by(EDITOR, stacked(3, 1)).expect("stacked");
+    world.check(&[(REVIEWER, &[Concern::Asked, Concern::Asked])]);
+}
+
+#[test]
+fn whoever_makes_a_link_is_told_what_guests_say() {
+    let mut world = World::with_mail();
+    world.by(EDITOR, share(1, vec![video(1)])).expect("a link");
+    world.guest(1, 1, pin(1, 1, "too bright")).expect("pinned");
+    let no = verdict(1, Some(Decision::NeedsChanges));
+    world.guest(1, 1, no.clone()).expect("decided");
+    world.by(REVIEWER, no).expect("decided");
+    world.check(&[(EDITOR, &[Concern::Guest, Concern::Guest])]);
+    let (_, _, notices) = world.catalog.mails(6).next().expect("a mail");
+    assert_eq!(notices[0].remark, Remark::Note(marker_id(1)));
+    assert_eq!(notices[1].remark, Remark::Verdict(Decision::NeedsChanges));
+}
+
+#[test]
+fn each_person_chooses_when_mail_comes() {
+    let mut world = World::with_mail();
+    world.choose(VIEWER, MailChoice::Daily);
+    world.choose(REVIEWER, MailChoice::Never);
+    let text = "@person1 @person2 @person3";
+    world.by(ADMIN, pin(1, 1, text)).expect("pinned");
+    world.by(ADMIN, pin(2, 1, text)).expect("pinned");
+    let both: &[Concern] = &[Concern::Mentioned; 2];
+    world.check(&[(VIEWER, both), (EDITOR, both)]);
+    let mails: Vec<_> = world.catalog.mails(6).collect();
+    let ((_, daily, _), (_, soon, notices)) = (mails[0], mails[1]);
+    assert_eq!(soon, notices[0].at + Span::from_secs(600));
+    assert_eq!(daily.as_millis() % 86_400_000, 6 * 3_600_000);
+    assert!(notices[0].at < daily);
+    let (first, last) = (notices[0].id, notices[1].id);
+    let mailed = |last| {
+        let person = person(EDITOR);
+        notify(NotifyCommand::Mailed { person, last })
+    };
+    world.apply(None, mailed(first)).expect("recorded");
+    world.check(&[(VIEWER, both), (EDITOR, &[Concern::Mentioned])]);
+    world.apply(None, mailed(last)).expect("recorded");
+    assert_eq!(world.apply(None, mailed(last)), Ok(Reply::Already));
+    world.choose(VIEWER, MailChoice::Never);
+    world.check(&[]);
+}
+
+#[test]
+fn nothing_waits_without_mail_or_in_a_restored_cluster() {
+    let mut world = World::with_mail();
+    world.by(ADMIN, pin(1, 1, "@person1")).expect("pinned");
+    let restored = world.catalog.clone().for_new_cluster();
+    assert_eq!(restored.mails(6).count(), 0);
+    world.turn_mail(false);
+    world.by(ADMIN, pin(2, 1, "@person1")).expect("pinned");
+    world.check(&[]);
+    assert_eq!(world.catalog.mail_key(), Some(&Secret([7; 32])));
+}
+
+#[test]
+fn only_members_are_mentioned_and_the_longest_name_counts() {
+    let mut world = World::with_mail();
+    for (number, name) in [
+        (VIEWER, "Ana"),
+        (EDITOR, "Ana Maria"),
+        (OUTSIDER, "Ana Maria Sol"),
+    ] {
+        world.people(PeopleCommand::ChangePerson(ChangePerson {
+            person: person(number),
+            name: None,
+            full_name: Some(name.to_owned()),
+            is_admin: None,
+            is_disabled: None,
+        }));
+    }
+    let text = "see @ana maria sol";
+    world.by(ADMIN, pin(1, 1, text)).expect("pinned");
+    world.check(&[(EDITOR, &[Concern::Mentioned])]);
+    world.people(member(1, EDITOR, None));
+    world.by(ADMIN, pin(2, 1, text)).expect("pinned");
+    let (_, _, notices) = world.catalog.mails(6).next().expect("a mail");
+    assert_eq!(notices[0].person, person(VIEWER));
+}

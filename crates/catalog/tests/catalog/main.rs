@@ -1,0 +1,25 @@
+//! Tests the public behaviour of the catalogue and the scheduler.
+
+mod world;
+
+mod audio_sync;
+#[path = "../../../../protocol/tests/messages/golden.rs"]
+mod bytes;
+mod camera_raw;
+mod colour_transform;
+mod finished_jobs;
+mod golden;
+mod in_place;
+mod limits;
+mod list;
+mod mail;
+mod model;
+mod proxy_rule;
+mod quarantine;
+mod replay;
+mod review;
+mod safety;
+mod scheduler;
+mod script;
+mod users;
+mod webhook;

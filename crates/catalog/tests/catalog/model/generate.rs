@@ -1,0 +1,773 @@
+//! Makes random user commands. The matches are exhaustive, so a new command doesn't compile until it
+//! is either generated here or listed as one that only nodes propose.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use catalog::access::api_token::{
+    AccessCommand, CreateApiToken, OpenCharged, ReplaceSecret, Scope, SetQuota, SetScope,
+};
+use catalog::access::audit_log::Note;
+use catalog::access::users::{
+    ChangePerson, ChangeProject, CreateProject, Group, Invite, Member, MoveVideos, PeopleCommand,
+    SetMember, SetPassword,
+};
+use catalog::cluster::membership::ClusterCommand;
+use catalog::command::{ChangeClip, CreateClip, RenameVideo};
+use catalog::editing::audio_sync::{SettleSound, SyncedSoundCommand};
+use catalog::editing::bulk_add::Addition;
+use catalog::editing::colour_transform::{Look, LookOf, SetLook};
+use catalog::editing::proxy::{CreateProxy, ProxyCommand};
+use catalog::editing::proxy_rule::{PutRule, RuleCommand};
+use catalog::library::bins::{CreateBin, MoveBin, RenameBin};
+use catalog::library::saved_search::SaveSearch;
+use catalog::library::tags::SetLabels;
+use catalog::library::trash::TrashCommand;
+use catalog::notify::NotifyCommand;
+use catalog::notify::webhook::{ChangeWebhook, CreateWebhook, TargetUrl};
+use catalog::playback::DeliveryCommand;
+use catalog::render::priority::{PriorityCommand, SetPriority};
+use catalog::review::approval::SetVerdict;
+use catalog::review::comment::{ChangeComment, ChangeMarker, CreateComment, CreateMarker};
+use catalog::review::drawing::Draw;
+use catalog::review::pending_approval::AskForVerdict;
+use catalog::review::review_link::{
+    ChangeShare, CreateShare, ShareCommand, ShareItem, ShareSecret,
+};
+use catalog::review::version::AddVersion;
+use catalog::review::{OrderClips, ReviewCommand};
+use catalog::upload::OpenUpload;
+use catalog::upload::card::{AddFile, CardCommand};
+use catalog::upload::resume::{AdoptOriginal, IngestCommand, OpenWithKey};
+use catalog::{Catalog, Command};
+use protocol::cluster::format_level::{Only, Since};
+use protocol::id::{
+    BinId, BlobHash, ClipId, CommentId, GroupId, JobId, MarkerId, NodeId, PersonId, ProjectId,
+    RuleId, SearchId, ShareId, StackId, StrokeId, VideoId, WebhookId,
+};
+use protocol::marker::Colour;
+use protocol::media::FrameRange;
+use protocol::review_link::{Decision, Download, Point, Shape};
+use protocol::role::AccessLevel;
+use protocol::subclip::Mode;
+use protocol::time::Span;
+use protocol::upload::card::Place;
+
+use crate::users::{create, person, project};
+use crate::world::{
+    at_ms, bin_id, blob, card_id, clip_id, comment_id, file_key, marker_id, proxy_id, upload_id,
+    video_id,
+};
+
+/// Number of users; the first is an administrator.
+pub(super) const USERS: u64 = 6;
+pub(super) const PROJECTS: u64 = 3;
+pub(super) const TOKEN: &str = "robot";
+
+/// `SplitMix64`, and a counter for new ids and names.
+pub(super) struct Dice {
+    state: u64,
+    fresh: u64,
+}
+
+impl Dice {
+    pub(super) const fn new(seed: u64) -> Self {
+        Self {
+            state: seed,
+            fresh: 100,
+        }
+    }
+
+    pub(super) fn below(&mut self, bound: u64) -> u64 {
+        self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (self.state ^ (self.state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        (mixed ^ (mixed >> 31)) % bound
+    }
+
+    pub(super) fn one_in(&mut self, count: u64) -> bool {
+        self.below(count) == 0
+    }
+
+    pub(super) fn pick<T>(&mut self, items: impl IntoIterator<Item = T>) -> Option<T> {
+        let mut items: Vec<T> = items.into_iter().collect();
+        let place = self.below(items.len().max(1) as u64);
+        (!items.is_empty()).then(|| items.swap_remove(usize::try_from(place).expect("small")))
+    }
+
+    fn maybe<T>(&mut self, one_in: u64, make: impl FnOnce(&mut Self) -> T) -> Option<T> {
+        self.one_in(one_in).then(|| make(self))
+    }
+
+    fn flag(&mut self) -> Option<bool> {
+        self.maybe(3, |dice| dice.one_in(2))
+    }
+
+    pub(super) fn fresh(&mut self) -> u64 {
+        self.fresh += 1;
+        self.fresh
+    }
+
+    /// A name that is no part of any other.
+    pub(super) fn name(&mut self) -> String {
+        format!("n{}x", self.fresh())
+    }
+
+    pub(super) fn project(&mut self) -> ProjectId {
+        match self.below(PROJECTS + 1) {
+            0 => ProjectId::LIBRARY,
+            number => project(number),
+        }
+    }
+
+    fn user(&mut self) -> PersonId {
+        person(self.below(USERS + 1))
+    }
+
+    fn group(&mut self) -> GroupId {
+        GroupId::derived(at_ms(0), self.below(2), 22)
+    }
+
+    fn frames(&mut self) -> FrameRange {
+        let start = self.below(20);
+        FrameRange {
+            start,
+            end: start + self.below(12),
+        }
+    }
+}
+
+/// Makes a command like a sample, for the objects that the catalogue has now.
+pub(super) struct Generator<'a> {
+    pub(super) dice: &'a mut Dice,
+    pub(super) catalog: &'a Catalog,
+    /// The caller's account, to which uploads are charged.
+    pub(super) account: BlobHash,
+}
+
+/// What a sample stands for.
+pub(super) enum Made {
+    User(Box<Command>),
+    /// Only nodes propose it.
+    Node,
+    /// The catalogue has nothing that it could apply to.
+    Nothing,
+}
+
+impl Generator<'_> {
+    pub(super) fn like(&mut self, sample: &Command) -> Made {
+        let mut is_of_node = false;
+        match self.command(sample, &mut is_of_node) {
+            Some(command) => Made::User(Box::new(command)),
+            None if is_of_node => Made::Node,
+            None => Made::Nothing,
+        }
+    }
+
+    #[expect(clippy::too_many_lines, reason = "one arm for each command")]
+    fn command(&mut self, sample: &Command, node: &mut bool) -> Option<Command> {
+        Some(match sample {
+            Command::OpenUpload(_) => Command::OpenUpload(self.upload()),
+            Command::RetryJob { .. } => Command::RetryJob { job: self.job()? },
+            Command::CancelJob { .. } => Command::CancelJob { job: self.job()? },
+            Command::Priority(PriorityCommand::Set(set)) => {
+                Command::Priority(PriorityCommand::Set(SetPriority {
+                    job: self.job()?,
+                    ..*set
+                }))
+            }
+            Command::RenameVideo(_) => Command::RenameVideo(RenameVideo {
+                video: self.video()?,
+                filename: self.dice.name(),
+            }),
+            // Nodes propose it only at level 1.
+            Command::DeleteVideo { .. }
+                if self.catalog.level() < protocol::cluster::format_level::Level::THIRD =>
+            {
+                return None;
+            }
+            Command::DeleteVideo { .. } => Command::DeleteVideo {
+                video: self.video()?,
+            },
+            Command::CreateClip(_) => Command::CreateClip(self.new_clip()?),
+            Command::ChangeClip(_) => Command::ChangeClip(ChangeClip {
+                clip: self.clip()?,
+                name: Some(self.dice.name()),
+                frames: self.dice.maybe(2, Dice::frames),
+                mode: None,
+            }),
+            Command::DeleteClip { .. } => Command::DeleteClip { clip: self.clip()? },
+            Command::RenderClip { .. } => Command::RenderClip { clip: self.clip()? },
+            Command::Add(_) => {
+                let marker = self.new_marker()?;
+                let drawings = vec![self.drawing(marker.marker), self.drawing(marker.marker)];
+                Command::Add(Only(vec![
+                    Addition::Marker(marker, drawings),
+                    Addition::Clip(self.new_clip()?),
+                ]))
+            }
+            Command::Review(sample) => Command::Review(self.review(sample, node)?),
+            Command::Ingest(sample) => Command::Ingest(self.ingest(sample, node)?),
+            Command::Proxy(sample) => Command::Proxy(self.proxy(sample)?),
+            Command::Access(sample) => Command::Access(self.access(sample)),
+            Command::Card(sample) => Command::Card(self.card(sample)?),
+            Command::People(Only(sample)) => Command::People(Only(self.people(sample, node)?)),
+            Command::Trash(Only(sample)) => Command::Trash(Only(self.trash(*sample)?)),
+            Command::Share(Only(sample)) => Command::Share(Only(self.share(sample, node)?)),
+            Command::Notify(Only(sample)) => Command::Notify(Only(self.notify(sample)?)),
+            Command::Rule(Only(sample)) => Command::Rule(Only(self.rule(sample)?)),
+            Command::Note(Only(Note::Original { .. })) => Command::Note(Only(Note::Original {
+                video: self.video()?,
+            })),
+            Command::Delivery(DeliveryCommand::LoseGeneration { .. }) => {
+                let generation = self.dice.pick(self.catalog.generations())?.id;
+                Command::Delivery(DeliveryCommand::LoseGeneration { generation })
+            }
+            Command::SyncedSound(Only(SyncedSoundCommand::Settle(settle))) => {
+                let (video, recording) = (self.video()?, self.video()?);
+                Command::SyncedSound(Only(SyncedSoundCommand::Settle(SettleSound {
+                    video,
+                    recording,
+                    ..*settle
+                })))
+            }
+            Command::SetLook(_) => {
+                let of = if self.dice.one_in(2) {
+                    LookOf::Video(self.video()?)
+                } else {
+                    LookOf::Project(self.dice.project())
+                };
+                Command::SetLook(Only(SetLook {
+                    of,
+                    look: self.dice.maybe(2, |_| Look::Off),
+                }))
+            }
+            Command::SetSettings { .. } => {
+                let mut settings = self.catalog.settings().clone();
+                settings.upload_max_bytes += 1;
+                Command::SetSettings { settings }
+            }
+            Command::Note(Only(Note::Backup | Note::Keys))
+            | Command::Delivery(DeliveryCommand::AddKey(_))
+            | Command::Cluster(
+                ClusterCommand::CreateToken(_)
+                | ClusterCommand::PlaceNode(_)
+                | ClusterCommand::DrainNode(_)
+                | ClusterCommand::RemoveNode { .. },
+            ) => sample.clone(),
+            Command::Cluster(
+                ClusterCommand::AdmitNode(_)
+                | ClusterCommand::AddCopy(_)
+                | ClusterCommand::DropCopy(_),
+            ) => return None,
+            Command::AnnounceNode { .. }
+            | Command::CompleteUpload(_)
+            | Command::AbortUpload { .. }
+            | Command::AssignJob(_)
+            | Command::RenewLease(_)
+            | Command::FinishJob(_)
+            | Command::FailJob(_)
+            | Command::ReleaseJob(_)
+            | Command::PublishUnit(_)
+            | Command::LoseUnit(_)
+            | Command::PublishGeneration { .. }
+            | Command::ForgetGeneration { .. }
+            | Command::Delivery(DeliveryCommand::WantUnit(_))
+            | Command::Note(Only(Note::Archived { .. }))
+            | Command::SyncedSound(Only(SyncedSoundCommand::Found(_)))
+            | Command::InPlace(_)
+            | Command::RaiseLevel(_) => return of_node(node),
+        })
+    }
+
+    fn ingest(&mut self, sample: &IngestCommand, node: &mut bool) -> Option<IngestCommand> {
+        Some(match sample {
+            IngestCommand::Open(_) => IngestCommand::Open(OpenWithKey {
+                open: self.upload(),
+                key: file_key(self.dice.fresh()),
+            }),
+            IngestCommand::Adopt(_) => {
+                let known = self.dice.pick(self.catalog.videos())?;
+                IngestCommand::Adopt(AdoptOriginal {
+                    video: video_id(self.dice.fresh()),
+                    filename: self.dice.name(),
+                    size_bytes: known.size_bytes,
+                    blob: known.blob?,
+                })
+            }
+            IngestCommand::Move(_)
+            | IngestCommand::Mirror(_)
+            | IngestCommand::Gathered(_)
+            | IngestCommand::Terminate { .. } => return of_node(node),
+        })
+    }
+
+    #[expect(clippy::too_many_lines, reason = "one arm for each command")]
+    fn review(&mut self, sample: &ReviewCommand, node: &mut bool) -> Option<ReviewCommand> {
+        Some(match sample {
+            ReviewCommand::Label(_) => ReviewCommand::Label(SetLabels {
+                videos: self.videos()?,
+                add_tags: vec![self.dice.name()],
+                remove_tags: Vec::new(),
+                add_bins: self.bin().into_iter().collect(),
+                remove_bins: Vec::new(),
+            }),
+            ReviewCommand::CreateBin(_) => ReviewCommand::CreateBin(CreateBin {
+                bin: bin_id(self.dice.fresh()),
+                name: self.dice.name(),
+                parent: Since(self.bin().filter(|_| self.dice.one_in(3))),
+            }),
+            ReviewCommand::RenameBin(_) => ReviewCommand::RenameBin(RenameBin {
+                bin: self.bin()?,
+                name: self.dice.name(),
+            }),
+            ReviewCommand::MoveBin(_) => ReviewCommand::MoveBin(Only(MoveBin {
+                bin: self.bin()?,
+                parent: self.bin(),
+            })),
+            ReviewCommand::DeleteBin { .. } => ReviewCommand::DeleteBin { bin: self.bin()? },
+            ReviewCommand::SaveSearch(_) => ReviewCommand::SaveSearch(Only(SaveSearch {
+                search: self.search(),
+                name: self.dice.name(),
+                query: "q=a".to_owned(),
+            })),
+            ReviewCommand::DeleteSearch { .. } => ReviewCommand::DeleteSearch {
+                search: Only(self.search()),
+            },
+            ReviewCommand::OrderClips(_) => {
+                let clip = self.dice.pick(self.catalog.clips())?;
+                ReviewCommand::OrderClips(OrderClips {
+                    video: clip.video,
+                    clips: vec![clip.id],
+                })
+            }
+            ReviewCommand::CreateMarker(_) => ReviewCommand::CreateMarker(self.new_marker()?),
+            ReviewCommand::ChangeMarker(_) => ReviewCommand::ChangeMarker(ChangeMarker {
+                marker: self.marker()?,
+                frames: self.dice.maybe(4, Dice::frames),
+                colour: None,
+                text: self.dice.maybe(2, Dice::name),
+                resolved: self.dice.flag(),
+                by: String::new(),
+                previous: Since(None),
+                is_shared: Since(self.dice.flag()),
+            }),
+            ReviewCommand::DeleteMarker { .. } => ReviewCommand::DeleteMarker {
+                marker: self.marker()?,
+            },
+            ReviewCommand::CreateComment(_) => ReviewCommand::CreateComment(CreateComment {
+                comment: comment_id(self.dice.fresh()),
+                marker: self.marker()?,
+                text: self.dice.name(),
+                author: String::new(),
+                is_shared: Since(self.dice.one_in(2)),
+            }),
+            ReviewCommand::ChangeComment(_) => ReviewCommand::ChangeComment(ChangeComment {
+                comment: self.reply()?,
+                text: self.dice.name(),
+                previous: Since(None),
+                is_shared: Since(None),
+            }),
+            ReviewCommand::DeleteComment { .. } => ReviewCommand::DeleteComment {
+                comment: self.reply()?,
+            },
+            ReviewCommand::Draw(_) => {
+                let marker = self.marker()?;
+                ReviewCommand::Draw(Only(self.drawing(marker)))
+            }
+            ReviewCommand::DeleteStroke { .. } => {
+                let strokes = self
+                    .catalog
+                    .markers()
+                    .flat_map(|one| self.catalog.strokes(one.id));
+                let stroke = self.dice.pick(strokes)?;
+                ReviewCommand::DeleteStroke {
+                    stroke: Only((stroke.marker, stroke.id)),
+                }
+            }
+            ReviewCommand::AddVersion(_) => ReviewCommand::AddVersion(Only(AddVersion {
+                video: self.video()?,
+                onto: self.video()?,
+                stack: StackId::derived(at_ms(0), self.dice.fresh(), 30),
+            })),
+            ReviewCommand::RemoveVersion { .. } => ReviewCommand::RemoveVersion {
+                video: Only(self.video()?),
+            },
+            ReviewCommand::SetVerdict(_) => ReviewCommand::SetVerdict(Only(SetVerdict {
+                video: self.video()?,
+                name: "Sam".to_owned(),
+                decision: self.dice.maybe(2, |_| Decision::Approved),
+            })),
+            ReviewCommand::AskForVerdict(Only(ask)) => {
+                ReviewCommand::AskForVerdict(Only(AskForVerdict {
+                    video: self.video()?,
+                    reviewer: catalog::review::approval::Reviewer::Person(self.dice.user()),
+                    ..ask.clone()
+                }))
+            }
+            ReviewCommand::CarryNotes(_) => return of_node(node),
+        })
+    }
+
+    fn proxy(&mut self, sample: &ProxyCommand) -> Option<ProxyCommand> {
+        Some(match sample {
+            ProxyCommand::Create(_) => ProxyCommand::Create(CreateProxy {
+                proxy: proxy_id(self.dice.fresh()),
+                video: self.video()?,
+                preset: "prores-proxy".to_owned(),
+            }),
+            ProxyCommand::Delete { .. } => {
+                let proxies = self
+                    .catalog
+                    .videos()
+                    .flat_map(|one| self.catalog.proxies_of_video(one.id));
+                ProxyCommand::Delete {
+                    proxy: self.dice.pick(proxies)?.id,
+                }
+            }
+            ProxyCommand::SavePreset { .. }
+            | ProxyCommand::DeletePreset { .. }
+            | ProxyCommand::SaveLut { .. }
+            | ProxyCommand::DeleteLut { .. }
+            | ProxyCommand::SaveLutPart(_) => sample.clone(),
+        })
+    }
+
+    fn access(&mut self, sample: &AccessCommand) -> AccessCommand {
+        let name = TOKEN.to_owned();
+        let projects = BTreeMap::from([(self.dice.project(), AccessLevel::Editor)]);
+        let scope = Some(Scope {
+            projects: Some(projects),
+            valid_until: None,
+        });
+        let token = blob(self.dice.fresh());
+        match sample {
+            AccessCommand::CreateToken(_) => AccessCommand::CreateToken(CreateApiToken {
+                token,
+                name,
+                quota_bytes: None,
+                scope: Since(scope),
+            }),
+            AccessCommand::RevokeToken { .. } => AccessCommand::RevokeToken { name },
+            AccessCommand::SetQuota(_) => AccessCommand::SetQuota(SetQuota {
+                name,
+                quota_bytes: Some(self.dice.fresh()),
+            }),
+            AccessCommand::OpenUpload(_) => AccessCommand::OpenUpload(OpenCharged {
+                token: self.account,
+                open: self.upload(),
+                key: None,
+            }),
+            AccessCommand::ReplaceSecret(_) => AccessCommand::ReplaceSecret(Only(ReplaceSecret {
+                name,
+                token,
+                previous_until: self.catalog.at(),
+            })),
+            AccessCommand::SetScope(_) => AccessCommand::SetScope(Only(SetScope { name, scope })),
+        }
+    }
+
+    fn card(&mut self, sample: &CardCommand) -> Option<CardCommand> {
+        let card = card_id(self.dice.below(PROJECTS + 1));
+        Some(match sample {
+            CardCommand::File(_) => {
+                let path = self
+                    .dice
+                    .pick(["A001.braw", "A001.xml", "B001.mov"])?
+                    .to_owned();
+                let video = self.video().filter(|_| !self.dice.one_in(3));
+                CardCommand::File(AddFile {
+                    video,
+                    place: Place {
+                        card,
+                        name: "card".to_owned(),
+                        path,
+                    },
+                })
+            }
+            CardCommand::Delete { .. } => CardCommand::Delete { card },
+        })
+    }
+
+    fn people(&mut self, sample: &PeopleCommand, node: &mut bool) -> Option<PeopleCommand> {
+        let now = self.catalog.at();
+        let (person, project) = (self.dice.user(), self.dice.project());
+        Some(match sample {
+            PeopleCommand::CreatePerson(_) => create(self.dice.below(USERS + 1), false),
+            PeopleCommand::ChangePerson(_) => PeopleCommand::ChangePerson(ChangePerson {
+                person,
+                name: None,
+                full_name: Some(self.dice.name()),
+                is_admin: self.dice.flag(),
+                is_disabled: self.dice.maybe(4, |dice| dice.one_in(3)),
+            }),
+            PeopleCommand::RemovePerson { .. } => PeopleCommand::RemovePerson { person },
+            PeopleCommand::Invite(invite) => PeopleCommand::Invite(Invite { person, ..*invite }),
+            PeopleCommand::SetPassword(_) => PeopleCommand::SetPassword(SetPassword {
+                person,
+                password: self.dice.name(),
+                invitation: None,
+            }),
+            PeopleCommand::PutGroup { .. } => PeopleCommand::PutGroup {
+                group: Group {
+                    id: self.dice.group(),
+                    name: self.dice.name(),
+                    members: [person].into(),
+                    directory_name: None,
+                },
+            },
+            PeopleCommand::RemoveGroup { .. } => PeopleCommand::RemoveGroup {
+                group: self.dice.group(),
+            },
+            PeopleCommand::CreateProject(_) => PeopleCommand::CreateProject(CreateProject {
+                project: crate::users::project(self.dice.fresh()),
+                name: self.dice.name(),
+            }),
+            PeopleCommand::RemoveProject { .. } => PeopleCommand::RemoveProject {
+                project: self.dice.pick(self.catalog.projects())?.id,
+            },
+            PeopleCommand::ChangeProject(_) => PeopleCommand::ChangeProject(ChangeProject {
+                project,
+                editors_download_originals: self.dice.flag(),
+                is_sealed: self.dice.flag(),
+                is_closed: self.dice.maybe(2, |dice| dice.one_in(3)),
+                locked_until: self.dice.maybe(4, |dice| {
+                    now + Span::from_secs(86_400 * (1 + dice.below(60)))
+                }),
+                ..ChangeProject::default()
+            }),
+            PeopleCommand::SetMember(_) => {
+                let member = if self.dice.one_in(3) {
+                    Member::Group(self.dice.group())
+                } else {
+                    Member::Person(person)
+                };
+                let level = self
+                    .dice
+                    .pick(AccessLevel::ALL)
+                    .filter(|_| !self.dice.one_in(5));
+                PeopleCommand::SetMember(SetMember {
+                    project,
+                    member,
+                    level,
+                })
+            }
+            PeopleCommand::MoveVideos(_) => PeopleCommand::MoveVideos(MoveVideos {
+                videos: self.videos()?,
+                to: project,
+            }),
+            // The identity provider vouches for it, not an account.
+            PeopleCommand::EnterByDirectory(_) => return None,
+            PeopleCommand::SignIn(_)
+            | PeopleCommand::SignOut { .. }
+            | PeopleCommand::LeaveByDirectory { .. } => return of_node(node),
+        })
+    }
+
+    fn trash(&mut self, sample: TrashCommand) -> Option<TrashCommand> {
+        let video = self.dice.pick(self.catalog.trash()).map(|one| one.video.id);
+        let thread = self.dice.pick(self.catalog.trashed_threads());
+        let thread = thread.map(|one| Only((one.marker.video, one.marker.id)));
+        Some(match sample {
+            TrashCommand::Put { .. } => TrashCommand::Put {
+                video: self.video()?,
+            },
+            TrashCommand::Restore { .. } => TrashCommand::Restore { video: video? },
+            TrashCommand::Delete { .. } => TrashCommand::Delete { video: video? },
+            TrashCommand::RestoreThread(_) => TrashCommand::RestoreThread(thread?),
+            TrashCommand::DeleteThread(_) => TrashCommand::DeleteThread(thread?),
+        })
+    }
+
+    fn share(&mut self, sample: &ShareCommand, node: &mut bool) -> Option<ShareCommand> {
+        let items = vec![match self.bin().filter(|_| self.dice.one_in(3)) {
+            Some(bin) => ShareItem::Bin(bin),
+            None => ShareItem::NewestOf(self.video()?),
+        }];
+        let downloads: BTreeSet<_> = self
+            .dice
+            .maybe(2, |_| Download::Original)
+            .into_iter()
+            .collect();
+        let share = self.dice.pick(self.catalog.shares()).map(|share| share.id);
+        Some(match sample {
+            ShareCommand::Create(_) => {
+                ShareCommand::Create(Box::new(new_share(self.dice.fresh(), items, downloads)))
+            }
+            ShareCommand::Change(_) => ShareCommand::Change(Box::new(ChangeShare {
+                share: share?,
+                title: None,
+                welcome: None,
+                items: self.dice.maybe(2, |_| items),
+                passphrase: None,
+                ends_at: None,
+                is_ended: self.dice.flag(),
+                comments: None,
+                verdicts: None,
+                downloads: self.dice.maybe(4, |_| downloads),
+            })),
+            ShareCommand::Delete { .. } => ShareCommand::Delete { share: share? },
+            ShareCommand::Visited { .. } | ShareCommand::Lead(_) => return of_node(node),
+        })
+    }
+
+    fn notify(&mut self, sample: &NotifyCommand) -> Option<NotifyCommand> {
+        let webhook = WebhookId::derived(at_ms(0), self.dice.below(2), 50);
+        let url = TargetUrl(format!("https://{}.example/", self.dice.name()));
+        Some(match sample.clone() {
+            NotifyCommand::CreateWebhook(new) => {
+                NotifyCommand::CreateWebhook(Box::new(CreateWebhook {
+                    webhook,
+                    url,
+                    project: self.dice.maybe(2, Dice::project),
+                    ..*new
+                }))
+            }
+            NotifyCommand::ChangeWebhook(change) => {
+                NotifyCommand::ChangeWebhook(Box::new(ChangeWebhook {
+                    webhook,
+                    url: Some(url),
+                    is_on: None,
+                    ..*change
+                }))
+            }
+            NotifyCommand::DeleteWebhook { .. } => NotifyCommand::DeleteWebhook { webhook },
+            NotifyCommand::ReplaceSecret { secret, .. } => {
+                NotifyCommand::ReplaceSecret { webhook, secret }
+            }
+            NotifyCommand::Test { .. } => NotifyCommand::Test { webhook },
+            NotifyCommand::SendAgain { message, .. } => {
+                NotifyCommand::SendAgain { webhook, message }
+            }
+            // Nodes propose these; a user's choice of email is a preference, not an audited change.
+            NotifyCommand::Answered(_)
+            | NotifyCommand::SetMail { .. }
+            | NotifyCommand::ChooseMail { .. }
+            | NotifyCommand::Mailed { .. } => return None,
+        })
+    }
+
+    fn rule(&mut self, sample: &RuleCommand) -> Option<RuleCommand> {
+        let rule = RuleId::derived(at_ms(0), self.dice.below(2), 60);
+        Some(match sample {
+            RuleCommand::Put(put) => RuleCommand::Put(Box::new(PutRule {
+                rule,
+                name: self.dice.name(),
+                project: self.dice.maybe(2, Dice::project),
+                ..(**put).clone()
+            })),
+            RuleCommand::Delete { .. } => RuleCommand::Delete { rule },
+            RuleCommand::Apply(_) => return None,
+        })
+    }
+
+    pub(super) fn upload(&mut self) -> OpenUpload {
+        let number = self.dice.fresh();
+        OpenUpload {
+            upload: upload_id(number),
+            video: video_id(number),
+            filename: self.dice.name(),
+            size_bytes: 1,
+            node: NodeId(1),
+        }
+    }
+
+    fn new_clip(&mut self) -> Option<CreateClip> {
+        Some(CreateClip {
+            clip: clip_id(self.dice.fresh()),
+            video: self.video()?,
+            name: self.dice.name(),
+            frames: self.dice.frames(),
+            mode: Mode::default(),
+        })
+    }
+
+    fn new_marker(&mut self) -> Option<CreateMarker> {
+        let (video, frames) = (self.video()?, self.dice.frames());
+        Some(CreateMarker {
+            frames,
+            ..new_marker(self.dice.fresh(), video)
+        })
+    }
+
+    /// One in five has no points, and is refused.
+    fn drawing(&mut self, marker: MarkerId) -> Draw {
+        let points = usize::try_from(self.dice.below(5)).expect("small");
+        Draw {
+            stroke: StrokeId::derived(at_ms(0), self.dice.fresh(), 31),
+            marker,
+            shape: Shape::Pen,
+            colour: Colour::default(),
+            width: 1,
+            points: vec![Point(1, 2); points],
+        }
+    }
+
+    fn video(&mut self) -> Option<VideoId> {
+        Some(self.dice.pick(self.catalog.videos())?.id)
+    }
+
+    fn videos(&mut self) -> Option<Vec<VideoId>> {
+        (0..=self.dice.below(2)).map(|_| self.video()).collect()
+    }
+
+    fn job(&mut self) -> Option<JobId> {
+        Some(self.dice.pick(self.catalog.jobs())?.id)
+    }
+
+    fn clip(&mut self) -> Option<ClipId> {
+        Some(self.dice.pick(self.catalog.clips())?.id)
+    }
+
+    fn bin(&mut self) -> Option<BinId> {
+        Some(self.dice.pick(self.catalog.bins())?.id)
+    }
+
+    fn search(&mut self) -> SearchId {
+        SearchId::derived(at_ms(0), self.dice.below(2), 32)
+    }
+
+    fn marker(&mut self) -> Option<MarkerId> {
+        Some(self.dice.pick(self.catalog.markers())?.id)
+    }
+
+    fn reply(&mut self) -> Option<CommentId> {
+        Some(self.dice.pick(self.catalog.comments())?.id)
+    }
+}
+
+fn of_node<T>(is_of_node: &mut bool) -> Option<T> {
+    *is_of_node = true;
+    None
+}
+
+pub(crate) fn new_marker(number: u64, video: VideoId) -> CreateMarker {
+    CreateMarker {
+        marker: marker_id(number),
+        video,
+        frames: FrameRange { start: 0, end: 1 },
+        colour: Colour::default(),
+        text: format!("n{number}x"),
+        author: String::new(),
+        is_shared: Since(true),
+        carried: Since(None),
+    }
+}
+
+pub(crate) fn new_share(
+    number: u64,
+    items: Vec<ShareItem>,
+    downloads: BTreeSet<Download>,
+) -> CreateShare {
+    CreateShare {
+        share: ShareId::derived(at_ms(0), number, 33),
+        secret: ShareSecret([1; 16]),
+        title: format!("n{number}x"),
+        welcome: String::new(),
+        items,
+        passphrase: None,
+        ends_at: None,
+        comments: true,
+        verdicts: true,
+        downloads,
+    }
+}

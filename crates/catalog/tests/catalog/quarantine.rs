@@ -1,0 +1,262 @@
+//! Simulates broken videos and broken nodes in a cluster, in virtual time.
+
+use catalog::command::{CompleteUpload, FailJob, FinishJob, PublishUnit, RenewLease};
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::world::{World, at_ms, failure, node, probe, result_of, vitals};
+use catalog::command::{Command, JobResult};
+use catalog::library::video::Status;
+use catalog::render::job::{Job, Kind, Phase, State, Work};
+use catalog::render::scheduler::{View, avoidance, plan};
+use catalog::upload::OpenUpload;
+use protocol::failure::FailureClass;
+use protocol::id::{JobId, NodeId, VideoId};
+use protocol::time::{Span, Timestamp};
+
+/// Duration of a successful and of a failed attempt; failures happen early.
+const GOOD: Span = Span::from_secs(4);
+const BAD: Span = Span::from_secs(1);
+
+/// A simulated cluster whose nodes execute the scheduler's assignments.
+#[derive(Default)]
+struct Cluster {
+    world: World,
+    now: Timestamp,
+    /// Videos whose pieces fail on every node.
+    broken_films: BTreeSet<VideoId>,
+    /// Nodes on which every piece fails.
+    broken_nodes: BTreeSet<NodeId>,
+    /// When offline nodes return.
+    away_until: BTreeMap<NodeId, Timestamp>,
+    /// Failed attempts by node.
+    failures: BTreeMap<NodeId, u32>,
+}
+
+impl Cluster {
+    fn new(nodes: u64) -> Self {
+        let mut cluster = Self {
+            now: at_ms(0),
+            ..Self::default()
+        };
+        for id in 1..=nodes {
+            let mut node = Box::new(node(id));
+            node.slots = 2;
+            cluster.apply(Command::AnnounceNode { node });
+        }
+        cluster
+    }
+
+    fn apply(&mut self, command: Command) {
+        let reply = self.world.apply(self.now, command).reply;
+        reply.expect("accepted");
+    }
+
+    /// Uploads videos `numbers` now.
+    fn upload(&mut self, numbers: std::ops::Range<u64>, broken: bool) {
+        for number in numbers {
+            let (upload, video) = (
+                crate::world::upload_id(number),
+                crate::world::video_id(number),
+            );
+            self.apply(Command::OpenUpload(OpenUpload {
+                upload,
+                video,
+                filename: format!("{number}.mp4"),
+                size_bytes: 1000,
+                node: NodeId(1),
+            }));
+            self.apply(Command::CompleteUpload(CompleteUpload {
+                upload,
+                blob: crate::world::blob(number),
+                node: NodeId(1),
+            }));
+            if broken {
+                self.broken_films.insert(video);
+            }
+        }
+    }
+
+    /// Simulates one second: the scheduler plans, and finished attempts are reported.
+    fn step(&mut self) {
+        self.now = self.now + Span::from_secs(1);
+        let now = self.now;
+        let is_there = |id: &NodeId| self.away_until.get(id).is_none_or(|until| *until <= now);
+        let here = self.world.catalog.nodes().map(|node| node.id);
+        let vitals = here.filter(is_there).map(|id| (id, vitals(id, now)));
+        let mut view = View::of(&self.world.catalog, &vitals.collect(), now);
+        view.looking_since = at_ms(0);
+        for decision in plan(&view, now) {
+            self.apply(decision.into());
+        }
+        let running: Vec<_> = self.world.catalog.running_jobs().cloned().collect();
+        for job in running {
+            // The failure of another job may have cancelled it.
+            let job = self.world.catalog.job(job.id).cloned();
+            self.carry_out(&job.expect("kept"));
+        }
+        self.world.assert_sound();
+    }
+
+    fn carry_out(&mut self, job: &Job) {
+        let State::Running { node, .. } = job.state else {
+            return;
+        };
+        let fails = job.kind.work() == Work::Piece
+            && (self.broken_films.contains(&job.video) || self.broken_nodes.contains(&node));
+        let ran = self.now.since(job.started_at.expect("it runs"));
+        if ran < if fails { BAD } else { GOOD } {
+            self.apply(Command::RenewLease(RenewLease {
+                job: job.id,
+                epoch: job.epoch,
+                node,
+                lease_until: self.now + Span::from_secs(15),
+                progress: protocol::job::Progress::default(),
+            }));
+            return;
+        }
+        let (id, epoch) = (job.id, job.epoch);
+        if fails {
+            *self.failures.entry(node).or_default() += 1;
+            return self.apply(Command::FailJob(FailJob {
+                job: id,
+                epoch,
+                node,
+                failure: failure(FailureClass::Verification),
+            }));
+        }
+        let result = match job.kind {
+            // A length that is cut into pieces of two segments.
+            Kind::Probe => JobResult::Probe(Box::new(probe(1920, 1080, 1501, false))),
+            Kind::Unit { .. } => result_of(&self.world.catalog, job),
+        };
+        self.apply(Command::FinishJob(FinishJob {
+            job: id,
+            epoch,
+            node,
+            result,
+        }));
+        if let Kind::Unit { generation, unit } = job.kind {
+            self.apply(Command::PublishUnit(PublishUnit {
+                generation,
+                unit,
+                epoch,
+            }));
+            // Refused until the last unit is published.
+            self.world
+                .apply(self.now, Command::PublishGeneration { generation });
+        }
+    }
+
+    /// Seconds until this many videos are ready.
+    fn seconds_until_ready(&mut self, films: u64) -> u64 {
+        for second in 0..7200 {
+            if self.world.catalog.count_of_videos(Status::Ready) == films {
+                return second;
+            }
+            self.step();
+        }
+        panic!("not ready after two hours");
+    }
+
+    fn count(&self, phase: Phase) -> u64 {
+        self.world.catalog.count_of_jobs(phase)
+    }
+
+    fn barred(&self) -> usize {
+        avoidance::standing(&self.world.catalog, self.now).count()
+    }
+}
+
+/// Time that good videos take without failures.
+fn undisturbed(nodes: u64, films: u64) -> u64 {
+    let mut cluster = Cluster::new(nodes);
+    cluster.upload(0..films, false);
+    cluster.seconds_until_ready(films)
+}
+
+/// Regression: the only node rendered nothing for twenty minutes, later for two hours.
+#[test]
+fn two_broken_films_do_not_stop_the_only_node() {
+    let mut cluster = Cluster::new(1);
+    cluster.upload(0..2, true);
+    cluster.upload(2..8, false);
+    let took = cluster.seconds_until_ready(6);
+    assert!(took <= undisturbed(1, 6) + 60, "{took} s");
+}
+
+#[test]
+fn broken_videos_do_not_stop_any_node() {
+    let mut cluster = Cluster::new(3);
+    cluster.upload(0..20, true);
+    cluster.upload(20..30, false);
+    let took = cluster.seconds_until_ready(10);
+    assert!(took <= undisturbed(3, 10) + 90, "{took} s");
+    while cluster.count(Phase::Waiting) + cluster.count(Phase::Running) > 0 {
+        cluster.step();
+    }
+    assert_eq!(cluster.barred(), 0);
+}
+
+/// Every attempt on the broken node uses up one of a job's three.
+#[test]
+fn a_broken_node_does_not_use_up_the_attempts_of_jobs() {
+    let mut cluster = Cluster::new(3);
+    cluster.broken_nodes.insert(NodeId(1));
+    cluster.upload(0..40, false);
+    let took = cluster.seconds_until_ready(40);
+    assert_eq!(cluster.count(Phase::Failed), 0);
+    let failures = cluster.failures[&NodeId(1)];
+    assert!(
+        u64::from(failures) <= 4 + took / 60,
+        "{failures} in {took} s"
+    );
+    assert!(cluster.barred() > 0);
+    // Repaired without a restart: the next trial job detects it.
+    cluster.broken_nodes.clear();
+    cluster.upload(40..60, false);
+    cluster.seconds_until_ready(60);
+    assert_eq!(cluster.barred(), 0);
+}
+
+#[test]
+fn a_broken_node_does_not_use_up_attempts_while_the_other_restarts() {
+    let mut cluster = Cluster::new(2);
+    cluster.broken_nodes.insert(NodeId(1));
+    cluster.away_until.insert(NodeId(2), at_ms(90_000));
+    cluster.upload(0..10, false);
+    cluster.seconds_until_ready(10);
+    assert_eq!(cluster.count(Phase::Failed), 0);
+}
+
+/// The other node is gone for good; a barred node is better than none.
+#[test]
+fn a_barred_node_gets_all_work_if_it_is_the_last_one() {
+    let mut cluster = Cluster::new(2);
+    cluster.broken_nodes.insert(NodeId(1));
+    cluster.upload(0..10, false);
+    while cluster.barred() == 0 {
+        cluster.step();
+    }
+    cluster.broken_nodes.clear();
+    let forever = Timestamp::from_millis(i64::MAX);
+    cluster.away_until.insert(NodeId(2), forever);
+    let took = cluster.seconds_until_ready(10);
+    assert!(took <= undisturbed(1, 10) + 180, "{took} s");
+}
+
+#[test]
+fn a_job_that_failed_is_found_until_it_is_tried_anew() {
+    let mut cluster = Cluster::new(1);
+    cluster.upload(0..1, true);
+    while cluster.count(Phase::Failed) == 0 {
+        cluster.step();
+    }
+    let failed = |cluster: &Cluster| -> Vec<JobId> {
+        let jobs = cluster.world.catalog.jobs_that_failed();
+        jobs.map(|job| job.id).collect()
+    };
+    let found = failed(&cluster);
+    assert!(!found.is_empty());
+    cluster.apply(Command::RetryJob { job: found[0] });
+    assert_eq!(failed(&cluster), []);
+}

@@ -1,0 +1,179 @@
+//! Open notes that come along to the next version.
+
+use catalog::review::carry_comments::{CarriedNote, CarryNotes};
+use catalog::review::comment::CreateComment;
+use protocol::id::{CommentId, MarkerId};
+
+use super::*;
+
+fn carried(from: u64, to: u64, notes: &[(u64, u64, Option<u64>)]) -> Command {
+    let note = |(from, marker, frame): &(u64, u64, Option<u64>)| CarriedNote {
+        from: marker_id(*from),
+        marker: marker_id(*marker),
+        frames: frame.map(|start| FrameRange {
+            start,
+            end: start + 1,
+        }),
+        is_sure: false,
+    };
+    Command::Review(ReviewCommand::CarryNotes(Only(CarryNotes {
+        from: video_id(from),
+        to: video_id(to),
+        notes: notes.iter().map(note).collect(),
+    })))
+}
+
+fn apart(video: u64) -> Command {
+    let video = Only(video_id(video));
+    Command::Review(ReviewCommand::RemoveVersion { video })
+}
+
+fn changed_marker(number: u64) -> ChangeMarker {
+    ChangeMarker {
+        marker: marker_id(number),
+        frames: None,
+        colour: None,
+        text: None,
+        resolved: None,
+        by: String::new(),
+        previous: Since::default(),
+        is_shared: Since::default(),
+    }
+}
+
+fn resolved(number: u64) -> Command {
+    Command::Review(ReviewCommand::ChangeMarker(ChangeMarker {
+        resolved: Some(true),
+        ..changed_marker(number)
+    }))
+}
+
+fn reply(number: u64, marker: u64) -> Command {
+    Command::Review(ReviewCommand::CreateComment(CreateComment {
+        comment: CommentId::derived(at_ms(0), number, 44),
+        marker: marker_id(marker),
+        text: "Yes".to_owned(),
+        author: String::new(),
+        is_shared: Since::default(),
+    }))
+}
+
+fn drawn(marker: u64) -> Command {
+    Command::Review(ReviewCommand::Draw(Only(Draw {
+        stroke: StrokeId::derived(at_ms(0), marker, 45),
+        marker: marker_id(marker),
+        shape: Shape::Pen,
+        colour: Colour::Red,
+        width: 9,
+        points: vec![Point(1, 2)],
+    })))
+}
+
+impl World {
+    /// Version 1 with four notes, the last of which is resolved, and version 3 after it.
+    fn two_versions() -> Self {
+        let mut world = Self::cinema();
+        for number in 1..=4 {
+            world.do_it(pin(number, 1, &format!("Note {number}")));
+        }
+        world.do_it(resolved(4));
+        world.do_it(reply(1, 1));
+        world.do_it(drawn(1));
+        world.do_it(stacked(3, 1));
+        world
+    }
+
+    fn do_it(&mut self, command: Command) {
+        assert_eq!(self.editor(command), Ok(Reply::Done));
+    }
+
+    fn waiting(&self) -> Vec<(VideoId, VideoId)> {
+        let waiting = self.catalog.waiting_carries();
+        waiting.map(|carry| (carry.from, carry.to)).collect()
+    }
+
+    fn notes(&self, video: u64) -> Vec<MarkerId> {
+        let notes = self.catalog.markers_of_video(video_id(video));
+        notes.map(|note| note.id).collect()
+    }
+}
+
+#[test]
+fn open_notes_come_along_once() {
+    let mut world = World::two_versions();
+    assert_eq!(world.waiting(), [(video_id(1), video_id(3))]);
+    let carry = carried(1, 3, &[(1, 11, Some(7)), (2, 12, None), (4, 14, Some(9))]);
+    world.do_it(carry.clone());
+    assert_eq!(world.waiting(), []);
+    assert_eq!(world.notes(3), [marker_id(11)], "neither gone nor resolved");
+    let catalog = &world.catalog;
+    let (old, new) = (catalog.marker(marker_id(1)), catalog.marker(marker_id(11)));
+    let (old, new) = (old.expect("it stays"), new.expect("it came"));
+    assert_eq!((&new.text, &new.by), (&old.text, &old.by));
+    assert_eq!(new.frames, FrameRange { start: 7, end: 8 });
+    assert_eq!(new.carried.map(|carried| carried.from), Some(old.id));
+    assert_eq!(catalog.comments_of_marker(new.id).count(), 1);
+    assert_eq!(catalog.strokes(new.id).count(), 1);
+    let gone = catalog.carry(video_id(3)).map(|carry| carry.gone.clone());
+    assert_eq!(gone, Some(vec![marker_id(2)]));
+    // A leader that did not hear the answer, and another one.
+    assert_eq!(world.editor(carry), Ok(Reply::Already));
+    let again = carried(1, 3, &[(1, 21, Some(7))]);
+    assert_eq!(world.editor(again), Ok(Reply::Already));
+    assert_eq!(world.notes(3).len(), 1);
+}
+
+#[test]
+fn a_version_taken_apart_keeps_only_what_was_worked_on() {
+    let mut world = World::two_versions();
+    let places = [(1, 11, Some(7)), (2, 12, Some(8)), (3, 13, Some(9))];
+    world.do_it(carried(1, 3, &places));
+    world.do_it(pin(20, 3, "Its own"));
+    world.do_it(reply(2, 12));
+    world.do_it(apart(3));
+    assert_eq!(world.notes(3), [marker_id(20), marker_id(12)]);
+    assert_eq!(world.notes(1).len(), 4);
+    assert_eq!(world.waiting(), []);
+    // Before anything came, nothing will.
+    world.do_it(stacked(4, 1));
+    world.do_it(apart(1));
+    assert_eq!(world.waiting(), []);
+    assert_eq!(
+        world.editor(carried(1, 4, &[(1, 31, Some(7))])),
+        Ok(Reply::Already)
+    );
+}
+
+#[test]
+fn notes_pass_a_version_that_is_taken_out() {
+    let mut world = World::two_versions();
+    world.do_it(carried(1, 3, &[(1, 11, Some(7)), (2, 12, Some(8))]));
+    world.do_it(stacked(4, 3));
+    world.do_it(carried(3, 4, &[(11, 21, Some(5)), (12, 22, Some(6))]));
+    world.do_it(resolved(22));
+    world.do_it(apart(3));
+    assert_eq!(world.notes(3), []);
+    assert_eq!(world.notes(4), [marker_id(22)]);
+    assert_eq!(world.waiting(), [(video_id(1), video_id(4))]);
+    // The note that was resolved there does not come a second time.
+    let carry = world.catalog.carry(video_id(4)).expect("waiting");
+    let notes = world.catalog.notes_to_carry(carry);
+    let notes: Vec<MarkerId> = notes.map(|note| note.id).collect();
+    assert_eq!(notes, [marker_id(1), marker_id(3)]);
+}
+
+#[test]
+fn a_doubtful_note_is_certain_once_somebody_places_it() {
+    let mut world = World::two_versions();
+    world.do_it(carried(1, 3, &[(1, 11, Some(7))]));
+    let is_sure = |world: &World| {
+        let marker = world.catalog.marker(marker_id(11));
+        marker.and_then(|marker| marker.carried.map(|carried| carried.is_sure))
+    };
+    assert_eq!(is_sure(&world), Some(false));
+    world.do_it(Command::Review(ReviewCommand::ChangeMarker(ChangeMarker {
+        frames: Some(FrameRange { start: 7, end: 8 }),
+        ..changed_marker(11)
+    })));
+    assert_eq!(is_sure(&world), Some(true));
+}

@@ -1,0 +1,501 @@
+//! Links for guests, versions, verdicts and drawings, as `apply` decides on them.
+
+mod carry_comments;
+mod pending_approval;
+
+use catalog::access::caller::{By, Who};
+use catalog::access::users::{ChangeProject, MoveVideos, PeopleCommand};
+use catalog::command::{FinishJob, JobResult};
+use catalog::library::trash::TrashCommand;
+use catalog::review::ReviewCommand;
+use catalog::review::approval::SetVerdict;
+use catalog::review::comment::{ChangeMarker, CreateMarker, TEXTS_PER_VIDEO_MAX_BYTES};
+use catalog::review::drawing::Draw;
+use catalog::review::review_link::{
+    ChangeShare, CreateShare, Lead, ShareCommand, ShareItem, ShareSecret, Visit,
+};
+use catalog::review::version::AddVersion;
+use catalog::{Catalog, Command, Rejection, Reply, Stamp};
+use protocol::cluster::format_level::{Only, Since};
+use protocol::id::{BinId, GuestId, NodeId, ShareId, StackId, StrokeId, VideoId};
+use protocol::marker::Colour;
+use protocol::media::FrameRange;
+use protocol::review_link::{Decision, Download, Point, Shape};
+
+use crate::users::{EDITOR, World, is_denied, project};
+use crate::world::{at_ms, bin_id, bytes_of, marker_id, node, probe, video_id};
+
+fn share_id(number: u64) -> ShareId {
+    ShareId::derived(at_ms(0), number, 40)
+}
+
+fn guest_id(number: u64) -> GuestId {
+    GuestId::derived(at_ms(0), number, 41)
+}
+
+pub(crate) fn share(number: u64, items: Vec<ShareItem>) -> Command {
+    Command::Share(Only(ShareCommand::Create(Box::new(CreateShare {
+        share: share_id(number),
+        secret: ShareSecret([1; 16]),
+        title: format!("Link {number}"),
+        welcome: String::new(),
+        items,
+        passphrase: None,
+        ends_at: None,
+        comments: true,
+        verdicts: true,
+        downloads: [Download::Proxy].into(),
+    }))))
+}
+
+fn change(number: u64) -> ChangeShare {
+    ChangeShare {
+        share: share_id(number),
+        title: None,
+        welcome: None,
+        items: None,
+        passphrase: None,
+        ends_at: None,
+        is_ended: None,
+        comments: None,
+        verdicts: None,
+        downloads: None,
+    }
+}
+
+fn changed(change: ChangeShare) -> Command {
+    Command::Share(Only(ShareCommand::Change(Box::new(change))))
+}
+
+pub(crate) fn pin(number: u64, video: u64, text: &str) -> Command {
+    Command::Review(ReviewCommand::CreateMarker(CreateMarker {
+        marker: marker_id(number),
+        video: video_id(video),
+        frames: FrameRange { start: 3, end: 4 },
+        colour: Colour::Red,
+        text: text.to_owned(),
+        author: "Client".to_owned(),
+        is_shared: Since::default(),
+        carried: Since::default(),
+    }))
+}
+
+fn reword(number: u64, text: &str) -> Command {
+    Command::Review(ReviewCommand::ChangeMarker(ChangeMarker {
+        marker: marker_id(number),
+        frames: None,
+        colour: None,
+        text: Some(text.to_owned()),
+        resolved: None,
+        by: String::new(),
+        previous: Since::default(),
+        is_shared: Since::default(),
+    }))
+}
+
+pub(crate) fn verdict(video: u64, decision: Option<Decision>) -> Command {
+    Command::Review(ReviewCommand::SetVerdict(Only(SetVerdict {
+        video: video_id(video),
+        name: "Client".to_owned(),
+        decision,
+    })))
+}
+
+pub(crate) fn stacked(video: u64, onto: u64) -> Command {
+    Command::Review(ReviewCommand::AddVersion(Only(AddVersion {
+        video: video_id(video),
+        onto: video_id(onto),
+        stack: StackId::derived(at_ms(0), video * 100 + onto, 42),
+    })))
+}
+
+impl World {
+    /// The usual studio, with three more videos of the first project, all of them analysed.
+    pub(crate) fn cinema() -> Self {
+        let mut world = Self::studio();
+        let node = Box::new(node(1));
+        world
+            .apply(None, Command::AnnounceNode { node })
+            .expect("announced");
+        for number in 3..=5 {
+            world.upload(number, project(1));
+        }
+        let probes: Vec<_> = world.catalog.jobs().cloned().collect();
+        for job in probes {
+            let assign = Command::AssignJob(catalog::command::AssignJob {
+                job: job.id,
+                node: NodeId(1),
+                lease_until: at_ms(1_000_000),
+            });
+            world.apply(None, assign).expect("assigned");
+            let epoch = world.catalog.job(job.id).expect("the job").epoch;
+            let finish = Command::FinishJob(FinishJob {
+                job: job.id,
+                epoch,
+                node: NodeId(1),
+                result: JobResult::Probe(Box::new(probe(1920, 1080, 100, false))),
+            });
+            world.apply(None, finish).expect("analysed");
+        }
+        world
+    }
+
+    fn editor(&mut self, command: Command) -> Result<Reply, Rejection> {
+        self.by(EDITOR + 1, command)
+    }
+
+    pub(crate) fn guest(
+        &mut self,
+        link: u64,
+        guest: u64,
+        command: Command,
+    ) -> Result<Reply, Rejection> {
+        let by = By {
+            who: Who::Guest {
+                share: share_id(link),
+                guest: guest_id(guest),
+            },
+            project: project(1),
+        };
+        self.apply(Some(by), command)
+    }
+
+    fn shows(&self, link: u64) -> Vec<VideoId> {
+        let Some(share) = self.catalog.open_share(share_id(link), self.catalog.at()) else {
+            return Vec::new();
+        };
+        let shown = self.catalog.shared(share);
+        for number in 1..=5 {
+            let id = video_id(number);
+            let is_shown = shown.iter().any(|(video, _)| *video == id);
+            assert_eq!(self.catalog.shares_video(share, id), is_shown, "{number}");
+        }
+        shown.into_iter().map(|(video, _)| video).collect()
+    }
+}
+
+pub(crate) fn video(number: u64) -> ShareItem {
+    ShareItem::Video(video_id(number))
+}
+
+#[test]
+fn guests_write_where_their_link_allows_it_and_change_only_their_own() {
+    let mut world = World::cinema();
+    world.editor(share(1, vec![video(1)])).expect("a link");
+    assert_eq!(world.guest(1, 1, pin(1, 1, "too bright")), Ok(Reply::Done));
+    assert!(is_denied(&world.guest(1, 1, pin(2, 3, "not shared"))));
+    assert!(is_denied(&world.guest(9, 1, pin(2, 1, "no such link"))));
+    assert!(is_denied(&world.guest(1, 2, reword(1, "by another guest"))));
+    assert_eq!(world.guest(1, 1, reword(1, "too dark")), Ok(Reply::Done));
+    // What a guest writes is seen by guests, also if the request says otherwise.
+    let marker = world.catalog.marker(marker_id(1)).expect("the marker");
+    assert!(*marker.is_shared);
+    // Guests have no other rights.
+    let rename = Command::RenameVideo(catalog::command::RenameVideo {
+        video: video_id(1),
+        filename: "mine.mov".to_owned(),
+    });
+    assert!(is_denied(&world.guest(1, 1, rename)));
+    let end = ChangeShare {
+        is_ended: Some(true),
+        ..change(1)
+    };
+    assert!(is_denied(&world.guest(1, 1, changed(end.clone()))));
+    assert!(is_denied(&world.guest(1, 1, share(2, vec![video(1)]))));
+    // Without comments, verdicts are still allowed.
+    let silent = ChangeShare {
+        comments: Some(false),
+        ..change(1)
+    };
+    world.editor(changed(silent)).expect("changed");
+    assert!(is_denied(&world.guest(1, 1, reword(1, "again"))));
+    let approve = verdict(1, Some(Decision::Approved));
+    assert_eq!(world.guest(1, 1, approve.clone()), Ok(Reply::Done));
+    world.editor(changed(end)).expect("ended");
+    assert!(is_denied(&world.guest(1, 1, approve)));
+    assert_eq!(world.shows(1), []);
+    // The verdict outlives the link.
+    let delete = Command::Share(Only(ShareCommand::Delete { share: share_id(1) }));
+    world.editor(delete).expect("deleted");
+    let verdicts = world.catalog.verdicts(video_id(1));
+    assert_eq!(verdicts[0].link.as_deref(), Some("Link 1"));
+}
+
+#[test]
+fn a_link_shows_what_its_items_are_at_that_moment() {
+    let mut world = World::cinema();
+    let in_bin = |add: bool| {
+        let bins: Vec<BinId> = vec![bin_id(2)];
+        let (add_bins, remove_bins) = if add { (bins, vec![]) } else { (vec![], bins) };
+        Command::Review(ReviewCommand::Label(catalog::library::tags::SetLabels {
+            videos: vec![video_id(4)],
+            add_tags: vec![],
+            remove_tags: vec![],
+            add_bins,
+            remove_bins,
+        }))
+    };
+    for (bin, parent) in [(1, None), (2, Some(bin_id(1)))] {
+        let create = ReviewCommand::CreateBin(catalog::library::bins::CreateBin {
+            bin: bin_id(bin),
+            name: format!("Bin {bin}"),
+            parent: Since(parent),
+        });
+        world.editor(Command::Review(create)).expect("a bin");
+    }
+    let items = vec![
+        video(1),
+        ShareItem::Bin(bin_id(1)),
+        ShareItem::NewestOf(video_id(3)),
+        video(1),
+    ];
+    world.editor(share(1, items)).expect("a link");
+    assert_eq!(world.shows(1), [video_id(1), video_id(3)]);
+    world.editor(in_bin(true)).expect("sorted");
+    assert_eq!(world.shows(1), [video_id(1), video_id(4), video_id(3)]);
+    world.editor(in_bin(false)).expect("sorted");
+    world.editor(stacked(5, 3)).expect("a new version");
+    assert_eq!(world.shows(1), [video_id(1), video_id(5)]);
+    let put = |video| Command::Trash(Only(TrashCommand::Put { video }));
+    world.editor(put(video_id(5))).expect("deleted");
+    assert_eq!(world.shows(1), [video_id(1), video_id(3)]);
+    world.people(PeopleCommand::MoveVideos(MoveVideos {
+        videos: vec![video_id(1)],
+        to: project(2),
+    }));
+    assert_eq!(world.shows(1), [video_id(3)]);
+    let closed = |is_closed| {
+        PeopleCommand::ChangeProject(ChangeProject {
+            project: project(1),
+            is_closed: Some(is_closed),
+            ..ChangeProject::default()
+        })
+    };
+    world.people(closed(true));
+    assert_eq!(world.shows(1), []);
+    world.people(closed(false));
+    assert_eq!(world.shows(1), [video_id(3)]);
+}
+
+#[test]
+fn a_link_ends_by_itself() {
+    let mut world = World::cinema();
+    world.editor(share(1, vec![video(1)])).expect("a link");
+    let end = world.catalog.at() + protocol::time::Span::from_millis(4);
+    let ends = |ends_at| {
+        changed(ChangeShare {
+            ends_at: Some(Some(ends_at)),
+            ..change(1)
+        })
+    };
+    assert!(world.editor(ends(at_ms(1))).is_err(), "in the past");
+    world.editor(ends(end)).expect("changed");
+    assert_eq!(world.guest(1, 1, pin(1, 1, "in time")), Ok(Reply::Done));
+    assert!(is_denied(&world.guest(1, 1, pin(2, 1, "too late"))));
+}
+
+#[test]
+fn links_need_a_right_and_only_show_their_own_project() {
+    let mut world = World::cinema();
+    assert!(
+        is_denied(&world.by(2, share(1, vec![video(1)]))),
+        "reviewer"
+    );
+    assert!(world.editor(share(1, vec![video(2)])).is_err());
+    assert!(world.editor(share(1, vec![])).is_err());
+    let rule = |editors_share, editors_download_originals| {
+        PeopleCommand::ChangeProject(ChangeProject {
+            project: project(1),
+            editors_share: Some(editors_share),
+            editors_download_originals: Some(editors_download_originals),
+            ..ChangeProject::default()
+        })
+    };
+    world.people(rule(false, true));
+    assert!(is_denied(&world.editor(share(1, vec![video(1)]))));
+    world.people(rule(true, false));
+    world.editor(share(1, vec![video(1)])).expect("a link");
+    let originals = ChangeShare {
+        downloads: Some([Download::Original].into()),
+        ..change(1)
+    };
+    assert!(is_denied(&world.editor(changed(originals.clone()))));
+    world.people(rule(true, true));
+    world.editor(changed(originals)).expect("allowed");
+}
+
+#[test]
+fn guests_cannot_use_up_the_room_of_the_team() {
+    let mut world = World::cinema();
+    world.editor(share(1, vec![video(1)])).expect("a link");
+    let long = "x".repeat(4_000);
+    let mut number = 0;
+    let refused = loop {
+        number += 1;
+        let by = By {
+            who: Who::Guest {
+                share: share_id(1),
+                guest: guest_id(number),
+            },
+            project: project(1),
+        };
+        let stamp = Stamp {
+            index: 10_000 + number,
+            sequence: 0,
+            at: world.catalog.at(),
+        };
+        let command = pin(number, 1, &long);
+        let outcome = world.catalog.apply_by(stamp, Some(by), command);
+        if let Err(refused) = outcome.reply {
+            break refused;
+        }
+    };
+    assert!(matches!(refused, Rejection::Limit { limit, .. }
+        if limit == 1_000 || limit == TEXTS_PER_VIDEO_MAX_BYTES / 2));
+    assert_eq!(world.editor(pin(number, 1, &long)), Ok(Reply::Done));
+}
+
+#[test]
+fn versions_are_stacked_taken_apart_and_survive_the_trash() {
+    let mut world = World::cinema();
+    let versions = |world: &World, of| -> Vec<u64> {
+        let versions = world.catalog.versions(video_id(of));
+        let number = |id| (1..=5).find(|number| video_id(*number) == id);
+        versions.into_iter().filter_map(number).collect()
+    };
+    world.editor(stacked(3, 1)).expect("stacked");
+    world.editor(stacked(5, 4)).expect("stacked");
+    assert_eq!(versions(&world, 3), [1, 3]);
+    // A film with several versions comes along with all of them.
+    world.editor(stacked(4, 3)).expect("stacked");
+    assert_eq!(versions(&world, 5), [1, 3, 4, 5]);
+    assert_eq!(world.editor(stacked(4, 3)), Ok(Reply::Already));
+    world.editor(stacked(3, 5)).expect("moved to the end");
+    assert_eq!(versions(&world, 1), [1, 4, 5, 3]);
+    assert!(world.by(0, stacked(2, 1)).is_err(), "another project");
+    let trash = |command| Command::Trash(Only(command));
+    let video = video_id(4);
+    world
+        .editor(trash(TrashCommand::Put { video }))
+        .expect("deleted");
+    assert_eq!(versions(&world, 1), [1, 5, 3]);
+    world
+        .editor(trash(TrashCommand::Restore { video }))
+        .expect("back");
+    assert_eq!(versions(&world, 1), [1, 4, 5, 3]);
+    let apart = Command::Review(ReviewCommand::RemoveVersion { video: Only(video) });
+    world.editor(apart).expect("taken apart");
+    assert_eq!(versions(&world, 4), [4]);
+    assert_eq!(versions(&world, 1), [1, 5, 3]);
+    // Moved into another project, a version leaves the others.
+    world.people(PeopleCommand::MoveVideos(MoveVideos {
+        videos: vec![video_id(1)],
+        to: project(2),
+    }));
+    assert_eq!(versions(&world, 1), [1]);
+    assert_eq!(versions(&world, 3), [5, 3]);
+}
+
+#[test]
+fn drawings_of_two_people_are_both_kept_and_come_back_from_the_trash() {
+    let mut world = World::cinema();
+    world.editor(share(1, vec![video(1)])).expect("a link");
+    world.editor(pin(1, 1, "here")).expect("a marker");
+    let draw = |number, points| {
+        Command::Review(ReviewCommand::Draw(Only(Draw {
+            stroke: StrokeId::derived(at_ms(0), number, 43),
+            marker: marker_id(1),
+            shape: Shape::Arrow,
+            colour: Colour::Red,
+            width: 300,
+            points,
+        })))
+    };
+    let line = vec![Point(0, 0), Point(65_535, 65_535)];
+    world.editor(draw(1, line.clone())).expect("drawn");
+    world.guest(1, 1, draw(2, line.clone())).expect("drawn");
+    assert!(world.editor(draw(3, vec![Point(1, 1)])).is_err());
+    let strokes = |world: &World| world.catalog.strokes(marker_id(1)).count();
+    assert_eq!(strokes(&world), 2);
+    let erase = |number| {
+        let stroke = Only((marker_id(1), StrokeId::derived(at_ms(0), number, 43)));
+        Command::Review(ReviewCommand::DeleteStroke { stroke })
+    };
+    assert!(is_denied(&world.guest(1, 1, erase(1))));
+    let trash = |command| Command::Trash(Only(command));
+    let video = video_id(1);
+    world
+        .editor(trash(TrashCommand::Put { video }))
+        .expect("deleted");
+    assert_eq!(strokes(&world), 0);
+    world
+        .editor(trash(TrashCommand::Restore { video }))
+        .expect("back");
+    assert_eq!(strokes(&world), 2);
+    assert_eq!(world.guest(1, 1, erase(2)), Ok(Reply::Done));
+    let delete = ReviewCommand::DeleteMarker {
+        marker: marker_id(1),
+    };
+    world.by(4, Command::Review(delete)).expect("deleted");
+    assert_eq!(strokes(&world), 0);
+}
+
+#[test]
+fn snapshots_keep_links_versions_and_verdicts_and_a_restored_backup_ends_the_links() {
+    let mut world = World::cinema();
+    world.editor(share(1, vec![video(1)])).expect("a link");
+    world.editor(stacked(3, 1)).expect("stacked");
+    world
+        .guest(1, 1, verdict(1, Some(Decision::NeedsChanges)))
+        .expect("a verdict");
+    let visit = |watched| Visit {
+        share: share_id(1),
+        guest: guest_id(1),
+        name: "Client".to_owned(),
+        first_at: at_ms(1),
+        last_at: at_ms(5),
+        watched: [(video_id(1), watched)].into(),
+    };
+    for watched in [700, 300] {
+        let visits = vec![visit(watched)];
+        let visited = Command::Share(Only(ShareCommand::Visited { visits }));
+        world.apply(None, visited).expect("counted");
+    }
+    let known = world.catalog.visit(share_id(1), guest_id(1));
+    assert_eq!(known.expect("a visit").watched[&video_id(1)], 700);
+    let lead = ShareCommand::Lead(Lead {
+        share: share_id(1),
+        guest: guest_id(1),
+        name: "Client".to_owned(),
+        video: Some(video_id(1)),
+        frame: 12,
+        is_playing: true,
+    });
+    world
+        .apply(None, Command::Share(Only(lead)))
+        .expect("leads");
+    let again = Catalog::from_records(world.catalog.records());
+    assert_eq!(again, world.catalog);
+    assert_eq!(bytes_of(&again), bytes_of(&world.catalog));
+    let restored = world.catalog.clone().for_new_cluster();
+    assert!(restored.open_share(share_id(1), at_ms(2)).is_none());
+    assert!(restored.share(share_id(1)).is_some());
+    assert_eq!(restored.versions(video_id(1)).len(), 2);
+}
+
+#[test]
+fn people_and_guests_give_one_verdict_each() {
+    let mut world = World::cinema();
+    world.editor(share(1, vec![video(1)])).expect("a link");
+    for guest in [1, 1, 2] {
+        let approve = verdict(1, Some(Decision::Approved));
+        world.guest(1, guest, approve).expect("given");
+    }
+    world
+        .by(2, verdict(1, Some(Decision::NeedsChanges)))
+        .expect("given");
+    assert!(is_denied(&world.by(1, verdict(1, None))), "a viewer");
+    assert_eq!(world.catalog.verdicts(video_id(1)).len(), 3);
+    world.guest(1, 1, verdict(1, None)).expect("taken back");
+    assert_eq!(world.catalog.verdicts(video_id(1)).len(), 2);
+}

@@ -1,0 +1,152 @@
+//! Whose verdict a film waits for, and which versions lists show.
+
+use catalog::access::users::{ChangePerson, PeopleCommand};
+use catalog::library::query::VideoQuery;
+use catalog::review::approval::Reviewer;
+use catalog::review::pending_approval::{AskForVerdict, WaitsFor};
+use protocol::id::PersonId;
+use protocol::review_link::ReviewState;
+
+use super::*;
+use crate::users::person;
+
+fn ask(video: u64, who: PersonId, is_asked: bool) -> Command {
+    Command::Review(ReviewCommand::AskForVerdict(Only(AskForVerdict {
+        video: video_id(video),
+        reviewer: Reviewer::Person(who),
+        name: String::new(),
+        is_asked,
+    })))
+}
+
+impl World {
+    fn awaited(&self, video: u64) -> Vec<(String, bool)> {
+        let awaited = self.catalog.awaited(video_id(video)).into_iter();
+        awaited.map(|one| (one.name, one.link.is_some())).collect()
+    }
+
+    fn listed(&self, query: VideoQuery) -> Vec<u64> {
+        let query = VideoQuery { limit: 10, ..query };
+        let page = self.catalog.page_of_videos(&query);
+        assert_eq!(page.total, page.items.len() as u64);
+        let number = |id| (1..=5).find(|number| video_id(*number) == id);
+        let mut found: Vec<u64> = (page.items.iter())
+            .filter_map(|video| number(video.id))
+            .collect();
+        found.sort_unstable();
+        found
+    }
+}
+
+#[test]
+fn a_film_waits_for_those_who_were_asked_and_who_judged_an_earlier_version() {
+    let mut world = World::cinema();
+    let editor = person(EDITOR + 1);
+    let name = world
+        .catalog
+        .person(editor)
+        .expect("there")
+        .shown()
+        .to_owned();
+    let state = |world: &World, video| world.catalog.review_state(video_id(video));
+    assert!(
+        is_denied(&world.by(2, ask(1, editor, true))),
+        "a reviewer asks nobody"
+    );
+    world.editor(ask(1, editor, true)).expect("asked");
+    assert_eq!(world.awaited(1), [(name.clone(), false)]);
+    assert_eq!(state(&world, 1), Some(ReviewState::Waiting));
+    world
+        .editor(verdict(1, Some(Decision::Approved)))
+        .expect("judged");
+    assert!(world.awaited(1).is_empty());
+    assert_eq!(state(&world, 1), Some(ReviewState::Approved));
+
+    // The next version needs a verdict again, and the older one is out of the way.
+    world.editor(stacked(3, 1)).expect("stacked");
+    assert_eq!(
+        (world.awaited(1), world.awaited(3)),
+        (vec![], vec![(name, false)])
+    );
+    let waits_for = |who| VideoQuery {
+        waits_for: Some(who),
+        ..VideoQuery::default()
+    };
+    assert_eq!(world.listed(waits_for(WaitsFor::Person(editor))), [3]);
+    let nobody = WaitsFor::Name("nobody".to_owned());
+    assert!(world.listed(waits_for(nobody)).is_empty());
+    let newest = || VideoQuery {
+        is_newest: true,
+        projects: Some([project(1)].into()),
+        ..VideoQuery::default()
+    };
+    assert_eq!(world.listed(newest()), [3, 4, 5]);
+    let approved = VideoQuery {
+        review: Some(ReviewState::Approved),
+        ..VideoQuery::default()
+    };
+    assert_eq!(world.listed(approved.clone()), [1]);
+    let approved = VideoQuery {
+        is_newest: true,
+        ..approved
+    };
+    assert!(world.listed(approved).is_empty());
+
+    world.editor(ask(3, editor, false)).expect("no longer");
+    assert_eq!((world.awaited(3), state(&world, 3)), (vec![], None));
+
+    // A deleted version makes way for the one before, and comes back.
+    let trash = |command| Command::Trash(Only(command));
+    let video = video_id(3);
+    world
+        .editor(trash(TrashCommand::Put { video }))
+        .expect("deleted");
+    assert_eq!(world.listed(newest()), [1, 4, 5]);
+    world
+        .editor(trash(TrashCommand::Restore { video }))
+        .expect("back");
+    assert_eq!(world.listed(newest()), [3, 4, 5]);
+    let rename = Command::RenameVideo(catalog::command::RenameVideo {
+        video: video_id(1),
+        filename: "another.mov".to_owned(),
+    });
+    world.editor(rename).expect("renamed");
+    assert_eq!(world.listed(newest()), [3, 4, 5]);
+}
+
+#[test]
+fn a_film_waits_for_guests_while_their_link_asks_for_a_verdict() {
+    let mut world = World::cinema();
+    world
+        .editor(share(1, vec![ShareItem::NewestOf(video_id(1))]))
+        .expect("a link");
+    assert_eq!(world.awaited(1), [("Link 1".to_owned(), true)]);
+    world
+        .guest(1, 1, verdict(1, Some(Decision::NeedsChanges)))
+        .expect("judged");
+    assert!(world.awaited(1).is_empty());
+    world.editor(stacked(3, 1)).expect("stacked");
+    assert_eq!(world.awaited(3), [("Client".to_owned(), true)]);
+    let end = ChangeShare {
+        is_ended: Some(true),
+        ..change(1)
+    };
+    world.editor(changed(end)).expect("ended");
+    assert!(world.awaited(3).is_empty());
+}
+
+#[test]
+fn nobody_waits_for_people_who_are_gone() {
+    let mut world = World::cinema();
+    let reviewer = person(2);
+    world.editor(ask(1, reviewer, true)).expect("asked");
+    assert_eq!(world.awaited(1).len(), 1);
+    world.people(PeopleCommand::ChangePerson(ChangePerson {
+        person: reviewer,
+        is_disabled: Some(true),
+        name: None,
+        full_name: None,
+        is_admin: None,
+    }));
+    assert!(world.awaited(1).is_empty());
+}

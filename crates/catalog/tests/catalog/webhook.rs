@@ -1,0 +1,306 @@
+//! Webhooks: what they are told, and what happens if their receivers fail.
+
+use catalog::access::caller::{By, Who};
+use catalog::access::users::{ChangeProject, PeopleCommand};
+use catalog::library::trash::TrashCommand;
+use catalog::notify::NotifyCommand;
+use catalog::notify::event::What;
+use catalog::notify::webhook::{
+    Answer, Answered, ChangeWebhook, CreateWebhook, Delivery, DeliveryState, Off, TargetUrl,
+    Webhook,
+};
+use catalog::review::ReviewCommand;
+use catalog::review::comment::{ChangeMarker, CreateMarker};
+use catalog::{Catalog, Command, Rejection, Reply, Stamp};
+use protocol::cluster::format_level::{Only, Since};
+use protocol::id::{MessageId, NodeId, WebhookId};
+use protocol::marker::Colour;
+use protocol::media::FrameRange;
+use protocol::time::{Span, Timestamp};
+use protocol::webhook::{EventKind, Format};
+
+use crate::users::{ADMIN, EDITOR, World, is_denied, project};
+use crate::world::{at_ms, bytes_of, marker_id, video_id};
+
+const MANAGER: u64 = 4;
+
+fn webhook_id(number: u64) -> WebhookId {
+    WebhookId::derived(at_ms(0), number, 50)
+}
+
+fn create(number: u64, of: Option<u64>) -> Command {
+    notify(NotifyCommand::CreateWebhook(Box::new(CreateWebhook {
+        webhook: webhook_id(number),
+        url: TargetUrl("https://hooks.example/secret/path".to_owned()),
+        kinds: EventKind::ALL.into(),
+        project: of.map(project),
+        format: Format::Standard,
+        secret: catalog::playback::Secret([7; 32]),
+    })))
+}
+
+fn notify(command: NotifyCommand) -> Command {
+    Command::Notify(Only(command))
+}
+
+fn turn(number: u64, is_on: bool) -> Command {
+    notify(NotifyCommand::ChangeWebhook(Box::new(ChangeWebhook {
+        webhook: webhook_id(number),
+        url: None,
+        kinds: None,
+        format: None,
+        is_on: Some(is_on),
+    })))
+}
+
+fn pin(number: u64, video: u64, text: &str) -> Command {
+    Command::Review(ReviewCommand::CreateMarker(CreateMarker {
+        marker: marker_id(number),
+        video: video_id(video),
+        frames: FrameRange { start: 3, end: 4 },
+        colour: Colour::Red,
+        text: text.to_owned(),
+        author: "Ana".to_owned(),
+        is_shared: Since::default(),
+        carried: Since::default(),
+    }))
+}
+
+fn change_marker(number: u64, text: Option<&str>, resolved: Option<bool>) -> Command {
+    Command::Review(ReviewCommand::ChangeMarker(ChangeMarker {
+        marker: marker_id(number),
+        frames: None,
+        colour: None,
+        text: text.map(str::to_owned),
+        resolved,
+        by: "Jan".to_owned(),
+        previous: Since::default(),
+        is_shared: Since::default(),
+    }))
+}
+
+/// The usual studio, whose first video has frames, at a time that the test chooses.
+struct Studio {
+    world: World,
+    index: u64,
+    now: Timestamp,
+}
+
+impl Studio {
+    fn new() -> Self {
+        Self {
+            world: World::cinema(),
+            index: 1_000,
+            now: at_ms(1_000_000),
+        }
+    }
+
+    fn apply(&mut self, command: Command) -> Result<Reply, Rejection> {
+        self.index += 1;
+        let stamp = Stamp {
+            index: self.index,
+            sequence: 0,
+            at: self.now,
+        };
+        let by = By {
+            who: Who::Machine(NodeId(1)),
+            project: project(1),
+        };
+        let catalog = &mut self.world.catalog;
+        let reply = catalog.apply_by(stamp, Some(by), command).reply;
+        let records = catalog.records().collect::<Vec<_>>();
+        assert_eq!(bytes_of(&Catalog::from_records(records)), bytes_of(catalog));
+        reply
+    }
+
+    fn done(&mut self, command: Command) {
+        assert_eq!(self.apply(command), Ok(Reply::Done));
+    }
+
+    fn webhook(&self) -> &Webhook {
+        self.world
+            .catalog
+            .webhook(webhook_id(1))
+            .expect("the webhook")
+    }
+
+    fn next(&self) -> Option<Delivery> {
+        let next = self.world.catalog.next_delivery(self.webhook());
+        next.map(|next| (**next).clone())
+    }
+
+    fn waiting(&self) -> Vec<EventKind> {
+        let all = self.world.catalog.deliveries(webhook_id(1));
+        let waiting = all.filter(|one| one.state == DeliveryState::Waiting);
+        waiting.map(|one| one.event.what.kind()).collect()
+    }
+
+    fn answered(&mut self, message: MessageId, answer: Answer) -> Result<Reply, Rejection> {
+        self.apply(notify(NotifyCommand::Answered(Box::new(Answered {
+            webhook: webhook_id(1),
+            message,
+            answer,
+        }))))
+    }
+
+    /// Answers the next message.
+    fn answer(&mut self, status: u16) {
+        let message = self.next().expect("a message").message;
+        assert_eq!(
+            self.answered(message, Answer::Status(status)),
+            Ok(Reply::Done)
+        );
+    }
+}
+
+#[test]
+fn a_webhook_is_told_in_order_what_happens_in_its_project() {
+    let mut studio = Studio::new();
+    studio.done(create(1, Some(1)));
+    studio.done(pin(1, 1, "too bright"));
+    // The page sets a marker first.
+    studio.done(pin(2, 1, ""));
+    studio.done(change_marker(2, Some("too dark"), None));
+    studio.done(change_marker(2, Some("much too dark"), None));
+    studio.done(change_marker(1, None, Some(true)));
+    let delivery = studio.next().unwrap();
+    assert_eq!(delivery.event.subject, "1.mov");
+    assert_eq!(delivery.event.author, "Ana");
+    let text = "too bright".to_owned();
+    let marker = marker_id(1);
+    assert_eq!(delivery.event.what, What::CommentCreated { marker, text });
+    let created = EventKind::CommentCreated;
+    assert_eq!(
+        studio.waiting(),
+        [created, created, EventKind::CommentResolved]
+    );
+    studio.answer(204);
+    assert_eq!(studio.waiting(), [created, EventKind::CommentResolved]);
+    // A leader that was replaced while it sent reports the same message.
+    assert_eq!(
+        studio.answered(delivery.message, Answer::Status(204)),
+        Ok(Reply::Already)
+    );
+    // What comes back from the trash is no news.
+    studio.answer(200);
+    studio.answer(200);
+    let video = video_id(1);
+    studio.done(Command::Trash(Only(TrashCommand::Put { video })));
+    studio.done(Command::Trash(Only(TrashCommand::Restore { video })));
+    assert_eq!(studio.waiting(), []);
+}
+
+#[test]
+fn a_receiver_that_fails_is_tried_again_for_three_days() {
+    let mut studio = Studio::new();
+    studio.done(create(1, None));
+    studio.done(pin(1, 1, "one"));
+    studio.done(pin(2, 1, "two"));
+    let first = studio.next().unwrap();
+    let begun = studio.now;
+    let mut pauses = Vec::new();
+    while studio.webhook().off.is_none() {
+        assert_eq!(studio.next().unwrap().message, first.message);
+        // A redirection is a failure too.
+        studio.answer(302);
+        let next = studio.webhook().not_before().unwrap();
+        pauses.push(next.since(studio.now));
+        studio.now = next;
+    }
+    assert!(pauses.is_sorted());
+    assert!(pauses.len() < 100);
+    let span = studio.now.since(begun);
+    assert!(span >= Span::from_secs(3 * 86_400) && span < Span::from_secs(4 * 86_400));
+    assert_eq!(studio.webhook().off, Some(Off::Failing));
+    assert_eq!(studio.webhook().dropped, 2);
+    assert_eq!(studio.next(), None);
+    studio.done(pin(3, 1, "three"));
+    assert_eq!(studio.waiting(), []);
+    // Turned on again, it gets what is new, and by hand what it missed, with the same id.
+    let again = NotifyCommand::SendAgain {
+        webhook: webhook_id(1),
+        message: first.message,
+    };
+    assert!(studio.apply(notify(again.clone())).is_err());
+    studio.done(turn(1, true));
+    assert_eq!(studio.webhook().not_before(), None);
+    studio.done(notify(again));
+    assert_eq!(studio.next().unwrap().message, first.message);
+    studio.answer(200);
+    studio.done(notify(NotifyCommand::Test {
+        webhook: webhook_id(1),
+    }));
+    assert_eq!(studio.waiting(), [EventKind::Test]);
+    studio.answer(410);
+    assert_eq!(studio.webhook().off, Some(Off::Gone));
+}
+
+#[test]
+fn a_dead_receiver_does_not_fill_the_catalogue() {
+    let mut studio = Studio::new();
+    studio.done(create(1, None));
+    for _ in 0..600 {
+        studio.done(notify(NotifyCommand::Test {
+            webhook: webhook_id(1),
+        }));
+    }
+    assert_eq!(studio.waiting().len(), 500);
+    assert_eq!(studio.webhook().dropped, 100);
+    for _ in 0..60 {
+        studio.answer(200);
+    }
+    let all = studio.world.catalog.deliveries(webhook_id(1)).count();
+    assert_eq!(all, 440 + 50);
+}
+
+#[test]
+fn managers_have_webhooks_for_their_project_only() {
+    let mut world = World::cinema();
+    assert!(is_denied(&world.by(EDITOR + 1, create(1, Some(1)))));
+    assert!(is_denied(&world.by(MANAGER, create(1, Some(2)))));
+    assert!(is_denied(&world.by(MANAGER, create(1, None))));
+    assert_eq!(world.by(MANAGER, create(1, Some(1))), Ok(Reply::Done));
+    assert_eq!(world.by(ADMIN, create(2, None)), Ok(Reply::Done));
+    assert!(is_denied(&world.by(MANAGER, turn(2, false))));
+    // Nobody can pretend that a message arrived.
+    let answered = notify(NotifyCommand::Answered(Box::new(Answered {
+        webhook: webhook_id(1),
+        message: MessageId::LEAST,
+        answer: Answer::Status(200),
+    })));
+    assert!(is_denied(&world.by(MANAGER, answered)));
+    let seal = PeopleCommand::ChangeProject(ChangeProject {
+        project: project(1),
+        is_sealed: Some(true),
+        ..ChangeProject::default()
+    });
+    world.people(seal);
+    world.apply(None, pin(1, 1, "secret")).expect("pinned");
+    let waits = |number| world.catalog.deliveries(webhook_id(number)).count();
+    assert_eq!((waits(1), waits(2)), (1, 0), "a sealed project");
+}
+
+#[test]
+fn a_webhook_is_off_after_a_restore() {
+    let mut studio = Studio::new();
+    studio.done(create(1, None));
+    studio.done(pin(1, 1, "one"));
+    let restored = studio.world.catalog.clone().for_new_cluster();
+    let webhook = restored.webhook(webhook_id(1)).expect("the webhook");
+    assert_eq!(webhook.off, Some(Off::Restored));
+    assert!(restored.next_delivery(webhook).is_none());
+}
+
+#[test]
+fn addresses_are_those_of_the_web_and_never_logged() {
+    let mut studio = Studio::new();
+    assert!(!format!("{:?}", create(1, None)).contains("secret/path"));
+    for bad in ["", "ftp://a/b", "https://", "https:///x", "file:///etc"] {
+        let Command::Notify(Only(NotifyCommand::CreateWebhook(mut new))) = create(1, None) else {
+            unreachable!()
+        };
+        new.url = TargetUrl(bad.to_owned());
+        let create = notify(NotifyCommand::CreateWebhook(new));
+        assert!(studio.apply(create).is_err(), "{bad}");
+    }
+}

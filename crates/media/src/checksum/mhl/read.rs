@@ -1,0 +1,364 @@
+//! Pure: reads media hash lists of both versions, in every encoding that tools write.
+
+use quick_xml::Reader;
+use quick_xml::events::{BytesStart, Event};
+
+use super::{Listed, NAMES, Notation};
+use crate::checksum::Algorithm;
+use crate::text;
+
+/// Maximum size of a list in bytes.
+pub const BYTES_MAX: usize = 64 << 20;
+
+/// Maximum number of files in a list.
+const FILES_MAX: usize = 200_000;
+
+/// Maximum length of a path or hash in bytes.
+const TEXT_MAX: usize = 4096;
+
+/// Maximum nesting depth of elements.
+const DEPTH_MAX: usize = 32;
+
+/// Elements of a file that are no hashes; all others are taken for hashes, so that one of an unknown
+/// algorithm is noticed.
+const NO_HASHES: [&str; 9] = [
+    "comment",
+    "creationdate",
+    "file",
+    "hashdate",
+    "lastmodificationdate",
+    "metadata",
+    "path",
+    "previousPath",
+    "size",
+];
+
+/// Why a list cannot be used.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum Error {
+    #[error("it has more than {BYTES_MAX} bytes")]
+    TooLarge,
+    #[error(transparent)]
+    Text(#[from] text::Error),
+    #[error("it is not well-formed XML: {0}")]
+    Xml(String),
+    #[error("it is no media hash list")]
+    Foreign,
+    #[error(
+        "it names more than {FILES_MAX} files, or a path or hash is longer than {TEXT_MAX} bytes"
+    )]
+    Limit,
+}
+
+/// The files of a list, also those without a hash that can be compared.
+///
+/// # Errors
+/// The list is too large, not XML, or not a media hash list.
+pub fn parse(list: impl AsRef<[u8]>) -> Result<Vec<Listed>, Error> {
+    let bytes = list.as_ref();
+    if bytes.len() > BYTES_MAX {
+        return Err(Error::TooLarge);
+    }
+    files(&text::decode_xml(bytes)?)
+}
+
+fn files(text: &str) -> Result<Vec<Listed>, Error> {
+    let mut reader = Reader::from_str(text);
+    let config = reader.config_mut();
+    config.expand_empty_elements = true;
+    let mut parser = Parser::default();
+    loop {
+        let event = reader
+            .read_event()
+            .map_err(|error| Error::Xml(error.to_string()))?;
+        match event {
+            Event::Start(start) => parser.start(&start)?,
+            Event::Text(text) => {
+                let text = text
+                    .decode()
+                    .map_err(|error| Error::Xml(error.to_string()))?;
+                parser.text(&text)?;
+            }
+            Event::CData(text) => {
+                let text = text
+                    .decode()
+                    .map_err(|error| Error::Xml(error.to_string()))?;
+                parser.text(&text)?;
+            }
+            // Predefined entities such as `&amp;`; others do not occur in such lists.
+            Event::GeneralRef(name) => {
+                let resolved = match name.decode().as_deref() {
+                    Ok("amp") => '&',
+                    Ok("lt") => '<',
+                    Ok("gt") => '>',
+                    Ok("quot") => '"',
+                    Ok("apos") => '\'',
+                    _ => match name.resolve_char_ref() {
+                        Ok(Some(letter)) => letter,
+                        _ => return Err(Error::Xml("unknown entity".to_owned())),
+                    },
+                };
+                parser.text(resolved.encode_utf8(&mut [0; 4]))?;
+            }
+            Event::End(_) => parser.end()?,
+            Event::Eof if parser.seen_root && parser.open.is_empty() => return Ok(parser.files),
+            // Custom entities and truncated documents are refused.
+            Event::DocType(_) | Event::Eof => return Err(Error::Foreign),
+            _ => {}
+        }
+    }
+}
+
+#[derive(Debug, Default)]
+struct Parser {
+    seen_root: bool,
+    /// Local names of the open elements.
+    open: Vec<String>,
+    text: String,
+    file: Option<Listed>,
+    /// The current hash is marked as failed in the list.
+    is_failed: bool,
+    files: Vec<Listed>,
+}
+
+impl Parser {
+    fn start(&mut self, start: &BytesStart<'_>) -> Result<(), Error> {
+        let name = String::from_utf8_lossy(start.local_name().as_ref()).into_owned();
+        if self.open.is_empty() {
+            if name != "hashlist" {
+                return Err(Error::Foreign);
+            }
+            self.seen_root = true;
+        }
+        if self.open.len() >= DEPTH_MAX || name.len() > TEXT_MAX {
+            return Err(Error::Limit);
+        }
+        // Hashes of folders do not belong to a file.
+        if name == "hash" && !self.is_inside("directoryhash") {
+            self.file = Some(Listed::default());
+        }
+        self.is_failed = false;
+        for attribute in start.attributes() {
+            let attribute = attribute.map_err(|error| Error::Xml(error.to_string()))?;
+            let value = attribute.value.as_ref();
+            match attribute.key.local_name().as_ref() {
+                b"size" if name == "path" => {
+                    let size = str::from_utf8(value).ok().and_then(|v| v.parse().ok());
+                    if let Some(file) = &mut self.file {
+                        file.size_bytes = size;
+                    }
+                }
+                b"action" => self.is_failed = value == b"failed",
+                _ => {}
+            }
+        }
+        self.text.clear();
+        self.open.push(name);
+        Ok(())
+    }
+
+    fn text(&mut self, text: &str) -> Result<(), Error> {
+        let Some(name) = self.open.last() else {
+            return Ok(());
+        };
+        if self.file.is_none() || name == "hash" {
+            return Ok(());
+        }
+        if self.text.len() + text.len() > TEXT_MAX {
+            return Err(Error::Limit);
+        }
+        self.text.push_str(text);
+        Ok(())
+    }
+
+    fn end(&mut self) -> Result<(), Error> {
+        let Some(name) = self.open.pop() else {
+            return Err(Error::Foreign);
+        };
+        let text = self.text.trim().to_owned();
+        self.text.clear();
+        let Some(file) = &mut self.file else {
+            return Ok(());
+        };
+        if name == "hash" {
+            if let Some(file) = self.file.take()
+                && !file.path.is_empty()
+            {
+                if self.files.len() >= FILES_MAX {
+                    return Err(Error::Limit);
+                }
+                self.files.push(file);
+            }
+            return Ok(());
+        }
+        // Metadata may contain anything.
+        if self.open.last().is_none_or(|parent| parent != "hash") {
+            return Ok(());
+        }
+        match name.as_str() {
+            // Version 2 and version 1.
+            "path" | "file" => {
+                let path = text.replace('\\', "/");
+                path.trim_start_matches("./").clone_into(&mut file.path);
+            }
+            "size" => file.size_bytes = text.parse().ok(),
+            name if NO_HASHES.contains(&name) => {}
+            _ if self.is_failed => {}
+            _ => match hash(&name, &text) {
+                Some(hash) => file.hashes.push(hash),
+                None => file.unsupported.push(name),
+            },
+        }
+        Ok(())
+    }
+
+    fn is_inside(&self, name: &str) -> bool {
+        self.open.iter().any(|open| open == name)
+    }
+}
+
+/// A hash in the usual notation; `None` if the algorithm is not supported or the text is no hash.
+fn hash(name: &str, text: &str) -> Option<(Algorithm, String)> {
+    let known = NAMES.iter().find(|(known, ..)| *known == name)?;
+    let (_, algorithm, notation) = *known;
+    let is_hexadecimal =
+        text.len().is_multiple_of(2) && text.bytes().all(|b| b.is_ascii_hexdigit());
+    let hash = match notation {
+        Notation::Decimal => format!("{:08x}", text.parse::<u32>().ok()?),
+        _ if algorithm == Algorithm::C4 => text.to_owned(),
+        _ if !is_hexadecimal => return None,
+        Notation::Usual => text.to_ascii_lowercase(),
+        Notation::Reversed => {
+            let bytes = (0..text.len()).step_by(2).rev();
+            bytes
+                .map(|at| text[at..at + 2].to_ascii_lowercase())
+                .collect()
+        }
+    };
+    (!hash.is_empty()).then_some((algorithm, hash))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::checksum::Hasher;
+
+    const ONE: &str = r#"<?xml version="1.0" encoding="UTF-8"?>
+<hashlist version="1.1">
+  <creatorinfo><name>Op</name><tool>Some Tool</tool></creatorinfo>
+  <hash>
+    <file>A001/Clip &amp; one.mov</file>
+    <size>1234</size>
+    <lastmodificationdate>2026-11-01T10:00:00Z</lastmodificationdate>
+    <xxhash64be>44BC2CF5AD770999</xxhash64be>
+    <md5>900150983cd24fb0d6963f7d28e17f72</md5>
+    <hashdate>2026-11-01T10:00:01Z</hashdate>
+  </hash>
+  <hash><file>no-hash.mov</file><size>1</size></hash>
+</hashlist>"#;
+
+    const TWO: &str = r#"<?xml version="1.0" encoding="UTF-8"?>
+<hashlist version="2.0" xmlns="urn:ASC:MHL:v2.0">
+  <creatorinfo><creationdate>2026-11-01T10:00:00+00:00</creationdate></creatorinfo>
+  <processinfo><process>in-place</process>
+    <roothash><content><xxh64>aa</xxh64></content><structure><xxh64>bb</xxh64></structure></roothash>
+  </processinfo>
+  <hashes>
+    <hash>
+      <path size="5" lastmodificationdate="2026-11-01T10:00:00Z">Clips/A.mov</path>
+      <c4 action="original">c459dsjfscH38cYeXXYogktxf4Cd9ibshE3BHUo6a58hBXmRQdZrAkZzsWcbWtDg5oQstpDuni4Hirj75GEmTc1sFT</c4>
+      <xxh64 action="failed">1111111111111111</xxh64>
+      <metadata><md5>dd</md5></metadata>
+    </hash>
+    <directoryhash><path>Clips</path><content><xxh64>cc</xxh64></content></directoryhash>
+  </hashes>
+</hashlist>"#;
+
+    #[test]
+    fn both_kinds_of_list_are_read() {
+        let one = parse(ONE).unwrap();
+        assert_eq!(one.len(), 2);
+        assert_eq!(one[0].path, "A001/Clip & one.mov");
+        assert_eq!(one[0].size_bytes, Some(1234));
+        let best = (Algorithm::Xxh64, "44bc2cf5ad770999".to_owned());
+        assert_eq!(one[0].best(), Some(&best));
+        assert_eq!((one[1].size_bytes, one[1].best()), (Some(1), None));
+        let two = parse(TWO).unwrap();
+        assert_eq!(two.len(), 1);
+        assert_eq!(
+            (two[0].path.as_str(), two[0].size_bytes),
+            ("Clips/A.mov", Some(5))
+        );
+        assert_eq!(two[0].hashes.len(), 1, "a failed hash is ignored");
+        assert_eq!(two[0].best().unwrap().0, Algorithm::C4);
+        assert!(two[0].unsupported.is_empty());
+    }
+
+    /// The reference tool of version 1 writes xxHash in three notations.
+    #[test]
+    fn every_notation_of_a_hash_is_the_same_hash() {
+        let file = |hash: &str| {
+            let list = format!("<hashlist><hash><file>a</file>{hash}</hash></hashlist>");
+            parse(list).unwrap().remove(0)
+        };
+        let check = |hash: &str, algorithm: Algorithm| {
+            let mut hasher = Hasher::new(algorithm);
+            hasher.update(b"abc");
+            let expected = (algorithm, hasher.text());
+            assert_eq!(file(hash).best(), Some(&expected), "{hash}");
+        };
+        check(
+            "<xxhash64be>44bc2cf5ad770999</xxhash64be>",
+            Algorithm::Xxh64,
+        );
+        check("<xxhash64>990977ADF52CBC44</xxhash64>", Algorithm::Xxh64);
+        check("<xxhash>852579327</xxhash>", Algorithm::Xxh32);
+        check("<xxh32>32d153ff</xxh32>", Algorithm::Xxh32);
+        check(
+            "<xxhash>1</xxhash><md5>900150983cd24fb0d6963f7d28e17f72</md5>",
+            Algorithm::Md5,
+        );
+        for unsupported in ["null", "crc64", "xxhash", "md5"] {
+            let file = file(&format!("<{unsupported}>?</{unsupported}>"));
+            assert_eq!(file.best(), None);
+            assert_eq!(file.unsupported, [unsupported]);
+        }
+    }
+
+    #[test]
+    fn lists_in_other_encodings_are_read() {
+        let list = |encoding: &str| {
+            format!(
+                "<?xml version=\"1.0\" encoding=\"{encoding}\"?>\r\n<hashlist><hash><file>Ä.mov</file></hash></hashlist>"
+            )
+        };
+        let utf16 = list("utf-16");
+        let utf16: Vec<u8> = utf16.encode_utf16().flat_map(u16::to_be_bytes).collect();
+        let latin = list("ISO-8859-1");
+        let latin: Vec<u8> = latin.chars().map(|c| u8::try_from(c).unwrap()).collect();
+        for list in [utf16, latin, format!("\u{feff}{}", list("UTF-8")).into()] {
+            assert_eq!(parse(&list).unwrap()[0].path, "Ä.mov");
+        }
+    }
+
+    #[test]
+    fn what_is_no_list_is_refused() {
+        for text in [
+            "",
+            "nonsense",
+            "<html/>",
+            "<hashlist>",
+            "<hashlist><hash></hashlist>",
+            "<!DOCTYPE hashlist [<!ENTITY a 'b'>]><hashlist/>",
+            "<hashlist><hash><file>&bomb;</file></hash></hashlist>",
+        ] {
+            assert!(parse(text).is_err(), "{text}");
+        }
+        let long = "x".repeat(TEXT_MAX + 1);
+        let long = format!("<hashlist><hash><file>{long}</file></hash></hashlist>");
+        assert_eq!(parse(&long), Err(Error::Limit));
+        let deep = "<hashlist>".repeat(DEPTH_MAX + 1);
+        assert_eq!(parse(&deep), Err(Error::Limit));
+        assert_eq!(parse("<hashlist/>"), Ok(Vec::new()));
+    }
+}

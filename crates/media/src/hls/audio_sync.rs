@@ -1,0 +1,482 @@
+//! Pure: playlists of a video with sound that was recorded apart.
+//!
+//! The recording is rendered already, as a video of its own. Its AAC frames are moved onto the timeline of
+//! the video when they are asked for, so nothing is encoded again, and the sound is exact to the sample.
+//! All names follow from the two generations and the place, so what is behind them never changes.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::fmt::Write as _;
+use std::ops::Range;
+
+use protocol::id::{GenerationId, VideoId};
+use protocol::media::manifest::Track;
+
+use super::names;
+use super::playlist::{self, Ending, Lists, Rendition};
+
+/// Folder of all such playlists, below the generation of the video.
+const FOLDER: &str = "sound";
+/// Relative path from the folder of the multivariant playlist to the generation of the video.
+const UP: &str = "../../";
+/// Ticks per second of all audio renditions, and ticks between two AAC frames.
+const TIMESCALE: u32 = 48_000;
+const FRAME: i64 = 1024;
+/// Most AAC frames in a segment: a minute.
+const FRAMES_MAX: u32 = 2_813;
+/// Farthest place of a recording: two days.
+const START_MAX: i64 = 2 * 86_400 * 48_000;
+
+/// A recording on the timeline of a video.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Placed {
+    /// Generation of the recording.
+    pub recording: GenerationId,
+    /// Where it begins, in ticks; negative if it began before the video.
+    start: i64,
+}
+
+/// What is asked for below the generation of a video.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Asked<'a> {
+    pub placed: Placed,
+    pub file: File<'a>,
+}
+
+/// A file of a video with synced sound.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum File<'a> {
+    Multivariant,
+    /// Media playlist of this rendition of the recording.
+    Media(&'a str),
+    /// Init segment, by its name below the generation of the recording.
+    Init(&'a str),
+    Segment(&'a str, Frames),
+    /// Index of all waveforms.
+    Outlines,
+    /// Waveform of this rendition of the recording.
+    Outline(&'a str),
+}
+
+/// AAC frames of a recording; those before its start and behind its end are silent.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Frames {
+    pub first: i64,
+    pub count: u32,
+}
+
+/// Where the frames of a segment are.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Source<'a> {
+    /// Segments by name, with the frames that are taken from each.
+    pub parts: Vec<(&'a str, Range<usize>)>,
+    /// Silent frames in front.
+    pub before: usize,
+}
+
+impl Placed {
+    pub fn new(recording: GenerationId, start_ns: i64) -> Self {
+        let ticks = i128::from(start_ns) * i128::from(TIMESCALE) + 500_000_000;
+        let ticks = i64::try_from(ticks.div_euclid(1_000_000_000)).unwrap_or(0);
+        Self {
+            recording,
+            start: ticks.clamp(-START_MAX, START_MAX),
+        }
+    }
+
+    /// URL path of the multivariant playlist.
+    pub fn master_url(self, video: VideoId, generation: GenerationId) -> String {
+        let Self { recording, start } = self;
+        format!(
+            "/hls/{video}/{generation}/{FOLDER}/{recording}.{start}/{}",
+            names::MASTER
+        )
+    }
+
+    /// URL path of the waveform index.
+    pub fn peaks_url(self, video: VideoId, generation: GenerationId) -> String {
+        let master = self.master_url(video, generation);
+        let folder = master.strip_suffix(names::MASTER).unwrap_or(&master);
+        format!("{folder}{}", names::PEAKS)
+    }
+
+    /// Where the recording begins, in ticks; negative if it began before the video.
+    pub(super) const fn start(self) -> i64 {
+        self.start
+    }
+
+    /// Whether the recording begins at `start_ns`, to the tick.
+    pub fn is_at(self, start_ns: i64) -> bool {
+        self == Self::new(self.recording, start_ns)
+    }
+
+    /// Tick of the video at which a frame of the recording begins; `None` before the video.
+    pub fn tick_of(self, frame: i64) -> Option<u64> {
+        let tick = frame.checked_mul(FRAME)?.checked_add(self.start)?;
+        u64::try_from(tick).ok()
+    }
+
+    /// The first frame that begins at `tick` or later.
+    const fn frame_from(self, tick: i64) -> i64 {
+        let apart = tick.saturating_sub(self.start);
+        apart.div_euclid(FRAME) + (apart.rem_euclid(FRAME) > 0) as i64
+    }
+
+    fn parse(text: &str) -> Option<Self> {
+        let (recording, start) = text.split_once('.')?;
+        let placed = Self {
+            recording: recording.parse().ok()?,
+            start: start.parse().ok()?,
+        };
+        // Only the canonical form, so that each file has one URL.
+        let is_canonical = format!("{}.{}", placed.recording, placed.start) == text;
+        (is_canonical && placed.start.abs() <= START_MAX).then_some(placed)
+    }
+}
+
+impl<'a> Asked<'a> {
+    /// Parses a name below the generation of a video, such as `sound/ID.-4800/audio/media.m3u8`.
+    pub fn parse(name: &'a str) -> Option<Self> {
+        let name = name.strip_prefix(FOLDER)?.strip_prefix('/')?;
+        let (placed, rest) = name.split_once('/')?;
+        let file = match rest.split_once('/') {
+            None if rest == names::MASTER => File::Multivariant,
+            None if rest == names::PEAKS => File::Outlines,
+            Some((track, OUTLINE)) => File::Outline(track),
+            Some((track, names::MEDIA)) => File::Media(track),
+            Some((track, file)) if file.starts_with(SEGMENT) => {
+                File::Segment(track, Frames::parse(file)?)
+            }
+            Some(_) if names::hash_in(rest).is_some() => File::Init(rest),
+            _ => return None,
+        };
+        Some(Self {
+            placed: Placed::parse(placed)?,
+            file,
+        })
+    }
+}
+
+/// Name of a waveform in the folder of its rendition.
+pub(super) const OUTLINE: &str = "peaks.dat";
+
+/// Begins the name of a segment.
+const SEGMENT: &str = "at";
+
+impl Frames {
+    fn name(self) -> String {
+        format!("{SEGMENT}.{}.{}.m4s", self.first, self.count)
+    }
+
+    fn parse(name: &str) -> Option<Self> {
+        let numbers = name.strip_prefix(SEGMENT)?.strip_prefix('.')?;
+        let (first, count) = numbers.strip_suffix(".m4s")?.split_once('.')?;
+        let frames = Self {
+            first: first.parse().ok()?,
+            count: count.parse().ok()?,
+        };
+        let is_sound = (1..=FRAMES_MAX).contains(&frames.count) && frames.name() == name;
+        is_sound.then_some(frames)
+    }
+
+    /// Where the frames are in the segments of a rendition.
+    pub fn of<'a>(self, parts: &[&'a Track]) -> Source<'a> {
+        let end = self.first.saturating_add(self.count.into());
+        let mut found = Vec::new();
+        let mut at = 0_i64;
+        for segment in parts.iter().flat_map(|part| &part.segments) {
+            let next = at.saturating_add(segment.frames.into());
+            let (from, to) = (self.first.max(at), end.min(next));
+            if from < to {
+                let within = |frame: i64| usize::try_from(frame - at).unwrap_or(0);
+                found.push((segment.object.name.as_str(), within(from)..within(to)));
+            }
+            at = next;
+        }
+        let before = self.first.min(0).unsigned_abs().min(self.count.into());
+        Source {
+            parts: found,
+            before: usize::try_from(before).unwrap_or(0),
+        }
+    }
+}
+
+/// The multivariant playlist of a video with the sound of a recording in front of its own. `master` is the
+/// playlist of the video, and `sound` has the renditions of the recording.
+pub fn multivariant(master: &str, sound: &[Rendition<'_>], kbps: u32) -> String {
+    const HEAD_ENDS: &str = "#EXT-X-INDEPENDENT-SEGMENTS";
+    let mut text = String::with_capacity(master.len() * 2);
+    for line in master.lines() {
+        let line = line.replace("URI=\"", &format!("URI=\"{UP}"));
+        let line = if line.starts_with("#EXT-X-MEDIA:TYPE=AUDIO") {
+            second(&line)
+        } else if line.starts_with("#EXT-X-STREAM-INF:") {
+            with_sound(&line, kbps)
+        } else if line.starts_with('#') {
+            line
+        } else {
+            format!("{UP}{line}")
+        };
+        let _ = writeln!(text, "{line}");
+        if line == HEAD_ENDS {
+            playlist::write_sound(&mut text, sound);
+        }
+    }
+    text
+}
+
+/// The sound of the camera, which players do not choose by themselves.
+fn second(line: &str) -> String {
+    let line = line
+        .replace("DEFAULT=YES", "DEFAULT=NO")
+        .replace("AUTOSELECT=YES", "AUTOSELECT=NO");
+    if line.contains("NAME=\"Sound") {
+        return line.replacen("NAME=\"Sound", "NAME=\"Camera", 1);
+    }
+    // Names are unique within the group.
+    line.replacen("NAME=\"", "NAME=\"Camera: ", 1)
+}
+
+/// A variant of a video that had no sound of its own.
+fn with_sound(line: &str, kbps: u32) -> String {
+    if line.contains(",AUDIO=\"") {
+        return line.to_owned();
+    }
+    let attributes = line.split(',').map(|attribute| {
+        let (name, value) = attribute.split_once('=').unwrap_or((attribute, ""));
+        let is_rate = name.ends_with("BANDWIDTH");
+        match value.parse::<u64>() {
+            Ok(bits) if is_rate => format!("{name}={}", bits + u64::from(kbps) * 1000),
+            _ => attribute.to_owned(),
+        }
+    });
+    let line = attributes.collect::<Vec<_>>().join(",");
+    let line = line.replacen("CODECS=\"", "CODECS=\"mp4a.40.2,", 1);
+    format!("{line},AUDIO=\"{}\"", playlist::AUDIO_GROUP)
+}
+
+/// The media playlist of a rendition of the recording, cut where the segments of the video are. `pictures`
+/// is the media playlist of any rendition of the video; `None` if it is none.
+pub fn media(pictures: &str, rendition: &Rendition<'_>, placed: Placed) -> Option<String> {
+    let (target_s, ends) = cuts(pictures)?;
+    let lists = Lists {
+        target_s,
+        ending: Ending::Grown,
+    };
+    let mut text = lists.head() + lists.start();
+    let _ = writeln!(text, "#EXT-X-MAP:URI=\"{}\"", rendition.init());
+    let mut clock = playlist::Clock::new(TIMESCALE.into());
+    let mut first = placed.frame_from(0);
+    // The first frame may begin a little after the video; its segment lasts from the start.
+    let mut last = 0;
+    for end in ends {
+        // The frame boundary nearest to the cut.
+        let next = placed.frame_from(end - FRAME / 2).max(first);
+        let mut left = u32::try_from(next - first).ok()?;
+        while left > 0 {
+            let frames = Frames {
+                first,
+                count: left.min(FRAMES_MAX),
+            };
+            first += i64::from(frames.count);
+            let next = placed.tick_of(first)?;
+            clock.write(&mut text, next - last);
+            last = next;
+            let _ = writeln!(text, "{}", frames.name());
+            left -= frames.count;
+        }
+    }
+    text.push_str(playlist::END);
+    Some(text)
+}
+
+/// Target duration of a media playlist, and the ends of its segments in ticks.
+fn cuts(playlist: &str) -> Option<(u64, Vec<i64>)> {
+    let target = playlist
+        .lines()
+        .find_map(|line| line.strip_prefix("#EXT-X-TARGETDURATION:"))?;
+    let mut micros = 0_i64;
+    let mut ends = Vec::new();
+    let durations = playlist
+        .lines()
+        .filter_map(|line| line.strip_prefix("#EXTINF:"));
+    for duration in durations {
+        let (secs, fraction) = duration.trim_end_matches(',').split_once('.')?;
+        micros += secs.parse::<i64>().ok()? * 1_000_000 + fraction.parse::<i64>().ok()?;
+        ends.push(micros * i64::from(TIMESCALE) / 1_000_000);
+    }
+    Some((target.parse().ok()?, ends))
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::id::BlobHash;
+    use protocol::media::manifest::{Object, Segment, TrackKind};
+    use protocol::time::Timestamp;
+
+    use super::*;
+
+    fn placed(start_ns: i64) -> Placed {
+        let id = GenerationId::derived(Timestamp::from_millis(0), 7, 0);
+        Placed::new(id, start_ns)
+    }
+
+    fn object(name: &str) -> Object {
+        Object {
+            name: name.to_owned(),
+            size_bytes: 1000,
+            blake3: BlobHash::from_bytes([7; 32]),
+        }
+    }
+
+    /// Segments of 100 frames each, and one of 30.
+    fn track() -> Track {
+        let segment = |(number, frames): (u32, u32)| Segment {
+            object: object(&format!("audio/{number:06}-0123456789abcdef.m4s")),
+            duration: u64::from(frames) * 1024,
+            frames,
+            keys: Vec::new(),
+        };
+        Track {
+            name: "audio".to_owned(),
+            kind: TrackKind::Audio {
+                channels: 2,
+                sample_rate: 48_000,
+                language: None,
+                label: Some("Boom".to_owned()),
+            },
+            codec: "mp4a.40.2".to_owned(),
+            timescale: 48_000,
+            init: object("audio/init-0123456789abcdef.mp4"),
+            segments: [(0, 100), (1, 100), (2, 30)].map(segment).into(),
+        }
+    }
+
+    const PICTURES: &str = "#EXTM3U\n#EXT-X-TARGETDURATION:2\n#EXTINF:2.000000,\na.m4s\n#EXTINF:2.000000,\nb.m4s\n#EXTINF:0.400000,\nc.m4s\n#EXT-X-ENDLIST\n";
+
+    /// Names of the segments of a recording that begins at `start_ns`.
+    fn segments(start_ns: i64) -> Vec<Frames> {
+        let track = track();
+        let rendition = Rendition::join(vec![&track]).unwrap();
+        let text = media(PICTURES, &rendition, placed(start_ns)).unwrap();
+        assert!(
+            text.contains("#EXT-X-MAP:URI=\"init-0123456789abcdef.mp4\""),
+            "{text}"
+        );
+        let names = text.lines().filter(|line| !line.starts_with('#'));
+        names.map(|name| Frames::parse(name).unwrap()).collect()
+    }
+
+    #[test]
+    fn sound_covers_the_video_from_start_to_end() {
+        for start_ns in [
+            0,
+            1,
+            500_000_000,
+            -500_000_000,
+            9_000_000_000,
+            -1_234_567_890,
+        ] {
+            let frames = segments(start_ns);
+            let at = |frame| placed(start_ns).tick_of(frame).unwrap();
+            assert_eq!(frames.len(), 3);
+            assert!(at(frames[0].first) < 1024);
+            let mut next = frames[0].first;
+            for (segment, cut) in frames.iter().zip([96_000, 192_000, 211_200]) {
+                assert_eq!(segment.first, next);
+                next += i64::from(segment.count);
+                assert!(at(next).abs_diff(cut) <= 512, "{start_ns}: {frames:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn frames_come_from_the_segments_that_have_them() {
+        let track = track();
+        let check = |first, count, before, wanted: &[(usize, Range<usize>)]| {
+            let found = Frames { first, count }.of(&[&track]);
+            let name = |number: usize| track.segments[number].object.name.as_str();
+            let wanted = wanted
+                .iter()
+                .map(|(number, frames)| (name(*number), frames.clone()));
+            assert_eq!(found.parts, wanted.collect::<Vec<_>>());
+            assert_eq!(found.before, before);
+        };
+        check(0, 100, 0, &[(0, 0..100)]);
+        check(90, 20, 0, &[(0, 90..100), (1, 0..10)]);
+        check(-20, 30, 20, &[(0, 0..10)]);
+        check(-90, 30, 30, &[]);
+        check(210, 90, 0, &[(2, 10..30)]);
+        check(400, 90, 0, &[]);
+        check(i64::MAX, 5, 0, &[]);
+        check(i64::MIN, 5, 5, &[]);
+    }
+
+    #[test]
+    fn each_file_has_one_name() {
+        let placed = placed(-100_000_000);
+        let video = VideoId::derived(Timestamp::from_millis(0), 3, 0);
+        let url = placed.master_url(video, placed.recording);
+        let name = url.splitn(5, '/').nth(4).unwrap();
+        let asked = |file| Some(Asked { placed, file });
+        assert_eq!(Asked::parse(name), asked(File::Multivariant));
+        let folder = name.strip_suffix("master.m3u8").unwrap();
+        let frames = Frames {
+            first: -3,
+            count: 94,
+        };
+        for (file, wanted) in [
+            ("audio/media.m3u8", Some(File::Media("audio"))),
+            ("audio2/at.-3.94.m4s", Some(File::Segment("audio2", frames))),
+            (
+                "audio/init-0123456789abcdef.mp4",
+                Some(File::Init("audio/init-0123456789abcdef.mp4")),
+            ),
+            ("audio/at.-3.094.m4s", None),
+            ("audio/at.3.0.m4s", None),
+            ("audio/at.3.99999.m4s", None),
+            ("peaks.json", Some(File::Outlines)),
+            ("audio/peaks.dat", Some(File::Outline("audio"))),
+            ("audio/other.mp4", None),
+            ("media.m3u8", None),
+        ] {
+            let name = format!("{folder}{file}");
+            assert!(names::is_valid(&name), "{name}");
+            assert_eq!(Asked::parse(&name), wanted.and_then(asked), "{name}");
+        }
+        assert_eq!(Asked::parse("sound/x.1/master.m3u8"), None);
+        assert_eq!(Asked::parse("clips/1-2/master.m3u8"), None);
+    }
+
+    #[test]
+    fn the_recording_comes_before_the_sound_of_the_camera() {
+        let track = track();
+        let sound = [Rendition::join(vec![&track]).unwrap()];
+        let master = "#EXTM3U\n#EXT-X-INDEPENDENT-SEGMENTS\n\
+            #EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=\"audio\",NAME=\"Sound\",DEFAULT=YES,AUTOSELECT=YES,CHANNELS=\"2\",URI=\"audio/media.m3u8\"\n\
+            #EXT-X-STREAM-INF:BANDWIDTH=900,AVERAGE-BANDWIDTH=800,CODECS=\"avc1,mp4a.40.2\",AUDIO=\"audio\"\n720p/media.m3u8\n";
+        let text = multivariant(master, &sound, 128);
+        let lines: Vec<&str> = text.lines().skip(2).collect();
+        assert_eq!(
+            lines,
+            [
+                "#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=\"audio\",NAME=\"Boom\",DEFAULT=YES,AUTOSELECT=YES,CHANNELS=\"2\",URI=\"audio/media.m3u8\"",
+                "#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=\"audio\",NAME=\"Camera\",DEFAULT=NO,AUTOSELECT=NO,CHANNELS=\"2\",URI=\"../../audio/media.m3u8\"",
+                "#EXT-X-STREAM-INF:BANDWIDTH=900,AVERAGE-BANDWIDTH=800,CODECS=\"avc1,mp4a.40.2\",AUDIO=\"audio\"",
+                "../../720p/media.m3u8",
+            ]
+        );
+        let silent = "#EXT-X-STREAM-INF:BANDWIDTH=900,AVERAGE-BANDWIDTH=800,CODECS=\"avc1\",FRAME-RATE=25.000\n720p/media.m3u8\n";
+        let text = multivariant(silent, &sound, 1);
+        assert_eq!(
+            text.lines().next(),
+            Some(
+                "#EXT-X-STREAM-INF:BANDWIDTH=1900,AVERAGE-BANDWIDTH=1800,CODECS=\"mp4a.40.2,avc1\",FRAME-RATE=25.000,AUDIO=\"audio\""
+            )
+        );
+    }
+}

@@ -1,0 +1,159 @@
+//! Pure: writes subtitle playlists and their entries in the multivariant playlist.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::fmt::Write as _;
+
+use protocol::media::manifest::Subtitles;
+
+use super::language;
+use super::names;
+use super::playlist::{END, Lists};
+
+/// Group id of the subtitles.
+pub(super) const GROUP: &str = "subtitles";
+
+/// Maximum length of a track name in characters.
+const NAME_MAX: usize = 60;
+
+/// Complete from the start, even while the video is still rendered.
+pub fn playlist(track: &Subtitles, lists: Lists) -> String {
+    let longest = track
+        .segments
+        .iter()
+        .map(|segment| segment.duration_ms)
+        .max();
+    let longest_s = longest.unwrap_or(0).saturating_add(500) / 1000;
+    // Subtitle segments longer than the video's come from earlier versions.
+    let lists = Lists {
+        target_s: lists.target_s.max(longest_s),
+        ..lists
+    };
+    let mut text = lists.head();
+    for segment in &track.segments {
+        let (s, ms) = (segment.duration_ms / 1000, segment.duration_ms % 1000);
+        let name = &segment.object.name;
+        let file = name
+            .rsplit_once('/')
+            .map_or(name.as_str(), |(_, file)| file);
+        let _ = write!(text, "#EXTINF:{s}.{ms:03}000,\n{file}\n");
+    }
+    text.push_str(END);
+    text
+}
+
+/// Writes the entries of the multivariant playlist. None is selected by default.
+pub(super) fn write(text: &mut String, tracks: &[Subtitles]) {
+    let mut names: Vec<String> = Vec::new();
+    let mut languages = Vec::new();
+    for (position, track) in tracks.iter().enumerate() {
+        let tag = track.language.as_deref().and_then(language::tag);
+        let number = position + 1;
+        let label = track.label.as_deref().map(quotable);
+        let mut name = match (label.filter(|label| !label.is_empty()), &tag) {
+            (Some(label), _) => label,
+            (None, Some(tag)) => language::name(tag).to_owned(),
+            (None, None) if number == 1 => "Subtitles".to_owned(),
+            (None, None) => format!("Subtitles {number}"),
+        };
+        if names.contains(&name) {
+            name = format!("{name} ({number})");
+        }
+        let _ = write!(
+            text,
+            "#EXT-X-MEDIA:TYPE=SUBTITLES,GROUP-ID=\"{GROUP}\",NAME=\"{name}\""
+        );
+        if let Some(tag) = &tag {
+            let _ = write!(text, ",LANGUAGE=\"{tag}\"");
+        }
+        // Players that select by language need a unique track per language.
+        let auto = tag.is_some() && !languages.contains(&tag);
+        let _ = writeln!(
+            text,
+            ",DEFAULT=NO,AUTOSELECT={},FORCED=NO,URI=\"{}\"",
+            if auto { "YES" } else { "NO" },
+            names::media_playlist(&track.name)
+        );
+        names.push(name);
+        languages.push(tag);
+    }
+}
+
+/// Makes a label safe for a quoted string (RFC 8216, 4.2).
+fn quotable(label: &str) -> String {
+    let fine = |letter: &char| !letter.is_control() && *letter != '"';
+    let text: String = label.chars().filter(fine).take(NAME_MAX).collect();
+    text.trim().to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::id::BlobHash;
+    use protocol::media::manifest::{Object, TextSegment};
+
+    use super::super::playlist::Ending;
+    use super::*;
+
+    fn track(language: Option<&str>, label: Option<&str>, lengths: &[u64]) -> Subtitles {
+        let segments = lengths.iter().enumerate().map(|(number, ms)| TextSegment {
+            object: Object {
+                name: format!("text-0/{number:06}-0123456789abcdef.vtt"),
+                size_bytes: 1,
+                blake3: BlobHash::of(b"x"),
+            },
+            duration_ms: *ms,
+        });
+        Subtitles {
+            name: "text-0".to_owned(),
+            language: language.map(str::to_owned),
+            label: label.map(str::to_owned),
+            segments: segments.collect(),
+        }
+    }
+
+    #[test]
+    fn subtitles_are_listed_as_the_pictures_are_and_have_an_end_at_once() {
+        let lists = Lists {
+            target_s: 7,
+            ending: Ending::Open { listed_ns: 1 },
+        };
+        assert_eq!(
+            playlist(&track(None, None, &[6_000, 2_345]), lists),
+            "#EXTM3U\n#EXT-X-VERSION:7\n#EXT-X-TARGETDURATION:7\n#EXT-X-MEDIA-SEQUENCE:0\n\
+             #EXT-X-PLAYLIST-TYPE:EVENT\n#EXT-X-INDEPENDENT-SEGMENTS\n#EXTINF:6.000000,\n000000-0123456789abcdef.vtt\n\
+             #EXTINF:2.345000,\n000001-0123456789abcdef.vtt\n#EXT-X-ENDLIST\n"
+        );
+    }
+
+    #[test]
+    fn one_minute_segments_of_earlier_versions_still_play() {
+        let lists = Lists {
+            target_s: 6,
+            ending: Ending::Whole,
+        };
+        let text = playlist(&track(None, None, &[60_000, 12_345]), lists);
+        assert!(text.contains("#EXT-X-TARGETDURATION:60\n"), "{text}");
+    }
+
+    #[test]
+    fn names_are_unique_and_cannot_break_out() {
+        let mut text = String::new();
+        let tracks = [
+            track(Some("eng"), None, &[1]),
+            track(Some("eng"), Some("a \"b\"\nc"), &[1]),
+            track(None, None, &[1]),
+            track(Some("eng"), None, &[1]),
+        ];
+        write(&mut text, &tracks);
+        let lines: Vec<&str> = text.lines().collect();
+        assert_eq!(lines.len(), 4);
+        assert!(lines[0].contains("NAME=\"English\",LANGUAGE=\"en\",DEFAULT=NO,AUTOSELECT=YES"));
+        assert!(lines[1].contains("NAME=\"a bc\",LANGUAGE=\"en\",DEFAULT=NO,AUTOSELECT=NO"));
+        assert!(lines[2].contains("NAME=\"Subtitles 3\",DEFAULT=NO"));
+        assert!(lines[3].contains("NAME=\"English (4)\""));
+    }
+}

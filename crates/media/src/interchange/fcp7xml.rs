@@ -1,0 +1,500 @@
+//! Pure: writes the XML of Final Cut Pro 7 (xmeml 5), which Premiere and Resolve read.
+//!
+//! A bin contains every subclip as a subclip of its file. If all sources have the same frame rate,
+//! there is also a sequence of all subclips with video and every audio channel, and with recordings
+//! on tracks below them.
+
+use protocol::marker::Colour;
+use protocol::media::FrameRange;
+use protocol::media::timecode::Timecode;
+
+use super::recording::{Heard, Recording};
+use super::xml::Xml;
+use super::{
+    Error, Event, Marker, Named, Subclip, events, mixed, one_hour, one_line, remark_loose_markers,
+    remark_mixed, timeline_markers,
+};
+
+/// Maximum length of a marker name, taken from its text.
+const NAME_CHARS: usize = 60;
+/// Maximum number of audio tracks in a sequence.
+const AUDIO_TRACKS_MAX: u64 = 64;
+
+pub(super) fn write(title: &str, sources: &[Named<'_>], remarks: &mut Vec<String>) -> String {
+    let mut xml = Xml::new("xmeml");
+    let events = events(sources);
+    // The first reference to a file describes it; later ones refer to it by id.
+    let mut described = vec![false; sources.len()];
+    xml.element("xmeml", &[("version", "5")], |xml| {
+        xml.element("bin", &[], |xml| {
+            xml.text("name", title);
+            xml.element("children", &[], |xml| {
+                // Written first, since some readers expect the file description there.
+                if mixed(sources).is_none() {
+                    let start = one_hour(sources[0].clock());
+                    sequence(xml, title, start, &events, &mut described, |_| ());
+                }
+                for (event, number) in events.iter().zip(1..) {
+                    subclip(xml, event, number, &mut described);
+                }
+                for (index, named) in sources.iter().enumerate() {
+                    whole(xml, index, named, &mut described);
+                }
+            });
+        });
+    });
+    remark_mixed(sources, remarks);
+    remark_loose_markers(
+        sources,
+        "on clips of whole videos, beside the subclips",
+        remarks,
+    );
+    xml.finish()
+}
+
+/// A sequence of one whole video with all markers on the sequence itself, where Premiere's Markers
+/// panel shows them without a click on a clip. Premiere imports markers from no other file.
+///
+/// # Errors
+/// There are several videos, or there are no markers.
+pub(super) fn write_markers(title: &str, sources: &[Named<'_>]) -> Result<String, Error> {
+    let named = timeline_markers::only(sources)?;
+    let whole = Subclip {
+        name: named.filename.clone(),
+        frames: FrameRange {
+            start: 0,
+            end: named.source.frames,
+        },
+        position: 0,
+    };
+    let event = Event {
+        source: 0,
+        named,
+        // None of the subclips, so it has no markers of its own.
+        index: named.clips.len(),
+        clip: &whole,
+        at: 0,
+    };
+    let mut xml = Xml::new("xmeml");
+    xml.element("xmeml", &[("version", "5")], |xml| {
+        let start = timeline_markers::start(named);
+        sequence(xml, title, start, &[event], &mut [false], |xml| {
+            markers(xml, named.markers.iter().map(|placed| &placed.marker), 0);
+        });
+    });
+    Ok(xml.finish())
+}
+
+fn subclip(xml: &mut Xml, event: &Event<'_>, number: u32, described: &mut [bool]) {
+    let named = event.named;
+    let frames = event.clip.frames;
+    let id = format!("subclip-{number}");
+    xml.element("clip", &[("id", &id)], |xml| {
+        xml.text("name", &event.clip.name);
+        xml.text("duration", frames.len());
+        rate(xml, named);
+        xml.text("in", 0);
+        xml.text("out", frames.len());
+        xml.text("ismasterclip", "FALSE");
+        xml.element("subclipinfo", &[], |xml| {
+            xml.text("startoffset", frames.start);
+            xml.text("endoffset", named.source.frames.saturating_sub(frames.end));
+        });
+        // Relative to the first frame of the subclip.
+        markers(xml, event.markers(), frames.start);
+        xml.element("media", &[], |xml| {
+            xml.element("video", &[], |xml| {
+                xml.element("track", &[], |xml| {
+                    let id = format!("{id}-v");
+                    item(xml, event, &id, None, Track::Picture, described, |_| ());
+                });
+            });
+            if named.channels() > 0 {
+                xml.element("audio", &[], |xml| {
+                    for channel in 1..=named.channels().min(AUDIO_TRACKS_MAX) {
+                        xml.element("track", &[], |xml| {
+                            let id = format!("{id}-a{channel}");
+                            let track = Track::Sound(channel);
+                            item(xml, event, &id, None, track, described, |_| ());
+                        });
+                    }
+                });
+            }
+        });
+    });
+}
+
+/// A master clip of the whole video with its markers outside all subclips, if it has any.
+fn whole(xml: &mut Xml, index: usize, named: &Named<'_>, described: &mut [bool]) {
+    if named.loose_markers().next().is_none() {
+        return;
+    }
+    let id = format!("clip-{}", index + 1);
+    xml.element("clip", &[("id", &id)], |xml| {
+        xml.text("name", &named.filename);
+        xml.text("duration", named.source.frames);
+        rate(xml, named);
+        xml.text("ismasterclip", "TRUE");
+        markers(xml, named.loose_markers(), 0);
+        xml.element("media", &[], |xml| {
+            xml.element("video", &[], |xml| {
+                xml.element("track", &[], |xml| {
+                    xml.element("clipitem", &[("id", &format!("{id}-v"))], |xml| {
+                        xml.text("name", &named.filename);
+                        xml.text("duration", named.source.frames);
+                        rate(xml, named);
+                        file(xml, named, index, described);
+                    });
+                });
+            });
+        });
+    });
+}
+
+#[derive(Clone, Copy)]
+enum Track {
+    Picture,
+    /// An audio channel, counted from one over all audio tracks of the file.
+    Sound(u64),
+}
+
+fn sequence(
+    xml: &mut Xml,
+    title: &str,
+    start: Timecode,
+    events: &[Event<'_>],
+    described: &mut [bool],
+    own_markers: impl FnOnce(&mut Xml),
+) {
+    let first = events[0].named;
+    let total: u64 = events.iter().map(|event| event.clip.frames.len()).sum();
+    let channels = events.iter().map(|event| event.named.channels());
+    let channels = channels.max().unwrap_or(0);
+    let channels = channels.min(AUDIO_TRACKS_MAX);
+    let recorded = events.iter().filter_map(Event::recording);
+    let recorded = recorded.map(|(recording, _)| recording.channels());
+    let recorded = recorded.max().unwrap_or(0);
+    let recorded = recorded.min(AUDIO_TRACKS_MAX - channels);
+    let linked = linked(events, channels, recorded);
+    xml.element("sequence", &[("id", "sequence-1")], |xml| {
+        xml.text("name", title);
+        xml.text("duration", total);
+        rate(xml, first);
+        timecode(xml, first, start, None);
+        xml.element("media", &[], |xml| {
+            xml.element("video", &[], |xml| {
+                xml.element("format", &[], |xml| {
+                    xml.element("samplecharacteristics", &[], |xml| {
+                        rate(xml, first);
+                        picture(xml, first);
+                    });
+                });
+                xml.element("track", &[], |xml| {
+                    for ((event, number), linked) in events.iter().zip(1..).zip(&linked) {
+                        let id = format!("item-{number}-v");
+                        let links = |xml: &mut Xml| links(xml, linked);
+                        let at = Some(event.at);
+                        item(xml, event, &id, at, Track::Picture, described, links);
+                    }
+                });
+            });
+            xml.element("audio", &[], |xml| {
+                for channel in 1..=channels {
+                    xml.element("track", &[], |xml| {
+                        for ((event, number), linked) in events.iter().zip(1..).zip(&linked) {
+                            if channel > event.named.channels() {
+                                continue;
+                            }
+                            let id = format!("item-{number}-a{channel}");
+                            let links = |xml: &mut Xml| links(xml, linked);
+                            let (at, track) = (Some(event.at), Track::Sound(channel));
+                            item(xml, event, &id, at, track, described, links);
+                        }
+                    });
+                }
+                let mut described = vec![false; described.len()];
+                for channel in 1..=recorded {
+                    xml.element("track", &[], |xml| {
+                        for ((event, number), linked) in events.iter().zip(1..).zip(&linked) {
+                            if let Some(sound) = event.recording()
+                                && channel <= sound.0.channels()
+                            {
+                                let id = format!("item-{number}-r{channel}");
+                                let links = |xml: &mut Xml| links(xml, linked);
+                                let described = &mut described;
+                                recorded_item(xml, event, &id, sound, channel, described, links);
+                            }
+                        }
+                    });
+                }
+            });
+        });
+        own_markers(xml);
+    });
+}
+
+/// A clip item on a track; in a sequence with its position there.
+fn item(
+    xml: &mut Xml,
+    event: &Event<'_>,
+    id: &str,
+    at: Option<u64>,
+    track: Track,
+    described: &mut [bool],
+    links: impl FnOnce(&mut Xml),
+) {
+    let named = event.named;
+    let frames = event.clip.frames;
+    xml.element("clipitem", &[("id", id)], |xml| {
+        xml.text("name", &event.clip.name);
+        // The recording is heard instead.
+        if matches!(track, Track::Sound(_)) && at.is_some() && event.recording().is_some() {
+            xml.text("enabled", "FALSE");
+        }
+        xml.text("duration", named.source.frames);
+        rate(xml, named);
+        xml.text("in", frames.start);
+        xml.text("out", frames.end);
+        if let Some(at) = at {
+            xml.text("start", at);
+            xml.text("end", at + frames.len());
+        }
+        file(xml, named, event.source, described);
+        // Write markers only once: with the video, relative to its in point.
+        if matches!(track, Track::Picture) && at.is_some() {
+            markers(xml, event.markers(), 0);
+        }
+        if let Track::Sound(channel) = track {
+            xml.element("sourcetrack", &[], |xml| {
+                xml.text("mediatype", "audio");
+                xml.text("trackindex", channel);
+            });
+        }
+        links(xml);
+    });
+}
+
+/// Markers with frames relative to `origin` in the source.
+fn markers<'a>(xml: &mut Xml, markers: impl Iterator<Item = &'a Marker>, origin: u64) {
+    for marker in markers {
+        let frames = marker.frames;
+        xml.element("marker", &[], |xml| {
+            xml.text(
+                "name",
+                marker.text.chars().take(NAME_CHARS).collect::<String>(),
+            );
+            let by = if marker.author.is_empty() {
+                String::new()
+            } else {
+                format!(" ({})", marker.author)
+            };
+            xml.text("comment", format!("{}{by}", marker.text));
+            xml.text("in", frames.start - origin);
+            // In this format -1 stands for a marker on a single frame.
+            if frames.len() == 1 {
+                xml.text("out", -1);
+            } else {
+                xml.text("out", frames.end - origin);
+            }
+            xml.text("pproColor", premiere_colour(marker.colour));
+        });
+    }
+}
+
+/// The colour in Premiere's own palette: alpha, blue, green and red, eight bits each.
+pub(super) const fn premiere_colour(colour: Colour) -> u32 {
+    match colour {
+        Colour::Red => 4_281_740_498,
+        Colour::Yellow => 4_281_049_552,
+        Colour::Green => 4_281_828_977,
+        Colour::Cyan => 4_292_277_273,
+        Colour::Blue => 4_294_741_314,
+        Colour::Magenta => 4_289_825_711,
+    }
+}
+
+/// A channel of a recording beside a clip. Premiere reads from which sample on; others begin at the
+/// nearest frame.
+fn recorded_item(
+    xml: &mut Xml,
+    event: &Event<'_>,
+    id: &str,
+    (recording, heard): (&Recording, Heard),
+    channel: u64,
+    described: &mut [bool],
+    links: impl FnOnce(&mut Xml),
+) {
+    /// Divided by the frame rates and sample rates that are in use without a rest.
+    const TICKS_PER_SECOND: u128 = 254_016_000_000;
+    let named = event.named;
+    let clock_rate = named.clock().rate();
+    let sample_rate = u128::from(recording.sample_rate);
+    let frame_of = |samples: u64| {
+        let ns = u128::from(samples) * 1_000_000_000 / sample_rate;
+        clock_rate.ns_to_frame(u64::try_from(ns).unwrap_or(u64::MAX))
+    };
+    let from = frame_of(heard.from);
+    let ticks = u128::from(heard.from) * TICKS_PER_SECOND / sample_rate;
+    let length = u128::from(heard.frames) * u128::from(clock_rate.den()) * TICKS_PER_SECOND
+        / u128::from(clock_rate.num());
+    xml.element("clipitem", &[("id", id)], |xml| {
+        xml.text("name", &event.clip.name);
+        xml.text("duration", frame_of(recording.samples));
+        rate(xml, named);
+        xml.text("in", from);
+        xml.text("out", from + heard.frames);
+        xml.text("start", event.at + heard.delay);
+        xml.text("end", event.at + heard.delay + heard.frames);
+        xml.text("pproTicksIn", ticks);
+        xml.text("pproTicksOut", ticks + length);
+        let file = format!("sound-{}", event.source + 1);
+        if std::mem::replace(&mut described[event.source], true) {
+            xml.empty("file", &[("id", &file)]);
+        } else {
+            xml.element("file", &[("id", &file)], |xml| {
+                xml.text("name", one_line(&recording.filename));
+                xml.text("pathurl", recording.location.url("localhost"));
+                rate(xml, named);
+                xml.text("duration", frame_of(recording.samples));
+                xml.element("media", &[], |xml| {
+                    sounds(xml, &recording.audio, recording.sample_rate);
+                });
+            });
+        }
+        xml.element("sourcetrack", &[], |xml| {
+            xml.text("mediatype", "audio");
+            xml.text("trackindex", channel);
+        });
+        links(xml);
+    });
+}
+
+/// An item of an event on a track, which moves together with the others of the event.
+struct Linked {
+    id: String,
+    kind: &'static str,
+    /// Counted from one among the tracks of its kind.
+    track: u64,
+    /// Counted from one on its track.
+    place: u32,
+}
+
+/// The items of each event: of the pictures, of each audio channel, and of each channel of its
+/// recording, whose tracks follow the first `channels`.
+fn linked(events: &[Event<'_>], channels: u64, recorded: u64) -> Vec<Vec<Linked>> {
+    let mut taken = vec![0; usize::try_from(1 + channels + recorded).unwrap_or_default()];
+    let mut item = |id: String, track: u64| {
+        let place = &mut taken[usize::try_from(track).unwrap_or_default()];
+        *place += 1;
+        Linked {
+            id,
+            kind: if track == 0 { "video" } else { "audio" },
+            track: track.max(1),
+            place: *place,
+        }
+    };
+    let events = events.iter().zip(1..).map(|(event, number)| {
+        let mut items = vec![item(format!("item-{number}-v"), 0)];
+        for channel in 1..=event.named.channels().min(channels) {
+            items.push(item(format!("item-{number}-a{channel}"), channel));
+        }
+        let recording = event.recording();
+        let sounds = recording.map_or(0, |(recording, _)| recording.channels());
+        for channel in 1..=sounds.min(recorded) {
+            items.push(item(
+                format!("item-{number}-r{channel}"),
+                channels + channel,
+            ));
+        }
+        items
+    });
+    events.collect()
+}
+
+/// Links the items of one event, so that they move together.
+fn links(xml: &mut Xml, items: &[Linked]) {
+    // An item alone has nothing to move with.
+    if items.len() < 2 {
+        return;
+    }
+    for item in items {
+        xml.element("link", &[], |xml| {
+            xml.text("linkclipref", &item.id);
+            xml.text("mediatype", item.kind);
+            xml.text("trackindex", item.track);
+            xml.text("clipindex", item.place);
+        });
+    }
+}
+
+/// The file with this index, described in full the first time.
+fn file(xml: &mut Xml, named: &Named<'_>, index: usize, described: &mut [bool]) {
+    let id = format!("file-{}", index + 1);
+    if std::mem::replace(&mut described[index], true) {
+        xml.empty("file", &[("id", &id)]);
+        return;
+    }
+    let source = named.source;
+    xml.element("file", &[("id", &id)], |xml| {
+        xml.text("name", &named.filename);
+        xml.text("pathurl", source.location.url("localhost"));
+        rate(xml, named);
+        xml.text("duration", source.frames);
+        timecode(xml, named, source.clock.start(), source.reel.of_file());
+        xml.element("media", &[], |xml| {
+            xml.element("video", &[], |xml| {
+                xml.element("samplecharacteristics", &[], |xml| {
+                    rate(xml, named);
+                    picture(xml, named);
+                });
+            });
+            sounds(xml, &source.audio, source.sample_rate);
+        });
+    });
+}
+
+/// Audio tracks with these numbers of channels.
+fn sounds(xml: &mut Xml, tracks: &[u16], sample_rate: u32) {
+    for channels in tracks {
+        xml.element("audio", &[], |xml| {
+            xml.element("samplecharacteristics", &[], |xml| {
+                xml.text("depth", 16);
+                xml.text("samplerate", sample_rate);
+            });
+            xml.text("channelcount", channels);
+        });
+    }
+}
+
+/// 29.97 frames per second is written as "30, NTSC".
+fn rate(xml: &mut Xml, named: &Named<'_>) {
+    let clock = named.clock();
+    let ntsc = clock.rate().den() == 1001;
+    xml.element("rate", &[], |xml| {
+        xml.text("timebase", clock.start().counting().per_second());
+        xml.text("ntsc", if ntsc { "TRUE" } else { "FALSE" });
+    });
+}
+
+fn timecode(xml: &mut Xml, named: &Named<'_>, start: Timecode, reel: Option<&str>) {
+    xml.element("timecode", &[], |xml| {
+        rate(xml, named);
+        xml.text("string", start);
+        xml.text("frame", start.frame());
+        xml.text("displayformat", named.counting());
+        if let Some(reel) = reel {
+            xml.element("reel", &[], |xml| xml.text("name", reel));
+        }
+    });
+}
+
+fn picture(xml: &mut Xml, named: &Named<'_>) {
+    let picture = &named.source.picture;
+    let (size, pixels) = picture.pixels();
+    xml.text("width", size.width);
+    xml.text("height", size.height);
+    let is_anamorphic = picture.is_anamorphic();
+    xml.text("anamorphic", if is_anamorphic { "TRUE" } else { "FALSE" });
+    xml.text("pixelaspectratio", pixels);
+    xml.text("fielddominance", picture.field_dominance());
+}

@@ -1,0 +1,440 @@
+//! Pure: interchange with edit software: subclip and marker lists, LUTs, relinking rules.
+//!
+//! Times are whole frames; each format converts them itself.
+//! Names entered by users are escaped for each format here, and kept complete where the format
+//! allows. What a format cannot hold is named beside the document.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+pub mod avid_markers;
+pub mod csv;
+pub mod cube;
+pub mod edl;
+pub mod fcp7xml;
+pub mod fcpxml;
+pub mod location;
+pub mod otio;
+pub mod read;
+pub mod reel;
+pub mod relink;
+pub mod resolve_markers;
+
+mod picture;
+mod recording;
+mod timeline_markers;
+mod xml;
+
+#[cfg(test)]
+mod tests;
+
+use protocol::marker::Colour;
+use protocol::media::FrameRange;
+use protocol::media::timecode::Timecode;
+use protocol::subclip::Clock;
+
+pub use location::Location;
+pub use picture::Picture;
+pub use recording::Recording;
+pub use reel::Reel;
+
+/// One video with its subclips and markers.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Source {
+    /// Name of the media file that the edit software links to.
+    pub filename: String,
+    pub location: Location,
+    pub reel: Reel,
+    pub clock: Clock,
+    pub timecode: TimecodeOrigin,
+    /// Length of the whole video in frames.
+    pub frames: u64,
+    pub picture: Picture,
+    /// Number of channels of each audio track, in file order.
+    pub audio: Vec<u16>,
+    pub sample_rate: u32,
+    /// The recording with which the video plays.
+    pub recording: Option<Recording>,
+    /// In the order of the original list.
+    pub clips: Vec<Subclip>,
+    /// Sorted by frame.
+    pub markers: Vec<Marker>,
+    pub verdicts: Vec<Verdict>,
+}
+
+/// Where the start timecode of a file stands, which decides who sees it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum TimecodeOrigin {
+    /// The file has none and counts from zero.
+    None,
+    /// In a timecode track, which all edit software reads.
+    Track,
+    /// In other metadata, such as that of Sony cameras, which Final Cut ignores.
+    Metadata,
+}
+
+/// A note on one frame or a range of frames.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Marker {
+    /// The end is exclusive.
+    pub frames: FrameRange,
+    pub colour: Colour,
+    /// Includes the replies.
+    pub text: String,
+    pub author: String,
+    pub resolved: bool,
+}
+
+/// What a person thinks of a whole video.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Verdict {
+    pub name: String,
+    /// Otherwise it needs changes.
+    pub is_approved: bool,
+}
+
+impl Verdict {
+    /// Stands for the verdict in formats that know only markers: on the first frame.
+    pub fn marker(&self) -> Marker {
+        let (text, colour) = if self.is_approved {
+            (format!("Approved by {}", self.name), Colour::Green)
+        } else {
+            (format!("Needs changes, says {}", self.name), Colour::Red)
+        };
+        Marker {
+            frames: FrameRange { start: 0, end: 1 },
+            colour,
+            text,
+            author: String::new(),
+            resolved: false,
+        }
+    }
+}
+
+/// A named range of a source.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Subclip {
+    pub name: String,
+    /// The end is exclusive.
+    pub frames: FrameRange,
+    /// Place among the subclips of all sources; those with the same one stay in the order of their
+    /// sources.
+    pub position: usize,
+}
+
+/// Output format.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Format {
+    AvidMarkers,
+    Csv,
+    Edl,
+    Fcp7xml,
+    /// For Final Cut Pro.
+    Fcpxml,
+    FcpxmlResolve,
+    Otio,
+    PremiereMarkers,
+    ResolveMarkers,
+}
+
+/// A document in one of the formats.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Document {
+    pub text: String,
+    /// What the format could not hold, in full sentences.
+    pub remarks: Vec<String>,
+}
+
+/// Why the subclips cannot be written in a format.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum Error {
+    #[error("there are no subclips and no markers")]
+    Empty,
+    #[error(
+        "{first:?} and {other:?} differ in frame rate or timecode counting; an EDL supports only one"
+    )]
+    Mixed { first: String, other: String },
+    #[error("an EDL holds at most 9999 events, but there are {0}")]
+    TooMany(usize),
+    #[error(
+        "{filename:?} counts {per_second} frames a second, but the timecodes of an EDL have two digits for frames and edit software reads up to 60"
+    )]
+    TooFast { filename: String, per_second: u32 },
+    #[error("a list of markers is for the timeline of one video, but there are {0}")]
+    SeveralVideos(usize),
+}
+
+impl Format {
+    pub const ALL: [Self; 9] = [
+        Self::AvidMarkers,
+        Self::Csv,
+        Self::Edl,
+        Self::Fcp7xml,
+        Self::Fcpxml,
+        Self::FcpxmlResolve,
+        Self::Otio,
+        Self::PremiereMarkers,
+        Self::ResolveMarkers,
+    ];
+
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::AvidMarkers => "avid-markers",
+            Self::Csv => "csv",
+            Self::Edl => "edl",
+            Self::Fcp7xml => "fcp7xml",
+            Self::Fcpxml => "fcpxml",
+            Self::FcpxmlResolve => "fcpxml-resolve",
+            Self::Otio => "otio",
+            Self::PremiereMarkers => "premiere-markers",
+            Self::ResolveMarkers => "resolve-markers",
+        }
+    }
+
+    /// File extension of this format.
+    pub const fn ending(self) -> &'static str {
+        match self {
+            Self::AvidMarkers => "txt",
+            Self::Csv => "csv",
+            Self::Edl | Self::ResolveMarkers => "edl",
+            Self::Fcp7xml | Self::PremiereMarkers => "xml",
+            Self::Fcpxml | Self::FcpxmlResolve => "fcpxml",
+            Self::Otio => "otio",
+        }
+    }
+
+    pub const fn content_type(self) -> &'static str {
+        match self {
+            Self::Csv => "text/csv; charset=utf-8; header=present",
+            Self::AvidMarkers | Self::Edl | Self::ResolveMarkers => "text/plain; charset=utf-8",
+            Self::Fcp7xml | Self::Fcpxml | Self::FcpxmlResolve | Self::PremiereMarkers => {
+                "application/xml"
+            }
+            Self::Otio => "application/json",
+        }
+    }
+}
+
+/// Writes the subclips and markers of `sources` in `format`, with `title` as the name of the list.
+///
+/// # Errors
+/// There are none, or the format cannot represent them.
+pub fn write(format: Format, title: &str, sources: &[Source]) -> Result<Document, Error> {
+    let sources: Vec<Named<'_>> = named(sources, format);
+    if sources.is_empty() {
+        return Err(Error::Empty);
+    }
+    let title = one_line(title);
+    let mut remarks = Vec::new();
+    let text = match format {
+        Format::AvidMarkers => avid_markers::write(&sources)?,
+        Format::Csv => csv::write(&sources),
+        Format::Edl => edl::write(&title, &sources, &mut remarks)?,
+        Format::Fcp7xml => fcp7xml::write(&title, &sources, &mut remarks),
+        Format::Fcpxml => fcpxml::write(&title, &sources, fcpxml::Reader::FinalCut, &mut remarks),
+        Format::FcpxmlResolve => {
+            fcpxml::write(&title, &sources, fcpxml::Reader::Resolve, &mut remarks)
+        }
+        Format::Otio => otio::write(&title, &sources, &mut remarks),
+        Format::PremiereMarkers => fcp7xml::write_markers(&title, &sources)?,
+        Format::ResolveMarkers => resolve_markers::write(&title, &sources)?,
+    };
+    Ok(Document { text, remarks })
+}
+
+/// A source with escaped names, and each marker in one place.
+#[derive(Debug)]
+struct Named<'a> {
+    source: &'a Source,
+    /// One line.
+    filename: String,
+    clips: Vec<Subclip>,
+    markers: Vec<Placed>,
+}
+
+/// A marker with its text on one line.
+#[derive(Debug)]
+struct Placed {
+    marker: Marker,
+    /// Index of the first subclip that contains its first frame; `None` if there is none.
+    clip: Option<usize>,
+}
+
+/// A subclip in the sequence of all subclips.
+#[derive(Debug)]
+struct Event<'a> {
+    /// Index of its source.
+    source: usize,
+    named: &'a Named<'a>,
+    /// Index in the source.
+    index: usize,
+    clip: &'a Subclip,
+    /// Position in the sequence in frames.
+    at: u64,
+}
+
+impl Event<'_> {
+    /// The markers of this subclip. Each marker belongs to one subclip only.
+    fn markers(&self) -> impl Iterator<Item = &Marker> {
+        let of_this = |placed: &&Placed| placed.clip == Some(self.index);
+        let markers = self.named.markers.iter().filter(of_this);
+        markers.map(|placed| &placed.marker)
+    }
+
+    fn is_last_of_source(&self) -> bool {
+        self.index + 1 == self.named.clips.len()
+    }
+}
+
+impl Named<'_> {
+    fn clock(&self) -> &Clock {
+        &self.source.clock
+    }
+
+    fn is_drop_frame(&self) -> bool {
+        self.clock().start().counting().is_drop_frame()
+    }
+
+    /// `DF` or `NDF`.
+    fn counting(&self) -> &'static str {
+        if self.is_drop_frame() { "DF" } else { "NDF" }
+    }
+
+    fn channels(&self) -> u64 {
+        self.source.audio.iter().map(|&n| u64::from(n)).sum()
+    }
+
+    /// The markers outside all subclips.
+    fn loose_markers(&self) -> impl Iterator<Item = &Marker> {
+        let loose = self.markers.iter().filter(|placed| placed.clip.is_none());
+        loose.map(|placed| &placed.marker)
+    }
+}
+
+/// The sources with subclips, markers or verdicts. Without subclips a source is included as a
+/// whole.
+fn named(sources: &[Source], format: Format) -> Vec<Named<'_>> {
+    sources
+        .iter()
+        .filter(|source| {
+            !source.clips.is_empty() || !source.markers.is_empty() || !source.verdicts.is_empty()
+        })
+        .map(|source| {
+            let filename = one_line(&source.filename);
+            let mut clips: Vec<Subclip> = (source.clips.iter())
+                .map(|clip| Subclip {
+                    name: one_line(&clip.name),
+                    ..*clip
+                })
+                .collect();
+            if clips.is_empty() {
+                clips.push(Subclip {
+                    name: filename.clone(),
+                    frames: FrameRange {
+                        start: 0,
+                        end: source.frames,
+                    },
+                    position: 0,
+                });
+            }
+            let verdicts = source.verdicts.iter().map(Verdict::marker);
+            // A table has lines of their own for them.
+            let verdicts = verdicts.filter(|_| format != Format::Csv);
+            let markers = verdicts.chain(source.markers.iter().cloned());
+            let markers = markers.map(|marker| Placed {
+                clip: clips.iter().position(|clip| {
+                    (clip.frames.start..clip.frames.end).contains(&marker.frames.start)
+                }),
+                marker: Marker {
+                    text: one_line(&marker.text),
+                    author: one_line(&marker.author),
+                    ..marker
+                },
+            });
+            Named {
+                source,
+                markers: markers.collect(),
+                filename,
+                clips,
+            }
+        })
+        .collect()
+}
+
+/// All subclips in sequence.
+fn events<'a>(sources: &'a [Named<'a>]) -> Vec<Event<'a>> {
+    let mut events = Vec::new();
+    for (source, named) in sources.iter().enumerate() {
+        for (index, clip) in named.clips.iter().enumerate() {
+            events.push(Event {
+                source,
+                named,
+                index,
+                clip,
+                at: 0,
+            });
+        }
+    }
+    events.sort_by_key(|event| event.clip.position);
+    let mut at = 0;
+    for event in &mut events {
+        event.at = at;
+        at += event.clip.frames.len();
+    }
+    events
+}
+
+/// A pair of sources with different rates or counting; `None` if one timeline can hold all.
+fn mixed<'a>(sources: &'a [Named<'a>]) -> Option<(&'a Named<'a>, &'a Named<'a>)> {
+    let first = sources.first()?;
+    let counts = |named: &Named<'_>| (named.clock().rate(), named.is_drop_frame());
+    let other = sources.iter().find(|other| counts(other) != counts(first));
+    other.map(|other| (first, other))
+}
+
+/// Says that there are clips without a timeline, if that is so.
+fn remark_mixed(sources: &[Named<'_>], remarks: &mut Vec<String>) {
+    if let Some((first, other)) = mixed(sources) {
+        remarks.push(format!(
+            "There is no timeline, only single clips, because {:?} and {:?} differ in frame rate or timecode counting.",
+            first.filename, other.filename
+        ));
+        let why = "Sound that was recorded apart needs a timeline";
+        recording::remark_left_out(sources, why, remarks);
+    }
+}
+
+/// Says where the markers outside all subclips are, if there are any.
+fn remark_loose_markers(sources: &[Named<'_>], place: &str, remarks: &mut Vec<String>) {
+    let count: usize = sources
+        .iter()
+        .map(|named| named.loose_markers().count())
+        .sum();
+    match count {
+        0 => {}
+        1 => remarks.push(format!(
+            "One marker is outside all subclips: it is {place}."
+        )),
+        _ => remarks.push(format!(
+            "{count} markers are outside all subclips: they are {place}."
+        )),
+    }
+}
+
+/// Timelines begin at one hour, as is usual.
+fn one_hour(clock: &Clock) -> Timecode {
+    let counting = clock.start().counting();
+    Timecode::from_fields(1, 0, 0, 0, counting).expect("the first frame of an hour always exists")
+}
+
+/// Replaces line breaks and other control characters in `text`.
+fn one_line(text: &str) -> String {
+    let text: String = text
+        .chars()
+        .map(|c| if c.is_control() { ' ' } else { c })
+        .collect();
+    text.trim().to_owned()
+}

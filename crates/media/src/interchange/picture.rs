@@ -1,0 +1,179 @@
+//! Pure: describes the frames of a source in the words of each format.
+
+use protocol::media::Resolution;
+use protocol::media::probe::{Colour, VideoTrack};
+
+/// The frames of a media file, upright.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Picture {
+    /// As stored.
+    pub size: Resolution,
+    /// Width and height of a pixel.
+    pub pixel_aspect: (u32, u32),
+    /// With square pixels.
+    pub display: Resolution,
+    /// `progressive`, `tff` or `bff`.
+    pub field_order: String,
+    pub colour: Colour,
+}
+
+/// Primaries, transfer and matrix of colour spaces that Final Cut calls by a name.
+const COLOUR_SPACES: [((u16, u16, u16), &str); 6] = [
+    ((1, 1, 1), "Rec. 709"),
+    ((5, 1, 6), "Rec. 601 (PAL)"),
+    ((6, 1, 6), "Rec. 601 (NTSC)"),
+    ((9, 1, 9), "Rec. 2020"),
+    ((9, 16, 9), "Rec. 2020 PQ"),
+    ((9, 18, 9), "Rec. 2020 HLG"),
+];
+
+/// Frame sizes with pixels that Final Cut Pro 7 calls by a name.
+const PIXELS: [((u32, u32), &str); 6] = [
+    ((720, 480), "NTSC-601"),
+    ((720, 486), "NTSC-601"),
+    ((720, 576), "PAL-601"),
+    ((960, 720), "HD-(960x720)"),
+    ((1280, 1080), "HD-(1280x1080)"),
+    ((1440, 1080), "HD-(1440x1080)"),
+];
+
+impl Picture {
+    /// The frames of `video`, or of its proxy with the stored size `size`.
+    pub fn of(video: &VideoTrack, size: Resolution) -> Self {
+        let upright = |(width, height): (u32, u32)| {
+            if video.rotation.is_multiple_of(180) {
+                (width, height)
+            } else {
+                (height, width)
+            }
+        };
+        let (width, height) = upright((size.width, size.height));
+        Self {
+            size: Resolution { width, height },
+            pixel_aspect: upright(video.pixel_aspect),
+            display: video.display,
+            field_order: video.field_order.clone(),
+            colour: video.colour,
+        }
+    }
+
+    pub(super) fn has_square_pixels(&self) -> bool {
+        self.pixel_aspect.0 == self.pixel_aspect.1
+    }
+
+    /// `fieldOrder` of FCPXML.
+    pub(super) fn field_order(&self) -> Option<&'static str> {
+        match self.field_order.as_str() {
+            "tff" => Some("upper first"),
+            "bff" => Some("lower first"),
+            _ => None,
+        }
+    }
+
+    /// `fielddominance` of Final Cut Pro 7.
+    pub(super) fn field_dominance(&self) -> &'static str {
+        match self.field_order.as_str() {
+            "tff" => "upper",
+            "bff" => "lower",
+            _ => "none",
+        }
+    }
+
+    /// `colorSpace` of FCPXML; `None` if the file does not say all of it.
+    pub(super) fn colour_space(&self) -> Option<String> {
+        let Colour {
+            primaries,
+            transfer,
+            matrix,
+            ..
+        } = self.colour;
+        // 2 is "unspecified" in ITU-T H.273.
+        if [primaries, transfer, matrix]
+            .iter()
+            .any(|code| matches!(code, 0 | 2))
+        {
+            return None;
+        }
+        // Equal curves of BT.601 and BT.2020 have codes of their own.
+        let transfer = if matches!(transfer, 6 | 14 | 15) {
+            1
+        } else {
+            transfer
+        };
+        let codes = (primaries, transfer, matrix);
+        let name = COLOUR_SPACES.iter().find(|(known, _)| *known == codes);
+        let name = name.map_or_else(String::new, |(_, name)| format!(" ({name})"));
+        Some(format!("{primaries}-{transfer}-{matrix}{name}"))
+    }
+
+    /// Size and `pixelaspectratio` of Final Cut Pro 7, which knows few shapes of pixels: frames with
+    /// others are described with square ones.
+    pub(super) fn pixels(&self) -> (Resolution, &'static str) {
+        let size = (self.size.width, self.size.height);
+        let known = PIXELS.iter().find(|(known, _)| *known == size);
+        match known {
+            _ if self.has_square_pixels() => (self.size, "square"),
+            Some((_, name)) => (self.size, name),
+            None => (self.display, "square"),
+        }
+    }
+
+    /// `anamorphic` of Final Cut Pro 7: 16:9 in the frame size of 4:3.
+    pub(super) fn is_anamorphic(&self) -> bool {
+        self.size.width == 720 && self.display.width * 3 > self.display.height * 4 + 60
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn picture(size: (u32, u32), pixel_aspect: (u32, u32), display: (u32, u32)) -> Picture {
+        let resolution = |(width, height)| Resolution { width, height };
+        Picture {
+            size: resolution(size),
+            pixel_aspect,
+            display: resolution(display),
+            field_order: "bff".to_owned(),
+            colour: Colour::default(),
+        }
+    }
+
+    #[test]
+    fn pixels_have_the_names_of_final_cut_7() {
+        let check = |picture: Picture, (width, height), name, is_anamorphic| {
+            assert_eq!(picture.pixels(), (Resolution { width, height }, name));
+            assert_eq!(picture.is_anamorphic(), is_anamorphic);
+        };
+        let square = picture((1920, 1080), (1, 1), (1920, 1080));
+        check(square, (1920, 1080), "square", false);
+        let hdv = picture((1440, 1080), (4, 3), (1920, 1080));
+        check(hdv, (1440, 1080), "HD-(1440x1080)", false);
+        let pal = picture((720, 576), (16, 15), (768, 576));
+        check(pal, (720, 576), "PAL-601", false);
+        let wide = picture((720, 576), (64, 45), (1024, 576));
+        check(wide, (720, 576), "PAL-601", true);
+        let scope = picture((2048, 1716), (2, 1), (4096, 1716));
+        check(scope, (4096, 1716), "square", false);
+    }
+
+    #[test]
+    fn colour_spaces_have_the_names_of_final_cut() {
+        let check = |primaries, transfer, matrix, expected: Option<&str>| {
+            let mut picture = picture((1, 1), (1, 1), (1, 1));
+            picture.colour = Colour {
+                primaries,
+                transfer,
+                matrix,
+                full_range: false,
+            };
+            assert_eq!(picture.colour_space().as_deref(), expected);
+        };
+        check(1, 1, 1, Some("1-1-1 (Rec. 709)"));
+        check(5, 6, 6, Some("5-1-6 (Rec. 601 (PAL))"));
+        check(9, 16, 9, Some("9-16-9 (Rec. 2020 PQ)"));
+        check(12, 16, 9, Some("12-16-9"));
+        check(0, 0, 1, None);
+        check(1, 2, 1, None);
+    }
+}

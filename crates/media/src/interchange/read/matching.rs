@@ -1,0 +1,440 @@
+//! Pure: finds the video that a cut was made from, by file name, reel, card and timecode, and by the
+//! other cuts of the same list.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use protocol::media::FrameRange;
+use protocol::name::folded;
+use protocol::subclip::Clock;
+
+use super::names::{self, Names, ReelName, is_file, key, key_of_reel, stem};
+use super::{Cut, Doubt, Placed, Range};
+use crate::interchange::Reel;
+
+/// Maximum number of videos that are offered for a cut.
+const OFFERED_MAX: usize = 10;
+
+/// Frames by which programs differ in the length of a file.
+const LENGTHS_DIFFER_MAX: u64 = 2;
+
+/// A video that a cut may refer to.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Candidate {
+    pub filename: String,
+    pub reel: Reel,
+    pub clock: Clock,
+    /// Length in frames.
+    pub frames: u64,
+    /// Name of the card with the video.
+    pub card: Option<String>,
+    /// Name of its project.
+    pub project: String,
+}
+
+/// Videos that cuts are compared with.
+#[derive(Debug, Default)]
+pub struct Library {
+    candidates: Vec<Candidate>,
+    by_name: BTreeMap<String, Vec<usize>>,
+    by_reel: BTreeMap<String, BTreeSet<usize>>,
+    /// Names of videos whose frames are not known yet.
+    unprobed: BTreeSet<String>,
+    /// The list is for the only candidate, whatever it names.
+    is_chosen: bool,
+}
+
+/// What is known about a cut.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Match {
+    /// The best one first.
+    pub offers: Vec<Offer>,
+    /// Why no video is sure.
+    pub reason: Option<Reason>,
+}
+
+/// A video with the frames of the cut.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Offer {
+    /// Index of the candidate.
+    pub index: usize,
+    pub frames: FrameRange,
+    pub doubt: Option<Doubt>,
+}
+
+/// Why a cut has no video, or none that is sure, as a clause.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum Reason {
+    #[error("the list names no file and no reel here; if it is for one video, choose that video")]
+    Nameless,
+    #[error("no video has the name {0:?}")]
+    NoName(String),
+    #[error("no video has the reel {0:?}")]
+    NoReel(String),
+    #[error("no video has the name {0:?} or the reel {1:?}")]
+    Neither(String, String),
+    #[error("{0:?} is not probed yet; try again in a moment")]
+    Unprobed(String),
+    #[error("{0:?} is no timecode and no time")]
+    Unreadable(String),
+    #[error("{filename:?} does not have these timecodes: it begins at {start} and ends at {end}")]
+    Elsewhere {
+        filename: String,
+        start: String,
+        end: String,
+    },
+    #[error("{count} videos fit{likelier}; compare the pictures")]
+    Several { count: usize, likelier: String },
+    #[error("the list names {0:?} here, and not the chosen video")]
+    OtherFile(String),
+    #[error("only a part of the name agrees: the list has {0:?}")]
+    Similar(String),
+    #[error("only the reel and the timecodes agree")]
+    OnlyReel,
+    #[error(transparent)]
+    Doubt(Doubt),
+}
+
+/// How a candidate was recognised; the better one is greater.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Evidence {
+    /// Grows with everything that agrees: a name and a reel together are better than each alone.
+    weight: u8,
+    name: Named,
+    reel: Reeled,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Named {
+    No,
+    /// Apart from what edit software appends to a name.
+    Nearly,
+    /// Apart from the extension.
+    Stem,
+    Yes,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Reeled {
+    /// The video is on another one.
+    Other,
+    Unknown,
+    /// It is the name of the card.
+    Card,
+    /// The list has the beginning of the name.
+    Cut,
+    /// It is the name of the file.
+    File,
+    Yes,
+}
+
+impl Evidence {
+    /// Also compares the length and the timecode of the file, where the list has them.
+    fn and_file(self, cut: &Cut, candidate: &Candidate) -> Self {
+        let Range::Frames {
+            rate, media_start, ..
+        } = &cut.range
+        else {
+            return self;
+        };
+        let here = |frame| super::range::converted(frame, *rate, candidate.clock.rate());
+        let is_as_long = cut
+            .media_frames
+            .is_some_and(|length| here(length).abs_diff(candidate.frames) <= LENGTHS_DIFFER_MAX);
+        let start = cut.media_timecode.or(*media_start);
+        let begins = start
+            .is_some_and(|start| here(start).abs_diff(candidate.clock.start().frame().into()) <= 1);
+        Self {
+            weight: self.weight + u8::from(is_as_long) + u8::from(begins),
+            ..self
+        }
+    }
+}
+
+impl Library {
+    /// Videos that lists may name, and the names of those whose frames are not known yet.
+    pub fn new(candidates: Vec<Candidate>, unprobed: impl Iterator<Item = String>) -> Self {
+        let mut by_name: BTreeMap<String, Vec<usize>> = BTreeMap::new();
+        let mut by_reel: BTreeMap<String, BTreeSet<usize>> = BTreeMap::new();
+        for (index, candidate) in candidates.iter().enumerate() {
+            let name = key(&candidate.filename);
+            by_name.entry(name).or_default().push(index);
+            for reel in candidate.reels() {
+                by_reel.entry(reel).or_default().insert(index);
+            }
+        }
+        Self {
+            candidates,
+            by_name,
+            by_reel,
+            unprobed: unprobed.map(|name| key(&name)).collect(),
+            is_chosen: false,
+        }
+    }
+
+    /// A single video, which the whole list is for.
+    pub fn of_one(candidate: Candidate) -> Self {
+        Self {
+            is_chosen: true,
+            ..Self::new(vec![candidate], std::iter::empty())
+        }
+    }
+
+    pub fn candidate(&self, index: usize) -> &Candidate {
+        &self.candidates[index]
+    }
+
+    /// What each cut of a list means.
+    pub fn find(&self, cuts: &[Cut]) -> Vec<Match> {
+        let mut matches: Vec<Match> = cuts.iter().map(|cut| self.find_one(cut)).collect();
+        let mut lines: BTreeMap<&str, usize> = BTreeMap::new();
+        for found in matches.iter().filter(|found| found.reason.is_none()) {
+            let candidate = &self.candidates[found.offers[0].index];
+            *lines.entry(candidate.group()).or_default() += 1;
+        }
+        for found in &mut matches {
+            self.order(found, &lines);
+        }
+        matches
+    }
+
+    fn find_one(&self, cut: &Cut) -> Match {
+        let missing = |reason| Match {
+            offers: Vec::new(),
+            reason: Some(reason),
+        };
+        if let Range::Points(points) = &cut.range
+            && let Some(text) = points.unreadable()
+        {
+            return missing(Reason::Unreadable(text.to_owned()));
+        }
+        let names = Names::of(cut);
+        let known = self.known(&names);
+        if known.is_empty() {
+            return missing(self.unknown(cut, &names));
+        }
+        let mut placed: Vec<(Evidence, Offer)> = Vec::new();
+        for &(index, evidence) in &known {
+            let candidate = &self.candidates[index];
+            if let Some(Placed { frames, doubt }) = cut.range.on(&candidate.clock, candidate.frames)
+            {
+                let offer = Offer {
+                    index,
+                    frames,
+                    doubt,
+                };
+                placed.push((evidence.and_file(cut, candidate), offer));
+            }
+        }
+        // A doubt about frames weighs more than one about names.
+        placed.sort_by_key(|(evidence, offer)| (offer.doubt.is_some(), Reverse(*evidence)));
+        let Some((best, first)) = placed.first() else {
+            let (index, _) = (known.iter())
+                .max_by_key(|(index, evidence)| (*evidence, Reverse(*index)))
+                .expect("it is not empty");
+            return missing(self.candidates[*index].elsewhere());
+        };
+        let best = *best;
+        let is_doubtful = first.doubt.is_some();
+        let equal = placed.iter();
+        let equal = equal.take_while(|(evidence, offer)| {
+            *evidence == best && offer.doubt.is_some() == is_doubtful
+        });
+        let count = equal.count();
+        let reason = if let Some(doubt) = &first.doubt {
+            Some(Reason::Doubt(doubt.clone()))
+        } else if count > 1 {
+            let likelier = String::new();
+            Some(Reason::Several { count, likelier })
+        } else {
+            let is_named = known
+                .iter()
+                .any(|(_, evidence)| evidence.name >= Named::Stem);
+            self.doubted(cut, best, &self.candidates[first.index], is_named)
+        };
+        let kept = match &reason {
+            None => 1,
+            Some(Reason::Several { .. }) => count,
+            Some(_) => OFFERED_MAX,
+        };
+        let offers = placed.into_iter().take(kept).map(|(_, offer)| offer);
+        Match {
+            offers: offers.collect(),
+            reason,
+        }
+    }
+
+    /// Why the only video that fits may be the wrong one all the same. `is_named` tells whether any
+    /// video has the name in the list.
+    fn doubted(
+        &self,
+        cut: &Cut,
+        evidence: Evidence,
+        candidate: &Candidate,
+        is_named: bool,
+    ) -> Option<Reason> {
+        let file = cut.files.iter().find(|name| is_file(name));
+        if self.is_chosen {
+            let other = file.filter(|_| evidence.name == Named::No);
+            return other.cloned().map(Reason::OtherFile);
+        }
+        match (evidence.name, evidence.reel) {
+            (Named::Nearly, Reeled::Other | Reeled::Unknown) => {
+                cut.files.first().cloned().map(Reason::Similar)
+            }
+            (Named::No, reel) => {
+                let has_other_name = file.is_some() || is_named;
+                // Files that all begin at zero are no help in telling them apart.
+                let is_vague = candidate.clock.start().frame() == 0 && self.candidates.len() > 1;
+                let is_part = reel < Reeled::File && !cut.files.is_empty();
+                (has_other_name || is_vague || is_part).then_some(Reason::OnlyReel)
+            }
+            _ => None,
+        }
+    }
+
+    /// Candidates that the names of a cut may mean.
+    fn known(&self, names: &Names) -> Vec<(usize, Evidence)> {
+        let mut found = BTreeSet::new();
+        if self.is_chosen {
+            found.extend(0..self.candidates.len());
+        }
+        for name in names.keys() {
+            found.extend(self.by_name.get(name).into_iter().flatten());
+        }
+        for reel in &names.reels {
+            let alike = self.by_reel.range(reel.key.clone()..);
+            let alike = alike.take_while(|(key, _)| {
+                if reel.is_cut {
+                    key.starts_with(&reel.key)
+                } else {
+                    **key == reel.key
+                }
+            });
+            found.extend(alike.flat_map(|(_, indices)| indices));
+        }
+        let known = found.into_iter().map(|index| {
+            let evidence = self.candidates[index].evidence(names);
+            (index, evidence)
+        });
+        known.collect()
+    }
+
+    fn unknown(&self, cut: &Cut, names: &Names) -> Reason {
+        let file = cut.files.first().cloned();
+        if let Some(file) = &file
+            && names.keys().any(|name| self.unprobed.contains(name))
+        {
+            return Reason::Unprobed(file.clone());
+        }
+        match (file, cut.reel.clone()) {
+            (None, None) => Reason::Nameless,
+            (Some(file), None) => Reason::NoName(file),
+            (None, Some(reel)) => Reason::NoReel(reel),
+            (Some(file), Some(reel)) => Reason::Neither(file, reel),
+        }
+    }
+
+    /// Of several that fit, those come first whose card or project has most of the other lines.
+    fn order(&self, found: &mut Match, lines: &BTreeMap<&str, usize>) {
+        let Some(Reason::Several { likelier, .. }) = &mut found.reason else {
+            return;
+        };
+        let lines_of = |offer: &Offer| {
+            let group = self.candidates[offer.index].group();
+            lines.get(group).copied().unwrap_or(0)
+        };
+        found.offers.sort_by_key(|offer| Reverse(lines_of(offer)));
+        found.offers.truncate(OFFERED_MAX);
+        let [first, second, ..] = found.offers.as_slice() else {
+            return;
+        };
+        let most = lines_of(first);
+        if most > lines_of(second) {
+            let candidate = &self.candidates[first.index];
+            let place = match &candidate.card {
+                Some(card) => format!("the card {card:?}"),
+                None => format!("the project {:?}", candidate.project),
+            };
+            let others = if most == 1 {
+                "one other line is".to_owned()
+            } else {
+                format!("{most} other lines are")
+            };
+            *likelier = format!(", and the one of {place} is likelier because {others} from there");
+        }
+    }
+}
+
+impl Candidate {
+    /// Where videos lie that one list uses together.
+    fn group(&self) -> &str {
+        self.card.as_deref().unwrap_or(&self.project)
+    }
+
+    /// All names under which lists may have its reel.
+    fn reels(&self) -> impl Iterator<Item = String> {
+        names::reels(&self.filename, &self.reel, self.card.as_deref())
+    }
+
+    fn evidence(&self, names: &Names) -> Evidence {
+        let (full, own_stem) = (folded(&self.filename), stem(&self.filename));
+        let named = names.files.iter().map(|name| {
+            if name.full == full || name.full == own_stem {
+                Named::Yes
+            } else if name.stem == own_stem {
+                Named::Stem
+            } else if name.key == key(&self.filename) {
+                Named::Nearly
+            } else {
+                Named::No
+            }
+        });
+        let name = named.max().unwrap_or(Named::No);
+        let reels = names.reels.iter().map(|reel| self.on_reel(reel));
+        let reel = reels.max().unwrap_or(Reeled::Unknown);
+        let card = self.card.as_deref().map(folded);
+        let is_on_path = card.is_some_and(|card| names.folders.contains(&card));
+        let of_name = match name {
+            Named::No => 0,
+            Named::Nearly => 1,
+            Named::Stem | Named::Yes => 2,
+        };
+        let of_reel = match reel {
+            Reeled::Other | Reeled::Unknown => 0,
+            Reeled::Card | Reeled::Cut => 1,
+            Reeled::File | Reeled::Yes => 2,
+        };
+        Evidence {
+            weight: of_name + of_reel + u8::from(is_on_path),
+            name,
+            reel,
+        }
+    }
+
+    fn on_reel(&self, reel: &ReelName) -> Reeled {
+        let mut own = self.reel.names().into_iter();
+        let is_card = |card: &str| key_of_reel(card) == reel.key;
+        if own.any(|own| key_of_reel(&own) == reel.key) {
+            Reeled::Yes
+        } else if key_of_reel(&stem(&self.filename)) == reel.key {
+            Reeled::File
+        } else if self.card.as_deref().is_some_and(is_card) {
+            Reeled::Card
+        } else if reel.is_cut && self.reels().any(|own| own.starts_with(&reel.key)) {
+            Reeled::Cut
+        } else if self.reel.of_file().is_some() {
+            Reeled::Other
+        } else {
+            Reeled::Unknown
+        }
+    }
+
+    fn elsewhere(&self) -> Reason {
+        Reason::Elsewhere {
+            filename: self.filename.clone(),
+            start: self.clock.start().to_string(),
+            end: self.clock.at(self.frames).to_string(),
+        }
+    }
+}

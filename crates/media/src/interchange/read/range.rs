@@ -1,0 +1,460 @@
+//! Pure: in and out points in the notation of a list, and the frames of a video that they mean.
+
+use protocol::media::timecode::{Error, Timecode};
+use protocol::media::{FrameRange, FrameRate};
+use protocol::subclip::Clock;
+
+use super::fcpxml::FLICKS;
+
+/// In and out point in the notation of the list.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Range {
+    /// As people and edit decision lists write them.
+    Points(Points),
+    /// Frames at `rate`, on the clock of the source or from `media_start` on.
+    Frames {
+        frames: FrameRange,
+        rate: FrameRate,
+        /// The first frame of the media as the list has it. Programs differ in whether that is its
+        /// timecode.
+        media_start: Option<u64>,
+    },
+}
+
+/// Two points, each of which may be missing.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct Points {
+    /// `None` is the first frame of the video.
+    pub start: Option<Point>,
+    /// `None` is the end of the video.
+    pub end: Option<Point>,
+    /// Whether `end` is the length.
+    pub is_length: bool,
+    /// Frames that the timecodes count in a second, if the list tells.
+    pub per_second: Option<u32>,
+    pub speed: Option<Speed>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Point {
+    Timecode(String),
+    /// A time from the first frame on, or on a 24-hour clock.
+    Time {
+        text: String,
+        us: u64,
+    },
+    /// A whole number without a unit.
+    Number(u64),
+    Frame(u64),
+    /// Something else.
+    Unreadable(String),
+}
+
+/// How fast an event of an edit decision list plays its source.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Speed {
+    /// Tenths of frames a second; negative ones play backwards.
+    pub tenths: i64,
+    /// In and out point on the timeline.
+    pub record: [String; 2],
+}
+
+/// The frames of a cut in a video.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Placed {
+    pub frames: FrameRange,
+    pub doubt: Option<Doubt>,
+}
+
+/// Why frames may not be those that the list means.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum Doubt {
+    #[error("{0} frames of the cut are outside the video")]
+    Outside(u64),
+    #[error("the timecodes fit only if they count from the first frame of the video")]
+    FromZero,
+    #[error(
+        "the list counts {list} frames a second and the video {video}, so the cut may be a frame off"
+    )]
+    Rate { list: u32, video: u32 },
+    #[error("the list counts with drop-frame and the video without, so the cut may be frames off")]
+    Counting,
+    #[error("the points are numbers without a unit, which were taken for seconds")]
+    Seconds,
+    #[error("the line has no in and no out point, so it means the whole video")]
+    Whole,
+    #[error("the cut plays backwards, and the list may mean other frames")]
+    Backwards,
+}
+
+impl Range {
+    /// The frames of a video with this clock; `None` if the video does not have them.
+    pub fn on(&self, clock: &Clock, length: u64) -> Option<Placed> {
+        let (frames, rate, media_start) = match self {
+            Self::Points(points) => return points.on(clock, length),
+            Self::Frames {
+                frames,
+                rate,
+                media_start,
+            } => (frames, *rate, *media_start),
+        };
+        let here = |frame| signed(converted(frame, rate, clock.rate()));
+        let origins = media_start.map(here);
+        let origins = origins
+            .into_iter()
+            .chain([i64::from(clock.start().frame())]);
+        // A frame at another rate may end within the last one.
+        let spare = i64::from(rate != clock.rate());
+        origins
+            .filter_map(|origin| {
+                let (start, end) = (here(frames.start) - origin, here(frames.end) - origin);
+                // Shorter than a frame of the video.
+                within(start, end.max(start + 1), length, spare)
+            })
+            .min_by_key(|placed| placed.doubt.is_some())
+    }
+
+    /// Both points as the list writes them.
+    pub fn told(&self) -> [String; 2] {
+        match self {
+            Self::Points(points) => {
+                let told =
+                    |point: &Option<Point>| point.as_ref().map_or_else(String::new, Point::told);
+                let end = told(&points.end);
+                let sign = if points.is_length { "+" } else { "" };
+                [told(&points.start), format!("{sign}{end}")]
+            }
+            Self::Frames { frames, rate, .. } => [frames.start, frames.end].map(|frame| {
+                if rate.num() == FLICKS {
+                    let ms = rate.frame_to_ns(frame) / 1_000_000;
+                    format!("{}.{:03} s", ms / 1000, ms % 1000)
+                } else {
+                    frame.to_string()
+                }
+            }),
+        }
+    }
+
+    /// Whether most of this range is in `other`. Both are of one list and one file.
+    pub(super) fn is_mostly_in(&self, other: &Self) -> bool {
+        let (Some((start, end)), Some((from, to))) = (self.ticks(), other.ticks()) else {
+            return self == other;
+        };
+        let common = end.min(to).saturating_sub(start.max(from));
+        common > 0 && 2 * common >= end.saturating_sub(start)
+    }
+
+    /// Both points in a unit of the list, only to compare them.
+    fn ticks(&self) -> Option<(u64, u64)> {
+        let of = |point: &Option<Point>| match point {
+            Some(Point::Timecode(text)) => {
+                let [hours, minutes, seconds, frames] = fields(text)?.numbers;
+                let seconds = (hours * 60 + minutes) * 60 + seconds;
+                Some(u64::from(seconds) * 60 + u64::from(frames))
+            }
+            _ => None,
+        };
+        match self {
+            Self::Points(points) => Some((of(&points.start)?, of(&points.end)?)),
+            Self::Frames { frames, .. } => Some((frames.start, frames.end)),
+        }
+    }
+}
+
+impl Points {
+    pub fn timecodes(start: &str, end: &str) -> Self {
+        Self {
+            start: Some(Point::Timecode(start.to_owned())),
+            end: Some(Point::Timecode(end.to_owned())),
+            ..Self::default()
+        }
+    }
+
+    /// The point that is no timecode, time or number.
+    pub(super) fn unreadable(&self) -> Option<&str> {
+        let mut points = [&self.start, &self.end].into_iter().flatten();
+        points.find_map(|point| match point {
+            Point::Unreadable(text) => Some(text.as_str()),
+            _ => None,
+        })
+    }
+
+    fn on(&self, clock: &Clock, length: u64) -> Option<Placed> {
+        if self.start.is_none() && self.end.is_none() {
+            let frames = FrameRange {
+                start: 0,
+                end: length,
+            };
+            let doubt = Some(Doubt::Whole);
+            return (length > 0).then_some(Placed { frames, doubt });
+        }
+        let mut points = [&self.start, &self.end].into_iter().flatten();
+        // Timecodes are usually on the clock of the video, and times count from its first frame.
+        let is_on_clock = points.any(|point| matches!(point, Point::Timecode(_)));
+        let usual = self.counted_from(is_on_clock, clock, length);
+        if usual.as_ref().is_some_and(|placed| placed.doubt.is_none()) {
+            return usual;
+        }
+        let other = self.counted_from(!is_on_clock, clock, length);
+        let other = other.filter(|placed| !matches!(placed.doubt, Some(Doubt::Outside(_))));
+        let other = other.map(|placed| Placed {
+            doubt: placed
+                .doubt
+                .or_else(|| is_on_clock.then_some(Doubt::FromZero)),
+            ..placed
+        });
+        match (usual, other) {
+            (Some(usual), Some(other)) if matches!(usual.doubt, Some(Doubt::Outside(_))) => {
+                Some(other)
+            }
+            (usual, other) => usual.or(other),
+        }
+    }
+
+    /// The frames if points are on the clock of the video, or else from its first frame on.
+    fn counted_from(&self, is_on_clock: bool, clock: &Clock, length: u64) -> Option<Placed> {
+        let mut doubts = Vec::new();
+        let mut at = |point: &Point, is_on_clock: bool| {
+            let (frame, doubt) = self.frame(point, is_on_clock, clock)?;
+            doubts.extend(doubt);
+            Some(frame)
+        };
+        let start = match &self.start {
+            Some(point) => at(point, is_on_clock)?,
+            None => 0,
+        };
+        let end = match &self.end {
+            Some(point) if self.is_length => start + at(point, false)?,
+            Some(point) => at(point, is_on_clock)?,
+            None => signed(length),
+        };
+        let (start, end, spare) = match &self.speed {
+            Some(speed) => {
+                let (frames, doubt) = self.retimed(speed, start, end, clock)?;
+                doubts.extend(doubt);
+                // Speeds are rounded.
+                (frames.0, frames.1, 2)
+            }
+            None => (start, end, 0),
+        };
+        let placed = within(start, end, length, spare)?;
+        Some(Placed {
+            doubt: placed.doubt.or_else(|| doubts.into_iter().next()),
+            ..placed
+        })
+    }
+
+    /// Frames from the first one of the video on, which may be before it.
+    fn frame(
+        &self,
+        point: &Point,
+        is_on_clock: bool,
+        clock: &Clock,
+    ) -> Option<(i64, Option<Doubt>)> {
+        let from_clock = |timecode: Timecode| {
+            if !is_on_clock {
+                return i64::from(timecode.frame());
+            }
+            let day = i64::from(timecode.counting().frames_in_day());
+            let after = i64::from(timecode.frame()) - i64::from(clock.start().frame());
+            // The nearest way around the clock.
+            (after + day / 2).rem_euclid(day) - day / 2
+        };
+        let time = |us: u64| {
+            if !is_on_clock {
+                return Some(signed(clock.rate().ns_to_frame(us.checked_mul(1000)?)));
+            }
+            let counting = clock.start().counting();
+            let whole = u32::try_from(us / 1_000_000 % 86_400).ok()?;
+            let frames = us % 1_000_000 * u64::from(counting.per_second()) / 1_000_000;
+            let frames = u32::try_from(frames).ok()?;
+            let [hours, minutes, seconds] = [whole / 3600, whole / 60 % 60, whole % 60];
+            Timecode::from_fields(hours, minutes, seconds, frames, counting)
+                .ok()
+                .map(from_clock)
+        };
+        match point {
+            Point::Timecode(text) => {
+                let fields = fields(text)?;
+                let counting = clock.start().counting();
+                // `00:00:12.40` of a video without drop-frame counting is no timecode.
+                if matches!(fields.mark, '.' | ',') && !counting.is_drop_frame() {
+                    return Some((time(fields.as_time())?, None));
+                }
+                let (timecode, doubt) = fields.on(clock, self.per_second)?;
+                Some((from_clock(timecode), doubt))
+            }
+            Point::Time { us, .. } => Some((time(*us)?, None)),
+            Point::Number(seconds) => {
+                Some((time(seconds.checked_mul(1_000_000)?)?, Some(Doubt::Seconds)))
+            }
+            Point::Frame(frame) => {
+                let origin = if is_on_clock {
+                    clock.start().frame()
+                } else {
+                    0
+                };
+                Some((signed(*frame) - i64::from(origin), None))
+            }
+            Point::Unreadable(_) => None,
+        }
+    }
+
+    /// The frames that an event at another speed uses.
+    ///
+    /// Most programs write as much source as the event lasts, whatever the speed, and others what is
+    /// used.
+    fn retimed(
+        &self,
+        speed: &Speed,
+        start: i64,
+        end: i64,
+        clock: &Clock,
+    ) -> Option<((i64, i64), Option<Doubt>)> {
+        if speed.tenths == 0 {
+            return Some(((start, start + 1), None));
+        }
+        let at = |text: &str| {
+            let (timecode, _) = fields(text)?.on(clock, self.per_second)?;
+            Some(i64::from(timecode.frame()))
+        };
+        let counting = clock.start().counting();
+        let [from, to] = &speed.record;
+        let lasts = (at(to)? - at(from)?).rem_euclid(i64::from(counting.frames_in_day()));
+        let is_backwards = speed.tenths < 0;
+        if lasts != end - start {
+            return Some(((start, end), is_backwards.then_some(Doubt::Backwards)));
+        }
+        let per_second = self.per_second.unwrap_or_else(|| counting.per_second());
+        let per_second = i64::from(per_second.max(1));
+        let used = lasts.checked_mul(speed.tenths.abs())?;
+        let used = used.div_euclid(10 * per_second) + i64::from(used % (10 * per_second) > 0);
+        let frames = if is_backwards {
+            (start + 1 - used, start + 1)
+        } else {
+            (start, start + used)
+        };
+        Some((frames, None))
+    }
+}
+
+impl Point {
+    fn told(&self) -> String {
+        match self {
+            Self::Timecode(text) | Self::Time { text, .. } | Self::Unreadable(text) => text.clone(),
+            Self::Number(number) | Self::Frame(number) => number.to_string(),
+        }
+    }
+}
+
+/// The numbers of a timecode, and what stands before the last one.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Fields {
+    pub(super) numbers: [u32; 4],
+    mark: char,
+    /// Digits of the last number.
+    digits: u32,
+}
+
+/// Reads `HH:MM:SS:FF` with whatever marks.
+pub(super) fn fields(text: &str) -> Option<Fields> {
+    const MARKS: [char; 4] = [':', ';', '.', ','];
+
+    let mut numbers = [0; 4];
+    let mut parts = text.trim().split(MARKS);
+    for number in &mut numbers {
+        let part = parts.next()?;
+        let is_number = (1..=3).contains(&part.len()) && part.bytes().all(|b| b.is_ascii_digit());
+        *number = is_number.then(|| part.parse().ok()).flatten()?;
+    }
+    let mark = text.trim().rfind(MARKS)?;
+    let rest = &text.trim()[mark..];
+    parts.next().is_none().then_some(Fields {
+        numbers,
+        mark: rest.chars().next()?,
+        digits: u32::try_from(rest.len() - 1).ok()?,
+    })
+}
+
+impl Fields {
+    /// The last number as decimals of a second, in microseconds.
+    fn as_time(self) -> u64 {
+        let [hours, minutes, seconds, decimals] = self.numbers.map(u64::from);
+        let whole = (hours * 60 + minutes) * 60 + seconds;
+        whole * 1_000_000 + decimals * 10_u64.pow(6 - self.digits)
+    }
+
+    /// The timecode of a video, from one that counts `per_second` frames.
+    fn on(self, clock: &Clock, per_second: Option<u32>) -> Option<(Timecode, Option<Doubt>)> {
+        let counting = clock.start().counting();
+        let own = counting.per_second();
+        let [hours, minutes, seconds, mut frames] = self.numbers;
+        let mut doubt = None;
+        if let Some(told) = per_second.filter(|told| *told != own && *told > 0) {
+            if frames >= told {
+                return None;
+            }
+            frames = frames * own / told;
+            let is_exact = own.is_multiple_of(told) || told.is_multiple_of(own);
+            let rate = Doubt::Rate {
+                list: told,
+                video: own,
+            };
+            doubt = (!is_exact).then_some(rate);
+        }
+        let drops = matches!(self.mark, ';') && own.is_multiple_of(30);
+        if drops && !counting.is_drop_frame() {
+            doubt = doubt.or(Some(Doubt::Counting));
+        }
+        // Some lists end at 24:00:00:00.
+        let at = |frames| Timecode::from_fields(hours % 24, minutes, seconds, frames, counting);
+        let timecode = match at(frames) {
+            Err(Error::Dropped) => {
+                doubt = doubt.or(Some(Doubt::Counting));
+                at(own / 15)
+            }
+            found => found,
+        };
+        Some((timecode.ok()?, doubt))
+    }
+}
+
+/// The number of frames between two timecodes of a timeline, for a video with this clock.
+pub(super) fn between(start: &str, end: &str, clock: &Clock) -> Option<u64> {
+    let at = |text: &str| Some(fields(text)?.on(clock, None)?.0);
+    let (start, end) = (at(start)?, at(end)?);
+    u64::from(end.frame()).checked_sub(start.frame().into())
+}
+
+/// The part of a range that a video of `length` frames has, if it has most of it. `spare` frames more
+/// are no reason for doubt.
+fn within(start: i64, end: i64, length: u64, spare: i64) -> Option<Placed> {
+    let length = signed(length);
+    let (first, last) = (start.max(0), end.min(length));
+    let outside = (end - start) - (last - first);
+    if start >= end || first >= last || 2 * outside > end - start {
+        return None;
+    }
+    let unsigned = |frame: i64| u64::try_from(frame).expect("cut off at zero");
+    Some(Placed {
+        frames: FrameRange {
+            start: unsigned(first),
+            end: unsigned(last),
+        },
+        doubt: (outside > spare).then(|| Doubt::Outside(unsigned(outside))),
+    })
+}
+
+/// No file has more frames than this can hold.
+fn signed(frame: u64) -> i64 {
+    i64::try_from(frame)
+        .unwrap_or(i64::MAX / 4)
+        .min(i64::MAX / 4)
+}
+
+/// The frame at `to` that is shown at the time of `frame` at `from`.
+pub(super) fn converted(frame: u64, from: FrameRate, to: FrameRate) -> u64 {
+    let ticks = u128::from(frame) * u128::from(from.den()) * u128::from(to.num());
+    let scale = u128::from(from.num()) * u128::from(to.den());
+    u64::try_from((ticks + scale / 2) / scale).unwrap_or(u64::MAX)
+}

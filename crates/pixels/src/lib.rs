@@ -1,0 +1,209 @@
+//! Pure: arithmetic on video frames: scaling, and finding them in another cut of a film.
+//!
+//! A separate crate, because it is always compiled with optimisation: otherwise a test that renders
+//! a second of video would take a minute.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+#![allow(
+    clippy::inline_always,
+    reason = "inlined code is compiled for the target features of its caller"
+)]
+
+mod horizontal;
+mod polyphase;
+pub mod shot_match;
+pub mod signature;
+mod taps;
+mod vertical;
+mod weighted_sum;
+
+use fast_image_resize::images::{
+    TypedCroppedImage, TypedCroppedImageMut, TypedImage, TypedImageRef,
+};
+use fast_image_resize::pixels::U8;
+use fast_image_resize::{Filter, FilterType, ResizeAlg, ResizeOptions, Resizer};
+
+use polyphase::PolyphaseScaler;
+
+/// Layout of a plane: `height` lines of `width` one-byte samples, which start `stride` bytes apart.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Shape {
+    pub width: u32,
+    pub height: u32,
+    pub stride: u32,
+}
+
+/// Scaler for planes of any size; reuses its buffers.
+#[derive(Debug, Default)]
+pub struct Scaler {
+    resizer: Resizer,
+    /// Fast scalers for the sizes used so far; luma and chroma planes differ in size.
+    polyphase: Vec<PolyphaseScaler>,
+}
+
+impl Scaler {
+    /// Scales the plane in `from` into `to` with a cubic filter that covers all input samples of
+    /// each output sample. `None` if the buffers do not match the shapes.
+    pub fn scale(
+        &mut self,
+        (from, from_shape): (&[u8], Shape),
+        (to, to_shape): (&mut [u8], Shape),
+    ) -> Option<()> {
+        match polyphase_scaler(&mut self.polyphase, from_shape, to_shape) {
+            Some(scaler) => scaler.scale((from, from_shape), (to, to_shape)),
+            None => resize(&mut self.resizer, (from, from_shape), (to, to_shape)),
+        }
+    }
+}
+
+fn polyphase_scaler(
+    known: &mut Vec<PolyphaseScaler>,
+    from: Shape,
+    to: Shape,
+) -> Option<&mut PolyphaseScaler> {
+    if !known.iter().any(|scaler| scaler.is_for(from, to)) {
+        known.push(PolyphaseScaler::new(from, to)?);
+    }
+    known.iter_mut().find(|scaler| scaler.is_for(from, to))
+}
+
+/// Slower fallback for every pair of sizes.
+fn resize(
+    resizer: &mut Resizer,
+    (from, from_shape): (&[u8], Shape),
+    (to, to_shape): (&mut [u8], Shape),
+) -> Option<()> {
+    let whole = TypedImageRef::<U8>::from_buffer(from_shape.stride, from_shape.height, from);
+    let (width, height) = (from_shape.width, from_shape.height);
+    let source = TypedCroppedImage::new(whole.ok()?, 0, 0, width, height).ok()?;
+    let whole = TypedImage::<U8>::from_buffer(to_shape.stride, to_shape.height, to);
+    let (width, height) = (to_shape.width, to_shape.height);
+    let mut target = TypedCroppedImageMut::new(whole.ok()?, 0, 0, width, height).ok()?;
+    let cubic = Filter::new("cubic", taps::cubic, taps::REACH).ok()?;
+    let cubic = ResizeAlg::Convolution(FilterType::Custom(cubic));
+    let options = ResizeOptions::new().resize_alg(cubic);
+    resizer.resize_typed(&source, &mut target, &options).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn padding_after_a_line_is_neither_read_nor_written() {
+        let shape = |width, height, stride| Shape {
+            width,
+            height,
+            stride,
+        };
+        // Dark on the left, bright on the right, and arbitrary bytes after the line.
+        let line: Vec<u8> = (0..40)
+            .map(|x| match x {
+                0..16 => 20,
+                16..32 => 200,
+                _ => 255,
+            })
+            .collect();
+        let from = line.repeat(16);
+        let mut to = vec![7; 24 * 8];
+        let mut scaler = Scaler::default();
+        let done = scaler.scale((&from, shape(32, 16, 40)), (&mut to, shape(16, 8, 24)));
+        assert_eq!(done, Some(()));
+        for line in to.chunks(24) {
+            assert_eq!((line[2], line[13], line[15]), (20, 200, 200));
+            assert_eq!(line[16..], [7; 8]);
+        }
+        let short = scaler.scale((&from[9..], shape(32, 16, 40)), (&mut to, shape(16, 8, 24)));
+        assert_eq!(short, None);
+    }
+
+    /// Gradient with pseudo-random noise.
+    fn test_image(width: u32, height: u32) -> (Vec<u8>, Shape) {
+        let mut state = 7_u32;
+        let mut bytes = Vec::new();
+        for y in 0..height {
+            for x in 0..width {
+                state = state.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
+                let noise = state >> 28;
+                bytes.push(u8::try_from((x * 5 + y * 3 + noise * 4) % 256).unwrap());
+            }
+        }
+        let shape = Shape {
+            width,
+            height,
+            stride: width,
+        };
+        (bytes, shape)
+    }
+
+    #[test]
+    fn the_fast_scaler_matches_the_general_one() {
+        for (from, to) in [
+            ((192, 108), (128, 72)),
+            ((128, 72), (64, 36)),
+            ((256, 144), (192, 108)),
+            // Without a short pattern: the chroma of 720p, 480p and 360p.
+            ((640, 36), (427, 24)),
+            ((427, 24), (320, 18)),
+            // A widescreen frame, whose height is rounded to an even number.
+            ((128, 534), (64, 266)),
+        ] {
+            let (bytes, shape) = test_image(from.0, from.1);
+            let (mut quick, new) = test_image(to.0, to.1);
+            let mut slow = quick.clone();
+            let mut scaler = Scaler::default();
+            scaler.scale((&bytes, shape), (&mut quick, new)).unwrap();
+            assert_eq!(scaler.polyphase.len(), 1, "the fast scaler is used");
+            resize(&mut scaler.resizer, (&bytes, shape), (&mut slow, new)).unwrap();
+            // At the edges one method repeats the last sample, the other ignores missing ones.
+            let (width, height) = (to.0 as usize, to.1 as usize);
+            let inner = |image: &[u8]| -> Vec<u8> {
+                let lines = image.chunks(width).take(height - 2).skip(2);
+                lines.flat_map(|line| line[2..width - 2].to_vec()).collect()
+            };
+            let (quick, slow) = (inner(&quick), inner(&slow));
+            let difference = quick.iter().zip(&slow).map(|(a, b)| a.abs_diff(*b)).max();
+            assert!(difference <= Some(2), "{from:?} to {to:?}: {difference:?}");
+        }
+    }
+
+    #[test]
+    fn fine_lines_keep_their_contrast_down_the_ladder() {
+        let shape = |width| Shape {
+            width,
+            height: 1,
+            stride: width,
+        };
+        // Waves of 12 samples, which are 4 in the smallest rendition.
+        let wave = [128, 178, 215, 228, 215, 178, 128, 78, 41, 28, 41, 78];
+        let mut line: Vec<u8> = wave.repeat(160);
+        let mut scaler = Scaler::default();
+        for (from, to) in [(1920, 1280), (1280, 852), (852, 640)] {
+            let mut smaller = vec![0; to as usize];
+            let done = scaler.scale((&line, shape(from)), (&mut smaller, shape(to)));
+            assert_eq!(done, Some(()));
+            line = smaller;
+        }
+        let power = |line: &[u8]| -> u32 {
+            let distances = line.iter().map(|sample| u32::from(sample.abs_diff(128)));
+            distances.map(|distance| distance * distance).sum()
+        };
+        let percent = power(&line[100..112]) * 100 / power(&wave);
+        assert!((95..=115).contains(&percent), "{percent} %");
+    }
+
+    #[test]
+    fn upscaling_does_not_use_the_polyphase_scaler() {
+        let (bytes, shape) = test_image(108, 144);
+        let (mut scaled, new) = test_image(108, 192);
+        let mut expected = scaled.clone();
+        let mut scaler = Scaler::default();
+        scaler.scale((&bytes, shape), (&mut scaled, new)).unwrap();
+        resize(&mut scaler.resizer, (&bytes, shape), (&mut expected, new)).unwrap();
+        assert!(scaled == expected);
+    }
+}

@@ -1,0 +1,123 @@
+//! The sound of a file that is made for edit software: decoded tracks of the video, and of the
+//! recording with which it plays.
+
+use std::fs::File;
+
+use protocol::failure::Failure;
+use protocol::media::probe::AudioTrack;
+use protocol::media::{FrameRange, FrameRate};
+use protocol::worker::Recording;
+
+use super::pcm::{self, PcmTrack};
+use crate::container::mp4::cut::{Cut, TrackCut};
+use crate::container::mp4::mov_tracks;
+use crate::container::mp4::movie::Movie;
+use crate::input::Input;
+use crate::output::Output;
+use crate::pipeline::internal;
+use crate::proxy::pipeline::{SoundTrack, sound_tracks};
+
+/// The part of a video that is in the file.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Part {
+    pub(crate) frames: FrameRange,
+    pub(crate) rate: FrameRate,
+}
+
+impl Part {
+    fn begins_ns(self) -> i64 {
+        i64::try_from(self.rate.frame_to_ns(self.frames.start)).unwrap_or(i64::MAX)
+    }
+
+    /// The first sample, and the one behind the last; both are rounded to nearest.
+    pub(crate) fn samples(self, sample_rate: u32) -> (u64, u64) {
+        let at = |frame| sample_at(frame, self.rate, sample_rate);
+        (at(self.frames.start), at(self.frames.end))
+    }
+}
+
+/// The sample at the start of `frame`, rounded to nearest.
+pub(crate) fn sample_at(frame: u64, rate: FrameRate, sample_rate: u32) -> u64 {
+    let (num, den) = (u128::from(rate.num()), u128::from(rate.den()));
+    let samples = (u128::from(frame) * den * u128::from(sample_rate) + num / 2) / num;
+    u64::try_from(samples).unwrap_or(u64::MAX)
+}
+
+/// Decoded audio tracks, in the order of the file.
+#[derive(Debug, Default)]
+pub(crate) struct FileSound {
+    tracks: Vec<(SoundTrack, AudioTrack, PcmTrack)>,
+}
+
+impl FileSound {
+    /// Decodes `track` of `input`, which begins `start_ns` after the first frame of the video.
+    pub(crate) fn add(
+        &mut self,
+        track: &SoundTrack,
+        input: Input<'_>,
+        start_ns: i64,
+        part: Part,
+        scratch: &Output,
+    ) -> Result<(), Failure> {
+        let facts = input.probe.audio.get(usize::from(track.position));
+        let facts = facts.ok_or_else(|| internal("an audio track that the probe did not find"))?;
+        let (begin, end) = part.samples(track.sample_rate);
+        let begins_ns = part.begins_ns().saturating_sub(start_ns);
+        let folder = scratch.subfolder(&format!("sound{}", self.tracks.len()))?;
+        let samples = pcm::decode(track, end.saturating_sub(begin), begins_ns, input, &folder)?;
+        self.tracks.push((track.clone(), facts.clone(), samples));
+        Ok(())
+    }
+
+    /// Decodes all tracks of a recording.
+    pub(crate) fn add_recording(
+        &mut self,
+        recording: &Recording,
+        part: Part,
+        scratch: &Output,
+    ) -> Result<(), Failure> {
+        let input = Input::new(&recording.input, &recording.probe);
+        for track in sound_tracks(&recording.probe)? {
+            self.add(&track, input, recording.start_ns, part, scratch)?;
+        }
+        Ok(())
+    }
+
+    /// What describes the tracks in the index of a file.
+    pub(crate) fn described(&self) -> Vec<(&SoundTrack, &AudioTrack)> {
+        let tracks = self.tracks.iter();
+        tracks.map(|(track, facts, _)| (track, facts)).collect()
+    }
+
+    /// An index with these tracks alone.
+    pub(crate) fn index(&self) -> Vec<u8> {
+        mov_tracks::index(None, &self.described())
+    }
+
+    pub(crate) fn samples(&self) -> impl Iterator<Item = &PcmTrack> {
+        self.tracks.iter().map(|(_, _, samples)| samples)
+    }
+
+    /// `cut` with these tracks behind its own. `movie` is [`FileSound::index`].
+    pub(crate) fn behind<'a>(
+        &self,
+        mut cut: Cut<'a>,
+        mut files: Vec<File>,
+        movie: &'a Movie<'a>,
+    ) -> Result<(Cut<'a>, Vec<File>), Failure> {
+        for (track, samples) in movie.tracks.iter().zip(self.samples()) {
+            let file = samples.file.try_clone();
+            files.push(file.map_err(|error| internal(&error.to_string()))?);
+            cut.tracks.push(TrackCut {
+                track,
+                chunks: samples.chunks(files.len() - 1),
+                delay: 0,
+                media_time: 0,
+                shown: cut.duration,
+                shift: 0,
+                parameter_sets: None,
+            });
+        }
+        Ok((cut, files))
+    }
+}

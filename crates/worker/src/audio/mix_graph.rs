@@ -1,0 +1,327 @@
+//! Connects the decoders of all audio tracks to the encoders of the renditions that contain them.
+
+use std::f32::consts::FRAC_1_SQRT_2;
+use std::sync::{Arc, Mutex};
+
+use gst::prelude::*;
+use protocol::failure::Failure;
+use protocol::media::manifest::Peaks;
+use protocol::worker::AudioTask;
+
+use super::downmix::Downmix;
+use super::mix::{Limiter, Mixer};
+use super::{CHANNELS, FRAME, PRIMING_FRAMES, SAMPLE_RATE, Timeline, lock};
+use crate::audio::waveform::PeakBuilder;
+use crate::container::audio_clock::SoundClock;
+use crate::container::mp4::channels::{self, Speaker};
+use crate::output::Output;
+use crate::pipeline::{Pipeline, Running, internal, sample_time, wake};
+
+/// Maximum number of samples that are taken from a mixer at once.
+const BLOCK: usize = 48_000;
+
+/// The audio tracks of a source, and the mixes made from them.
+pub(super) struct MixGraph {
+    tracks: Vec<Track>,
+    outputs: Vec<Mix>,
+}
+
+/// An audio track of the source.
+struct Track {
+    /// Position in the probe.
+    position: u16,
+    /// Speakers of its channels, if the container names them.
+    speakers: Option<Vec<Speaker>>,
+    /// Whether only the container can name them: PCM in MP4 and MOV, for which qtdemux of some
+    /// versions makes them up.
+    only_container: bool,
+    timeline: Timeline,
+    /// The downmix, and the caps that it was made for.
+    downmix: Option<(gst::Caps, Downmix)>,
+}
+
+/// The mix for one rendition.
+struct Mix {
+    /// Positions of its tracks in the probe, in the order of the mixer's inputs.
+    tracks: Vec<u16>,
+    mixer: Mixer,
+    /// `None` if the mix cannot clip, because it is a single track of at most two channels.
+    limiter: Option<Limiter>,
+    /// Peaks of the whole track; only the job for the last piece gets all of its samples.
+    waveform: Option<PeakBuilder>,
+    source: gst_app::AppSrc,
+}
+
+impl MixGraph {
+    /// `encoders` are those of the task's outputs; every track has `length` samples.
+    pub(super) fn new<'a>(
+        task: &AudioTask,
+        encoders: impl Iterator<Item = &'a Running>,
+        length: u64,
+    ) -> Result<Self, Failure> {
+        let track = |position| {
+            let facts = task.probe.audio.get(usize::from(position));
+            let is_pcm = facts.is_some_and(|facts| facts.codec.starts_with("pcm"));
+            let is_movie = matches!(task.probe.container.as_str(), "mp4" | "mov");
+            Track {
+                position,
+                speakers: facts
+                    .filter(|_| is_pcm)
+                    .and_then(|facts| channels::speakers(&facts.layout, facts.channels.into())),
+                only_container: is_pcm && is_movie,
+                timeline: Timeline::new(length),
+                downmix: None,
+            }
+        };
+        let outputs = task.outputs.iter().zip(encoders).map(|(output, encoder)| {
+            let source = encoder
+                .element(Pipeline::SOURCE)?
+                .downcast::<gst_app::AppSrc>();
+            let channels = |position: &u16| task.probe.audio.get(usize::from(*position));
+            let channels = output.tracks.iter().filter_map(channels);
+            let has_surround = channels.map(|track| track.channels).max() > Some(CHANNELS);
+            Ok(Mix {
+                tracks: output.tracks.clone(),
+                mixer: Mixer::new(output.tracks.len()),
+                limiter: (has_surround || output.tracks.len() > 1).then(Limiter::default),
+                waveform: (task.is_last()).then(|| PeakBuilder::new(length, CHANNELS, SAMPLE_RATE)),
+                source: source.map_err(|_| internal("the encoder has no appsrc"))?,
+            })
+        });
+        Ok(Self {
+            tracks: task.tracks().into_iter().map(track).collect(),
+            outputs: outputs.collect::<Result<_, Failure>>()?,
+        })
+    }
+
+    /// Whether all tracks are complete.
+    pub(super) fn is_full(&self) -> bool {
+        self.tracks.iter().all(|track| track.timeline.is_full())
+    }
+
+    /// Adds the samples of track `position` that start at sample `at` to all mixes that contain the
+    /// track.
+    fn take(
+        &mut self,
+        position: u16,
+        at: Option<i64>,
+        caps: &gst::CapsRef,
+        samples: &[f32],
+    ) -> Result<(), Failure> {
+        let track = self
+            .tracks
+            .iter_mut()
+            .find(|track| track.position == position);
+        let track = track.ok_or_else(|| internal("samples of an unknown track"))?;
+        let downmix = track.downmix(caps)?;
+        let stereo = downmix.apply(samples);
+        let is_mono = downmix.channels() == 1;
+        let placed = track.timeline.place(at, (stereo.len() / 2) as u64);
+        let from = usize::try_from(placed.skip)
+            .unwrap_or(usize::MAX)
+            .saturating_mul(2);
+        let length = usize::try_from(placed.take).unwrap_or(0).saturating_mul(2);
+        let part = stereo
+            .get(from..from.saturating_add(length))
+            .unwrap_or_default();
+        for output in &mut self.outputs {
+            let input = output.tracks.iter().position(|track| *track == position);
+            let Some(input) = input else {
+                continue;
+            };
+            // In a mix with others, mono is panned to the centre at the loudness that it has alone.
+            let gain = if is_mono && output.tracks.len() > 1 {
+                FRAC_1_SQRT_2
+            } else {
+                1.0
+            };
+            output.mixer.add_silence(input, placed.silence);
+            output.mixer.add(input, gain, part);
+            output.forward_mixed()?;
+        }
+        Ok(())
+    }
+
+    /// Fills up all tracks with silence to the end of the video, flushes the encoders, and returns
+    /// the waveforms of all renditions.
+    pub(super) fn finish(
+        &mut self,
+        task: &AudioTask,
+        folder: &Output,
+    ) -> Result<Vec<Peaks>, Failure> {
+        let mut waveforms = Vec::new();
+        for (output, wanted) in self.outputs.iter_mut().zip(&task.outputs) {
+            for (input, position) in output.tracks.iter().enumerate() {
+                let track = self.tracks.iter().find(|track| track.position == *position);
+                let rest = track.map_or(0, |track| track.timeline.remaining());
+                output.mixer.add_silence(input, rest);
+            }
+            output.forward_mixed()?;
+            if let Some(mut limiter) = output.limiter.take() {
+                output.push(&limiter.finish())?;
+            }
+            let flush_samples = usize::try_from((PRIMING_FRAMES + 2) * FRAME * 2).unwrap_or(0);
+            push(&output.source, &vec![0.0; flush_samples])?;
+            let ended = output.source.end_of_stream();
+            ended.map_err(|error| internal(&error.to_string()))?;
+            let Some(waveform) = output.waveform.take() else {
+                continue;
+            };
+            let (file, levels) = waveform.finish();
+            waveforms.push(Peaks {
+                object: folder.write(&format!("{}/peaks", wanted.name), "dat", &file)?,
+                track: wanted.name.clone(),
+                sample_rate: SAMPLE_RATE,
+                channels: CHANNELS,
+                levels,
+            });
+        }
+        Ok(waveforms)
+    }
+}
+
+impl Track {
+    fn downmix(&mut self, caps: &gst::CapsRef) -> Result<&Downmix, Failure> {
+        let known = self.downmix.as_ref();
+        if known.is_none_or(|(known, _)| **known != *caps) {
+            let info = gst_audio::AudioInfo::from_caps(caps);
+            let info = info.map_err(|error| internal(&error.to_string()))?;
+            let speakers = match &self.speakers {
+                Some(speakers) => speakers.clone(),
+                None if self.only_container => {
+                    vec![Speaker::Unknown; usize::try_from(info.channels()).unwrap_or(0)]
+                }
+                None => speakers(&info),
+            };
+            self.downmix = Some((caps.to_owned(), Downmix::new(&speakers)));
+        }
+        let made = self.downmix.as_ref().map(|(_, downmix)| downmix);
+        made.ok_or_else(|| internal("a track without channels"))
+    }
+}
+
+impl Mix {
+    /// Forwards the samples that all tracks have been added to.
+    fn forward_mixed(&mut self) -> Result<(), Failure> {
+        loop {
+            let mixed = self.mixer.take(BLOCK);
+            if mixed.is_empty() {
+                return Ok(());
+            }
+            match &mut self.limiter {
+                Some(limiter) => {
+                    let limited = limiter.apply(&mixed);
+                    self.push(&limited)?;
+                }
+                None => self.push(&mixed)?,
+            }
+        }
+    }
+
+    fn push(&mut self, samples: &[f32]) -> Result<(), Failure> {
+        if let Some(waveform) = &mut self.waveform {
+            waveform.add(samples);
+        }
+        push(&self.source, samples)
+    }
+}
+
+/// Buffers have no timestamps, which follow from the sample count: the encoder sees one continuous
+/// stream.
+fn push(source: &gst_app::AppSrc, samples: &[f32]) -> Result<(), Failure> {
+    if samples.is_empty() {
+        return Ok(());
+    }
+    let bytes: Vec<u8> = samples
+        .iter()
+        .flat_map(|sample| sample.to_le_bytes())
+        .collect();
+    source
+        .push_buffer(gst::Buffer::from_mut_slice(bytes))
+        .map(|_| ())
+        .map_err(|error| internal(&format!("the audio encoder stopped: {error}")))
+}
+
+/// Speaker positions of the decoded channels.
+fn speakers(info: &gst_audio::AudioInfo) -> Vec<Speaker> {
+    use gst_audio::AudioChannelPosition as Position;
+    let channels = usize::try_from(info.channels()).unwrap_or(0);
+    let Some(positions) = info.positions() else {
+        return vec![Speaker::Unknown; channels];
+    };
+    let speaker = |position: &Position| match position {
+        Position::FrontLeft | Position::WideLeft | Position::TopFrontLeft => Speaker::Left,
+        Position::FrontRight | Position::WideRight | Position::TopFrontRight => Speaker::Right,
+        Position::Mono
+        | Position::FrontCenter
+        | Position::FrontLeftOfCenter
+        | Position::FrontRightOfCenter
+        | Position::TopFrontCenter
+        | Position::TopCenter
+        | Position::BottomFrontCenter => Speaker::Centre,
+        Position::RearLeft
+        | Position::SideLeft
+        | Position::SurroundLeft
+        | Position::TopRearLeft
+        | Position::TopSideLeft
+        | Position::BottomFrontLeft => Speaker::LeftSurround,
+        Position::RearRight
+        | Position::SideRight
+        | Position::SurroundRight
+        | Position::TopRearRight
+        | Position::TopSideRight
+        | Position::BottomFrontRight => Speaker::RightSurround,
+        Position::RearCenter | Position::TopRearCenter => Speaker::RearCentre,
+        Position::Lfe1 | Position::Lfe2 => Speaker::Lfe,
+        _ => Speaker::Unknown,
+    };
+    let mut speakers: Vec<Speaker> = positions.iter().take(channels).map(speaker).collect();
+    speakers.resize(channels, Speaker::Unknown);
+    speakers
+}
+
+/// Connects sink `index` of the decoder, with the samples of track `position`, to the mix graph.
+pub(super) fn connect(
+    decode: &Running,
+    index: usize,
+    position: u16,
+    clock: SoundClock,
+    mix_graph: &Arc<Mutex<MixGraph>>,
+) -> Result<(), Failure> {
+    let (mix_graph, fault) = (Arc::clone(mix_graph), decode.fault());
+    let callbacks = gst_app::AppSinkCallbacks::builder()
+        .new_sample(move |sink| {
+            let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
+            let buffer = sample.buffer().ok_or(gst::FlowError::Error)?;
+            let caps = sample.caps().ok_or(gst::FlowError::Error)?;
+            let pcm = buffer
+                .map_readable()
+                .map_err(|error| fault.set(internal(&error.to_string())))?;
+            let samples: Vec<f32> = pcm
+                .chunks_exact(4)
+                .filter_map(|bytes| Some(f32::from_le_bytes(bytes.try_into().ok()?)))
+                .collect();
+            let channels = caps
+                .structure(0)
+                .and_then(|caps| caps.get::<i32>("channels").ok());
+            let channels = channels.and_then(|channels| usize::try_from(channels).ok());
+            let channels = channels.unwrap_or(1).max(1);
+            let count = (samples.len() / channels) as u64;
+            let mut mix_graph = lock(&mix_graph);
+            for part in clock.parts(sample_time(&sample), count, SAMPLE_RATE) {
+                let place = |count: u64| usize::try_from(count).unwrap_or(0) * channels;
+                let from = place(part.skip);
+                let samples = &samples[from..from + place(part.take)];
+                mix_graph
+                    .take(position, part.at, caps, samples)
+                    .map_err(|failure| fault.set(failure))?;
+            }
+            if mix_graph.is_full() {
+                wake(sink);
+            }
+            Ok(gst::FlowSuccess::Ok)
+        })
+        .build();
+    decode.sink(index)?.set_callbacks(callbacks);
+    Ok(())
+}

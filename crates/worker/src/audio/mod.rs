@@ -1,0 +1,165 @@
+//! Encodes audio to AAC that starts with the first frame of the video and ends with the last.
+//!
+//! To encode one piece of a track, the encoder also gets everything before the piece, and the
+//! output for that part is discarded. The AAC frames are then identical to those of a single pass,
+//! whatever state the encoder keeps and however the file is read.
+//!
+//! One pipeline decodes all tracks in a single pass over the file; one pipeline for each rendition
+//! encodes. In between, [`Timeline`] puts every sample at the position of its timestamp, so that
+//! late starts, gaps and overlaps cannot shift audio against video, and the tracks are mixed.
+
+pub(crate) mod decode;
+mod downmix;
+pub(crate) mod file_tracks;
+mod mix;
+mod mix_graph;
+pub(crate) mod pcm;
+pub mod pipeline;
+pub mod shift;
+mod timeline;
+mod track;
+pub mod waveform;
+
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU32, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use gst::prelude::*;
+use protocol::failure::Failure;
+use protocol::media::manifest::Manifest;
+use protocol::worker::AudioTask;
+
+pub(super) use self::timeline::Timeline;
+
+use self::mix_graph::MixGraph;
+use self::track::AacTrack;
+use super::input::Input;
+use super::output::Output;
+use super::pipeline::{Pipeline, Running, Selection, internal, stream_time, wake};
+
+const SAMPLE_RATE: u32 = 48_000;
+const CHANNELS: u16 = 2;
+/// Samples in an AAC frame (ISO/IEC 14496-3, 4.5.2.1.1).
+const FRAME: u64 = 1024;
+/// The encoder's first frame contains only its delay (priming) and is dropped.
+const PRIMING_FRAMES: u64 = 1;
+/// AAC frames that are encoded after a piece, because the last frames of the piece depend on them.
+const TRAILING_FRAMES: u64 = 8;
+/// Coded frames that are searched for the earliest presentation time; more than any reorder depth.
+const ORIGIN_FRAMES: u32 = 40;
+
+/// Renders `task` from `input` into `output`, and reports the number of encoded AAC frames.
+pub(super) fn run(
+    task: &AudioTask,
+    input: &str,
+    output: &Output,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<Manifest, Failure> {
+    let video = &task.probe.video;
+    let duration_ns = video.frame_rate.frame_to_ns(video.frames);
+    let frames = task.frames.end.saturating_add(TRAILING_FRAMES);
+    let frames = frames.min(task.frames_in_all);
+
+    let mut encoders = Vec::new();
+    let encode = pipeline::encode(task.kbps);
+    for wanted in &task.outputs {
+        let encode = Running::build(&encode)?;
+        let track = Arc::new(AacTrack::new(task, wanted, output, duration_ns));
+        track.attach(&encode.sink(0)?, encode.fault());
+        encode.play()?;
+        encoders.push((encode, track));
+    }
+    let done = |encoders: &[(Running, Arc<AacTrack>)]| {
+        let done = encoders
+            .iter()
+            .map(|(_, track)| track.done.load(Ordering::Relaxed));
+        done.min().unwrap_or(0)
+    };
+
+    let mix_graph = MixGraph::new(
+        task,
+        encoders.iter().map(|(encode, _)| encode),
+        frames * FRAME,
+    )?;
+    let mix_graph = Arc::new(Mutex::new(mix_graph));
+    let tracks = task.tracks();
+    let description = pipeline::decode(&task.probe, &task.outputs)?;
+    let input = Input::new(input, &task.probe);
+    let (decode, clocks) = input.open_audio(&description, &tracks)?;
+    for (index, (track, clock)) in tracks.iter().zip(clocks).enumerate() {
+        mix_graph::connect(&decode, index, *track, clock, &mix_graph)?;
+    }
+    decode.run(|| {
+        progress(done(&encoders), frames);
+        !lock(&mix_graph).is_full()
+    })?;
+    drop(decode);
+    let peaks = lock(&mix_graph).finish(task, output)?;
+
+    let mut manifest = Manifest {
+        peaks,
+        ..Manifest::default()
+    };
+    for (encode, _) in &encoders {
+        encode.run(|| {
+            progress(done(&encoders), frames);
+            true
+        })?;
+    }
+    for (encode, track) in encoders {
+        drop(encode);
+        manifest.tracks.push(track.finish()?);
+    }
+    Ok(manifest)
+}
+
+/// Stream time of the first displayed video frame. Audio is placed relative to it.
+pub(super) fn origin(input: Input<'_>) -> Result<i64, Failure> {
+    if let Some(start_ns) = input.video_start()? {
+        return Ok(start_ns);
+    }
+    // Without a video, the first audio track is where everything starts.
+    let (selection, entry) = if input.probe.is_sound() {
+        (Selection::Audio(vec![0]), Pipeline::entry(0))
+    } else {
+        let codec = input.probe.video.codec.clone();
+        (Selection::Video { codec }, Pipeline::ENTRY.to_owned())
+    };
+    let description = pipeline::origin(input.probe, &entry)?;
+    let running = input.demux(&description, selection, Vec::new())?;
+    let pad = running
+        .element(&entry)?
+        .static_pad("sink")
+        .ok_or_else(|| internal("the entry has no sink pad"))?;
+    let earliest = Arc::new(AtomicI64::new(i64::MAX));
+    let seen = Arc::new(AtomicU32::new(0));
+    let found = Arc::new(AtomicBool::new(false));
+    let (lowest, counted, done_searching) =
+        (Arc::clone(&earliest), Arc::clone(&seen), Arc::clone(&found));
+    pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
+        let segment = pad
+            .sticky_event::<gst::event::Segment>(0)
+            .and_then(|event| event.segment().downcast_ref::<gst::ClockTime>().cloned());
+        let time = info.buffer().zip(segment).and_then(|(buffer, segment)| {
+            stream_time(&segment, buffer.pts().or_else(|| buffer.dts()))
+        });
+        // Frames before 0 are references for others, and are not displayed.
+        if let Some(time) = time.filter(|time| *time >= 0) {
+            lowest.fetch_min(time, Ordering::Relaxed);
+        }
+        if counted.fetch_add(1, Ordering::Relaxed) >= ORIGIN_FRAMES {
+            done_searching.store(true, Ordering::Release);
+            if let Some(entry) = pad.parent_element() {
+                wake(&entry);
+            }
+            return gst::PadProbeReturn::Handled;
+        }
+        gst::PadProbeReturn::Ok
+    });
+    running.run(|| !found.load(Ordering::Acquire))?;
+    let earliest = earliest.load(Ordering::Relaxed);
+    Ok(if earliest == i64::MAX { 0 } else { earliest })
+}
+
+pub(super) fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

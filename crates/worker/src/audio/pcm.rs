@@ -1,0 +1,151 @@
+//! Decodes an audio track to PCM for edit software: every sample at its exact position, from the
+//! first video frame to the last.
+
+use std::fs::File;
+use std::sync::{Arc, Mutex};
+
+use crate::proxy::pipeline::SoundTrack;
+use protocol::failure::Failure;
+
+use super::{Timeline, lock};
+use crate::container::mp4::cut::{Chunk, Span};
+use crate::input::Input;
+use crate::output::{Output, Stream};
+use crate::pipeline::{internal, sample_time};
+
+/// Silence is written in blocks of this size.
+const SILENCE_BYTES: usize = 1 << 13;
+
+/// PCM samples of one audio track, in a file.
+#[derive(Debug)]
+pub(crate) struct PcmTrack {
+    pub(crate) file: File,
+    count: u64,
+    frame_bytes: u32,
+    rate: u32,
+}
+
+/// Decodes a track of `input` into a file in `folder`. Samples before `begins_ns`, counted from the
+/// first video frame, are cut off.
+pub(crate) fn decode(
+    task: &SoundTrack,
+    length: u64,
+    begins_ns: i64,
+    input: Input<'_>,
+    folder: &Output,
+) -> Result<PcmTrack, Failure> {
+    let frame_bytes = u32::from(task.channels) * u32::from(task.sample_bits / 8);
+    let writer = Arc::new(Mutex::new(PcmWriter {
+        timeline: Timeline::new(length),
+        stream: Some(folder.stream()?),
+        frame_bytes: usize::try_from(frame_bytes).unwrap_or(1),
+    }));
+    let (decode, clocks) = input.open_audio(&task.pipeline, &[task.position])?;
+    let clock = clocks.into_iter().next();
+    let clock = clock.ok_or_else(|| internal("an audio track without a clock"))?;
+    let clock = clock.from(begins_ns);
+    let (rate, fault) = (task.sample_rate, decode.fault());
+    let sink = Arc::clone(&writer);
+    let callbacks = gst_app::AppSinkCallbacks::builder()
+        .new_sample(move |appsink| {
+            let sample = appsink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
+            let buffer = sample.buffer().ok_or(gst::FlowError::Error)?;
+            let pcm = buffer
+                .map_readable()
+                .map_err(|error| fault.set(internal(&error.to_string())))?;
+            let mut writer = lock(&sink);
+            let frame_bytes = writer.frame_bytes;
+            let count = (pcm.len() / frame_bytes) as u64;
+            for part in clock.parts(sample_time(&sample), count, rate) {
+                let place = |count: u64| usize::try_from(count).unwrap_or(0) * frame_bytes;
+                let from = place(part.skip);
+                writer
+                    .take(part.at, &pcm[from..from + place(part.take)])
+                    .map_err(|failure| fault.set(failure))?;
+            }
+            Ok(gst::FlowSuccess::Ok)
+        })
+        .build();
+    decode.sink(0)?.set_callbacks(callbacks);
+    let full = || lock(&writer).timeline.is_full();
+    decode.run(|| !full())?;
+    drop(decode);
+    let mut writer = lock(&writer);
+    // A track that ends early is padded with silence.
+    let rest = writer.timeline.remaining();
+    writer.silence(rest)?;
+    let stream = writer.stream.take();
+    let stream = stream.ok_or_else(|| internal("an audio track was finished twice"))?;
+    let object = stream.finish("samples", "pcm")?;
+    Ok(PcmTrack {
+        file: folder.open(&object)?,
+        count: length,
+        frame_bytes,
+        rate,
+    })
+}
+
+struct PcmWriter {
+    timeline: Timeline,
+    stream: Option<Stream>,
+    /// Bytes of one sample of all channels.
+    frame_bytes: usize,
+}
+
+impl PcmWriter {
+    fn take(&mut self, at: Option<i64>, pcm: &[u8]) -> Result<(), Failure> {
+        let count = (pcm.len() / self.frame_bytes) as u64;
+        let placed = self.timeline.place(at, count);
+        self.silence(placed.silence)?;
+        let bytes = |samples: u64| {
+            usize::try_from(samples)
+                .unwrap_or(usize::MAX)
+                .saturating_mul(self.frame_bytes)
+        };
+        let (from, length) = (bytes(placed.skip), bytes(placed.take));
+        match (pcm.get(from..from.saturating_add(length)), &mut self.stream) {
+            (Some(part), Some(stream)) => stream.write(part),
+            _ => Ok(()),
+        }
+    }
+
+    fn silence(&mut self, samples: u64) -> Result<(), Failure> {
+        let Some(stream) = &mut self.stream else {
+            return Ok(());
+        };
+        let mut left = samples.saturating_mul(self.frame_bytes as u64);
+        while left > 0 {
+            let piece = usize::try_from(left)
+                .unwrap_or(SILENCE_BYTES)
+                .min(SILENCE_BYTES);
+            stream.write(&[0; SILENCE_BYTES][..piece])?;
+            left -= piece as u64;
+        }
+        Ok(())
+    }
+}
+
+impl PcmTrack {
+    /// Chunks of half a second, for interleaving with the video.
+    pub(crate) fn chunks(&self, file: usize) -> Vec<Chunk> {
+        let per_chunk = u64::from(self.rate / 2).max(1);
+        let chunk = |start: u64| {
+            let count = per_chunk.min(self.count - start);
+            Chunk {
+                start,
+                duration: count,
+                spans: vec![Span {
+                    file,
+                    offset: start * u64::from(self.frame_bytes),
+                    count: u32::try_from(count).unwrap_or(u32::MAX),
+                    size: self.frame_bytes,
+                    duration: 1,
+                    composition: 0,
+                    sync: true,
+                }],
+            }
+        };
+        let starts = (0..self.count.div_ceil(per_chunk)).map(|number| number * per_chunk);
+        starts.map(chunk).collect()
+    }
+}

@@ -1,0 +1,112 @@
+//! Pure: puts sound that is rendered already onto the timeline of a video, without encoding it again.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::ops::Range;
+
+use protocol::media::isobmff::fragment;
+
+use crate::ladder::cmaf::{self, Sample};
+use crate::ladder::fragments::samples;
+
+/// Ticks between two AAC frames.
+const FRAME: u64 = 1024;
+/// An AAC-LC frame of two channels without any sound (ISO/IEC 14496-3, 4.4.2.1): a channel pair whose
+/// bands are all zero.
+const SILENCE: [u8; 9] = [0x21, 0x00, 0x49, 0x90, 0x02, 0x19, 0x00, 0x23, 0x80];
+
+/// Why a segment cannot be written.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error("a segment of the recording is damaged: {0}")]
+    Read(#[from] fragment::Error),
+    #[error("a segment of the recording lacks frames")]
+    Short,
+    #[error(transparent)]
+    Write(#[from] cmaf::Error),
+}
+
+/// Some AAC frames of a segment.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Part<'a> {
+    pub segment: &'a [u8],
+    pub frames: Range<usize>,
+}
+
+/// A segment that begins at tick `at`: silence for `before` frames, then `parts`, then silence up to
+/// `count` frames.
+///
+/// # Errors
+/// A segment is damaged, or does not have the frames.
+pub fn segment(parts: &[Part<'_>], before: usize, count: usize, at: u64) -> Result<Vec<u8>, Error> {
+    let mut frames = vec![SILENCE.to_vec(); before.min(count)];
+    for part in parts {
+        let coded = samples(part.segment)?;
+        let wanted = coded.get(part.frames.clone()).ok_or(Error::Short)?;
+        frames.extend(wanted.iter().map(|(data, _)| data.clone()));
+    }
+    frames.resize(count, SILENCE.to_vec());
+    let times = (0..).map(|number: u64| at + number * FRAME);
+    let samples = frames.into_iter().zip(times);
+    let samples: Vec<Sample> = samples
+        .map(|(data, pts)| Sample {
+            data,
+            pts,
+            sync: true,
+        })
+        .collect();
+    let end = at + samples.len() as u64 * FRAME;
+    let mut bytes = cmaf::segment_start()?;
+    cmaf::append_fragment(&mut bytes, 1, &samples, end)?;
+    Ok(bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A segment of frames with one byte each: their numbers.
+    fn numbered(numbers: Range<u8>) -> Vec<u8> {
+        let mut bytes = cmaf::segment_start().unwrap();
+        let sample = |number: u8| Sample {
+            data: vec![number],
+            pts: u64::from(number) * FRAME,
+            sync: true,
+        };
+        let samples: Vec<Sample> = numbers.clone().map(sample).collect();
+        let end = u64::from(numbers.end) * FRAME;
+        cmaf::append_fragment(&mut bytes, 1, &samples, end).unwrap();
+        bytes
+    }
+
+    #[test]
+    fn frames_are_moved_and_silence_fills_the_rest() {
+        let (one, other) = (numbered(0..5), numbered(5..9));
+        let parts = [
+            Part {
+                segment: &one,
+                frames: 3..5,
+            },
+            Part {
+                segment: &other,
+                frames: 0..1,
+            },
+        ];
+        let moved = segment(&parts, 1, 6, 700).unwrap();
+        let found = samples(&moved).unwrap();
+        let times: Vec<u64> = found.iter().map(|(_, at)| *at).collect();
+        assert_eq!(times, [700, 1724, 2748, 3772, 4796, 5820]);
+        let data: Vec<&[u8]> = found.iter().map(|(data, _)| data.as_slice()).collect();
+        let wanted: [&[u8]; 6] = [&SILENCE, &[3], &[4], &[5], &SILENCE, &SILENCE];
+        assert_eq!(data, wanted);
+        let short = Part {
+            segment: &one,
+            frames: 3..6,
+        };
+        assert!(matches!(segment(&[short], 0, 3, 0), Err(Error::Short)));
+    }
+}

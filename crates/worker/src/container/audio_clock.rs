@@ -1,0 +1,171 @@
+//! Pure: when the samples of an audio track are heard, counted from the first frame of the video.
+
+use super::mp4::movie::Track;
+
+/// Converts times of decoded samples, as a demuxer outputs them, to positions on the timeline of
+/// the video.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SoundClock {
+    parts: Vec<Heard>,
+}
+
+/// A part of the media that is heard. Times are in nanoseconds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Heard {
+    /// First and last instant in the media.
+    from: i64,
+    to: i64,
+    /// When the first instant is heard, from the start of the video.
+    at: i64,
+}
+
+/// Some of the samples in a buffer, and the position of the first of them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Part {
+    pub skip: u64,
+    pub take: u64,
+    /// `None` if they follow the samples before them.
+    pub at: Option<i64>,
+}
+
+impl SoundClock {
+    /// For times that have edit lists applied already. The video starts at `origin_ns`.
+    pub fn starting(origin_ns: i64) -> Self {
+        let all = Heard {
+            from: i64::MIN / 4,
+            to: i64::MAX / 4,
+            at: (i64::MIN / 4).saturating_sub(origin_ns),
+        };
+        Self { parts: vec![all] }
+    }
+
+    /// For media times of `track`, whose edit list is applied here. `None` if the edit list plays
+    /// parts of it again, in another order or at another speed.
+    pub fn of(track: &Track<'_>, movie_timescale: u32, origin_ns: i64) -> Option<Self> {
+        if track.edits.is_empty() {
+            return Some(Self::starting(origin_ns));
+        }
+        let movie_ns = |ticks: u64| nanoseconds(ticks, movie_timescale);
+        // Edits are written in coarse ticks, so the last one may end a little too early.
+        let tick_ns = movie_ns(1);
+        let mut parts: Vec<Heard> = Vec::new();
+        let mut waited = 0_u64;
+        for edit in &track.edits {
+            let at = movie_ns(waited).saturating_sub(origin_ns);
+            waited = waited.saturating_add(edit.duration);
+            let Some(media_time) = edit.media_time else {
+                continue;
+            };
+            let from = nanoseconds(media_time, track.timescale);
+            let to = match edit.duration {
+                0 => i64::MAX / 4,
+                duration => from.saturating_add(movie_ns(duration)),
+            };
+            let follows = parts
+                .last()
+                .is_none_or(|last| last.to <= from.saturating_add(tick_ns));
+            if !edit.normal_speed || !follows {
+                return None;
+            }
+            parts.push(Heard { from, to, at });
+        }
+        if let Some(last) = parts.last_mut() {
+            last.to = last.to.saturating_add(tick_ns);
+        }
+        Some(Self { parts })
+    }
+
+    /// The same for a part of the video that starts `begins_ns` after its first frame.
+    #[must_use]
+    pub fn from(mut self, begins_ns: i64) -> Self {
+        for heard in &mut self.parts {
+            heard.at = heard.at.saturating_sub(begins_ns);
+        }
+        self
+    }
+
+    /// The parts that are heard of `count` samples at `rate` per second, of which the first has the
+    /// time `ns`.
+    pub fn parts(&self, ns: Option<i64>, count: u64, rate: u32) -> Vec<Part> {
+        let Some(ns) = ns else {
+            let all = Part {
+                skip: 0,
+                take: count,
+                at: None,
+            };
+            return vec![all];
+        };
+        let first = samples_in(ns, rate);
+        let end = first.saturating_add(i64::try_from(count).unwrap_or(i64::MAX));
+        let parts = self.parts.iter().filter_map(|heard| {
+            let begin = samples_in(heard.from, rate);
+            let (from, to) = (first.max(begin), end.min(samples_in(heard.to, rate)));
+            let elapsed = ns.saturating_sub(heard.from);
+            (from < to).then(|| Part {
+                skip: from.abs_diff(first),
+                take: to.abs_diff(from),
+                at: Some(samples_in(heard.at.saturating_add(elapsed), rate) + (from - first)),
+            })
+        });
+        parts.collect()
+    }
+}
+
+fn nanoseconds(ticks: u64, timescale: u32) -> i64 {
+    let ns = u128::from(ticks) * 1_000_000_000 / u128::from(timescale.max(1));
+    i64::try_from(ns).unwrap_or(i64::MAX / 4).min(i64::MAX / 4)
+}
+
+/// Converts nanoseconds to samples, rounded to nearest.
+fn samples_in(ns: i64, rate: u32) -> i64 {
+    let samples = (i128::from(ns) * i128::from(rate) + 500_000_000).div_euclid(1_000_000_000);
+    i64::try_from(samples).unwrap_or(i64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SECOND: i64 = 1_000_000_000;
+
+    fn clock(parts: &[(i64, i64, i64)]) -> SoundClock {
+        let parts = parts.iter().map(|(from, to, at)| Heard {
+            from: from * SECOND,
+            to: to * SECOND,
+            at: at * SECOND,
+        });
+        SoundClock {
+            parts: parts.collect(),
+        }
+    }
+
+    #[track_caller]
+    fn check(clock: &SoundClock, ns: i64, expected: &[(u64, u64, i64)]) {
+        let found = clock.parts(Some(ns), 100, 100);
+        let found: Vec<_> = found
+            .iter()
+            .map(|part| (part.skip, part.take, part.at.expect("placed")))
+            .collect();
+        assert_eq!(found, expected, "at {ns}");
+    }
+
+    #[test]
+    fn samples_are_placed_from_the_start_of_the_video() {
+        check(&SoundClock::starting(0), SECOND, &[(0, 100, 100)]);
+        check(&SoundClock::starting(2 * SECOND), SECOND, &[(0, 100, -100)]);
+        check(&SoundClock::starting(-SECOND), 0, &[(0, 100, 100)]);
+    }
+
+    #[test]
+    fn edits_cut_and_move_samples() {
+        let cut = clock(&[(1, 2, 0), (4, 6, 1)]);
+        check(&cut, 0, &[]);
+        check(&cut, SECOND / 2, &[(50, 50, 0)]);
+        check(&cut, SECOND, &[(0, 100, 0)]);
+        check(&cut, 4 * SECOND + SECOND / 4, &[(0, 100, 125)]);
+        check(&cut, 5 * SECOND + SECOND / 2, &[(0, 50, 250)]);
+        let joined = clock(&[(0, 1, 0), (1, 2, 5)]);
+        check(&joined, SECOND / 2, &[(0, 50, 50), (50, 50, 500)]);
+        assert_eq!(cut.parts(None, 7, 100)[0].at, None);
+    }
+}

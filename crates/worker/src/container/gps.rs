@@ -1,0 +1,181 @@
+//! Pure: where a file was recorded, from the notations of phones, drones and action cameras.
+
+use protocol::media::isobmff::Reader;
+
+/// Parts of a degree: the resolution of a GPS receiver.
+const PER_DEGREE: i64 = 10_000_000;
+
+/// Latitude and longitude as in `geo:` URIs (RFC 5870), from ten-millionths of a degree. `None` if
+/// they are out of range, or both zero, as cameras without a signal write them.
+fn place(latitude: i64, longitude: i64) -> Option<String> {
+    let is_place = latitude.abs() <= 90 * PER_DEGREE && longitude.abs() <= 180 * PER_DEGREE;
+    let text = format!("{},{}", degrees(latitude), degrees(longitude));
+    (is_place && (latitude, longitude) != (0, 0)).then_some(text)
+}
+
+fn degrees(value: i64) -> String {
+    let sign = if value < 0 { "-" } else { "" };
+    let value = value.abs();
+    let text = format!("{sign}{}.{:07}", value / PER_DEGREE, value % PER_DEGREE);
+    text.trim_end_matches('0').trim_end_matches('.').to_owned()
+}
+
+/// From ISO 6709, as in `+48.8577+002.2950+035.0/`.
+pub(super) fn of_iso6709(text: &str) -> Option<String> {
+    let text = text.trim();
+    let (_, rest) = text.split_at_checked(1)?;
+    let (latitude, rest) = text.split_at(1 + rest.find(['+', '-'])?);
+    let (_, behind) = rest.split_at_checked(1)?;
+    let end = behind.find(['+', '-', '/', 'C']);
+    let longitude = end.map_or(rest, |end| &rest[..=end]);
+    place(coordinate(latitude, 2)?, coordinate(longitude, 3)?)
+}
+
+/// A sign, then degrees with `digits` digits, which minutes and seconds may follow, all without a
+/// separator. Only the last of them has a fraction.
+fn coordinate(text: &str, digits: usize) -> Option<i64> {
+    let sign = match text.chars().next()? {
+        '+' => 1,
+        '-' => -1,
+        _ => return None,
+    };
+    let number = &text[1..];
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+    let is_number = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
+    if !is_number(whole) || !is_number(fraction) {
+        return None;
+    }
+    // Of one unit, in ten-millionths.
+    let fraction: i64 = format!("{fraction:0<7}").get(..7)?.parse().ok()?;
+    let (degrees, rest) = whole.split_at_checked(digits)?;
+    let part = |at: usize| rest.get(at..at + 2)?.parse::<i64>().ok();
+    let (minutes, seconds, unit) = match rest.len() {
+        0 => (0, 0, 1),
+        2 => (part(0)?, 0, 60),
+        4 => (part(0)?, part(2)?, 3600),
+        _ => return None,
+    };
+    let seconds = degrees.parse::<i64>().ok()? * 3600 + minutes * 60 + seconds;
+    let value = seconds * PER_DEGREE + fraction * (3600 / unit);
+    Some(sign * ((value + 1800) / 3600))
+}
+
+/// From the `loci` box of the user data (3GPP TS 26.244, 8.10).
+pub(super) fn of_loci(loci: &[u8]) -> Option<String> {
+    let mut reader = Reader::new(loci);
+    // Version and flags, language.
+    reader.skip(4 + 2)?;
+    let name = reader.rest();
+    let end = name.iter().position(|byte| *byte == 0)?;
+    // Behind the name: its end, and the role of the place.
+    reader.skip(end + 1 + 1)?;
+    let mut next = || Some(i64::from(reader.i32()?) * PER_DEGREE / 65536);
+    let (longitude, latitude) = (next()?, next()?);
+    place(latitude, longitude)
+}
+
+/// Deepest nesting of telemetry that is followed.
+const DEPTH_MAX: u8 = 4;
+
+/// From a sample of the telemetry track of a `GoPro`: the first position that it has a signal for.
+///
+/// Telemetry consists of a key, a type, a size, a number of values, and the values, padded to four
+/// bytes; the type 0 contains more of the same. `GPS5` and `GPS9` begin with latitude and
+/// longitude in ten-millionths of a degree.
+pub fn of_gopro(sample: &[u8]) -> Option<String> {
+    let mut fix = None;
+    gopro_position(sample, &mut fix, 0)
+}
+
+fn gopro_position(mut bytes: &[u8], fix: &mut Option<u32>, depth: u8) -> Option<String> {
+    while let Some((head, rest)) = bytes.split_first_chunk::<8>() {
+        let &[a, b, c, d, kind, size, high, low] = head;
+        let length = usize::from(size) * usize::from(u16::from_be_bytes([high, low]));
+        let value = rest.get(..length)?;
+        let mut reader = Reader::new(value);
+        match &[a, b, c, d] {
+            b"GPSF" => *fix = reader.u32(),
+            // 2 and 3: a position in two or three dimensions.
+            b"GPS5" | b"GPS9" if fix.is_none_or(|fix| fix >= 2) => {
+                let found = place(reader.i32()?.into(), reader.i32()?.into());
+                if found.is_some() {
+                    return found;
+                }
+            }
+            _ if kind == 0 && depth < DEPTH_MAX => {
+                let found = gopro_position(value, fix, depth + 1);
+                if found.is_some() {
+                    return found;
+                }
+            }
+            _ => {}
+        }
+        bytes = rest.get(length.next_multiple_of(4)..)?;
+    }
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn iso_6709_becomes_degrees() {
+        let check = |text: &str, wanted: Option<&str>| {
+            assert_eq!(of_iso6709(text).as_deref(), wanted, "{text}");
+        };
+        check("+48.8577+002.2950+035.0/", Some("48.8577,2.295"));
+        check("-33.8568+151.2153/", Some("-33.8568,151.2153"));
+        check("+27.5916+086.5640+8850CRSWGS_84/", Some("27.5916,86.564"));
+        check("-00.5-000.25/", Some("-0.5,-0.25"));
+        check("+4851.45-00217.70/", Some("48.8575,-2.295"));
+        check("+485130+0021800/", Some("48.8583333,2.3"));
+        // No signal, and no place.
+        check("+00.0000+000.0000/", None);
+        check("+99.0000+002.2950/", None);
+        for text in ["", "+", "+48", "48.8,2.3", "+48.8+é", "+4+2/", "é+48+2/"] {
+            check(text, None);
+        }
+    }
+
+    #[test]
+    fn the_location_box_of_3gpp_has_fixed_point_numbers() {
+        let fixed = |degrees: i32| (degrees << 16 | 0x8000).to_be_bytes();
+        let loci = [&[0; 6][..], b"Home\0", &[0], &fixed(2), &fixed(48)].concat();
+        assert_eq!(of_loci(&loci).as_deref(), Some("48.5,2.5"));
+        for cut in 0..loci.len() {
+            assert_eq!(of_loci(&loci[..cut]), None);
+        }
+    }
+
+    /// One entry of telemetry.
+    fn entry(key: [u8; 4], kind: u8, size: u8, value: &[u8]) -> Vec<u8> {
+        let count = u16::try_from(value.len() / usize::from(size)).expect("small");
+        let mut entry = [&key[..], &[kind, size], &count.to_be_bytes(), value].concat();
+        entry.resize(entry.len().next_multiple_of(4), 0);
+        entry
+    }
+
+    #[test]
+    fn a_gopro_has_a_place_once_it_has_a_signal() {
+        let position = [488_577_000_i32, 22_950_000, 35_000, 0, 0].map(i32::to_be_bytes);
+        let sample = |fix: u8| {
+            let stream = [
+                entry(*b"STNM", b'c', 1, b"GPS (Lat.)"),
+                entry(*b"GPSF", b'L', 4, &[0, 0, 0, fix]),
+                entry(*b"GPS5", b'l', 20, &position.concat()),
+            ];
+            let streams = [
+                entry(*b"STRM", 0, 1, &entry(*b"ACCL", b's', 6, &[1; 12])),
+                entry(*b"STRM", 0, 1, &stream.concat()),
+            ];
+            entry(*b"DEVC", 0, 1, &streams.concat())
+        };
+        assert_eq!(of_gopro(&sample(0)), None);
+        let found = sample(3);
+        assert_eq!(of_gopro(&found).as_deref(), Some("48.8577,2.295"));
+        for cut in 0..found.len() {
+            let _any = of_gopro(&found[..cut]);
+        }
+    }
+}

@@ -1,0 +1,352 @@
+//! Pure: where the frames of a Matroska or WebM file lie (RFC 9559), found by the headers of its blocks.
+//!
+//! Such a file has no index of all frames, but its blocks name their track, time and size, so the rest
+//! need not be read. With their places, parts of the video are decoded on their own.
+
+use std::io::{self, BufReader, Read, Seek};
+
+use super::mp4::random_access::Access;
+use super::mp4::samples::{MAX_PICTURES, Sample};
+
+const EBML: u32 = 0x1a45_dfa3;
+const SEGMENT: u32 = 0x1853_8067;
+const TRACKS: u32 = 0x1654_ae6b;
+const TRACK: u32 = 0xae;
+const TRACK_NUMBER: u32 = 0xd7;
+const TRACK_TYPE: u32 = 0x83;
+const ENCODINGS: u32 = 0x6d80;
+const CLUSTER: u32 = 0x1f43_b675;
+const TIMESTAMP: u32 = 0xe7;
+const SIMPLE_BLOCK: u32 = 0xa3;
+const BLOCK_GROUP: u32 = 0xa0;
+const BLOCK: u32 = 0xa1;
+const REFERENCE: u32 = 0xfb;
+
+/// Value of [`TRACK_TYPE`] for pictures.
+const VIDEO: u64 = 1;
+/// Flags of a block: can be decoded alone, is not shown, holds several frames.
+const KEYFRAME: u8 = 0x80;
+const INVISIBLE: u8 = 0x08;
+const LACING: u8 = 0x06;
+/// Largest description of all tracks; some contain fonts' worth of codec data.
+const TRACKS_MAX_BYTES: u64 = 4 << 20;
+/// The headers of small blocks that follow each other are read together.
+const BUFFER_BYTES: usize = 4096;
+
+/// Finds the frames of the only video track of `file`. `None` if there are several, if the frames are
+/// compressed once more, or if the file is damaged.
+pub fn frames(mut file: impl Read + Seek, size_bytes: u64) -> io::Result<Option<Access>> {
+    file.rewind()?;
+    let file = Elements {
+        file: BufReader::with_capacity(BUFFER_BYTES, file),
+        at: 0,
+        size_bytes,
+    };
+    let samples = samples(file)?.filter(|samples| {
+        let mut times: Vec<i64> = samples.iter().map(|sample| sample.time).collect();
+        times.sort_unstable();
+        let is_ordered = times.windows(2).all(|pair| pair[0] < pair[1]);
+        is_ordered && samples.first().is_some_and(|first| first.sync)
+    });
+    Ok(samples.map(Access::of_all))
+}
+
+/// The frames in order of decoding.
+fn samples<F: Read + Seek>(mut file: Elements<F>) -> io::Result<Option<Vec<Sample>>> {
+    let mut samples: Vec<Sample> = Vec::new();
+    let mut video = None;
+    let mut cluster_time = 0;
+    // Of the open group of a block.
+    let (mut has_reference, mut is_in_group) = (false, false);
+    while let Some(element) = file.next()? {
+        let Element { id, start, end } = element;
+        match id {
+            // What they contain follows, and after it what lies beside them.
+            SEGMENT | CLUSTER => continue,
+            BLOCK_GROUP => {
+                (has_reference, is_in_group) = (false, false);
+                continue;
+            }
+            _ => {}
+        }
+        let Some(end) = end.filter(|end| *end <= file.size_bytes) else {
+            return Ok(None);
+        };
+        match id {
+            TRACKS if end - start <= TRACKS_MAX_BYTES => {
+                video = video_track(&file.bytes(end - start)?);
+                if video.is_none() {
+                    return Ok(None);
+                }
+            }
+            TIMESTAMP => {
+                let Some(time) = number(&file.bytes((end - start).min(9))?) else {
+                    return Ok(None);
+                };
+                cluster_time = i64::try_from(time).unwrap_or(i64::MAX);
+            }
+            REFERENCE => {
+                has_reference = true;
+                if let Some(last) = samples.last_mut().filter(|_| is_in_group) {
+                    last.sync = false;
+                }
+            }
+            SIMPLE_BLOCK | BLOCK => {
+                let head = file.bytes((end - start).min(HEAD_MAX_BYTES))?;
+                let Some((track, time, flags, head_bytes)) = block(&head) else {
+                    return Ok(None);
+                };
+                if Some(track) == video {
+                    let size = end - start - head_bytes;
+                    let is_plain = flags & (LACING | INVISIBLE) == 0;
+                    let (true, Ok(size @ 1..)) = (is_plain, u32::try_from(size)) else {
+                        return Ok(None);
+                    };
+                    if samples.len() >= MAX_PICTURES {
+                        return Ok(None);
+                    }
+                    is_in_group = id == BLOCK;
+                    samples.push(Sample {
+                        decode_time: i64::try_from(samples.len()).unwrap_or(i64::MAX),
+                        time: cluster_time.saturating_add(time.into()),
+                        duration: 1,
+                        offset: start + head_bytes,
+                        size,
+                        sync: if is_in_group {
+                            !has_reference
+                        } else {
+                            flags & KEYFRAME != 0
+                        },
+                    });
+                }
+            }
+            _ => {}
+        }
+        file.skip_to(end)?;
+    }
+    Ok(Some(samples).filter(|samples| !samples.is_empty()))
+}
+
+/// Number of the only video track; `None` if there are several, or if its frames are encoded again.
+fn video_track(tracks: &[u8]) -> Option<u64> {
+    let mut found = None;
+    for (id, track) in Children(tracks) {
+        if id != TRACK {
+            continue;
+        }
+        let field = |wanted| Children(track).find(|(id, _)| *id == wanted);
+        let value = |wanted| number(field(wanted)?.1);
+        if value(TRACK_TYPE) != Some(VIDEO) {
+            continue;
+        }
+        if found.is_some() || field(ENCODINGS).is_some() {
+            return None;
+        }
+        found = value(TRACK_NUMBER);
+    }
+    found
+}
+
+/// Longest header of a block: the number of the track, the time and the flags.
+const HEAD_MAX_BYTES: u64 = 8 + 3;
+
+/// Track, time within the cluster, flags and size of the header of a block.
+fn block(bytes: &[u8]) -> Option<(u64, i16, u8, u64)> {
+    let (track, length) = variable(bytes)?;
+    let [high, low, flags] = *bytes.get(length..)?.first_chunk()?;
+    let time = i16::from_be_bytes([high, low]);
+    Some((track?, time, flags, length as u64 + 3))
+}
+
+/// An unsigned integer of up to eight bytes.
+fn number(bytes: &[u8]) -> Option<u64> {
+    let fold = |sum, byte: &u8| sum << 8 | u64::from(*byte);
+    (bytes.len() <= 8).then(|| bytes.iter().fold(0, fold))
+}
+
+/// A number of variable length (RFC 8794, 4), and its length; the number is `None` if all of its bits
+/// are set, which stands for an unknown size.
+fn variable(bytes: &[u8]) -> Option<(Option<u64>, usize)> {
+    let first = *bytes.first()?;
+    let zeros = first.leading_zeros();
+    let length = zeros as usize + 1;
+    let bytes = bytes.get(..length).filter(|_| length <= 8)?;
+    let mask = u64::MAX >> (64 - 7 * (zeros + 1));
+    let value = number(bytes)? & mask;
+    Some((Some(value).filter(|value| *value != mask), length))
+}
+
+/// The identifier at the start of `bytes`, and its length.
+fn identifier(bytes: &[u8]) -> Option<(u32, usize)> {
+    let length = bytes.first()?.leading_zeros() as usize + 1;
+    let id = number(bytes.get(..length).filter(|_| length <= 4)?)?;
+    Some((u32::try_from(id).ok()?, length))
+}
+
+/// What an element in memory contains; ends at the first that does not fit.
+struct Children<'a>(&'a [u8]);
+
+impl<'a> Iterator for Children<'a> {
+    type Item = (u32, &'a [u8]);
+
+    fn next(&mut self) -> Option<Self::Item> {
+        let (id, length) = identifier(self.0)?;
+        let rest = self.0.get(length..)?;
+        let (size, length) = variable(rest)?;
+        let (content, rest) = rest
+            .get(length..)?
+            .split_at_checked(usize::try_from(size?).ok()?)?;
+        self.0 = rest;
+        Some((id, content))
+    }
+}
+
+/// An element of the file.
+#[derive(Debug, Clone, Copy)]
+struct Element {
+    id: u32,
+    start: u64,
+    /// `None` if its size is not known.
+    end: Option<u64>,
+}
+
+/// Reads the headers of elements one after another.
+struct Elements<F> {
+    file: BufReader<F>,
+    at: u64,
+    size_bytes: u64,
+}
+
+impl<F: Read + Seek> Elements<F> {
+    /// The next header; `None` at the end of the file, and where no element begins.
+    fn next(&mut self) -> io::Result<Option<Element>> {
+        let begin = self.at;
+        let bytes = self.bytes((self.size_bytes - begin).min(4 + 8))?;
+        let header = || {
+            let (id, length) = identifier(&bytes)?;
+            let (size, more) = variable(bytes.get(length..)?)?;
+            let start = begin + (length + more) as u64;
+            let end = size.map(|size| start.saturating_add(size));
+            Some(Element { id, start, end })
+        };
+        let found = header();
+        if begin == 0 && found.is_none_or(|found| found.id != EBML) {
+            return Ok(None);
+        }
+        if let Some(found) = found {
+            self.skip_to(found.start)?;
+        }
+        Ok(found)
+    }
+
+    fn bytes(&mut self, length: u64) -> io::Result<Vec<u8>> {
+        let mut bytes = vec![0; usize::try_from(length).map_err(io::Error::other)?];
+        self.file.read_exact(&mut bytes)?;
+        self.at += length;
+        Ok(bytes)
+    }
+
+    fn skip_to(&mut self, to: u64) -> io::Result<()> {
+        let distance = i128::from(to) - i128::from(self.at);
+        let distance = i64::try_from(distance).map_err(io::Error::other)?;
+        self.file.seek_relative(distance)?;
+        self.at = to;
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Cursor;
+
+    use protocol::media::FrameRange;
+
+    use super::*;
+
+    fn element(id: u32, content: &[u8]) -> Vec<u8> {
+        let id = id.to_be_bytes();
+        let id = id.iter().copied().skip_while(|byte| *byte == 0);
+        let size = 0x1000_0000 | u32::try_from(content.len()).expect("small");
+        id.chain(size.to_be_bytes())
+            .chain(content.iter().copied())
+            .collect()
+    }
+
+    fn track(number: u8, kind: u8, more: &[u8]) -> Vec<u8> {
+        let number = element(TRACK_NUMBER, &[number]);
+        let parts = [&number, &element(TRACK_TYPE, &[kind])[..], more];
+        element(TRACK, &parts.concat())
+    }
+
+    fn block(id: u32, track: u8, time: u8, flags: u8, frame: &[u8]) -> Vec<u8> {
+        element(id, &[&[0x80 | track, 0, time, flags][..], frame].concat())
+    }
+
+    fn file(tracks: &[Vec<u8>], clusters: &[Vec<u8>]) -> Vec<u8> {
+        let tracks = element(TRACKS, &tracks.concat());
+        // Live recordings do not know the size of the segment.
+        let segment = [&[0x18, 0x53, 0x80, 0x67, 0x01][..], &[0xff; 7]].concat();
+        [element(EBML, &[1, 2]), segment, tracks, clusters.concat()].concat()
+    }
+
+    fn read(bytes: &[u8]) -> Option<Access> {
+        frames(Cursor::new(bytes), bytes.len() as u64)
+            .ok()
+            .flatten()
+    }
+
+    #[test]
+    fn the_frames_are_found_by_the_headers_of_their_blocks() {
+        let later = [block(BLOCK, 1, 3, 0, b"PPP"), element(REFERENCE, &[1])];
+        let clusters = [
+            element(
+                CLUSTER,
+                &[
+                    element(TIMESTAMP, &[100]),
+                    block(SIMPLE_BLOCK, 1, 0, KEYFRAME, b"IIIII"),
+                    block(SIMPLE_BLOCK, 2, 0, KEYFRAME, b"sound"),
+                    element(BLOCK_GROUP, &later.concat()),
+                    block(SIMPLE_BLOCK, 1, 1, 0, b"B"),
+                ]
+                .concat(),
+            ),
+            element(
+                CLUSTER,
+                &[
+                    element(TIMESTAMP, &[200]),
+                    element(BLOCK_GROUP, &block(BLOCK, 1, 0, 0, b"II")),
+                ]
+                .concat(),
+            ),
+        ];
+        let tracks = [track(1, 1, &[]), track(2, 2, &[])];
+        let bytes = file(&tracks, &clusters);
+        let access = read(&bytes).expect("frames");
+        let span = access.span(FrameRange { start: 0, end: 4 }, 0);
+        let found: Vec<_> = span
+            .expect("all")
+            .pictures
+            .iter()
+            .map(|picture| {
+                let range = picture.range();
+                let range = usize::try_from(range.start).expect("small")
+                    ..usize::try_from(range.end).expect("small");
+                (&bytes[range], picture.sync, picture.rank)
+            })
+            .collect();
+        let expected: [(&[u8], bool, u64); 4] = [
+            (b"IIIII", true, 0),
+            (b"PPP", false, 2),
+            (b"B", false, 1),
+            (b"II", true, 3),
+        ];
+        assert_eq!(found, expected);
+        for cut in 0..bytes.len() {
+            let _any = read(&bytes[..cut]);
+        }
+        let two_videos = [track(1, 1, &[]), track(2, 1, &[])];
+        assert!(read(&file(&two_videos, &clusters)).is_none());
+        let packed = [track(1, 1, &element(ENCODINGS, &[0]))];
+        assert!(read(&file(&packed, &clusters)).is_none());
+    }
+}

@@ -1,0 +1,217 @@
+//! Pure: which speaker each channel of an audio track belongs to, as the `chan` box of `QuickTime`
+//! says it (Core Audio, `AudioChannelLayout`).
+
+use protocol::media::isobmff::Reader;
+
+/// Speaker position of a channel.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Speaker {
+    Left,
+    Right,
+    Centre,
+    /// Behind or beside the listener.
+    LeftSurround,
+    RightSurround,
+    RearCentre,
+    /// Low-frequency effects, which are not meant for two loudspeakers.
+    Lfe,
+    /// The source does not specify it.
+    Unknown,
+}
+
+/// Core Audio's number of a channel label, its short name, and the speaker.
+const LABELS: [(u32, &str, Speaker); 16] = [
+    (1, "L", Speaker::Left),
+    (2, "R", Speaker::Right),
+    (3, "C", Speaker::Centre),
+    (4, "LFE", Speaker::Lfe),
+    (5, "Ls", Speaker::LeftSurround),
+    (6, "Rs", Speaker::RightSurround),
+    (7, "Lc", Speaker::Left),
+    (8, "Rc", Speaker::Right),
+    (9, "Cs", Speaker::RearCentre),
+    (10, "Lsd", Speaker::LeftSurround),
+    (11, "Rsd", Speaker::RightSurround),
+    (33, "Rls", Speaker::LeftSurround),
+    (34, "Rrs", Speaker::RightSurround),
+    (37, "LFE2", Speaker::Lfe),
+    (38, "Lt", Speaker::Left),
+    (39, "Rt", Speaker::Right),
+];
+/// Label of a channel without a place.
+const NO_PLACE: &str = "-";
+
+/// Layouts by the upper half of their tag, with the channels in their order.
+const LAYOUTS: [(u32, &str); 20] = [
+    (101, "L R"),
+    (102, "L R"),
+    (103, "Lt Rt"),
+    (108, "L R Ls Rs"),
+    (113, "L R C"),
+    (114, "C L R"),
+    (115, "L R C Cs"),
+    (116, "C L R Cs"),
+    (117, "L R C Ls Rs"),
+    (118, "L R Ls Rs C"),
+    (119, "L C R Ls Rs"),
+    (120, "C L R Ls Rs"),
+    (121, "L R C LFE Ls Rs"),
+    (122, "L R Ls Rs C LFE"),
+    (123, "L C R Ls Rs LFE"),
+    (124, "C L R Ls Rs LFE"),
+    (125, "L R C LFE Ls Rs Cs"),
+    (126, "L R C LFE Ls Rs Lc Rc"),
+    (127, "C Lc Rc L R Ls Rs LFE"),
+    (128, "L R C LFE Ls Rs Rls Rrs"),
+];
+/// Mono, and channels in order without places.
+const MONO: u32 = 100;
+const DISCRETE: u32 = 147;
+/// Tags that refer to the fields behind them.
+const BY_DESCRIPTIONS: u32 = 0;
+const BY_BITMAP: u32 = 1 << 16;
+
+/// Usual names of layouts, and their channels.
+const NAMES: [(&str, &str); 6] = [
+    ("stereo", "L R"),
+    ("stereo", "Lt Rt"),
+    ("5.1", "L R C LFE Ls Rs"),
+    ("5.1", "L R C LFE Lsd Rsd"),
+    ("7.1", "L R C LFE Ls Rs Rls Rrs"),
+    ("7.1", "L R C LFE Lsd Rsd Rls Rrs"),
+];
+
+/// Most channels that are described.
+const CHANNELS_MAX: usize = 64;
+
+/// The layout in the content of a `chan` box, as in `AudioTrack::layout`; `None` if it names no
+/// places.
+pub fn layout(chan: &[u8]) -> Option<String> {
+    let mut reader = Reader::new(chan);
+    reader.version_flags()?;
+    let (tag, bitmap, count) = (reader.u32()?, reader.u32()?, reader.u32()?);
+    let labels: Vec<&str> = match tag {
+        BY_DESCRIPTIONS => {
+            let count = usize::try_from(count).ok()?.min(CHANNELS_MAX);
+            let mut labels = Vec::new();
+            for _ in 0..count {
+                labels.push(label(reader.u32()?));
+                // Flags and three coordinates.
+                reader.skip(4 + 12)?;
+            }
+            labels
+        }
+        BY_BITMAP => return of_bits(bitmap),
+        tag if tag >> 16 == MONO => return Some("mono".to_owned()),
+        tag => {
+            let known = LAYOUTS.iter().find(|(known, _)| *known == tag >> 16)?;
+            known.1.split(' ').collect()
+        }
+    };
+    named(&labels)
+}
+
+/// The layout of channels with a bit for each speaker, as in a `chan` box or in `dwChannelMask` of a
+/// WAV file.
+pub fn of_bits(bitmap: u32) -> Option<String> {
+    let bits = (0..11).filter(|bit| bitmap >> bit & 1 == 1);
+    named(&bits.map(|bit| label(bit + 1)).collect::<Vec<_>>())
+}
+
+fn named(labels: &[&str]) -> Option<String> {
+    match labels {
+        [] => None,
+        [_] => Some("mono".to_owned()),
+        labels if labels.iter().all(|label| *label == NO_PLACE) => None,
+        labels => {
+            let list = labels.join(" ");
+            let name = NAMES.iter().find(|(_, channels)| *channels == list);
+            Some(name.map_or(list, |(name, _)| (*name).to_owned()))
+        }
+    }
+}
+
+fn label(number: u32) -> &'static str {
+    let known = LABELS.iter().find(|(known, _, _)| *known == number);
+    known.map_or(NO_PLACE, |(_, name, _)| name)
+}
+
+/// The speakers of a layout as in `AudioTrack::layout`; `None` if it does not name one for each
+/// channel.
+pub fn speakers(layout: &str, channels: usize) -> Option<Vec<Speaker>> {
+    let named = NAMES.iter().find(|(name, _)| *name == layout);
+    let list = named.map_or(layout, |(_, channels)| channels);
+    let speaker = |name: &str| {
+        let known = LABELS.iter().find(|(_, known, _)| *known == name);
+        known.map_or(Speaker::Unknown, |(_, _, speaker)| *speaker)
+    };
+    let speakers: Vec<Speaker> = list.split(' ').map(speaker).collect();
+    let is_known = speakers.iter().any(|speaker| *speaker != Speaker::Unknown);
+    (speakers.len() == channels && is_known).then_some(speakers)
+}
+
+/// Core Audio's tag for a layout.
+pub fn tag(layout: &str, channels: u16) -> u32 {
+    let named = NAMES.iter().find(|(name, _)| *name == layout);
+    let list = named.map_or(layout, |(_, channels)| channels);
+    let known = LAYOUTS.iter().find(|(_, known)| *known == list);
+    let known = known.filter(|(_, list)| list.split(' ').count() == usize::from(channels));
+    let number = match (known, channels) {
+        (Some((number, _)), _) => *number,
+        (None, 1) => MONO,
+        (None, _) => DISCRETE,
+    };
+    number << 16 | u32::from(channels)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn chan(tag: u32, bitmap: u32, labels: &[u32]) -> Option<String> {
+        let count = u32::try_from(labels.len()).expect("few");
+        let mut bytes = [0, tag, bitmap, count].map(u32::to_be_bytes).concat();
+        for label in labels {
+            bytes.extend(label.to_be_bytes());
+            bytes.extend([0; 16]);
+        }
+        layout(&bytes)
+    }
+
+    #[test]
+    fn all_three_forms_of_a_layout_are_read() {
+        let check = |found: Option<String>, wanted: Option<&str>| {
+            assert_eq!(found.as_deref(), wanted);
+        };
+        check(chan(121 << 16 | 6, 0, &[]), Some("5.1"));
+        check(chan(122 << 16 | 6, 0, &[]), Some("L R Ls Rs C LFE"));
+        check(chan(BY_BITMAP, 0x3f, &[]), Some("5.1"));
+        check(chan(BY_BITMAP, 0x60f, &[]), Some("5.1"));
+        check(chan(0, 0, &[1, 2, 3, 4, 5, 6, 33, 34]), Some("7.1"));
+        check(chan(0, 0, &[2, 1]), Some("R L"));
+        check(chan(0, 0, &[100, 100]), None);
+        check(chan(147 << 16 | 8, 0, &[]), None);
+        check(chan(0, 0, &[1]), Some("mono"));
+        assert_eq!(layout(&[0; 7]), None);
+        // More channels are promised than there are.
+        assert_eq!(layout(&[[0; 12], [0xff; 12]].concat()), None);
+    }
+
+    #[test]
+    fn layouts_lead_to_speakers_and_back_to_tags() {
+        let surround = speakers("5.1", 6).expect("known");
+        assert_eq!(surround[3], Speaker::Lfe);
+        let other = speakers("L R Ls Rs C LFE", 6).expect("known");
+        assert_eq!((other[2], other[5]), (Speaker::LeftSurround, Speaker::Lfe));
+        assert_eq!(speakers("", 6), None);
+        assert_eq!(speakers("5.1", 8), None);
+        assert_eq!(tag("5.1", 6), 121 << 16 | 6);
+        assert_eq!(tag("7.1", 8), 128 << 16 | 8);
+        assert_eq!(tag("L R Ls Rs C LFE", 6), 122 << 16 | 6);
+        assert_eq!(
+            (tag("mono", 1), tag("stereo", 2)),
+            (100 << 16 | 1, 101 << 16 | 2)
+        );
+        assert_eq!(tag("", 8), 147 << 16 | 8);
+    }
+}

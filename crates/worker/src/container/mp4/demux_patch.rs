@@ -1,0 +1,144 @@
+//! Pure: changes to the index of an MP4 or MOV file that make qtdemux output all samples of the
+//! wanted tracks, with their own times.
+//!
+//! qtdemux 1.22 leaves out tracks that are shorter than a fifth of the film, and applies edit lists
+//! in ways that lose frames. So other tracks and all edit lists are hidden from it, and durations
+//! are declared unknown. The file itself is not changed: its bytes are replaced while it is read.
+
+use protocol::media::isobmff::{Boxes, Reader};
+
+/// Bytes to use in place of those at `offset` of the file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Patch {
+    pub offset: u64,
+    pub bytes: Vec<u8>,
+}
+
+/// Boxes of this kind are skipped (14496-12, 8.1.2).
+const SKIPPED: &[u8] = b"free";
+
+/// The patches for a `moov` box whose content `moov` lies at `moov_offset` of the file. `wanted`
+/// are the ids of the tracks to keep; `None` keeps all.
+pub fn patches(moov: &[u8], moov_offset: u64, wanted: Option<&[u32]>) -> Vec<Patch> {
+    let place =
+        |part: &[u8]| moov_offset + (part.as_ptr() as usize - moov.as_ptr() as usize) as u64;
+    let mut patches = Vec::new();
+    let mut hide = |kind: [u8; 4], content: &[u8]| {
+        // The type lies directly before the content, or before a size of eight bytes.
+        let start = content.as_ptr() as usize - moov.as_ptr() as usize;
+        let at = [4, 12]
+            .into_iter()
+            .filter_map(|back| start.checked_sub(back))
+            .find(|at| moov.get(*at..*at + 4) == Some(&kind[..]));
+        if let Some(at) = at {
+            patches.push(Patch {
+                offset: moov_offset + at as u64,
+                bytes: SKIPPED.to_vec(),
+            });
+        }
+    };
+    let mut headers = Vec::new();
+    for (kind, content) in Boxes::new(moov) {
+        match &kind {
+            b"mvhd" => headers.push(content),
+            b"trak" => {
+                let id = Boxes::new(content).find(*b"tkhd").and_then(track_id);
+                let is_wanted = wanted.is_none_or(|ids| id.is_some_and(|id| ids.contains(&id)));
+                if !is_wanted {
+                    hide(kind, content);
+                    continue;
+                }
+                for (kind, content) in Boxes::new(content) {
+                    match &kind {
+                        b"edts" => hide(kind, content),
+                        b"mdia" => headers.extend(Boxes::new(content).find(*b"mdhd")),
+                        _ => {}
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+    patches.extend(headers.into_iter().filter_map(|header| {
+        // Two times and the time scale come before the duration.
+        let (at, length) = match header.first()? {
+            1 => (4 + 8 + 8 + 4, 8),
+            _ => (4 + 4 + 4 + 4, 4),
+        };
+        header.get(at..at + length).map(|duration| Patch {
+            offset: place(duration),
+            bytes: vec![0; length],
+        })
+    }));
+    patches
+}
+
+fn track_id(tkhd: &[u8]) -> Option<u32> {
+    let mut reader = Reader::new(tkhd);
+    let (version, _) = reader.version_flags()?;
+    reader.skip(if version == 1 { 16 } else { 8 })?;
+    reader.u32()
+}
+
+/// Applies `patches` to `bytes`, which were read at `offset`.
+pub fn apply(patches: &[Patch], offset: u64, bytes: &mut [u8]) {
+    for patch in patches {
+        for (place, byte) in (patch.offset..).zip(&patch.bytes) {
+            let target = place.checked_sub(offset);
+            let target = target.and_then(|at| bytes.get_mut(usize::try_from(at).ok()?));
+            if let Some(target) = target {
+                *target = *byte;
+            }
+        }
+    }
+}
+
+/// Whether any of `patches` changes bytes of `offset..offset + length`.
+pub fn touches(patches: &[Patch], offset: u64, length: u64) -> bool {
+    patches.iter().any(|patch| {
+        patch.offset < offset + length && offset < patch.offset + patch.bytes.len() as u64
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn boxed(kind: [u8; 4], content: &[u8]) -> Vec<u8> {
+        let size = u32::try_from(content.len() + 8).expect("small");
+        [&size.to_be_bytes()[..], &kind, content].concat()
+    }
+
+    #[test]
+    fn other_tracks_edit_lists_and_durations_are_hidden() {
+        let track = |id: u8| {
+            let tkhd = [&[0; 12][..], &[0, 0, 0, id], &[9; 8]].concat();
+            let mdhd = [&[0; 16][..], &[7; 8]].concat();
+            let parts = [
+                boxed(*b"tkhd", &tkhd),
+                boxed(*b"edts", &[1; 8]),
+                boxed(*b"mdia", &boxed(*b"mdhd", &mdhd)),
+            ];
+            boxed(*b"trak", &parts.concat())
+        };
+        let moov = [boxed(*b"mvhd", &[5; 24]), track(1), track(2)].concat();
+        let found = patches(&moov, 1000, Some(&[2]));
+        let mut changed = moov.clone();
+        // Read in two parts, cut within a patch.
+        let (head, tail) = changed.split_at_mut(21);
+        apply(&found, 1000, head);
+        apply(&found, 1021, tail);
+        let kinds = |bytes: &[u8]| {
+            let kinds = Boxes::new(bytes).map(|(kind, _)| kind);
+            kinds.collect::<Vec<_>>()
+        };
+        assert_eq!(kinds(&changed), [*b"mvhd", *b"free", *b"trak"]);
+        let kept = Boxes::new(&changed).find(*b"trak").expect("the second");
+        assert_eq!(kinds(kept), [*b"tkhd", *b"free", *b"mdia"]);
+        let mdhd = protocol::media::isobmff::descend(kept, &[*b"mdia", *b"mdhd"]).expect("kept");
+        assert_eq!(mdhd[16..], [0, 0, 0, 0, 7, 7, 7, 7]);
+        assert_eq!(changed[8 + 16..8 + 20], [0; 4]);
+        assert!(touches(&found, 1000, 40) && !touches(&found, 0, 1000));
+        assert_eq!(patches(&moov, 0, None).len(), 1 + 2 * 2);
+    }
+}

@@ -1,0 +1,286 @@
+//! Pure: what the header metadata of an MXF file says about timecode and reel (SMPTE ST 377-1).
+
+use std::collections::BTreeMap;
+
+use protocol::media::isobmff::Reader;
+
+/// Start timecode and reel of a file.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct Facts {
+    pub timecode: Option<Start>,
+    /// Name of the tape or card that the file was recorded or imported from.
+    pub reel: Option<String>,
+    /// The file has a single track of pictures or sound, as Avid keeps it (ST 390).
+    pub is_atom: bool,
+}
+
+/// A timecode as a count of frames.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Start {
+    pub frame: u64,
+    /// Frame numbers in a second.
+    pub per_second: u16,
+    pub drop_frame: bool,
+}
+
+/// Bytes at the start of a file in which the header metadata is looked for.
+pub const HEAD_BYTES: u64 = 4 << 20;
+
+/// Start of the key of a partition pack, and of a set of structural metadata.
+pub(super) const PARTITION: [u8; 13] = [
+    0x06, 0x0e, 0x2b, 0x34, 0x02, 0x05, 0x01, 0x01, 0x0d, 0x01, 0x02, 0x01, 0x01,
+];
+const METADATA: [u8; 7] = [0x06, 0x0e, 0x2b, 0x34, 0x02, 0x53, 0x01];
+/// Most sets that are looked at.
+const SETS_MAX: usize = 100_000;
+
+/// Kinds of sets, by the last but one byte of their key.
+const SEQUENCE: u8 = 0x0f;
+const SOURCE_CLIP: u8 = 0x11;
+const TIMECODE: u8 = 0x14;
+const MATERIAL_PACKAGE: u8 = 0x36;
+const SOURCE_PACKAGE: u8 = 0x37;
+
+type Uid = [u8; 16];
+
+/// A set of properties, by their local tags.
+#[derive(Debug)]
+pub(super) struct Set<'a> {
+    kind: u8,
+    properties: BTreeMap<u16, &'a [u8]>,
+}
+
+impl<'a> Set<'a> {
+    pub(super) fn parse(kind: u8, value: &'a [u8]) -> Self {
+        let mut properties = BTreeMap::new();
+        let mut reader = Reader::new(value);
+        while let (Some(tag), Some(length)) = (reader.u16(), reader.u16()) {
+            let Some(property) = reader.take(length.into()) else {
+                break;
+            };
+            properties.insert(tag, property);
+        }
+        Self { kind, properties }
+    }
+
+    pub(super) fn property(&self, tag: u16) -> Option<&'a [u8]> {
+        self.properties.get(&tag).copied()
+    }
+
+    pub(super) fn bytes<const N: usize>(&self, tag: u16) -> Option<[u8; N]> {
+        (*self.properties.get(&tag)?).try_into().ok()
+    }
+
+    /// References to other sets: a count, the length of each, and the references.
+    fn references(&self, tag: u16) -> Vec<Uid> {
+        let list = self.properties.get(&tag).and_then(|list| list.get(8..));
+        let (references, _) = list.unwrap_or_default().as_chunks();
+        references.to_vec()
+    }
+}
+
+/// The facts in the first bytes of a file; `None` if it is no MXF file.
+pub fn facts(head: &[u8]) -> Option<Facts> {
+    let start = head
+        .windows(PARTITION.len())
+        .position(|window| window == PARTITION)?;
+    let mut rest = &head[start..];
+    let mut facts = Facts::default();
+    let mut sets: BTreeMap<Uid, Set<'_>> = BTreeMap::new();
+    while let Some((key, value, after)) = packet(rest) {
+        if key.starts_with(&PARTITION) {
+            // The operational pattern is the last but one field.
+            let pattern = value.get(64..80).unwrap_or_default();
+            facts.is_atom |= pattern.get(12) == Some(&0x10);
+        } else if key.starts_with(&METADATA) && sets.len() < SETS_MAX {
+            let set = Set::parse(key[14], value);
+            if let Some(uid) = set.bytes(0x3c0a) {
+                sets.insert(uid, set);
+            }
+        }
+        rest = after;
+    }
+    let packages = |kind| sets.values().filter(move |set| set.kind == kind);
+    let material = packages(MATERIAL_PACKAGE).next();
+    let physical = packages(SOURCE_PACKAGE).find_map(|package| recorded_from(package, &sets));
+    if let Some((package, offset)) = physical {
+        facts.reel = package.properties.get(&0x4402).and_then(|name| text(name));
+        facts.timecode = start_of(package, &sets).map(|start| Start {
+            frame: start.frame.saturating_add(offset),
+            ..start
+        });
+    }
+    facts.timecode = facts
+        .timecode
+        .or_else(|| start_of(material?, &sets))
+        .or_else(|| packages(SOURCE_PACKAGE).find_map(|package| start_of(package, &sets)));
+    Some(facts)
+}
+
+/// Key, value, and what follows them.
+fn packet(bytes: &[u8]) -> Option<(&[u8; 16], &[u8], &[u8])> {
+    let (key, rest) = bytes.split_first_chunk::<16>()?;
+    let (length, rest) = length(rest)?;
+    let (value, rest) = rest.split_at_checked(usize::try_from(length).ok()?)?;
+    Some((key, value, rest))
+}
+
+/// The length of a value, and what follows it.
+pub(super) fn length(bytes: &[u8]) -> Option<(u64, &[u8])> {
+    let (&first, rest) = bytes.split_first()?;
+    if first < 0x80 {
+        return Some((u64::from(first), rest));
+    }
+    let (digits, rest) = rest.split_at_checked(usize::from(first & 0x7f))?;
+    let length = || {
+        let digits = digits.iter();
+        digits.fold(0, |sum, byte| sum << 8 | u64::from(*byte))
+    };
+    (digits.len() <= 8).then(|| (length(), rest))
+}
+
+/// The components of all tracks of a package.
+fn components<'a>(
+    package: &Set<'_>,
+    sets: &'a BTreeMap<Uid, Set<'a>>,
+) -> impl Iterator<Item = &'a Set<'a>> {
+    let tracks = package.references(0x4403).into_iter();
+    let sequences = tracks.filter_map(|track| sets.get(&sets.get(&track)?.bytes::<16>(0x4803)?));
+    sequences.flat_map(|sequence| match sequence.kind {
+        SEQUENCE => {
+            let parts = sequence.references(0x1001).into_iter();
+            parts.filter_map(|part| sets.get(&part)).collect()
+        }
+        // A track of one component may name it directly.
+        _ => vec![sequence],
+    })
+}
+
+fn start_of(package: &Set<'_>, sets: &BTreeMap<Uid, Set<'_>>) -> Option<Start> {
+    let timecode = components(package, sets).find(|part| part.kind == TIMECODE)?;
+    Some(Start {
+        frame: u64::try_from(i64::from_be_bytes(timecode.bytes(0x1501)?)).ok()?,
+        per_second: u16::from_be_bytes(timecode.bytes(0x1502)?),
+        drop_frame: timecode.bytes(0x1503) == Some([1]),
+    })
+}
+
+/// The tape or card that the essence of `package` comes from, and the frame at which it starts there.
+fn recorded_from<'a>(
+    package: &Set<'_>,
+    sets: &'a BTreeMap<Uid, Set<'a>>,
+) -> Option<(&'a Set<'a>, u64)> {
+    components(package, sets)
+        .filter(|part| part.kind == SOURCE_CLIP)
+        .find_map(|clip| {
+            let wanted = clip.bytes::<32>(0x1101)?;
+            let mut packages = sets.values().filter(|set| set.kind == SOURCE_PACKAGE);
+            let origin = packages.find(|set| set.bytes(0x4401) == Some(wanted))?;
+            let offset = clip.bytes(0x1201).map_or(0, i64::from_be_bytes);
+            Some((origin, u64::try_from(offset).unwrap_or(0)))
+        })
+}
+
+/// UTF-16 with the most significant byte first.
+fn text(bytes: &[u8]) -> Option<String> {
+    let (units, _) = bytes.as_chunks();
+    let units = units.iter().map(|unit| u16::from_be_bytes(*unit));
+    let units = units.take_while(|unit| *unit != 0);
+    let text: String = char::decode_utf16(units)
+        .map(|letter| letter.unwrap_or(' '))
+        .collect();
+    let text = text.trim();
+    (!text.is_empty() && !text.contains(char::is_control)).then(|| text.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn klv(key: &[u8], value: &[u8]) -> Vec<u8> {
+        let mut whole = key.to_vec();
+        whole.resize(16, 0);
+        let length = u32::try_from(value.len()).expect("small");
+        [&whole[..], &[0x84], &length.to_be_bytes(), value].concat()
+    }
+
+    fn uid(number: u8) -> Uid {
+        [number; 16]
+    }
+
+    fn set(kind: u8, number: u8, properties: &[(u16, Vec<u8>)]) -> Vec<u8> {
+        let own = (0x3c0a, uid(number).to_vec());
+        let value = properties.iter().chain([&own]).flat_map(|(tag, bytes)| {
+            let length = u16::try_from(bytes.len()).expect("small");
+            [&tag.to_be_bytes()[..], &length.to_be_bytes(), bytes].concat()
+        });
+        let mut key = METADATA.to_vec();
+        key.resize(16, 1);
+        key[14] = kind;
+        klv(&key, &value.collect::<Vec<_>>())
+    }
+
+    fn list(numbers: &[u8]) -> Vec<u8> {
+        let uids = numbers.iter().flat_map(|number| uid(*number));
+        [0; 8].into_iter().chain(uids).collect()
+    }
+
+    fn timecode(number: u8, frame: i64) -> Vec<u8> {
+        let properties = [
+            (0x1501, frame.to_be_bytes().to_vec()),
+            (0x1502, vec![0, 25]),
+            (0x1503, vec![0]),
+        ];
+        set(TIMECODE, number, &properties)
+    }
+
+    /// A package with one track, whose sequence has one component.
+    fn package(kind: u8, number: u8, component: u8, more: (u16, Vec<u8>)) -> Vec<u8> {
+        let track = number + 1;
+        let sequence = number + 2;
+        [
+            set(kind, number, &[(0x4403, list(&[track])), more]),
+            set(0x3b, track, &[(0x4803, uid(sequence).to_vec())]),
+            set(SEQUENCE, sequence, &[(0x1001, list(&[component]))]),
+        ]
+        .concat()
+    }
+
+    #[test]
+    fn the_timecode_of_the_tape_wins_over_that_of_the_file() {
+        let name = "A001R1AB".encode_utf16().flat_map(u16::to_be_bytes);
+        let header = [klv(&PARTITION, &[0; 88]), timecode(1, 100)].concat();
+        let material = package(MATERIAL_PACKAGE, 10, 1, (0, Vec::new()));
+        let start = |facts: Option<Facts>| facts.expect("MXF").timecode.map(|start| start.frame);
+        let plain = [header, material].concat();
+        assert_eq!(start(facts(&plain)), Some(100));
+        let clip = [
+            (0x1101, vec![9; 32]),
+            (0x1201, 7_i64.to_be_bytes().to_vec()),
+        ];
+        let tape = [
+            package(SOURCE_PACKAGE, 20, 2, (0, Vec::new())),
+            set(SOURCE_CLIP, 2, &clip),
+            package(SOURCE_PACKAGE, 30, 3, (0x4401, vec![9; 32])),
+            timecode(3, 90_000),
+        ];
+        let from_tape = [plain.clone(), tape.concat()].concat();
+        assert_eq!(start(facts(&from_tape)), Some(90_007));
+        let named = set(
+            SOURCE_PACKAGE,
+            30,
+            &[
+                (0x4401, vec![9; 32]),
+                (0x4402, name.collect()),
+                (0x4403, list(&[31])),
+            ],
+        );
+        let found = facts(&[from_tape, named].concat()).expect("MXF");
+        assert_eq!(found.reel.as_deref(), Some("A001R1AB"));
+        assert!(!found.is_atom);
+        assert_eq!(facts(b"RIFF"), None);
+        for cut in 0..plain.len() {
+            let _any = facts(&plain[..cut]);
+        }
+    }
+}

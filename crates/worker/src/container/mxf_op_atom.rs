@@ -1,0 +1,346 @@
+//! Pure: the frames of an MXF file with a single track, as Avid and P2 cards have it (OP-Atom,
+//! SMPTE ST 390). mxfdemux 1.22 cannot read them.
+//!
+//! All frames follow each other in one packet, and an index says where each begins.
+
+use std::io::{self, Read, Seek, SeekFrom};
+use std::ops::Range;
+
+use protocol::media::FrameRate;
+use protocol::media::isobmff::Reader;
+
+use super::mp4::random_access::Access;
+use super::mp4::samples::{MAX_PICTURES, Sample};
+use super::mxf::{PARTITION, Set, length};
+use super::timing::Timing;
+
+/// The video of such a file.
+#[derive(Debug, Clone)]
+pub struct Atom {
+    pub rate: FrameRate,
+    pub frames: Access,
+    /// GStreamer's caps for the frames.
+    pub caps: &'static str,
+}
+
+/// Start of the key of an essence element, in the standard form and in Avid's.
+const ESSENCE: [[u8; 12]; 2] = [
+    [6, 14, 43, 52, 1, 2, 1, 1, 13, 1, 3, 1],
+    [6, 14, 43, 52, 1, 2, 1, 1, 14, 4, 3, 1],
+];
+/// Its next byte for video; 0x18 is video with its sound, as in DV.
+const VIDEO: [u8; 3] = [0x05, 0x15, 0x18];
+/// Key of a segment of the index; the last byte may differ.
+const INDEX: [u8; 15] = [6, 14, 43, 52, 2, 83, 1, 1, 13, 1, 2, 1, 1, 16, 1];
+/// Most packets and bytes of an index that are read: a day at 60 frames a second takes 100 MB.
+const PACKETS_MAX: usize = 100_000;
+const INDEX_MAX_BYTES: u64 = 128 << 20;
+/// Bytes of the first frame that tell how it is coded.
+const HEAD_BYTES: usize = 64;
+
+/// A segment of the index (ST 377-1, 11.1).
+#[derive(Debug, Clone, Default)]
+struct Segment {
+    /// Number of its first frame.
+    start: u64,
+    rate: Option<FrameRate>,
+    /// Bytes of each frame; 0 if they differ.
+    frame_bytes: u32,
+    entries: Vec<Entry>,
+}
+
+/// A frame in the order of decoding.
+#[derive(Debug, Clone, Copy)]
+struct Entry {
+    /// From the frame that is shown at this position to the position of its data.
+    shown_to_stored: i8,
+    sync: bool,
+    offset: u64,
+}
+
+impl Atom {
+    /// Reads the index of `file`, which has `size_bytes` bytes. `None` if the file has other tracks
+    /// or no video, or if its codec is not known.
+    pub fn read(file: &mut (impl Read + Seek), size_bytes: u64) -> io::Result<Option<Self>> {
+        let mut essence = None;
+        let mut segments = Vec::new();
+        let mut at = 0;
+        for _ in 0..PACKETS_MAX {
+            let Some((key, value)) = packet(file, at, size_bytes)? else {
+                break;
+            };
+            let length = value.end - value.start;
+            // The primer pack and the random index pack begin alike.
+            if key.starts_with(&PARTITION) && matches!(key[13], 2..=4) {
+                // The operational pattern is the last but one field.
+                let pattern = bytes(file, value.start + 64..value.end.min(value.start + 80))?;
+                if pattern.get(12) != Some(&0x10) {
+                    return Ok(None);
+                }
+            } else if ESSENCE.iter().any(|start| key.starts_with(start)) {
+                if essence.is_some() || !VIDEO.contains(&key[12]) {
+                    return Ok(None);
+                }
+                essence = Some(value.clone());
+            } else if key.starts_with(&INDEX) && length <= INDEX_MAX_BYTES {
+                segments.extend(Segment::parse(&bytes(file, value.clone())?));
+            }
+            at = value.end;
+        }
+        let Some(essence) = essence else {
+            return Ok(None);
+        };
+        let head = essence.start..essence.end.min(essence.start + HEAD_BYTES as u64);
+        let caps = caps(&bytes(file, head)?);
+        let frames = frames(segments, &essence);
+        Ok(caps.zip(frames).map(|(caps, (rate, samples))| Self {
+            rate,
+            frames: Access::of_all(samples),
+            caps,
+        }))
+    }
+}
+
+impl Atom {
+    /// Number of frames, and their timing.
+    pub fn timing(&self) -> (u64, Timing) {
+        let frames = self.frames.runs().frames();
+        (frames, Timing::constant(self.rate, frames))
+    }
+}
+
+/// Key and place of the value of the packet at `at`; `None` behind the last one. What is cut off
+/// ends with the file.
+fn packet(
+    file: &mut (impl Read + Seek),
+    at: u64,
+    size_bytes: u64,
+) -> io::Result<Option<([u8; 16], Range<u64>)>> {
+    let head = bytes(file, at..size_bytes.min(at.saturating_add(16 + 9)))?;
+    let Some((key, rest)) = head.split_first_chunk::<16>() else {
+        return Ok(None);
+    };
+    let Some((length, behind)) = length(rest) else {
+        return Ok(None);
+    };
+    let start = at + (head.len() - behind.len()) as u64;
+    let end = start.saturating_add(length).min(size_bytes);
+    Ok(Some((*key, start..end)))
+}
+
+fn bytes(file: &mut (impl Read + Seek), range: Range<u64>) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    file.seek(SeekFrom::Start(range.start))?;
+    file.take(range.end.saturating_sub(range.start))
+        .read_to_end(&mut bytes)?;
+    Ok(bytes)
+}
+
+impl Segment {
+    fn parse(value: &[u8]) -> Option<Self> {
+        let set = Set::parse(0, value);
+        let [num, den] = set.bytes::<8>(0x3f0b).map(|rate| {
+            let (halves, _) = rate.as_chunks::<4>();
+            [halves[0], halves[1]].map(u32::from_be_bytes)
+        })?;
+        let entries = set.property(0x3f0a).and_then(entries);
+        Some(Self {
+            start: set.bytes(0x3f0c).map_or(0, u64::from_be_bytes),
+            rate: FrameRate::new(num, den),
+            frame_bytes: set.bytes(0x3f05).map_or(0, u32::from_be_bytes),
+            entries: entries.unwrap_or_default(),
+        })
+    }
+}
+
+fn entries(array: &[u8]) -> Option<Vec<Entry>> {
+    let mut reader = Reader::new(array);
+    reader.skip(4)?;
+    let size = usize::try_from(reader.u32()?).ok()?;
+    let entry = |bytes: &[u8]| {
+        let mut reader = Reader::new(bytes);
+        let [shown, _key, flags] = reader.array()?;
+        Some(Entry {
+            shown_to_stored: i8::from_be_bytes([shown]),
+            sync: flags & 0x80 != 0,
+            offset: reader.u64()?,
+        })
+    };
+    reader.rest().chunks(size.max(1)).map(entry).collect()
+}
+
+/// Frame rate, and the samples in order of decoding.
+fn frames(mut segments: Vec<Segment>, essence: &Range<u64>) -> Option<(FrameRate, Vec<Sample>)> {
+    segments.sort_by_key(|segment| segment.start);
+    // Writers repeat segments in several partitions.
+    segments.dedup_by_key(|segment| segment.start);
+    let first = segments.first()?;
+    let (rate, size) = (first.rate?, u64::from(first.frame_bytes));
+    let length = essence.end - essence.start;
+    let entries: Vec<Entry> = if let Some(count) = length.checked_div(size) {
+        let same = |number| Entry {
+            shown_to_stored: 0,
+            sync: true,
+            offset: number * size,
+        };
+        (0..count.min(MAX_PICTURES as u64)).map(same).collect()
+    } else {
+        let entries = segments.into_iter().flat_map(|segment| segment.entries);
+        // Some writers add an entry for the end.
+        entries.filter(|entry| entry.offset < length).collect()
+    };
+    let mut shown: Vec<i64> = (0..).take(entries.len()).collect();
+    for (frame, entry) in (0..).zip(&entries) {
+        let stored = usize::try_from(frame + i64::from(entry.shown_to_stored)).ok();
+        if let Some(place) = stored.and_then(|stored| shown.get_mut(stored)) {
+            *place = frame;
+        }
+    }
+    let ends = entries.iter().skip(1).map(|entry| entry.offset);
+    let ends = ends.chain([length]);
+    let samples = (0..).zip(entries.iter().zip(ends).zip(shown));
+    let samples = samples.map(|(decode_time, ((entry, end), time))| {
+        Some(Sample {
+            decode_time,
+            time,
+            duration: 1,
+            offset: essence.start + entry.offset,
+            size: u32::try_from(end.checked_sub(entry.offset)?).ok()?,
+            sync: entry.sync,
+        })
+    });
+    let samples = samples.collect::<Option<Vec<_>>>()?;
+    (!samples.is_empty()).then_some((rate, samples))
+}
+
+/// GStreamer's caps for video whose first frame begins with `head`. Labels for the same codec differ
+/// between Avid and the standard.
+fn caps(head: &[u8]) -> Option<&'static str> {
+    match head {
+        // VC-3, ST 2019-1: the size of the header, which is 640 bytes or more, and its version.
+        [0, 0, size @ 2..=0x21, _, 1..=3, ..] if *size > 2 || head[3] >= 0x80 => {
+            Some("video/x-dnxhd")
+        }
+        // An access unit delimiter, parameters, or a slice, behind three or four bytes.
+        [0, 0, 0, 1, nal, ..] | [0, 0, 1, nal, ..]
+            if matches!(nal & 0x1f, 5..=9) && nal >> 7 == 0 =>
+        {
+            Some("video/x-h264,stream-format=byte-stream,alignment=au")
+        }
+        [0, 0, 1, 0xb3, ..] => Some("video/mpeg,mpegversion=2,systemstream=false"),
+        [0x1f, 0x07, 0, ..] => Some("video/x-dv,systemstream=false"),
+        [0xff, 0x4f, 0xff, 0x51, ..] => Some("image/x-jpc"),
+        [_, _, _, _, b'i', b'c', b'p', b'f', ..] => Some("video/x-prores,variant=standard"),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Cursor;
+
+    use protocol::media::FrameRange;
+
+    use super::*;
+
+    fn klv(key: &[u8], value: &[u8]) -> Vec<u8> {
+        let mut whole = key.to_vec();
+        whole.resize(16, 0);
+        let length = u32::try_from(value.len()).expect("small");
+        [&whole[..], &[0x84], &length.to_be_bytes(), value].concat()
+    }
+
+    fn partition(pattern: u8) -> Vec<u8> {
+        let mut value = vec![0; 88];
+        value[64 + 12] = pattern;
+        klv(&[&PARTITION[..], &[2]].concat(), &value)
+    }
+
+    fn essence(kind: u8, frames: &[u8]) -> Vec<u8> {
+        klv(&[&ESSENCE[0][..], &[kind]].concat(), frames)
+    }
+
+    fn index(properties: &[(u16, Vec<u8>)]) -> Vec<u8> {
+        let rate = (0x3f0b, [0, 0, 0, 25, 0, 0, 0, 1].to_vec());
+        let value = properties.iter().chain([&rate]).flat_map(|(tag, bytes)| {
+            let length = u16::try_from(bytes.len()).expect("small");
+            [&tag.to_be_bytes()[..], &length.to_be_bytes(), bytes].concat()
+        });
+        klv(&INDEX, &value.collect::<Vec<_>>())
+    }
+
+    fn read(parts: &[Vec<u8>]) -> Option<Atom> {
+        let file = parts.concat();
+        let size = file.len() as u64;
+        Atom::read(&mut Cursor::new(file), size).expect("in memory")
+    }
+
+    /// Offset within the essence, size, and position in order of showing of each sample.
+    fn samples(atom: &Atom) -> Vec<(u64, u32, u64)> {
+        let start = (88 + 21) + 21;
+        let all = FrameRange {
+            start: 0,
+            end: atom.frames.runs().frames(),
+        };
+        let span = atom.frames.span(all, 0).expect("all of them");
+        let sample = |picture: &crate::container::mp4::random_access::Picture| {
+            (picture.offset - start, picture.size, picture.rank)
+        };
+        span.pictures.iter().map(sample).collect()
+    }
+
+    #[test]
+    fn frames_of_one_size_follow_each_other() {
+        let frame = [&[0, 0, 2, 0x80, 1][..], &[7; 5]].concat();
+        let video = essence(0x15, &frame.repeat(3));
+        let sizes = index(&[(0x3f05, vec![0, 0, 0, 10])]);
+        let random_index = klv(&[&PARTITION[..], &[0x11]].concat(), &[0; 90]);
+        let atom = read(&[partition(0x10), video.clone(), sizes.clone(), random_index]);
+        let atom = atom.expect("an atom");
+        assert_eq!((atom.caps, atom.rate.num()), ("video/x-dnxhd", 25));
+        assert_eq!(samples(&atom), [(0, 10, 0), (10, 10, 1), (20, 10, 2)]);
+        let sound = essence(0x16, &frame);
+        for other in [
+            vec![partition(0x01), video.clone(), sizes.clone()],
+            vec![partition(0x10), sound, sizes.clone()],
+            vec![partition(0x10), video.clone(), video.clone(), sizes],
+            vec![partition(0x10), video],
+        ] {
+            assert!(read(&other).is_none());
+        }
+    }
+
+    #[test]
+    fn frames_are_shown_in_another_order_than_they_are_stored() {
+        // I P B B, stored so and shown as I B B P; then the end.
+        let entries = [
+            (0, 0xc0, 0),
+            (1, 0x22, 4),
+            (1, 0x33, 6),
+            (-2, 0x33, 7),
+            (0, 0, 9),
+        ];
+        let entries = entries
+            .iter()
+            .flat_map(|(shown, flags, offset): &(i8, u8, u64)| {
+                [
+                    &shown.to_be_bytes()[..],
+                    &[0, *flags],
+                    &offset.to_be_bytes(),
+                ]
+                .concat()
+            });
+        let array = [0, 0, 0, 5, 0, 0, 0, 11].into_iter().chain(entries);
+        let parts = [
+            partition(0x10),
+            essence(0x15, &[0, 0, 1, 0xb3, 1, 2, 3, 4, 5]),
+            index(&[(0x3f0a, array.collect())]),
+        ];
+        let atom = read(&parts).expect("an atom");
+        assert_eq!(samples(&atom), [(0, 4, 0), (4, 2, 3), (6, 1, 1), (7, 2, 2)]);
+        let file = parts.concat();
+        for cut in 0..file.len() {
+            let _any = read(&[file[..cut].to_vec()]);
+        }
+    }
+}

@@ -1,0 +1,240 @@
+//! Pure: when a file was recorded, and with which camera and lens.
+
+use protocol::media::probe::Recording;
+
+use super::gps;
+use super::mp4::movie::Movie;
+
+/// Most characters of a name.
+const NAME_MAX: usize = 100;
+/// From the start of 1904, from which movies count, to that of 1970.
+const MOVIE_EPOCH: i64 = 2_082_844_800;
+/// Recordings that claim to be older come from a clock that was not set.
+const FIRST_YEAR: i16 = 1996;
+
+/// What the index of an MP4 or MOV file says: `QuickTime` metadata, user data, or the XML that Sony
+/// cameras write.
+pub fn of(movie: &Movie<'_>) -> Recording {
+    let xml = movie.xml();
+    let xml = xml.as_deref().unwrap_or_default();
+    let first =
+        |texts: [Option<String>; 3]| texts.into_iter().flatten().find_map(|text| name(&text));
+    let key = |key: &str| movie.text_of(&format!("com.apple.quicktime.{key}"));
+    let maker = first([
+        key("make"),
+        movie.user_text(*b"\xa9mak"),
+        attribute(xml, "Device", "manufacturer"),
+    ]);
+    let model = first([
+        key("model"),
+        movie.user_text(*b"\xa9mod"),
+        attribute(xml, "Device", "modelName"),
+    ]);
+    let lens = first([
+        key("camera.lens_model"),
+        None,
+        attribute(xml, "Lens", "modelName"),
+    ]);
+    let said = [
+        key("creationdate"),
+        movie.user_text(*b"\xa9day"),
+        attribute(xml, "CreationDate", "value"),
+    ];
+    let at = said.into_iter().flatten().find_map(|text| date(&text));
+    let place = [key("location.ISO6709"), movie.user_text(*b"\xa9xyz")];
+    let mut place = place.into_iter().flatten();
+    let place = place.find_map(|text| gps::of_iso6709(&text));
+    // Recorders and cameras that fill a slate write the take as the shot.
+    let slate = |keys: &[&str]| {
+        let written = |key: &&str| name(&movie.text_of(&format!("com.{key}"))?);
+        keys.iter().find_map(written)
+    };
+    let good = slate(&["blackmagic-design.camera.goodTake", "apple.proapps.isGood"]);
+    Recording {
+        scene: slate(&["apple.proapps.scene", "apple.quicktime.scene"]),
+        take: slate(&[
+            "blackmagic-design.camera.take",
+            "apple.proapps.take",
+            "apple.proapps.shot",
+            "apple.quicktime.take",
+        ]),
+        circled: good.is_some_and(|good| matches!(good.as_str(), "1" | "true")),
+        note: slate(&["apple.proapps.logNote"]),
+        first_sample: None,
+        at: at.or_else(|| movie_date(movie.created()?)),
+        camera: camera(maker, model),
+        lens,
+        place: place.or_else(|| gps::of_loci(movie.user_data(*b"loci")?)),
+        log: log_curve(xml, |maker| {
+            movie.text_of(&format!("com.{maker}.camera.ColorGammaSxS"))
+        }),
+    }
+}
+
+/// The log curve of the picture. Sony and Panasonic name it in XML, ARRI and DJI in a key of their own.
+fn log_curve(xml: &str, gamma_of: impl Fn(&str) -> Option<String>) -> Option<String> {
+    let of_sony = xml.split_once("\"CaptureGammaEquation\"");
+    let of_sony = of_sony.and_then(|(_, rest)| rest.split_once("value=\"")?.1.split('"').next());
+    let of_panasonic = xml.split_once("<CaptureGamma>");
+    let of_panasonic = of_panasonic.and_then(|(_, rest)| rest.split('<').next());
+    let in_xml = of_sony.or(of_panasonic).map(str::to_owned);
+    let gamma = in_xml
+        .or_else(|| gamma_of("arri"))
+        .or_else(|| gamma_of("dji"))?;
+    let curve = match gamma.trim().to_lowercase().as_str() {
+        "s-log2" => "s-log2",
+        "s-log3" => "s-log3",
+        "s-log3-cine" => "s-log3-cine",
+        "log-c" | "logc" | "log-c3" | "logc3" => "logc3",
+        "log-c4" | "logc4" => "logc4",
+        "v-log" => "v-log",
+        "d-log" => "d-log",
+        // A picture for displays, or a curve that nobody has published.
+        _ => return None,
+    };
+    Some(curve.to_owned())
+}
+
+/// Maker and model; many models repeat their maker.
+pub fn camera(maker: Option<String>, model: Option<String>) -> Option<String> {
+    match (maker, model) {
+        (Some(maker), Some(model)) if !model.to_lowercase().starts_with(&maker.to_lowercase()) => {
+            name(&format!("{maker} {model}"))
+        }
+        (maker, model) => model.or(maker),
+    }
+}
+
+fn name(text: &str) -> Option<String> {
+    let text: String = text.trim().chars().take(NAME_MAX).collect();
+    (!text.is_empty() && !text.contains(char::is_control)).then_some(text)
+}
+
+/// A date and time in the notation of RFC 3339; without an offset if the file names none. Cameras
+/// also write `2026:05:01 12:34:56`, and offsets without a colon.
+pub fn date(text: &str) -> Option<String> {
+    let text = text.trim();
+    let (day, rest) = text.split_at_checked(10)?;
+    let (time, zone) = rest.get(1..)?.split_at_checked(8)?;
+    let text = format!("{}T{time}", day.replace([':', '/'], "-"));
+    let parsed: jiff::civil::DateTime = text.parse().ok()?;
+    // Fractions of a second say nothing that anybody needs.
+    let zone = zone.trim_start_matches(|c: char| c == '.' || c.is_ascii_digit());
+    let offset = match zone.trim().as_bytes() {
+        b"Z" | b"z" => "Z".to_owned(),
+        [sign @ (b'+' | b'-'), digits @ ..] => {
+            let digits: Vec<u8> = digits.iter().copied().filter(u8::is_ascii_digit).collect();
+            let [a, b, c, d] = digits.as_slice() else {
+                return None;
+            };
+            [*sign, *a, *b, b':', *c, *d]
+                .map(char::from)
+                .iter()
+                .collect()
+        }
+        _ => String::new(),
+    };
+    (parsed.year() >= FIRST_YEAR).then(|| format!("{text}{offset}"))
+}
+
+/// From seconds since 1904, in UTC.
+fn movie_date(seconds: u64) -> Option<String> {
+    let seconds = i64::try_from(seconds).ok()?.checked_sub(MOVIE_EPOCH)?;
+    date(&jiff::Timestamp::from_second(seconds).ok()?.to_string())
+}
+
+/// Value of `attribute` in the first element called `element`.
+fn attribute(xml: &str, element: &str, attribute: &str) -> Option<String> {
+    let start = xml.find(&format!("<{element} "))?;
+    let tag = xml.get(start..)?.split_once('>')?.0;
+    let value = tag.split_once(&format!(" {attribute}=\""))?.1;
+    let value = value.split_once('"')?.0;
+    let decoded = [
+        ("&lt;", "<"),
+        ("&gt;", ">"),
+        ("&quot;", "\""),
+        ("&amp;", "&"),
+    ];
+    let decode = |text: String, (code, letter): (&str, &str)| text.replace(code, letter);
+    Some(decoded.into_iter().fold(value.to_owned(), decode))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn log_curves_are_found_where_each_maker_writes_them() {
+        let sony = |gamma: &str| {
+            format!(
+                "<Group name=\"CameraUnitMetadataSet\">\n<Item name=\"CaptureGammaEquation\" value=\"{gamma}\"/>\n<Item name=\"CaptureColorPrimaries\" value=\"s-gamut3-cine\"/>"
+            )
+        };
+        let none = |_: &str| None;
+        let curve = log_curve(&sony("s-log3-cine"), none);
+        assert_eq!(curve.as_deref(), Some("s-log3-cine"));
+        assert_eq!(log_curve(&sony("rec709-xvycc"), none), None);
+        let panasonic = "<Camera><CaptureGamma>V-Log</CaptureGamma></Camera>";
+        assert_eq!(log_curve(panasonic, none).as_deref(), Some("v-log"));
+        let of = |maker: &'static str, gamma: &'static str| {
+            log_curve("", |asked| (asked == maker).then(|| gamma.to_owned()))
+        };
+        assert_eq!(of("arri", "LOG-C").as_deref(), Some("logc3"));
+        assert_eq!(of("dji", "D-Log").as_deref(), Some("d-log"));
+        assert_eq!(of("dji", "D-Log M"), None);
+    }
+
+    #[test]
+    fn dates_of_cameras_become_rfc_3339() {
+        let check = |text: &str, wanted: Option<&str>| {
+            assert_eq!(date(text).as_deref(), wanted, "{text}");
+        };
+        let noon = Some("2026-05-01T12:34:56");
+        check("2026-05-01T12:34:56", noon);
+        check("2026:05:01 12:34:56", noon);
+        check("2026/05/01 12:34:56.250", noon);
+        check(
+            "2026-05-01T12:34:56+0200",
+            Some("2026-05-01T12:34:56+02:00"),
+        );
+        check(
+            "2026-05-01T12:34:56-09:30",
+            Some("2026-05-01T12:34:56-09:30"),
+        );
+        check("2026-05-01T12:34:56.000Z", Some("2026-05-01T12:34:56Z"));
+        for bad in [
+            "",
+            "2026",
+            "2026-13-01T00:00:00",
+            "1904-01-01T00:00:00",
+            "é".repeat(9).as_str(),
+        ] {
+            check(bad, None);
+        }
+        assert_eq!(movie_date(0), None);
+        assert_eq!(
+            movie_date(3_860_483_696).as_deref(),
+            Some("2026-05-01T12:34:56Z")
+        );
+    }
+
+    #[test]
+    fn a_camera_is_named_once() {
+        let of = |maker: &str, model: &str| camera(name(maker), name(model));
+        assert_eq!(of("Apple", "iPhone 15").as_deref(), Some("Apple iPhone 15"));
+        assert_eq!(of("Canon", "Canon EOS R5").as_deref(), Some("Canon EOS R5"));
+        assert_eq!(of("Sony", "").as_deref(), Some("Sony"));
+        assert_eq!(of(" ", "\u{7}"), None);
+    }
+
+    #[test]
+    fn sony_writes_an_xml_document() {
+        let xml = r#"<NonRealTimeMeta><Device manufacturer="Sony" modelName="A&amp;B"/></NonRealTimeMeta>"#;
+        assert_eq!(
+            attribute(xml, "Device", "modelName").as_deref(),
+            Some("A&B")
+        );
+        assert_eq!(attribute(xml, "Lens", "modelName"), None);
+        assert_eq!(attribute("<Device ", "Device", "x"), None);
+    }
+}

@@ -1,0 +1,184 @@
+//! Pure: the GStreamer elements that read, parse and decode each container and codec.
+//!
+//! Every element is chosen by name from the result of the probe. There is no auto-plugging, so a
+//! hostile file cannot choose the code that reads it.
+//! The texts are in the syntax of `gst-launch-1.0` and contain no paths.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use protocol::failure::{Failure, FailureClass};
+use protocol::media::probe::VideoTrack;
+
+use crate::codec::VideoCodec;
+use crate::input::camera_raw::is_raw;
+use crate::pipeline::Pipeline;
+
+/// Why no pipeline can be built for a job.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum Error {
+    #[error("the container {0:?} is not supported")]
+    Container(String),
+    #[error("the video codec {0:?} is not supported")]
+    VideoCodec(String),
+    #[error("the audio codec {0:?} is not supported")]
+    AudioCodec(String),
+    #[error("the file has no audio track {0}")]
+    Track(u16),
+    #[error("the preset cannot be used: {0}")]
+    Preset(String),
+    #[error("{reason}")]
+    Mode { reason: &'static str },
+    #[error("a ladder without renditions")]
+    NoRenditions,
+}
+
+impl From<Error> for Failure {
+    fn from(error: Error) -> Self {
+        let class = match error {
+            Error::Container(_)
+            | Error::VideoCodec(_)
+            | Error::AudioCodec(_)
+            | Error::Track(_)
+            | Error::Preset(_)
+            | Error::Mode { .. } => FailureClass::Input,
+            Error::NoRenditions => FailureClass::Internal,
+        };
+        let message = format!("This file cannot be rendered: {error}.");
+        Self::new(class, "media_not_offered", message, "")
+    }
+}
+
+/// Reads and demuxes the file. A description is put behind it when a file is opened.
+pub(crate) fn source(container: &str) -> Result<String, Error> {
+    let demuxer = match container {
+        "mp4" | "mov" | "m4v" | "3gp" => "qtdemux",
+        "mkv" | "matroska" | "webm" => "matroskademux",
+        "ts" | "m2ts" | "mts" => "tsdemux",
+        "ps" | "mpg" => "mpegpsdemux",
+        "avi" => "avidemux",
+        "mxf" => "mxfdemux",
+        "flv" => "flvdemux",
+        "ogg" => "oggdemux",
+        "asf" | "wmv" => "asfdemux",
+        "dv" => "dvdemux",
+        // Those with numbers as samples are read by the worker, and so is AIFF.
+        "wav" | "aiff" => "wavparse",
+        // Finds out what follows the tags.
+        "aac" | "flac" | "mp3" => "parsebin",
+        // An element of the administrator reads these, see `raw_source`.
+        format if is_raw(format) => return Ok(String::new()),
+        other => return Err(Error::Container(other.to_owned())),
+    };
+    Ok(format!(
+        "filesrc name={} blocksize=1048576 ! {demuxer} name={}",
+        Pipeline::SOURCE,
+        Pipeline::DEMUX,
+    ))
+}
+
+/// Source for samples that the worker reads by the sample tables of the file; blocks while its
+/// queue is full.
+pub(crate) fn sample_source() -> String {
+    format!(
+        "appsrc name={} format=time block=true max-bytes=8388608",
+        Pipeline::SOURCE,
+    )
+}
+
+/// Queue that the selected track is linked to. Limited by bytes, because a limit by time would
+/// stall on streams without timestamps, and one coded frame may take megabytes.
+pub(crate) fn entry() -> String {
+    entry_named(Pipeline::ENTRY)
+}
+
+/// The same for an audio track, of which there may be several.
+pub(crate) fn audio_entry(index: usize) -> String {
+    entry_named(&Pipeline::entry(index))
+}
+
+fn entry_named(name: &str) -> String {
+    format!("queue name={name} max-size-buffers=0 max-size-bytes=8388608 max-size-time=0")
+}
+
+/// Parser and decoder of a video codec, joined by `!`. The decoder may use `threads` threads.
+pub(crate) fn video_decoder(codec: &str, threads: u16) -> Result<String, Error> {
+    if codec == VideoTrack::PLAIN {
+        return Ok(format!("identity name={} silent=true", Pipeline::DECODED));
+    }
+    let codec = VideoCodec::named(codec).ok_or_else(|| Error::VideoCodec(codec.to_owned()))?;
+    Ok(format!(
+        "{} ! identity name={} silent=true",
+        codec.elements(threads),
+        Pipeline::DECODED
+    ))
+}
+
+/// Parser and decoder of an audio codec, joined by `!`.
+pub(crate) fn audio_decoder(codec: &str) -> Result<&'static str, Error> {
+    Ok(match codec {
+        "aac" => "aacparse ! avdec_aac",
+        "aac_latm" => "aacparse ! avdec_aac_latm",
+        // All three layers. mpg123audiodec needs a second frame to decode the first.
+        "mp3" | "mp2" | "mp1" => "mpegaudioparse ! avdec_mp3float",
+        "opus" => "opusparse ! opusdec",
+        "vorbis" => "vorbisparse ! vorbisdec",
+        "flac" => "flacparse ! flacdec",
+        "alac" => "avdec_alac",
+        // tsdemux takes AC-3 of Blu-ray and AVCHD for E-AC-3. The parser finds out, but would
+        // accept only what the decoder does.
+        "ac3" | "private1-ac3" => "ac3parse ! capssetter join=false caps=audio/x-ac3 ! avdec_ac3",
+        "eac3" => "ac3parse ! capssetter join=false caps=audio/x-eac3 ! avdec_eac3",
+        "truehd" | "true-hd" => "avdec_truehd",
+        "dts" => "dcaparse ! avdec_dca",
+        "amr_nb" | "AMR" => "amrparse ! avdec_amrnb",
+        "amr_wb" | "AMR-WB" => "amrparse ! avdec_amrwb",
+        "alaw" | "pcm_alaw" => "alawdec",
+        "mulaw" | "pcm_mulaw" => "mulawdec",
+        "private1-lpcm" => "dvdlpcmdec",
+        "adpcm_ms" => "avdec_adpcm_ms",
+        "adpcm_ima_wav" => "avdec_adpcm_ima_wav",
+        "adpcm_ima_qt" => "avdec_adpcm_ima_qt",
+        "wma1" => "avdec_wmav1",
+        "wma2" => "avdec_wmav2",
+        // Demuxers output linear PCM of every width as raw audio.
+        codec if codec.starts_with("pcm") => "identity",
+        other => return Err(Error::AudioCodec(other.to_owned())),
+    })
+}
+
+/// Whether there is a decoder for this audio codec.
+pub fn is_audio_decodable(codec: &str) -> bool {
+    audio_decoder(codec).is_ok()
+}
+
+/// Filter that rotates frames upright. Ends with `!`, or is empty.
+pub(crate) fn upright(rotation: u16) -> &'static str {
+    match rotation % 360 {
+        90 => "videoflip video-direction=90r ! ",
+        180 => "videoflip video-direction=180 ! ",
+        270 => "videoflip video-direction=90l ! ",
+        _ => "",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unknown_formats_are_refused() {
+        assert_eq!(source("m3u8"), Err(Error::Container("m3u8".to_owned())));
+        assert_eq!(
+            video_decoder("unknown", 1),
+            Err(Error::VideoCodec("unknown".to_owned()))
+        );
+        assert_eq!(
+            audio_decoder("unknown"),
+            Err(Error::AudioCodec("unknown".to_owned()))
+        );
+    }
+}

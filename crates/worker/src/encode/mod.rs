@@ -1,0 +1,6 @@
+//! Video encoders and their settings.
+
+pub mod av1;
+pub mod encoder;
+pub mod gop;
+pub(crate) mod hardware;

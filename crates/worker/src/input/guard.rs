@@ -1,0 +1,71 @@
+//! Keeps a task from blaming a file that was replaced, repaired or became unreadable while it ran.
+//!
+//! Demuxers and parsers open the input several times, and many report a failed read like bad data.
+//! A failure of class `Input` is final, so it counts only if the input is still the same file.
+
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+use std::time::SystemTime;
+
+use protocol::failure::{Failure, FailureClass};
+
+use crate::input::check::Refusal;
+use crate::input::original;
+
+/// Runs `task`, and turns its refusal of `input` into a failure that is retried if the input changed.
+pub(crate) fn run<T>(
+    input: &Path,
+    task: impl FnOnce() -> Result<T, Failure>,
+) -> Result<T, Failure> {
+    let before = identity(input).ok();
+    task().map_err(|failure| {
+        if failure.class != FailureClass::Input {
+            return failure;
+        }
+        match identity(input) {
+            Ok(now) if before == Some(now) => failure,
+            Ok(_) => Refusal::Unreadable.with_detail("the file changed while it was being read"),
+            Err(error) => Refusal::Unreadable.with_detail(error.to_string()),
+        }
+    })
+}
+
+/// Inode and modification time. Opens the file, because the sandbox denies that for a new inode.
+fn identity(path: &Path) -> io::Result<(u64, Option<SystemTime>)> {
+    let metadata = File::open(path)?.metadata()?;
+    // The node writes to a file whose chunks are still arriving.
+    let modified = metadata
+        .modified()
+        .ok()
+        .filter(|_| !original::is_arriving());
+    Ok((metadata.ino(), modified))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn only_an_unchanged_file_is_blamed() {
+        let dir = tempfile::tempdir().unwrap();
+        let (input, copy) = (dir.path().join("input"), dir.path().join("copy"));
+        let code = |meanwhile: &dyn Fn() -> io::Result<()>| {
+            fs::write(&input, "video").unwrap();
+            fs::write(&copy, "video").unwrap();
+            let failed = run::<()>(&input, || {
+                meanwhile().unwrap();
+                Err(Refusal::Damaged.into())
+            });
+            failed.unwrap_err().code
+        };
+        let repair = || File::open(&input)?.set_modified(SystemTime::UNIX_EPOCH);
+        assert_eq!(code(&|| Ok(())), "damaged");
+        assert_eq!(code(&|| fs::rename(&copy, &input)), "source_unreadable");
+        assert_eq!(code(&|| fs::remove_file(&input)), "source_unreadable");
+        assert_eq!(code(&repair), "source_unreadable");
+    }
+}

@@ -1,0 +1,353 @@
+//! Opens the tracks of a source file for a pipeline.
+//!
+//! The index of an MP4 or MOV file locates every sample, so its video is read by that index and not
+//! by a demuxer: see [`SampleFeed`]. Its sound goes through qtdemux, which gets all samples of the
+//! wanted tracks, and the edit list is applied after decoding. Other files go through the demuxer
+//! of their container.
+
+pub(crate) mod camera_raw;
+pub(crate) mod check;
+pub(crate) mod coded_samples;
+pub(crate) mod guard;
+pub(crate) mod matroska_time;
+pub(crate) mod original;
+pub(crate) mod pcm_reader;
+pub(crate) mod sample_reader;
+pub(crate) mod short_audio;
+
+use std::io;
+use std::path::Path;
+use std::sync::Mutex;
+
+use gst::prelude::*;
+use protocol::failure::Failure;
+use protocol::media::FrameRange;
+use protocol::media::probe::{AudioTrack, Probe};
+
+use super::container::matroska;
+use super::elements::{sample_source, source};
+use super::pipeline::{Pipeline, Running, Selection, internal};
+use super::{audio, probe};
+use crate::container::audio_clock::SoundClock;
+use crate::container::mp4::demux_patch::{self, Patch};
+use crate::container::mp4::layout::Layout;
+use crate::container::mp4::moov::Moov;
+use crate::container::mp4::movie::{Error, Kind, Movie};
+use crate::container::mp4::random_access::Access;
+use crate::container::mp4::samples::Presentation;
+use crate::container::mxf_op_atom::Atom;
+use crate::video::placeholder;
+use original::Original;
+use pcm_reader::PcmFeed;
+use sample_reader::{SampleFeed, starts_ns_of, unreadable};
+
+/// A source file, and what the probe found in it.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Input<'a> {
+    pub(super) path: &'a str,
+    pub(super) probe: &'a Probe,
+}
+
+/// The index of an MP4 or MOV file that locates all of its samples.
+#[derive(Debug)]
+pub(super) struct Index {
+    moov: Moov,
+}
+
+impl<'a> Input<'a> {
+    pub(super) const fn new(path: &'a str, probe: &'a Probe) -> Self {
+        Self { path, probe }
+    }
+
+    /// The index, if the file has one that locates all samples.
+    fn index(self) -> Result<Option<Index>, Failure> {
+        if !matches!(self.probe.container.as_str(), "mp4" | "mov") {
+            return Ok(None);
+        }
+        Index::read(self.path).map_err(|error| unreadable(&error))
+    }
+
+    /// The frames of an MXF file with a single track.
+    fn atom(self) -> Result<Option<Atom>, Failure> {
+        if self.probe.container != "mxf" {
+            return Ok(None);
+        }
+        let atom = Original::open(self.path).and_then(|mut file| {
+            let size_bytes = file.size_bytes();
+            Atom::read(&mut file, size_bytes)
+        });
+        atom.map_err(|error| unreadable(&error))
+    }
+
+    /// Runs `description` with the video: with `frames` of it, or with all. Frames are those of the
+    /// source, before any conversion of the frame rate.
+    pub(super) fn open_video(
+        self,
+        description: &Pipeline,
+        frames: Option<FrameRange>,
+    ) -> Result<Running, Failure> {
+        if self.probe.is_sound() {
+            return placeholder::open(description, &self.probe.video, frames);
+        }
+        if camera_raw::is_raw(&self.probe.container) {
+            return camera_raw::open_video(description, self.path, self.probe, frames);
+        }
+        if let Some(index) = self.index()?
+            && let Some(feed) = SampleFeed::of(self, &index, frames)?
+        {
+            return Running::with_feed(description, feed);
+        }
+        if let Some(atom) = self.atom()? {
+            let caps = atom.caps.parse();
+            let caps = caps.map_err(|_| internal("the caps of a codec are not valid"))?;
+            let feed = SampleFeed::located(self.path, &atom.frames, frames, atom.rate, caps)?;
+            return Running::with_feed(description, feed);
+        }
+        if let Some(frames) = frames {
+            return self.open_blocks(description, frames);
+        }
+        let selection = Selection::Video {
+            codec: self.probe.video.codec.clone(),
+        };
+        self.demux(description, selection, Vec::new())
+    }
+
+    /// Runs `description` with some frames of a Matroska or WebM file.
+    fn open_blocks(self, description: &Pipeline, frames: FrameRange) -> Result<Running, Failure> {
+        let found = Original::open(self.path).and_then(|file| {
+            let size_bytes = file.size_bytes();
+            matroska::frames(file, size_bytes)
+        });
+        let access = found.map_err(|error| unreadable(&error))?;
+        let access =
+            access.ok_or_else(|| internal("the file has no index that leads to its frames"))?;
+        let caps = probe::track_caps(Path::new(self.path), "matroskademux", Vec::new())?;
+        let caps = caps.ok_or_else(|| internal("the demuxer does not expose the video track"))?;
+        let rate = self.probe.video.frame_rate;
+        let feed = SampleFeed::located(self.path, &access, Some(frames), rate, caps)?;
+        Running::with_feed(description, feed)
+    }
+
+    /// Start of each frame that is shown, counted from the first, by the index of the file.
+    pub(super) fn starts_ns(self) -> Result<Vec<u64>, Failure> {
+        let to_failure = |error: Error| internal(&error.to_string());
+        let index = self.index()?;
+        let index = index.ok_or_else(|| internal("the file has no index with its frames"))?;
+        let movie = index.movie().map_err(to_failure)?;
+        let video = movie.video();
+        let video = video.ok_or_else(|| internal("the file has no video track"))?;
+        starts_ns_of(video, movie.timescale).map_err(to_failure)
+    }
+
+    /// Frames at which decoding can start, in order; `None` if only a demuxer finds frames.
+    pub(super) fn keyframes(self) -> Result<Option<Vec<u32>>, Failure> {
+        if camera_raw::is_raw(&self.probe.container) {
+            return Ok(Some(probe::camera_raw::keyframes(self.probe.video.frames)));
+        }
+        let to_failure = |error: Error| internal(&error.to_string());
+        let Some(index) = self.index()? else {
+            return Ok(self.atom()?.map(|atom| atom.frames.keys()));
+        };
+        let movie = index.movie().map_err(to_failure)?;
+        let Some(video) = movie.video().filter(|video| video.entries() == 1) else {
+            return Ok(None);
+        };
+        let access = Access::of(video, movie.timescale).map_err(to_failure)?;
+        Ok(access.map(|access| {
+            let mut keys = access.keys();
+            keys.sort_unstable();
+            keys
+        }))
+    }
+
+    /// Runs `description` with the audio tracks at these positions, each with an entry of its own.
+    /// Also returns when the samples of each are heard.
+    pub(super) fn open_audio(
+        self,
+        description: &Pipeline,
+        positions: &[u16],
+    ) -> Result<(Running, Vec<SoundClock>), Failure> {
+        if self.has_pcm() {
+            let feed = PcmFeed::of(self.path, &self.probe.audio, positions)?;
+            let running = Running::with_sound(description, feed)?;
+            return Ok((running, vec![SoundClock::starting(0); positions.len()]));
+        }
+        if camera_raw::is_raw(&self.probe.container) {
+            let running = camera_raw::open_audio(description, self.path, self.probe, positions)?;
+            return Ok((running, vec![SoundClock::starting(0); positions.len()]));
+        }
+        if let Some(index) = self.index()? {
+            let movie = index
+                .movie()
+                .map_err(|error| internal(&error.to_string()))?;
+            let tracks: Vec<_> = movie.of_kind(Kind::Sound).collect();
+            let origin_ns = if self.probe.is_sound() {
+                0
+            } else {
+                video_start(&movie)?
+            };
+            let chosen: Option<Vec<_>> = positions
+                .iter()
+                .map(|position| {
+                    let track = tracks.get(usize::from(*position))?;
+                    let clock = match index.moov.offset {
+                        Some(_) => SoundClock::of(track, movie.timescale, origin_ns)?,
+                        None => SoundClock::starting(origin_ns),
+                    };
+                    let entry = track.sound_entry().unwrap_or_default();
+                    Some((track.id, clock, entry.is_little_float))
+                })
+                .collect();
+            // An original that was probed by an older program may have other positions.
+            if let Some(chosen) = chosen.filter(|_| tracks.len() == self.probe.audio.len()) {
+                let ids: Vec<u32> = chosen.iter().map(|(id, _, _)| *id).collect();
+                let patches = index.patches(Some(&ids));
+                let running = self.demux(description, Selection::Ids(ids), patches)?;
+                for (number, (_, _, is_little_float)) in chosen.iter().enumerate() {
+                    let entry = running
+                        .element(&Pipeline::entry(number))?
+                        .static_pad("sink");
+                    let entry = entry.ok_or_else(|| internal("an entry has no sink pad"))?;
+                    if *is_little_float {
+                        correct_byte_order(&entry);
+                    }
+                    time_pcm(&entry);
+                }
+                let clocks = chosen.into_iter().map(|(_, clock, _)| clock);
+                return Ok((running, clocks.collect()));
+            }
+        }
+        let clock = SoundClock::starting(audio::origin(self)?);
+        let selection = Selection::Audio(positions.to_vec());
+        let running = self.demux(description, selection, Vec::new())?;
+        Ok((running, vec![clock; positions.len()]))
+    }
+
+    /// Time of the first frame that is shown, in the timeline of the file; `None` if only a demuxer
+    /// can tell.
+    pub(super) fn video_start(self) -> Result<Option<i64>, Failure> {
+        if self.probe.is_sound() {
+            return Ok(None);
+        }
+        let Some(index) = self.index()? else {
+            return Ok(None);
+        };
+        let movie = index
+            .movie()
+            .map_err(|error| internal(&error.to_string()))?;
+        video_start(&movie).map(Some)
+    }
+
+    /// Whether the file is a WAV or AIFF file that the worker reads itself.
+    pub(super) fn has_pcm(self) -> bool {
+        let is_pcm = |track: &AudioTrack| track.codec.starts_with("pcm");
+        matches!(self.probe.container.as_str(), "wav" | "aiff")
+            && self.probe.audio.iter().all(is_pcm)
+    }
+
+    /// Runs `description` behind the demuxer of the container.
+    pub(super) fn demux(
+        self,
+        description: &Pipeline,
+        selection: Selection,
+        patches: Vec<Patch>,
+    ) -> Result<Running, Failure> {
+        let text = format!("{} {}", source(&self.probe.container)?, description.text);
+        Running::with_demuxer(&Pipeline { text }, self.path, selection, patches)
+    }
+}
+
+/// Announces the floating-point samples that arrive at `entry` as little-endian.
+fn correct_byte_order(entry: &gst::Pad) {
+    entry.add_probe(gst::PadProbeType::EVENT_DOWNSTREAM, |_, info| {
+        if let Some(gst::PadProbeData::Event(event)) = &mut info.data
+            && let gst::EventView::Caps(caps) = event.view()
+        {
+            let mut caps = caps.caps_owned();
+            for structure in caps.make_mut().iter_mut() {
+                let format = structure.get::<&str>("format").unwrap_or_default();
+                let little = format.replace("BE", "LE");
+                structure.set("format", little);
+            }
+            *event = gst::event::Caps::new(&caps);
+        }
+        gst::PadProbeReturn::Ok
+    });
+}
+
+/// Gives PCM that arrives at `entry` the times that follow from the number of samples: qtdemux 1.22
+/// outputs all of a track above 65535 Hz with the time 0.
+fn time_pcm(entry: &gst::Pad) {
+    let arrived = Mutex::new(0_u64);
+    entry.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
+        let caps = pad.current_caps();
+        let format = caps.and_then(|caps| gst_audio::AudioInfo::from_caps(&caps).ok());
+        let is_pcm = |format: &gst_audio::AudioInfo| {
+            !matches!(
+                format.format(),
+                gst_audio::AudioFormat::Encoded | gst_audio::AudioFormat::Unknown
+            )
+        };
+        let Some(format) = format.filter(is_pcm) else {
+            return gst::PadProbeReturn::Ok;
+        };
+        if let Some(gst::PadProbeData::Buffer(buffer)) = &mut info.data {
+            let mut arrived = audio::lock(&arrived);
+            let ns = u128::from(*arrived) * 1_000_000_000 / u128::from(format.rate().max(1));
+            *arrived += buffer.size() as u64 / u64::from(format.bpf().max(1));
+            let time = gst::ClockTime::from_nseconds(u64::try_from(ns).unwrap_or(0));
+            buffer.make_mut().set_pts(time);
+        }
+        gst::PadProbeReturn::Ok
+    });
+}
+
+fn video_start(movie: &Movie<'_>) -> Result<i64, Failure> {
+    let to_failure = |error: Error| internal(&error.to_string());
+    let video = movie.video();
+    let video = video.ok_or_else(|| internal("the file has no video track"))?;
+    let shown = Presentation::of(video, movie.timescale).map_err(to_failure)?;
+    let ticks = i128::from(shown.starts.first().copied().unwrap_or(0));
+    let ns = ticks * 1_000_000_000 / i128::from(video.timescale);
+    Ok(i64::try_from(ns).unwrap_or(0))
+}
+
+impl Index {
+    /// Reads the index of the file at `path`; `None` if it is missing or too large, or if samples
+    /// are in fragments behind it.
+    pub(super) fn read(path: &str) -> io::Result<Option<Self>> {
+        let mut file = Original::open(path)?;
+        let size_bytes = file.size_bytes();
+        let layout = Layout::scan(&mut file, size_bytes)?;
+        let Some(range) = layout.moov.filter(|_| layout.fragments == 0) else {
+            return Ok(None);
+        };
+        Ok(Moov::read(&mut file, &range)?.map(|moov| Self { moov }))
+    }
+
+    pub(super) fn movie(&self) -> Result<Movie<'_>, Error> {
+        Movie::parse(&self.moov.bytes)
+    }
+
+    /// What qtdemux must see to output all samples of the tracks `wanted`. It unpacks a compressed
+    /// index itself, and applies its edit lists.
+    pub(super) fn patches(&self, wanted: Option<&[u32]>) -> Vec<Patch> {
+        let offset = self.moov.offset;
+        offset.map_or_else(Vec::new, |offset| {
+            demux_patch::patches(&self.moov.bytes, offset, wanted)
+        })
+    }
+}
+
+/// The caps of a video track, with the codec data that its decoder needs.
+pub(super) fn video_caps(path: &str, index: &Index, track: u32) -> Result<gst::Caps, Failure> {
+    let patches = index.patches(Some(&[track]));
+    let scan = probe::track_caps(Path::new(path), "qtdemux", patches)?;
+    scan.ok_or_else(|| internal("the demuxer does not expose the video track"))
+}
+
+/// The pipeline that gets its samples from a [`SampleFeed`].
+pub(super) fn fed(description: &Pipeline) -> Pipeline {
+    let text = format!("{} ! {}", sample_source(), description.text);
+    Pipeline { text }
+}

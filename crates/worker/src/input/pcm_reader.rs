@@ -1,0 +1,161 @@
+//! Feeds the decoders of audio tracks with the samples of a WAV or AIFF file.
+//!
+//! The channels of all microphones lie side by side in such a file. They are taken apart here, so that
+//! the rest of the program sees an audio track for each.
+
+use std::fs::File;
+use std::os::unix::fs::FileExt as _;
+
+use protocol::failure::Failure;
+use protocol::media::probe::AudioTrack;
+
+use super::check::Refusal;
+use super::sample_reader::unreadable;
+use crate::container::pcm_file::{Error, PcmFile};
+use crate::pipeline::{Fault, internal};
+
+/// Bytes that a decoder may be behind the file.
+const QUEUE_BYTES: u64 = 8 << 20;
+
+/// Opens the WAV or AIFF file at `path`.
+pub(crate) fn open(path: &str) -> Result<(File, PcmFile), Failure> {
+    let mut file = File::open(path).map_err(|error| unreadable(&error))?;
+    let size_bytes = file.metadata().map_err(|error| unreadable(&error))?.len();
+    match PcmFile::read(&mut file, size_bytes) {
+        Ok(pcm) => Ok((file, pcm)),
+        Err(Error::Io(error)) => Err(unreadable(&error)),
+        Err(error @ Error::Malformed(_)) => Err(Refusal::Damaged.with_detail(error.to_string())),
+    }
+}
+
+/// The samples of some tracks of a file; located, but not read yet.
+#[derive(Debug)]
+pub(crate) struct PcmFeed {
+    file: File,
+    pcm: PcmFile,
+    outputs: Vec<Output>,
+}
+
+#[derive(Debug)]
+struct Output {
+    source: gst_app::AppSrc,
+    /// Its bytes in a sample of all channels.
+    from: usize,
+    to: usize,
+}
+
+impl PcmFeed {
+    /// The tracks at `positions` of the file at `path`, which has these `tracks`.
+    pub(crate) fn of(
+        path: &str,
+        tracks: &[AudioTrack],
+        positions: &[u16],
+    ) -> Result<Self, Failure> {
+        let (file, pcm) = open(path)?;
+        let format = pcm.format();
+        let format = format.ok_or_else(|| internal("the samples are not stored as numbers"))?;
+        let outputs = positions.iter().map(|position| {
+            let (before, rest) = tracks.split_at_checked(usize::from(*position))?;
+            let track = rest.first()?;
+            let first: usize = before.iter().map(|track| usize::from(track.channels)).sum();
+            let end = first + usize::from(track.channels);
+            let caps = gst::Caps::builder("audio/x-raw")
+                .field("format", format.as_str())
+                .field("layout", "interleaved")
+                .field("rate", i32::try_from(pcm.sample_rate).ok()?)
+                .field("channels", i32::from(track.channels));
+            // GStreamer knows the places of one and of two channels.
+            let caps = if track.channels > 2 {
+                caps.field("channel-mask", gst::Bitmask(0))
+            } else {
+                caps
+            };
+            let sample_bytes = usize::from(pcm.sample_bytes);
+            (end <= usize::from(pcm.channels)).then(|| Output {
+                source: gst_app::AppSrc::builder()
+                    .caps(&caps.build())
+                    .format(gst::Format::Time)
+                    .block(true)
+                    .max_bytes(QUEUE_BYTES)
+                    .build(),
+                from: first * sample_bytes,
+                to: end * sample_bytes,
+            })
+        });
+        let outputs: Option<Vec<_>> = outputs.collect();
+        Ok(Self {
+            outputs: outputs.ok_or_else(|| internal("the file has other channels"))?,
+            file,
+            pcm,
+        })
+    }
+
+    /// The sources of the tracks, in the order of their positions.
+    pub(crate) fn sources(&self) -> impl Iterator<Item = &gst_app::AppSrc> {
+        self.outputs.iter().map(|output| &output.source)
+    }
+
+    /// Feeds the sources from a separate thread, which ends with the pipeline.
+    pub(crate) fn start(self, fault: Fault) -> Result<(), Failure> {
+        std::thread::Builder::new()
+            .name("feed".to_owned())
+            .spawn(move || self.push_all(&fault))
+            .map_err(|error| internal(&error.to_string()))?;
+        Ok(())
+    }
+
+    fn push_all(self, fault: &Fault) {
+        let rate = u64::from(self.pcm.sample_rate);
+        let frame_bytes = self.pcm.frame_bytes();
+        let block = (rate / 4).max(1);
+        let time = |sample: u64| {
+            let ns = u128::from(sample) * 1_000_000_000 / u128::from(rate);
+            gst::ClockTime::from_nseconds(u64::try_from(ns).unwrap_or(u64::MAX / 2))
+        };
+        let samples = self.pcm.samples();
+        let mut at = 0;
+        while at < samples {
+            let count = block.min(samples - at);
+            let mut bytes = vec![0; usize::try_from(count * frame_bytes).unwrap_or(0)];
+            let offset = self.pcm.data.start + at * frame_bytes;
+            if let Err(error) = self.file.read_exact_at(&mut bytes, offset) {
+                let _ = fault.set(unreadable(&error));
+                break;
+            }
+            let mut is_wanted = false;
+            for output in &self.outputs {
+                let mut buffer = gst::Buffer::from_mut_slice(output.samples(&bytes, frame_bytes));
+                if let Some(fields) = buffer.get_mut() {
+                    fields.set_pts(time(at));
+                    fields.set_duration(time(at + count) - time(at));
+                }
+                is_wanted |= output.source.push_buffer(buffer).is_ok();
+            }
+            // All tracks are complete, or the pipeline is shutting down.
+            if !is_wanted {
+                return;
+            }
+            at += count;
+        }
+        // Also after a fault: the end of the stream stops the pipeline, which then reports the fault.
+        for output in &self.outputs {
+            let _ended = output.source.end_of_stream();
+        }
+    }
+}
+
+impl Output {
+    /// The bytes of its channels out of those of all.
+    fn samples(&self, all: &[u8], frame_bytes: u64) -> Vec<u8> {
+        let frame_bytes = usize::try_from(frame_bytes).unwrap_or(usize::MAX).max(1);
+        if self.to - self.from == frame_bytes {
+            return all.to_vec();
+        }
+        let frames = all.chunks_exact(frame_bytes);
+        let mut samples = Vec::with_capacity(frames.len() * (self.to - self.from));
+        for frame in frames {
+            samples.extend_from_slice(&frame[self.from..self.to]);
+        }
+        samples
+    }
+}

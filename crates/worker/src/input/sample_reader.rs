@@ -1,0 +1,324 @@
+//! Feeds a decoder the samples of a range of frames, located by the sample tables of the file.
+//!
+//! A seek in qtdemux 1.22 would not do: it snaps to an audio frame, clips the video frame at that
+//! position and outputs it twice, and its timestamps are off by the edit list. With the sample
+//! tables, the frame number of each sample is known, and only the needed samples are read.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use gst::prelude::*;
+use protocol::failure::{Failure, FailureClass};
+use protocol::media::{FrameRange, FrameRate};
+
+use super::original::Original;
+use super::{Index, Input, video_caps};
+use crate::container::mp4::movie::{Error, Track};
+use crate::container::mp4::random_access::{Access, Picture};
+use crate::container::mp4::samples::{Presentation, Runs};
+use crate::pipeline::{Fault, Pipeline, Running, internal};
+use crate::video::raw_rows;
+
+/// Largest coded frame. An uncompressed frame of 8192×4320 with 16 bits takes about half of this.
+const FRAME_MAX_BYTES: u32 = 512 << 20;
+
+/// Samples that decode to a range of frames; located, but not read yet.
+///
+/// The decoder gets them with times by which they are found again: each picture of the track,
+/// hidden or not, has a place of its own.
+#[derive(Debug)]
+pub(crate) struct SampleFeed {
+    file: Original,
+    pictures: Vec<Picture>,
+    rate: FrameRate,
+    caps: gst::Caps,
+    shown: ShownFrames,
+}
+
+/// From the time that a picture had for the decoder to the time at which it is shown.
+#[derive(Debug, Clone)]
+struct ShownFrames {
+    runs: Runs,
+    rate: FrameRate,
+    /// Start of each frame, counted from the first, if the rate is variable.
+    starts_ns: Option<Arc<[u64]>>,
+}
+
+impl ShownFrames {
+    /// The time at which the frame is shown; `None` if it is hidden.
+    fn time_of(&self, decoded_ns: u64) -> Option<u64> {
+        let frame = self.runs.frame_of(self.rate.ns_to_frame(decoded_ns))?;
+        match &self.starts_ns {
+            Some(starts) => starts.get(usize::try_from(frame).ok()?).copied(),
+            None => Some(self.rate.frame_to_ns(frame)),
+        }
+    }
+}
+
+/// Start of each frame of `video` that is shown, counted from the first.
+pub(crate) fn starts_ns_of(video: &Track<'_>, movie_timescale: u32) -> Result<Vec<u64>, Error> {
+    let starts = Presentation::of(video, movie_timescale)?.starts;
+    let first = starts.first().copied().unwrap_or(0);
+    let ns = |start: &i64| {
+        let ticks = u128::try_from(start.saturating_sub(first)).unwrap_or(0);
+        let ns = ticks * 1_000_000_000 / u128::from(video.timescale);
+        u64::try_from(ns).unwrap_or(u64::MAX)
+    };
+    Ok(starts.iter().map(ns).collect())
+}
+
+impl SampleFeed {
+    /// Locates the samples that decode to `frames` of the video of `input`, or to all frames.
+    /// `None` if the edit list shows frames again or in another order.
+    pub(crate) fn of(
+        input: Input<'_>,
+        index: &Index,
+        frames: Option<FrameRange>,
+    ) -> Result<Option<Self>, Failure> {
+        let to_failure = |error: &dyn std::fmt::Display| internal(&error.to_string());
+        let movie = index.movie().map_err(|error| to_failure(&error))?;
+        let video = movie
+            .video()
+            .ok_or_else(|| internal("the file has no video track"))?;
+        // The demuxer announces each change of the codec's parameters.
+        if video.entries() > 1 {
+            return Ok(None);
+        }
+        let access = Access::of(video, movie.timescale).map_err(|error| to_failure(&error))?;
+        let Some(access) = access else {
+            return Ok(None);
+        };
+        let facts = &input.probe.video;
+        let starts_ns = facts.variable_frame_rate;
+        let starts_ns = starts_ns.then(|| starts_ns_of(video, movie.timescale));
+        let starts_ns = starts_ns.transpose().map_err(|error| to_failure(&error))?;
+        let caps = video_caps(input.path, index, video.id)?;
+        let feed = Self::located(input.path, &access, frames, facts.frame_rate, caps)?;
+        Ok(Some(Self {
+            shown: ShownFrames {
+                starts_ns: starts_ns.map(Arc::from),
+                ..feed.shown
+            },
+            ..feed
+        }))
+    }
+
+    /// The same by tables that were read already, with times of a constant `rate`.
+    pub(crate) fn located(
+        path: &str,
+        access: &Access,
+        frames: Option<FrameRange>,
+        rate: FrameRate,
+        caps: gst::Caps,
+    ) -> Result<Self, Failure> {
+        let runs = access.runs().clone();
+        let all = FrameRange {
+            start: 0,
+            end: runs.frames(),
+        };
+        let frames = frames.unwrap_or(all);
+        let pictures = |spare| {
+            let span = access.span(frames, spare);
+            let span = span.ok_or_else(|| {
+                internal(&format!(
+                    "the sample tables do not lead to frames {frames:?}"
+                ))
+            })?;
+            Ok::<_, Failure>(span.pictures)
+        };
+        let mut feed = Self {
+            file: Original::open(path).map_err(|error| unreadable(&error))?,
+            pictures: pictures(0)?,
+            rate,
+            caps,
+            shown: ShownFrames {
+                runs,
+                rate,
+                starts_ns: None,
+            },
+        };
+        if !feed.starts_with_idr()? {
+            feed.pictures = pictures(1)?;
+        }
+        let ranges = feed.pictures.iter().map(Picture::range);
+        let announced = feed.file.announce(ranges);
+        announced.map_err(|error| unreadable(&error))?;
+        Ok(feed)
+    }
+
+    /// Whether the first sample is an IDR picture, or the codec has no such distinction. At any
+    /// other keyframe, an H.264 decoder finds a gap in the frame numbers and may output garbage
+    /// until the next keyframe.
+    fn starts_with_idr(&self) -> Result<bool, Failure> {
+        let structure = self.caps.structure(0);
+        if structure.is_none_or(|structure| structure.name() != "video/x-h264") {
+            return Ok(true);
+        }
+        let Some(first) = self.pictures.first() else {
+            return Ok(true);
+        };
+        let length_bytes = nal_length_bytes(&self.caps);
+        let data = self.read_bytes(first)?;
+        Ok(has_idr(&data, length_bytes.unwrap_or(4)))
+    }
+
+    /// Drops hidden frames behind the decoder, and gives the others the times at which they are
+    /// shown, counted from the first frame of the video.
+    pub(crate) fn keep_shown_frames(&self, running: &Running) -> Result<(), Failure> {
+        let pad = running.element(Pipeline::DECODED)?.static_pad("src");
+        let pad = pad.ok_or_else(|| internal("the decoder has no source pad"))?;
+        let shown = self.shown.clone();
+        pad.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
+            let Some(gst::PadProbeData::Buffer(buffer)) = &mut info.data else {
+                return gst::PadProbeReturn::Ok;
+            };
+            let time = buffer.pts().and_then(|pts| shown.time_of(pts.nseconds()));
+            let Some(time) = time else {
+                // Not `Drop`; see `frame_range::install`.
+                return gst::PadProbeReturn::Handled;
+            };
+            let fields = buffer.make_mut();
+            fields.set_pts(gst::ClockTime::from_nseconds(time));
+            fields.set_dts(gst::ClockTime::NONE);
+            gst::PadProbeReturn::Ok
+        });
+        Ok(())
+    }
+
+    /// Feeds `running` from a separate thread, which ends with the pipeline.
+    pub(crate) fn start(self, running: &Running) -> Result<(), Failure> {
+        let source = running
+            .element(Pipeline::SOURCE)?
+            .downcast::<gst_app::AppSrc>()
+            .map_err(|_| internal("the source is not an appsrc"))?;
+        self.start_with(source, running.fault())
+    }
+
+    /// The same for `source`; a failure to read is stored in `fault`.
+    pub(crate) fn start_with(self, source: gst_app::AppSrc, fault: Fault) -> Result<(), Failure> {
+        source.set_caps(Some(&self.caps));
+        std::thread::Builder::new()
+            .name("feed".to_owned())
+            .spawn(move || self.push_all(&source, &fault))
+            .map_err(|error| internal(&error.to_string()))?;
+        Ok(())
+    }
+
+    fn push_all(self, source: &gst_app::AppSrc, fault: &Fault) {
+        for picture in &self.pictures {
+            let buffer = match self.read(picture) {
+                Ok(buffer) => buffer,
+                Err(failure) => {
+                    let _ = fault.set(failure);
+                    break;
+                }
+            };
+            // The gate has passed all wanted frames, or the pipeline is shutting down.
+            if source.push_buffer(buffer).is_err() {
+                return;
+            }
+        }
+        // Also after a fault: the end of the stream stops the pipeline, which then reports the
+        // fault.
+        let _ended = source.end_of_stream();
+    }
+
+    fn read_bytes(&self, picture: &Picture) -> Result<Vec<u8>, Failure> {
+        if picture.size > FRAME_MAX_BYTES {
+            return Err(internal(&format!(
+                "a coded frame of {} bytes",
+                picture.size
+            )));
+        }
+        let mut data = vec![0; picture.size as usize];
+        self.file
+            .read_exact_at(&mut data, picture.offset)
+            .map_err(|error| unreadable(&error))?;
+        Ok(data)
+    }
+
+    /// Number of rows and their distance in bytes that GStreamer expects in an uncompressed frame; `None`
+    /// if it is compressed, or its colours are in planes.
+    fn raw_rows(&self) -> Option<(usize, usize)> {
+        let info = gst_video::VideoInfo::from_caps(&self.caps).ok()?;
+        let stride = usize::try_from(*info.stride().first()?).ok()?;
+        let is_packed = info.is_valid() && info.n_planes() == 1;
+        is_packed.then_some((usize::try_from(info.height()).ok()?, stride))
+    }
+
+    fn read(&self, picture: &Picture) -> Result<gst::Buffer, Failure> {
+        let mut data = self.read_bytes(picture)?;
+        if let Some((rows, stride)) = self.raw_rows()
+            && let Cow::Owned(aligned) = raw_rows::with_stride(&data, rows, stride)
+        {
+            data = aligned;
+        }
+        let mut buffer = gst::Buffer::from_mut_slice(data);
+        let fields = buffer
+            .get_mut()
+            .ok_or_else(|| internal("a new buffer is shared"))?;
+        let at = self.rate.frame_to_ns(picture.rank);
+        let next = self.rate.frame_to_ns(picture.rank + 1);
+        fields.set_pts(gst::ClockTime::from_nseconds(at));
+        fields.set_duration(gst::ClockTime::from_nseconds(next - at));
+        if !picture.sync {
+            fields.set_flags(gst::BufferFlags::DELTA_UNIT);
+        }
+        Ok(buffer)
+    }
+}
+
+/// Size of the length in front of each NAL unit; `None` if `caps` are not those of H.264 or H.265 in a
+/// container.
+pub(crate) fn nal_length_bytes(caps: &gst::CapsRef) -> Option<usize> {
+    let structure = caps.structure(0)?;
+    // `lengthSizeMinusOne` of ISO/IEC 14496-15, 5.3.3.1 and 8.3.3.1.
+    let position = match structure.name().as_str() {
+        "video/x-h264" => 4,
+        "video/x-h265" => 21,
+        _ => return None,
+    };
+    let codec_data = structure.get::<gst::Buffer>("codec_data").ok()?;
+    let codec_data = codec_data.into_mapped_buffer_readable().ok()?;
+    let byte = codec_data.get(position)?;
+    Some(usize::from(byte & 3) + 1)
+}
+
+/// Whether a sample contains a slice of an IDR picture (ITU-T H.264, 7.4.1). Each NAL unit follows
+/// its length, which takes `length_bytes` bytes.
+pub(crate) fn has_idr(mut sample: &[u8], length_bytes: usize) -> bool {
+    while let Some((length, rest)) = sample.split_at_checked(length_bytes) {
+        let length = length
+            .iter()
+            .fold(0_usize, |sum, byte| sum << 8 | usize::from(*byte));
+        if rest.first().is_some_and(|head| head & 0x1f == 5) {
+            return true;
+        }
+        sample = rest.get(length..).unwrap_or_default();
+    }
+    false
+}
+
+pub(crate) fn unreadable(error: &std::io::Error) -> Failure {
+    Failure::new(
+        FailureClass::Resource,
+        "input_not_read",
+        "The node could not read the original; it will try again.",
+        error.to_string(),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_idr_slice_is_found_after_other_nal_units() {
+        let sei_and = |kind: u8| [0, 0, 0, 2, 6, 9, 0, 0, 0, 3, 0x60 | kind, 1, 2];
+        assert!(has_idr(&sei_and(5), 4));
+        assert!(!has_idr(&sei_and(1), 4));
+        assert!(!has_idr(&[0xff, 0xff, 0xff, 0xff, 1], 4));
+        assert!(!has_idr(&[], 4));
+        assert!(has_idr(&[1, 0x65], 1));
+    }
+}

@@ -1,0 +1,50 @@
+//! Pure: the fragments of a segment of our own, read back.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use protocol::media::isobmff::Boxes;
+use protocol::media::isobmff::fragment::{Defaults, Error, Fragment};
+
+/// The fragments of a segment of ours, each with the offset that its data is counted from.
+pub(crate) fn fragments(bytes: &[u8]) -> Result<Vec<(u64, Fragment)>, Error> {
+    let mut found = Vec::new();
+    let mut offset = 0;
+    let mut boxes = Boxes::new(bytes);
+    while let Some((kind, content)) = boxes.next() {
+        if kind == *b"moof" {
+            found.push((offset, Fragment::parse(content, Defaults::default())?));
+        }
+        offset = (bytes.len() - boxes.rest().len()) as u64;
+    }
+    if boxes.rest().is_empty() {
+        Ok(found)
+    } else {
+        Err(Error::CutOff)
+    }
+}
+
+/// The coded frames of such segments, in decoding order, with the times at which they are presented in
+/// ticks.
+pub(crate) fn samples(bytes: &[u8]) -> Result<Vec<(Vec<u8>, u64)>, Error> {
+    let mut samples = Vec::new();
+    for (offset, fragment) in fragments(bytes)? {
+        let start = usize::try_from(fragment.data_offset).ok();
+        let start = start.zip(usize::try_from(offset).ok());
+        let mut start = start.map_or(usize::MAX, |(data, offset)| data.saturating_add(offset));
+        let mut decoded_at = i64::try_from(fragment.start).unwrap_or(0);
+        for sample in &fragment.samples {
+            let size = usize::try_from(sample.size).unwrap_or(usize::MAX);
+            let end = start.saturating_add(size);
+            let data = bytes.get(start..end).ok_or(Error::CutOff)?;
+            let shown_at = decoded_at.saturating_add(sample.offset);
+            samples.push((data.to_vec(), u64::try_from(shown_at).unwrap_or(0)));
+            decoded_at = decoded_at.saturating_add(sample.duration.into());
+            start = end;
+        }
+    }
+    Ok(samples)
+}

@@ -1,0 +1,484 @@
+//! Encodes a video to all renditions of its ladder in one pass.
+
+pub mod cmaf;
+pub(crate) mod fragments;
+mod opening;
+pub(crate) mod passthrough;
+pub mod pipeline;
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use gst::prelude::*;
+use protocol::failure::{Failure, FailureClass};
+use protocol::media::manifest::{Manifest, Track, TrackKind};
+use protocol::media::{FrameRange, FrameRate, Rendition, SHORTEST_SEGMENT_MS, VideoCodec};
+use protocol::worker::LadderTask;
+
+use super::input::Input;
+use super::output::{Output, TrackWriter};
+use super::pipeline::{Fault, Pipeline, Running, internal, sample_time};
+use crate::encode::av1;
+use crate::encode::gop::SegmentGrid;
+use crate::thumbnails::sprites::SpriteCapture;
+use crate::verify::fingerprint::Fingerprint;
+use crate::verify::frame_check::FrameCheck;
+use crate::video::constant_rate;
+use crate::video::frame_map;
+use crate::video::frame_range::{self, FrameNumbering, Timing};
+use cmaf::{Coding, Colour, Media, Sample};
+
+/// Renders `task` from `input` into `output`, and reports the number of encoded frames.
+pub(super) fn run(
+    task: &LadderTask,
+    input: &str,
+    output: &Output,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<Manifest, Failure> {
+    let opening = opening::render(task, input, output)?;
+    if !opening.tracks.is_empty() {
+        // The node looks for something to play when there is progress.
+        progress(1, task.frames.len());
+    }
+    let is_done = |rendition: &Rendition| {
+        let mut tracks = opening.tracks.iter();
+        opening.is_whole && tracks.any(|track| track.name == rendition.name)
+    };
+    let mut rest = task.clone();
+    rest.renditions.retain(|rendition| !is_done(rendition));
+    let pipeline = pipeline::of(&rest, &task.renditions)?;
+    let begun = &opening.tracks;
+    let (mut manifest, _) = run_pipeline(&rest, &pipeline, input, output, progress, false, begun)?;
+    if opening.is_whole {
+        manifest.tracks.extend(opening.tracks);
+        let place = |track: &Track| {
+            task.all()
+                .position(|rendition| rendition.name == track.name)
+        };
+        manifest.tracks.sort_by_key(place);
+        manifest.captions.extend(opening.captions);
+    }
+    Ok(manifest)
+}
+
+/// Renders `task` with its `pipeline`. Also returns the fingerprint of every frame that enters the
+/// encoders, if `all_fingerprints` is set. The renditions continue the tracks in `begun`.
+pub(super) fn run_pipeline(
+    task: &LadderTask,
+    pipeline: &Pipeline,
+    input: &str,
+    output: &Output,
+    progress: &mut dyn FnMut(u64, u64),
+    all_fingerprints: bool,
+    begun: &[Track],
+) -> Result<(Manifest, Vec<Fingerprint>), Failure> {
+    let video = &task.probe.video;
+    let variable = video.variable_frame_rate;
+    let source = Input::new(input, &task.probe);
+    let (frames, map) = if variable && task.by_index {
+        let starts_ns = source.starts_ns()?;
+        let frames = frame_map::sources(&starts_ns, video.frame_rate, task.frames);
+        (frames, Some(frame_map_of(task, starts_ns)))
+    } else {
+        (task.frames, None)
+    };
+    let running = source.open_video(pipeline, task.by_index.then_some(frames))?;
+    let numbering = if task.by_index {
+        FrameNumbering::Time
+    } else {
+        FrameNumbering::Arrival
+    };
+    let clock = TrackClock::new(task);
+    let gate_pad = pad(&running, Pipeline::GATE, "src")?;
+    frame_range::install(
+        &gate_pad,
+        Timing {
+            rate: video.frame_rate,
+            variable,
+            frames: if variable { ALL_FRAMES } else { task.frames },
+            numbering,
+        },
+    );
+    let schedule =
+        variable.then(|| constant_rate::install(&gate_pad, video.frame_rate, task.frames));
+    let after_gate = gate_pad.peer();
+    let after_gate = after_gate.ok_or_else(|| internal("the gate is not linked"))?;
+    let gop_clock = clock.clone();
+    let frame_check =
+        FrameCheck::attach(&after_gate, all_fingerprints, move |ns| gop_clock.gop(ns));
+    let rungs = task
+        .renditions
+        .iter()
+        .enumerate()
+        .map(|(index, rendition)| {
+            if rendition.step() > 1 {
+                let thinner = pad(&running, &Pipeline::thinner(index), "src")?;
+                leave_out_frames(&thinner, clock.clone(), rendition.step());
+            }
+            let sink = pad(&running, &Pipeline::encoder(index), "sink")?;
+            force_key_units(&sink, clock.clone())?;
+            let mut rung = Rung::new(rendition, task.frames.end, clock.clone(), output);
+            rung.is_listed = !task.by_index;
+            if let Some(track) = begun.iter().find(|track| track.name == rendition.name) {
+                rung.continue_from(track);
+            }
+            let rung = Arc::new(rung);
+            rung.attach(&running.sink(index)?, running.fault());
+            Ok(rung)
+        })
+        .collect::<Result<Vec<_>, Failure>>()?;
+    let cells = task
+        .cells
+        .map(|cells| SpriteCapture::start(&running, rungs.len(), cells, video.frame_rate, output));
+    let cells = cells.transpose()?;
+    let total = task.frames.len();
+    running.run(|| {
+        let done = rungs.iter().map(|rung| rung.done.load(Ordering::Relaxed));
+        progress(done.min().unwrap_or(0).min(total), total);
+        true
+    })?;
+    drop(running);
+    let mut captions = BTreeMap::new();
+    let encoded = rungs.iter().map(|rung| rung.finish(&mut captions));
+    let encoded = encoded.collect::<Result<Vec<_>, Failure>>()?;
+    frame_check.check(encoded.iter(), |ns| clock.ticks(ns), output)?;
+    let kept = task.kept.as_ref();
+    let kept =
+        kept.map(|rendition| passthrough::run(task, rendition, input, output, &mut captions));
+    let tracks = kept
+        .into_iter()
+        .chain(encoded.into_iter().map(Ok))
+        .collect::<Result<Vec<_>, Failure>>()?;
+    let manifest = Manifest {
+        frames: Some(task.frames),
+        frame_map: map.or_else(|| Some(schedule?.map())),
+        tracks,
+        captions,
+        sheets: match cells {
+            Some(cells) => cells.finish()?,
+            None => Vec::new(),
+        },
+        ..Manifest::default()
+    };
+    Ok((manifest, frame_check.fingerprints()))
+}
+
+/// The source frame that each frame of a piece shows.
+fn frame_map_of(task: &LadderTask, starts_ns: Vec<u64>) -> Vec<u32> {
+    let FrameRange { start, end } = task.frames;
+    let rate = task.probe.video.frame_rate;
+    let shown = frame_map::map(starts_ns.into_iter(), rate, end).into_iter();
+    shown
+        .skip(usize::try_from(start).unwrap_or(usize::MAX))
+        .collect()
+}
+
+/// The gate passes all frames of a variable-rate source; [`constant_rate`] then selects the range.
+const ALL_FRAMES: FrameRange = FrameRange {
+    start: 0,
+    end: u64::MAX,
+};
+
+/// Converts timestamps of frames after the gate to ticks, GOPs and segments.
+#[derive(Debug, Clone)]
+pub(super) struct TrackClock {
+    rate: FrameRate,
+    grid: SegmentGrid,
+}
+
+impl TrackClock {
+    pub(super) fn new(task: &LadderTask) -> Self {
+        let video = &task.probe.video;
+        let rate = video.frame_rate;
+        Self {
+            rate,
+            grid: if task.cuts.is_empty() {
+                let shortest = rate.frames_in_ms(SHORTEST_SEGMENT_MS);
+                let (gop, segment) = (task.gop_frames.into(), task.segment_frames.into());
+                let grid = SegmentGrid::new(video.frames, gop, segment, shortest);
+                if task.by_index {
+                    grid
+                } else {
+                    // Of a video in pieces, the first one is as short.
+                    grid.with_short_first(video.frames, shortest)
+                }
+            } else {
+                SegmentGrid::irregular(&task.cuts, &task.keys, task.first_segment)
+            },
+        }
+    }
+
+    /// The numerator of the frame rate: each frame then lasts a whole number of ticks, and no time
+    /// is rounded.
+    pub(super) fn timescale(&self) -> u32 {
+        self.rate.num()
+    }
+
+    fn ticks(&self, ns: u64) -> u64 {
+        self.frame_ticks(self.rate.ns_to_frame(ns))
+    }
+
+    fn gop(&self, ns: u64) -> u64 {
+        self.grid.gop(self.rate.ns_to_frame(ns))
+    }
+
+    fn segment(&self, ns: u64) -> u64 {
+        self.grid.segment(self.rate.ns_to_frame(ns))
+    }
+
+    /// Start of `frame` in ticks.
+    pub(super) fn frame_ticks(&self, frame: u64) -> u64 {
+        frame.saturating_mul(self.rate.den().into())
+    }
+
+    /// End in ticks of a track whose last frame is displayed at `ns`.
+    fn end(&self, ns: u64) -> u64 {
+        self.ticks(ns.saturating_add(self.rate.frame_to_ns(1)))
+    }
+}
+
+/// Requests an IDR picture from the encoder before the first frame of each GOP.
+fn force_key_units(sink: &gst::Pad, clock: TrackClock) -> Result<(), Failure> {
+    let source = sink
+        .peer()
+        .ok_or_else(|| internal("an encoder is not linked"))?;
+    // Directly before the encoder: the event would overtake frames that a filter in between holds
+    // back.
+    let last = AtomicU64::new(u64::MAX);
+    source.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
+        let Some(pts) = info.buffer().and_then(|buffer| buffer.pts()) else {
+            return gst::PadProbeReturn::Ok;
+        };
+        let gop = clock.gop(pts.nseconds());
+        if last.swap(gop, Ordering::Relaxed) != gop {
+            let event = gst_video::DownstreamForceKeyUnitEvent::builder()
+                .all_headers(true)
+                .build();
+            pad.push_event(event);
+        }
+        gst::PadProbeReturn::Ok
+    });
+    Ok(())
+}
+
+/// Passes the first frame of each GOP, and from there on every `step`-th.
+fn leave_out_frames(pad: &gst::Pad, clock: TrackClock, step: u32) {
+    let open = Mutex::new(None);
+    pad.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
+        let Some(pts) = info.buffer().and_then(|buffer| buffer.pts()) else {
+            return gst::PadProbeReturn::Ok;
+        };
+        let frame = clock.rate.ns_to_frame(pts.nseconds());
+        let gop = clock.grid.gop(frame);
+        let mut open = open.lock().unwrap_or_else(PoisonError::into_inner);
+        let first = match *open {
+            Some((same, first)) if same == gop => first,
+            _ => frame,
+        };
+        *open = Some((gop, first));
+        if (frame - first).is_multiple_of(step.into()) {
+            gst::PadProbeReturn::Ok
+        } else {
+            // Not `Drop`; see `frame_range::install`.
+            gst::PadProbeReturn::Handled
+        }
+    });
+}
+
+/// A rendition while it is encoded.
+struct Rung {
+    rendition: Rendition,
+    /// End of the rendered frames.
+    end: u64,
+    clock: TrackClock,
+    /// Whether the segments are listed while the track is written: the other pieces are short.
+    is_listed: bool,
+    /// Frames of the source whose renditions left the encoder.
+    done: AtomicU64,
+    state: Mutex<Option<State>>,
+}
+
+struct State {
+    writer: TrackWriter,
+    codec: Option<String>,
+    /// Samples of the open GOP, in decoding order.
+    gop: Vec<Sample>,
+    /// Presentation times in nanoseconds: of the first frame of the open GOP, and of the last frame
+    /// of the track.
+    gop_ns: u64,
+    last_ns: u64,
+}
+
+impl Rung {
+    fn new(rendition: &Rendition, end: u64, clock: TrackClock, output: &Output) -> Self {
+        let (output, name) = (output.clone(), rendition.name.clone());
+        let writer = TrackWriter::new(output, name, clock.timescale());
+        Self {
+            rendition: rendition.clone(),
+            end,
+            clock,
+            is_listed: false,
+            done: AtomicU64::new(0),
+            state: Mutex::new(Some(State {
+                writer,
+                codec: None,
+                gop: Vec::new(),
+                gop_ns: 0,
+                last_ns: 0,
+            })),
+        }
+    }
+
+    fn continue_from(&mut self, track: &Track) {
+        let state = self.state.get_mut();
+        if let Some(state) = state.unwrap_or_else(PoisonError::into_inner) {
+            state.writer.continue_from(track);
+        }
+    }
+
+    fn attach(self: &Arc<Self>, sink: &gst_app::AppSink, fault: Fault) {
+        let rung = Arc::clone(self);
+        let callbacks = gst_app::AppSinkCallbacks::builder()
+            .new_sample(move |sink| {
+                let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
+                rung.take(&sample).map_err(|failure| fault.set(failure))?;
+                Ok(gst::FlowSuccess::Ok)
+            })
+            .build();
+        sink.set_callbacks(callbacks);
+    }
+
+    fn take(&self, sample: &gst::Sample) -> Result<(), Failure> {
+        let buffer = sample
+            .buffer()
+            .ok_or_else(|| internal("a sample has no buffer"))?;
+        let ns = sample_time(sample)
+            .and_then(|ns| u64::try_from(ns).ok())
+            .ok_or_else(|| internal("an encoded frame has no timestamp"))?;
+        let data = buffer
+            .map_readable()
+            .map_err(|error| internal(&error.to_string()))?;
+        let data = match *self.rendition.codec {
+            VideoCodec::H264 => data.to_vec(),
+            VideoCodec::Av1 => av1::sample(&data),
+        };
+        let sync = !buffer.flags().contains(gst::BufferFlags::DELTA_UNIT);
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let state = state
+            .as_mut()
+            .ok_or_else(|| internal("a frame arrived after the end"))?;
+        if state.codec.is_none() {
+            state.codec = Some(self.write_init(&mut state.writer, sample, &data)?);
+        }
+        if sync {
+            state.close_gop(&self.clock, self.clock.ticks(ns))?;
+            state.gop_ns = ns;
+            if let Some(codec) = state.codec.as_ref().filter(|_| self.is_listed) {
+                state.writer.list(&self.kind(), codec)?;
+            }
+        } else if state.gop.is_empty() {
+            return Err(internal("the encoder did not start with an IDR picture"));
+        }
+        state.last_ns = state.last_ns.max(ns);
+        state.gop.push(Sample {
+            data,
+            pts: self.clock.ticks(ns),
+            sync,
+        });
+        let step = u64::from(self.rendition.step());
+        self.done.fetch_add(step, Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// Writes the init segment from the encoder's caps and, for AV1, its first sample. Returns the codec
+    /// string (RFC 6381).
+    fn write_init(
+        &self,
+        writer: &mut TrackWriter,
+        sample: &gst::Sample,
+        data: &[u8],
+    ) -> Result<String, Failure> {
+        let caps = sample.caps().and_then(|caps| caps.structure(0));
+        let caps = caps.ok_or_else(|| internal("the encoder has no caps"))?;
+        let resolution = self.rendition.resolution;
+        let colorimetry = caps.get::<&str>("colorimetry").unwrap_or_default();
+        let colour = Colour::from_colorimetry(colorimetry, resolution.height);
+        let mut init = |coding| {
+            writer.init(&Media::Video {
+                resolution,
+                coding,
+                colour,
+            })
+        };
+        match *self.rendition.codec {
+            VideoCodec::H264 => {
+                let avcc = caps
+                    .get::<gst::Buffer>("codec_data")
+                    .map_err(|error| internal(&error.to_string()))?;
+                let avcc = avcc
+                    .map_readable()
+                    .map_err(|error| internal(&error.to_string()))?;
+                init(Coding::Avc(&avcc))?;
+                cmaf::avc_codec(&avcc).ok_or_else(|| internal("the avcC record is too short"))
+            }
+            VideoCodec::Av1 => {
+                let config = av1::Config::of(data);
+                let config = config.ok_or_else(|| internal("no AV1 sequence header"))?;
+                init(Coding::Av1(&config))?;
+                Ok(config.codec())
+            }
+        }
+    }
+
+    fn finish(&self, captions: &mut BTreeMap<String, Vec<String>>) -> Result<Track, Failure> {
+        let state = self
+            .state
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .take();
+        let mut state = state.ok_or_else(|| internal("a rendition was finished twice"))?;
+        let codec = state.codec.take().ok_or_else(no_frames)?;
+        // The last frame stays until the end where the ones after it are left out.
+        let end = match self.rendition.step() {
+            1 => self.clock.end(state.last_ns),
+            _ => self.clock.frame_ticks(self.end),
+        };
+        state.close_gop(&self.clock, end)?;
+        state.writer.collect_captions(captions);
+        state.writer.finish(self.kind(), codec)
+    }
+
+    fn kind(&self) -> TrackKind {
+        TrackKind::Video {
+            resolution: self.rendition.resolution,
+            frame_rate: self.rendition.frame_rate(self.clock.rate),
+        }
+    }
+}
+
+impl State {
+    fn close_gop(&mut self, clock: &TrackClock, end: u64) -> Result<(), Failure> {
+        if self.gop.is_empty() {
+            return Ok(());
+        }
+        let gop = std::mem::take(&mut self.gop);
+        self.writer.fragment(clock.segment(self.gop_ns), &gop, end)
+    }
+}
+
+fn pad(running: &Running, element: &str, name: &str) -> Result<gst::Pad, Failure> {
+    running
+        .element(element)?
+        .static_pad(name)
+        .ok_or_else(|| internal(&format!("{element} has no pad {name}")))
+}
+
+fn no_frames() -> Failure {
+    Failure::new(
+        FailureClass::Input,
+        "no_pictures",
+        "No frame of this file could be decoded; it may be damaged. Export it again and upload the new file.",
+        "",
+    )
+}

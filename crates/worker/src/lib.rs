@@ -1,0 +1,249 @@
+//! The media worker: a child process that probes and renders media, and the only user of GStreamer.
+//!
+//! Each process does one task: it reads a request from standard input, writes events to standard
+//! output, and puts files into the folder that the request names.
+
+pub mod audio;
+pub mod codec;
+pub mod container;
+pub mod demo_video;
+pub mod elements;
+pub mod encode;
+mod input;
+pub mod ladder;
+mod output;
+mod pipeline;
+pub mod probe;
+pub mod proxy;
+pub mod subclip;
+pub mod subtitles;
+pub mod thumbnails;
+mod verify;
+pub mod video;
+
+use std::fs::File;
+use std::io::{self, Write as _};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use protocol::failure::{Failure, FailureClass};
+use protocol::job::Progress;
+use protocol::subclip::Mode;
+use protocol::worker::{self, Event, Here, Output, Request, Task};
+
+/// Twice a second: an event renews the job's lease at the parent and moves a progress bar.
+const PROGRESS_EVERY: Duration = Duration::from_millis(500);
+
+/// Loads GStreamer only, so that it writes its plugin registry to `GST_REGISTRY`.
+///
+/// # Errors
+/// GStreamer cannot be loaded.
+pub fn prepare() -> Result<(), gst::glib::Error> {
+    gst::init()
+}
+
+/// Plugins that nearly every task needs. `libav` alone loads a hundred libraries.
+const COMMON_PLUGINS: [&str; 8] = [
+    "app",
+    "coreelements",
+    "isomp4",
+    "libav",
+    "typefindfunctions",
+    "videoconvertscale",
+    "videoparsersbad",
+    "x264",
+];
+
+/// Preloads GStreamer, then waits for the sandbox policy. Returns `None` if the node ended without
+/// using this process.
+pub fn stand_by() -> Option<String> {
+    if gst::init().is_ok() {
+        for name in COMMON_PLUGINS {
+            // The task that needs a missing plugin reports it.
+            drop(gst::Plugin::load_by_name(name));
+        }
+    }
+    worker::read_frame(&mut io::stdin().lock()).ok().flatten()
+}
+
+/// Does the one task that it reads from standard input, and writes events to standard output.
+pub fn main() -> ExitCode {
+    let mut events = match claim_stdout() {
+        Ok(events) => events,
+        Err(error) => {
+            log(&format!("standard output is not available: {error}"));
+            return ExitCode::FAILURE;
+        }
+    };
+    let result = catch_unwind(AssertUnwindSafe(|| serve(&mut events)));
+    let last = match result {
+        Ok(Ok(output)) => Event::Done(output),
+        Ok(Err(failure)) => Event::Failed(failure),
+        Err(panic) => Event::Failed(panic_failure(panic.as_ref())),
+    };
+    let failed = matches!(last, Event::Failed(_));
+    if let Err(error) = worker::write_frame(&mut events, &last) {
+        log(&format!("the parent is gone: {error}"));
+        return ExitCode::FAILURE;
+    }
+    if failed {
+        ExitCode::FAILURE
+    } else {
+        ExitCode::SUCCESS
+    }
+}
+
+/// Reserves standard output for events: what libraries print goes to standard error.
+fn claim_stdout() -> io::Result<File> {
+    let events = rustix::io::dup(rustix::stdio::stdout())?;
+    rustix::stdio::dup2_stdout(rustix::stdio::stderr())?;
+    Ok(File::from(events))
+}
+
+fn serve(events: &mut File) -> Result<Output, Failure> {
+    let request: Request = worker::read_frame(&mut io::stdin().lock())
+        .map_err(|error| pipeline::internal(&error.to_string()))?
+        .ok_or_else(|| pipeline::internal("no request was received"))?;
+    let broken = |error: &dyn std::fmt::Display| pipeline::internal(&error.to_string());
+    let here: Option<Here> =
+        worker::read_frame(&mut io::stdin().lock()).map_err(|error| broken(&error))?;
+    if let Some(here) = here {
+        let events = events.try_clone().map_err(|error| broken(&error))?;
+        input::original::expect_parts(&request.input, here, events)
+            .map_err(|error| broken(&error))?;
+    }
+    let is_stream_copy = matches!(
+        &request.task,
+        Task::Clip(task)
+            if task.mode == Mode::Instant && !task.probe.is_sound() && task.recording.is_none()
+    );
+    if !is_stream_copy {
+        // Loading GStreamer takes longer than most stream copies.
+        init_gstreamer()?;
+    }
+    let (major, minor, micro, _) = gst::version();
+    let started = Event::Started {
+        gstreamer: format!("{major}.{minor}.{micro}"),
+    };
+    send_event(events, &started)?;
+    let mut throttle = ProgressThrottle::new();
+    render(&request, &mut |progress| {
+        // If the parent is gone, writing the last event fails.
+        if throttle.allows(progress)
+            && let Err(failure) = send_event(events, &Event::Progress(progress))
+        {
+            log(&failure.detail);
+        }
+    })
+}
+
+/// Initialises GStreamer if that has not happened yet.
+fn init_gstreamer() -> Result<(), Failure> {
+    gst::init().map_err(|error| {
+        Failure::new(
+            FailureClass::Resource,
+            "gstreamer_missing",
+            "GStreamer cannot be started on this node; install the packages named in the documentation.",
+            error.to_string(),
+        )
+    })
+}
+
+/// Does the task of `request` in this process, after `gst::init`.
+///
+/// # Errors
+/// The failure that the parent stores and shows.
+pub fn render(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Output, Failure> {
+    input::guard::run(request.input.as_ref(), || run_task(request, progress))
+}
+
+fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Output, Failure> {
+    let output = output::Output::new(&request.output);
+    let mut progress = |done, total| progress(Progress { done, total });
+    let manifest = match &request.task {
+        Task::Probe => return Ok(Output::Probe(Box::new(probe::run(request)?))),
+        Task::Ladder(task) => ladder::run(task, &request.input, &output, &mut progress)?,
+        Task::Audio(task) => audio::run(task, &request.input, &output, &mut progress)?,
+        Task::Stills(task) => {
+            thumbnails::poster::run(task, &request.input, &output, &mut progress)?
+        }
+        Task::Subtitles(task) => subtitles::run(task, &request.input, &output, &mut progress)?,
+        Task::Clip(task) => subclip::run(task, &request.input, &output, &mut progress)?,
+        Task::Proxy(task) => proxy::run(
+            task,
+            &request.input,
+            &request.filename,
+            &output,
+            &mut progress,
+        )?,
+        Task::Signatures => return video::signatures::run(&request.input).map(Output::Signatures),
+        Task::Sound => {
+            audio::decode::run(&request.input, &request.output)?;
+            return Ok(Output::Sound);
+        }
+        Task::Hardware(kinds) => {
+            let devices = encode::hardware::run(kinds);
+            return Ok(Output::Hardware { devices });
+        }
+    };
+    output.finish(&manifest)?;
+    Ok(Output::Manifest)
+}
+
+/// Limits the rate of progress events, and drops those without progress.
+struct ProgressThrottle {
+    done: u64,
+    sent: Instant,
+}
+
+impl ProgressThrottle {
+    fn new() -> Self {
+        Self {
+            done: 0,
+            sent: Instant::now(),
+        }
+    }
+
+    fn allows(&mut self, progress: Progress) -> bool {
+        // The first progress is sent at once: it tells the node that there is something to play.
+        let is_due = self.done == 0 || self.sent.elapsed() >= PROGRESS_EVERY;
+        let allowed = progress.done > self.done && is_due;
+        if allowed {
+            self.done = progress.done;
+            self.sent = Instant::now();
+        }
+        allowed
+    }
+}
+
+fn send_event(events: &mut File, event: &Event) -> Result<(), Failure> {
+    worker::write_frame(events, event).map_err(|error| pipeline::internal(&error.to_string()))
+}
+
+/// Writes a line to standard error, which the parent logs.
+fn log(line: &str) {
+    // There is nowhere else to report this.
+    drop(writeln!(io::stderr(), "{line}"));
+}
+
+fn panic_failure(panic: &(dyn std::any::Any + Send)) -> Failure {
+    let text = panic
+        .downcast_ref::<&str>()
+        .copied()
+        .or_else(|| panic.downcast_ref::<String>().map(String::as_str))
+        .unwrap_or("panic without a message");
+    pipeline::internal(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_progress_is_not_held_back() {
+        let mut throttle = ProgressThrottle::new();
+        assert!(!throttle.allows(Progress { done: 0, total: 9 }));
+        assert!(throttle.allows(Progress { done: 1, total: 9 }));
+    }
+}

@@ -1,0 +1,429 @@
+//! Output files of a job: written under names that contain their hash, synced to disk, then listed
+//! in the manifest.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use protocol::failure::{Failure, FailureClass};
+use protocol::id::BlobHash;
+use protocol::media::manifest::{Manifest, Object, Segment, Track, TrackKind};
+use protocol::worker::SO_FAR;
+
+use crate::input::original::is_arriving;
+use crate::ladder::cmaf::{self, Sample};
+use crate::subtitles::captions::Captions;
+
+/// The list of a long film takes a while to write.
+const LIST_EVERY: Duration = Duration::from_secs(1);
+
+/// Output folder of a job, or a subfolder of it.
+#[derive(Debug, Clone)]
+pub(super) struct Output {
+    folder: PathBuf,
+}
+
+/// File that is written in parts. See [`Output::stream`].
+#[derive(Debug)]
+pub(super) struct Stream {
+    path: PathBuf,
+    file: File,
+    hasher: blake3::Hasher,
+    size_bytes: u64,
+}
+
+/// CMAF track while it is written. Only the open segment is kept in memory.
+#[derive(Debug)]
+pub(super) struct TrackWriter {
+    output: Output,
+    name: String,
+    timescale: u32,
+    init: Option<Object>,
+    segments: Vec<Segment>,
+    /// Segments that were written before, whose samples are left out.
+    begun: u64,
+    open: Option<OpenSegment>,
+    /// `mfhd` counts fragments from 1 (ISO/IEC 14496-12, 8.8.5).
+    fragments: u32,
+    captions: Captions,
+    listed_at: Option<Instant>,
+}
+
+#[derive(Debug)]
+struct OpenSegment {
+    number: u64,
+    bytes: Vec<u8>,
+    duration: u64,
+    frames: u32,
+}
+
+impl Output {
+    pub(super) fn new(folder: &str) -> Self {
+        Self {
+            folder: PathBuf::from(folder),
+        }
+    }
+
+    /// Writes `bytes` as `{stem}-{h16}.{extension}`; `stem` may contain `/`.
+    pub(super) fn write(
+        &self,
+        stem: &str,
+        extension: &str,
+        bytes: &[u8],
+    ) -> Result<Object, Failure> {
+        let blake3 = BlobHash::of(bytes);
+        let name = format!("{stem}-{}.{extension}", blake3.short());
+        let path = self.folder.join(&name);
+        write_with_parents(&path, bytes).map_err(|error| disk_error(&path, &error))?;
+        Ok(Object {
+            name,
+            size_bytes: bytes.len() as u64,
+            blake3,
+        })
+    }
+
+    /// Lists the segments of `track` for those who play them before the task is done.
+    pub(super) fn list(&self, track: &Track) -> Result<(), Failure> {
+        let text = serde_json::to_vec(track).map_err(|error| internal(&error.to_string()))?;
+        let path = self.folder.join(format!("{}{SO_FAR}", track.name));
+        let temp = path.with_extension("tmp");
+        let written = fs::write(&temp, text).and_then(|()| fs::rename(&temp, &path));
+        written.map_err(|error| disk_error(&path, &error))
+    }
+
+    /// Creates a subfolder for temporary files, which the manifest does not list.
+    pub(super) fn subfolder(&self, name: &str) -> Result<Self, Failure> {
+        let folder = self.folder.join(name);
+        fs::create_dir_all(&folder).map_err(|error| disk_error(&folder, &error))?;
+        Ok(Self { folder })
+    }
+
+    /// Removes the folder and its contents.
+    pub(super) fn remove(&self) -> Result<(), Failure> {
+        fs::remove_dir_all(&self.folder).map_err(|error| disk_error(&self.folder, &error))
+    }
+
+    /// Path of a written file.
+    pub(super) fn path(&self, object: &Object) -> String {
+        let path = self.folder.join(&object.name);
+        path.to_string_lossy().into_owned()
+    }
+
+    /// Reads a written file that fits into memory.
+    pub(super) fn read(&self, object: &Object) -> Result<Vec<u8>, Failure> {
+        let path = self.folder.join(&object.name);
+        fs::read(&path).map_err(|error| disk_error(&path, &error))
+    }
+
+    /// Creates a file that is too large for memory; [`Stream::finish`] names it.
+    pub(super) fn stream(&self) -> Result<Stream, Failure> {
+        let path = self.folder.join("stream.tmp");
+        let file = File::create(&path).map_err(|error| disk_error(&path, &error))?;
+        Ok(Stream {
+            path,
+            file,
+            hasher: blake3::Hasher::new(),
+            size_bytes: 0,
+        })
+    }
+
+    /// Opens a written file for reading.
+    pub(super) fn open(&self, object: &Object) -> Result<File, Failure> {
+        let path = self.folder.join(&object.name);
+        File::open(&path).map_err(|error| disk_error(&path, &error))
+    }
+
+    /// Syncs all listed files to disk, then writes the manifest.
+    pub(super) fn finish(&self, manifest: &Manifest) -> Result<(), Failure> {
+        for object in manifest.objects() {
+            let path = self.folder.join(&object.name);
+            sync(&path).map_err(|error| disk_error(&path, &error))?;
+        }
+        for track in &manifest.tracks {
+            let path = self.folder.join(&track.name);
+            sync(&path).map_err(|error| disk_error(&path, &error))?;
+        }
+        let text = serde_json::to_vec(manifest).map_err(|error| internal(&error.to_string()))?;
+        let path = self.folder.join(Manifest::FILE_NAME);
+        write_durably(&path, &text)
+            .and_then(|()| sync(&self.folder))
+            .map_err(|error| disk_error(&path, &error))?;
+        // Only now, so that players find either the lists or the manifest.
+        for track in &manifest.tracks {
+            // While the file arrives, the lists are still read.
+            let path = self.folder.join(format!("{}{SO_FAR}", track.name));
+            if !is_arriving() && path.exists() {
+                fs::remove_file(&path).map_err(|error| disk_error(&path, &error))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl TrackWriter {
+    pub(super) fn new(output: Output, name: String, timescale: u32) -> Self {
+        Self {
+            output,
+            name,
+            timescale,
+            init: None,
+            segments: Vec::new(),
+            begun: 0,
+            open: None,
+            fragments: 0,
+            captions: Captions::default(),
+            listed_at: None,
+        }
+    }
+
+    /// Continues `track`, whose first segments are written.
+    pub(super) fn continue_from(&mut self, track: &Track) {
+        self.init = Some(track.init.clone());
+        self.segments.clone_from(&track.segments);
+        self.begun = track.segments.len() as u64;
+    }
+
+    /// Adds the closed captions found in this track to `captions`, under the name of the track.
+    pub(super) fn collect_captions(&self, captions: &mut BTreeMap<String, Vec<String>>) {
+        let names = self.captions.names();
+        if !names.is_empty() {
+            captions.insert(self.name.clone(), names);
+        }
+    }
+
+    /// Writes the init segment. Must be called first.
+    pub(super) fn init(&mut self, media: &cmaf::Media<'_>) -> Result<(), Failure> {
+        let bytes =
+            cmaf::init_segment(self.timescale, media).map_err(|error| cmaf_error(&error))?;
+        let stem = format!("{}/init", self.name);
+        let init = self.output.write(&stem, "mp4", &bytes)?;
+        let before = self.init.replace(init.clone());
+        if let Some(before) = before.filter(|before| *before != init) {
+            // What was written before does not fit, so it is written again.
+            let segments = std::mem::take(&mut self.segments).into_iter();
+            for object in segments.map(|segment| segment.object).chain([before]) {
+                let path = self.output.folder.join(&object.name);
+                fs::remove_file(&path).map_err(|error| disk_error(&path, &error))?;
+            }
+            self.begun = 0;
+        }
+        Ok(())
+    }
+
+    /// Appends `samples`, which end at tick `end`, to segment `number` as one fragment.
+    pub(super) fn fragment(
+        &mut self,
+        number: u64,
+        samples: &[Sample],
+        end: u64,
+    ) -> Result<(), Failure> {
+        if self.open.as_ref().is_some_and(|open| open.number != number) {
+            self.close()?;
+        }
+        if self.segments.is_empty() && self.open.is_none() {
+            // A later piece of a track continues the numbering of the piece before it.
+            self.fragments = u32::try_from(number).unwrap_or_default();
+        }
+        self.fragments = self.fragments.wrapping_add(1);
+        for sample in samples {
+            self.captions.scan(&sample.data);
+        }
+        if number < self.begun {
+            return Ok(());
+        }
+        let open = match &mut self.open {
+            Some(open) => open,
+            none => none.insert(OpenSegment {
+                number,
+                bytes: cmaf::segment_start().map_err(|error| cmaf_error(&error))?,
+                duration: 0,
+                frames: 0,
+            }),
+        };
+        open.duration += cmaf::append_fragment(&mut open.bytes, self.fragments, samples, end)
+            .map_err(|error| cmaf_error(&error))?;
+        open.frames += u32::try_from(samples.len()).unwrap_or(u32::MAX);
+        Ok(())
+    }
+
+    /// Lists the segments that are closed, for those who play them before the track is done.
+    pub(super) fn list(&mut self, kind: &TrackKind, codec: &str) -> Result<(), Failure> {
+        let is_due = (self.listed_at).is_none_or(|at| at.elapsed() >= LIST_EVERY);
+        let Some(init) = self.init.as_ref().filter(|_| is_due) else {
+            return Ok(());
+        };
+        if self.segments.is_empty() {
+            return Ok(());
+        }
+        self.listed_at = Some(Instant::now());
+        let track = Track {
+            name: self.name.clone(),
+            kind: kind.clone(),
+            codec: codec.to_owned(),
+            timescale: self.timescale,
+            init: init.clone(),
+            segments: self.segments.clone(),
+        };
+        self.output.list(&track)
+    }
+
+    /// As [`Self::list`], with the last segment.
+    pub(super) fn list_all(&mut self, kind: &TrackKind, codec: &str) -> Result<(), Failure> {
+        self.close()?;
+        self.listed_at = None;
+        self.list(kind, codec)
+    }
+
+    /// Closes the last segment and returns the track for the manifest.
+    pub(super) fn finish(mut self, kind: TrackKind, codec: String) -> Result<Track, Failure> {
+        self.close()?;
+        let init = self
+            .init
+            .ok_or_else(|| internal("a track has no init segment"))?;
+        Ok(Track {
+            name: self.name,
+            kind,
+            codec,
+            timescale: self.timescale,
+            init,
+            segments: self.segments,
+        })
+    }
+
+    fn close(&mut self) -> Result<(), Failure> {
+        let Some(open) = self.open.take() else {
+            return Ok(());
+        };
+        let stem = format!("{}/{:06}", self.name, open.number);
+        let object = self.output.write(&stem, "m4s", &open.bytes)?;
+        self.segments.push(Segment {
+            object,
+            duration: open.duration,
+            frames: open.frames,
+            keys: Vec::new(),
+        });
+        Ok(())
+    }
+}
+
+impl Stream {
+    pub(super) fn write(&mut self, bytes: &[u8]) -> Result<(), Failure> {
+        self.hasher.update(bytes);
+        self.size_bytes += bytes.len() as u64;
+        self.file
+            .write_all(bytes)
+            .map_err(|error| disk_error(&self.path, &error))
+    }
+
+    /// Names the file `{stem}-{h16}.{extension}`.
+    pub(super) fn finish(self, stem: &str, extension: &str) -> Result<Object, Failure> {
+        let blake3 = BlobHash::from(self.hasher.finalize());
+        let name = format!("{stem}-{}.{extension}", blake3.short());
+        fs::rename(&self.path, self.path.with_file_name(&name))
+            .map_err(|error| disk_error(&self.path, &error))?;
+        Ok(Object {
+            name,
+            size_bytes: self.size_bytes,
+            blake3,
+        })
+    }
+}
+
+fn write_with_parents(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    if let Some(parent) = path.parent() {
+        fs::create_dir_all(parent)?;
+    }
+    fs::write(path, bytes)
+}
+
+fn write_durably(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    let temp = path.with_extension("tmp");
+    let mut file = File::create(&temp)?;
+    file.write_all(bytes)?;
+    file.sync_all()?;
+    fs::rename(&temp, path)
+}
+
+/// Syncs a file or folder to disk.
+fn sync(path: &Path) -> io::Result<()> {
+    File::open(path)?.sync_all()
+}
+
+fn disk_error(path: &Path, error: &io::Error) -> Failure {
+    Failure::new(
+        FailureClass::Resource,
+        "output_not_written",
+        "The node could not write the rendered files; check its disk.",
+        format!("{}: {error}", path.display()),
+    )
+}
+
+fn cmaf_error(error: &cmaf::Error) -> Failure {
+    internal(&error.to_string())
+}
+
+fn internal(detail: &str) -> Failure {
+    Failure::new(
+        FailureClass::Internal,
+        "track_not_written",
+        "The rendered media could not be packaged; this is a bug in Reelmesh.",
+        detail,
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn file_names_contain_the_hash_and_the_manifest_matches_the_files() {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let output = Output::new(folder.path().to_str().expect("unicode"));
+        let mut writer = TrackWriter::new(output.clone(), "audio".to_owned(), 48_000);
+        writer
+            .init(&cmaf::Media::Audio {
+                channels: 2,
+                sample_rate: 48_000,
+                config: &[0x11, 0x90],
+                kbps: 128,
+                language: "und",
+            })
+            .expect("written");
+        let sample = |pts| Sample {
+            data: vec![1, 2, 3],
+            pts,
+            sync: true,
+        };
+        for (number, pts) in [(0, 0), (0, 1024), (1, 2048)] {
+            writer
+                .fragment(number, &[sample(pts)], pts + 1024)
+                .expect("written");
+        }
+        let kind = TrackKind::Audio {
+            channels: 2,
+            sample_rate: 48_000,
+            language: None,
+            label: None,
+        };
+        let track = writer
+            .finish(kind, "mp4a.40.2".to_owned())
+            .expect("written");
+        assert_eq!((track.frames(), track.duration()), (3, 3072));
+        let manifest = Manifest {
+            tracks: vec![track],
+            ..Manifest::default()
+        };
+        output.finish(&manifest).expect("durable");
+        for object in manifest.objects() {
+            let bytes = fs::read(folder.path().join(&object.name)).expect("there");
+            assert_eq!(bytes.len() as u64, object.size_bytes);
+            assert_eq!(BlobHash::of(&bytes), object.blake3);
+            assert!(object.name.contains(&object.blake3.short()));
+        }
+        let text = fs::read(folder.path().join(Manifest::FILE_NAME)).expect("there");
+        let read: Manifest = serde_json::from_slice(&text).expect("a manifest");
+        assert_eq!(read, manifest);
+    }
+}

@@ -1,0 +1,611 @@
+//! Builds and runs GStreamer pipelines, and links the selected tracks of their demuxers.
+
+use std::io;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use gst::prelude::*;
+use protocol::failure::{Failure, FailureClass};
+
+use super::audio::lock;
+use super::codec::VideoCodec;
+use super::input::fed;
+use crate::container::mp4::demux_patch::{self, Patch};
+use crate::container::mp4::layout::Layout;
+use crate::container::mp4::moov::Moov;
+use crate::input::original::Original;
+use crate::input::pcm_reader::PcmFeed;
+use crate::input::sample_reader::SampleFeed;
+use crate::input::short_audio::SoundDecoders;
+use crate::input::{matroska_time, original};
+use crate::video::{full_range, hdr_to_sdr, scale};
+
+/// Longest wait for a bus message before progress is reported again.
+const TICK: gst::ClockTime = gst::ClockTime::from_mseconds(100);
+/// Warnings that are logged; a damaged file can cause one for every frame.
+const WARNINGS_MAX: usize = 20;
+
+/// GStreamer pipeline in the syntax of `gst-launch-1.0`, without file paths.
+///
+/// The code that runs a pipeline finds its elements by the names below.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Pipeline {
+    pub text: String,
+}
+
+impl Pipeline {
+    /// The `filesrc` or `appsrc`.
+    pub const SOURCE: &'static str = "source";
+    /// The demuxer; its pads are linked as they appear.
+    pub const DEMUX: &'static str = "demux";
+    /// The first element of the description: coded data arrives here.
+    pub const ENTRY: &'static str = "entry";
+    /// The element directly after the decoder.
+    pub const DECODED: &'static str = "decoded";
+    /// The element behind which full-range frames have limited range.
+    pub const FULL_RANGE: &'static str = "fullrange";
+    /// The element after the decoder at which frames are counted, retimed and cut to the wanted
+    /// range.
+    pub const GATE: &'static str = "gate";
+    /// The element whose output frames get the LUT applied.
+    pub const LUT: &'static str = "look";
+    /// The element that draws the file name into the frames.
+    pub const NAME_OVERLAY: &'static str = "caption";
+    /// The element whose output frames get the timecode burned in.
+    pub const TIMECODE_OVERLAY: &'static str = "burn";
+    /// The element that passes only the frames that become thumbnails (`protocol::worker::Cells`).
+    pub const CELLS: &'static str = "cells";
+    /// Our own element for tone mapping: 10-bit HDR or BT.2020 in, 8-bit BT.709 out.
+    pub const TO_SDR: &'static str = "reelmeshtosdr";
+    /// Our own element for scaling progressive I420.
+    pub const SCALE: &'static str = "reelmeshscale";
+
+    /// The element that the audio track for sink `index` is linked to.
+    pub fn entry(index: usize) -> String {
+        format!("entry{index}")
+    }
+
+    /// The encoder of rendition `index`.
+    pub fn encoder(index: usize) -> String {
+        format!("encoder{index}")
+    }
+
+    /// The last element before encoder `index`; the two are linked at run time.
+    pub fn encoder_input(index: usize) -> String {
+        format!("joint{index}")
+    }
+
+    /// The element before the encoder of rendition `index` that leaves out frames.
+    pub fn thinner(index: usize) -> String {
+        format!("thinner{index}")
+    }
+
+    /// The sink of rendition `index`, or of the only output, 0.
+    pub fn sink(index: usize) -> String {
+        format!("sink{index}")
+    }
+}
+
+/// Which tracks of a demuxer are linked to which entries of a pipeline.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Selection {
+    /// The first video track with this codec, to [`Pipeline::ENTRY`].
+    Video { codec: String },
+    /// The audio tracks at these positions in the file, each to its [`Pipeline::entry`].
+    Audio(Vec<u16>),
+    /// The tracks with these ids, each to its [`Pipeline::entry`].
+    Ids(Vec<u32>),
+}
+
+/// Running pipeline. Dropping it sets its state to `Null`, so that no streaming thread outlives its
+/// job.
+#[derive(Debug)]
+pub(super) struct Running {
+    pipeline: gst::Pipeline,
+    /// The first failure of our own code in a streaming thread. It explains the error that
+    /// GStreamer reports afterwards.
+    fault: Fault,
+    unlinked: Arc<AtomicBool>,
+    sound_decoders: SoundDecoders,
+    /// Starts with the pipeline.
+    feed: Mutex<Option<Feed>>,
+}
+
+/// What reads a file in the place of a demuxer.
+#[derive(Debug)]
+enum Feed {
+    Pictures(SampleFeed),
+    Sound(PcmFeed),
+}
+
+/// Links the selected pads of a demuxer.
+struct Linker {
+    selection: Selection,
+    entries: Vec<gst::Pad>,
+    /// In the order of the tracks.
+    exposed: Mutex<Vec<gst::Pad>>,
+    fault: Fault,
+    unlinked: Arc<AtomicBool>,
+}
+
+/// Slot for the reason why code in a streaming thread stopped the stream.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Fault(Arc<Mutex<Option<Failure>>>);
+
+impl Fault {
+    /// Keeps the first failure, and returns the error for the callback.
+    pub(super) fn set(&self, failure: Failure) -> gst::FlowError {
+        let mut fault = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        fault.get_or_insert(failure);
+        gst::FlowError::Error
+    }
+
+    fn take(&self) -> Option<Failure> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).take()
+    }
+}
+
+impl Running {
+    /// Builds `description` without an input file or links to demuxer pads.
+    pub(super) fn build(description: &Pipeline) -> Result<Self, Failure> {
+        hdr_to_sdr::register()?;
+        scale::register()?;
+        let element = gst::parse::launch(&description.text).map_err(|error| {
+            let missing = error.matches(gst::ParseError::NoSuchElement);
+            let (class, code, message) = if missing {
+                (
+                    FailureClass::Resource,
+                    "missing_plugin",
+                    "This node lacks a GStreamer plugin that the video needs; install the packages named in the documentation.",
+                )
+            } else {
+                (
+                    FailureClass::Internal,
+                    "pipeline_invalid",
+                    "The video could not be processed; this is a bug in Reelmesh.",
+                )
+            };
+            Failure::new(class, code, message, error.to_string())
+        })?;
+        let pipeline = element
+            .downcast::<gst::Pipeline>()
+            .map_err(|_| internal("the description is not a pipeline"))?;
+        if let Some(element) = pipeline.by_name(Pipeline::FULL_RANGE) {
+            full_range::install(&element)?;
+        }
+        Ok(Self {
+            sound_decoders: SoundDecoders::of(&pipeline),
+            pipeline,
+            fault: Fault::default(),
+            unlinked: Arc::default(),
+            feed: Mutex::default(),
+        })
+    }
+
+    /// Builds `description`, which gets its samples from `feed` once it plays.
+    pub(super) fn with_feed(description: &Pipeline, feed: SampleFeed) -> Result<Self, Failure> {
+        let running = Self::build(&fed(description))?;
+        feed.keep_shown_frames(&running)?;
+        *lock(&running.feed) = Some(Feed::Pictures(feed));
+        Ok(running)
+    }
+
+    /// Builds `description`, whose entries get the audio tracks of `feed` once it plays.
+    pub(super) fn with_sound(description: &Pipeline, feed: PcmFeed) -> Result<Self, Failure> {
+        let sources: Vec<gst::Element> = feed.sources().map(|it| it.clone().upcast()).collect();
+        let running = Self::with_sources(description, &sources)?;
+        *lock(&running.feed) = Some(Feed::Sound(feed));
+        Ok(running)
+    }
+
+    /// Builds `description`, with a source for each of its audio entries.
+    pub(super) fn with_sources(
+        description: &Pipeline,
+        sources: &[gst::Element],
+    ) -> Result<Self, Failure> {
+        let running = Self::build(description)?;
+        for (index, source) in sources.iter().enumerate() {
+            running.add_source(source, &Pipeline::entry(index))?;
+        }
+        Ok(running)
+    }
+
+    /// Builds `description`, whose element `entry` gets the buffers of `source`.
+    pub(super) fn with_source(
+        description: &Pipeline,
+        source: &gst::Element,
+        entry: &str,
+    ) -> Result<Self, Failure> {
+        let running = Self::build(description)?;
+        running.add_source(source, entry)?;
+        Ok(running)
+    }
+
+    fn add_source(&self, source: &gst::Element, entry: &str) -> Result<(), Failure> {
+        let entry = self.element(entry)?;
+        let added = self.pipeline.add(source);
+        added
+            .and_then(|()| source.link(&entry))
+            .map_err(|error| internal(&error.to_string()))
+    }
+
+    /// Builds `description` for the file `input`, and links the selected tracks once the demuxer
+    /// exposes them. A track that it does not expose ends at once, unless none is left. The demuxer
+    /// reads the file with `patches`.
+    pub(super) fn with_demuxer(
+        description: &Pipeline,
+        input: &str,
+        selection: Selection,
+        patches: Vec<Patch>,
+    ) -> Result<Self, Failure> {
+        let running = Self::build(description)?;
+        let source = running.element(Pipeline::SOURCE)?;
+        original::set_location(&source, input)?;
+        patch(&source, patches)?;
+        let names = match &selection {
+            Selection::Video { .. } => vec![Pipeline::ENTRY.to_owned()],
+            Selection::Audio(tracks) => (0..tracks.len()).map(Pipeline::entry).collect(),
+            Selection::Ids(tracks) => (0..tracks.len()).map(Pipeline::entry).collect(),
+        };
+        let entries = names.iter().map(|name| {
+            let entry = running.element(name)?.static_pad("sink");
+            entry.ok_or_else(|| internal("an entry has no sink pad"))
+        });
+        let linker = Arc::new(Linker {
+            selection,
+            entries: entries.collect::<Result<_, Failure>>()?,
+            exposed: Mutex::default(),
+            fault: running.fault.clone(),
+            unlinked: Arc::clone(&running.unlinked),
+        });
+        let demux = running.element(Pipeline::DEMUX)?;
+        // mxfdemux exposes the tracks in reverse, all of them before their first samples.
+        let at_once = demux.factory().is_none_or(|f| f.name() != "mxfdemux");
+        let adder = Arc::clone(&linker);
+        if let Some(pad) = demux.static_pad("src") {
+            // A file with one track needs no demuxer, but a parser.
+            let entry = linker.entries.first();
+            let entry = entry.ok_or_else(|| internal("a pipeline without an entry"))?;
+            pad.link(entry)
+                .map_err(|error| internal(&error.to_string()))?;
+            return Ok(running);
+        }
+        demux.connect_pad_added(move |_, pad| {
+            matroska_time::correct(pad);
+            lock(&adder.exposed).push(pad.clone());
+            if at_once {
+                adder.link(pad);
+            }
+        });
+        demux.connect_no_more_pads(move |_| {
+            if !at_once {
+                let mut pads = std::mem::take(&mut *lock(&linker.exposed));
+                pads.sort_by_key(track_number);
+                for pad in pads {
+                    lock(&linker.exposed).push(pad.clone());
+                    linker.link(&pad);
+                }
+            }
+            linker.finish();
+        });
+        Ok(running)
+    }
+
+    pub(super) fn element(&self, name: &str) -> Result<gst::Element, Failure> {
+        self.pipeline
+            .by_name(name)
+            .ok_or_else(|| internal(&format!("the pipeline has no element {name:?}")))
+    }
+
+    pub(super) fn sink(&self, index: usize) -> Result<gst_app::AppSink, Failure> {
+        self.element(&Pipeline::sink(index))?
+            .downcast()
+            .map_err(|_| internal("the sink is not an appsink"))
+    }
+
+    pub(super) fn fault(&self) -> Fault {
+        self.fault.clone()
+    }
+
+    /// Sets the pipeline to `Playing`.
+    pub(super) fn play(&self) -> Result<(), Failure> {
+        self.change(gst::State::Playing)
+    }
+
+    /// Prerolls the pipeline.
+    pub(super) fn pause(&self) -> Result<(), Failure> {
+        self.change(gst::State::Paused)
+    }
+
+    /// Seeks to `position` in stream time.
+    pub(super) fn seek(
+        &self,
+        flags: gst::SeekFlags,
+        position: gst::ClockTime,
+    ) -> Result<(), Failure> {
+        self.pipeline
+            .seek_simple(flags, position)
+            .map_err(|error| internal(&error.to_string()))
+    }
+
+    fn change(&self, state: gst::State) -> Result<(), Failure> {
+        if let Err(error) = self.pipeline.set_state(state) {
+            self.drain_bus()?;
+            return Err(internal(&error.to_string()));
+        }
+        // Not before: a sink at its end may block the change of its state.
+        match lock(&self.feed).take() {
+            Some(Feed::Pictures(feed)) => feed.start(self),
+            Some(Feed::Sound(feed)) => feed.start(self.fault()),
+            None => Ok(()),
+        }
+    }
+
+    /// Plays until every sink is at its end, and calls `tick` several times a second. `tick`
+    /// returns false to stop early.
+    pub(super) fn run(&self, mut tick: impl FnMut() -> bool) -> Result<(), Failure> {
+        self.play()?;
+        while !self.poll_bus()? {
+            if !tick() {
+                return Ok(());
+            }
+        }
+        tick();
+        match self.fault.take() {
+            Some(failure) => Err(failure),
+            None => Ok(()),
+        }
+    }
+
+    /// Handles the next bus message, if one arrives within [`TICK`]. Returns true at the end of the
+    /// stream.
+    pub(super) fn poll_bus(&self) -> Result<bool, Failure> {
+        let bus = self
+            .pipeline
+            .bus()
+            .ok_or_else(|| internal("the pipeline has no bus"))?;
+        let message = bus.timed_pop_filtered(
+            TICK,
+            &[
+                gst::MessageType::Eos,
+                gst::MessageType::Error,
+                gst::MessageType::Warning,
+                gst::MessageType::Application,
+            ],
+        );
+        if let Some(message) = message {
+            return self.handle_message(&message);
+        }
+        if self.unlinked.load(Ordering::Acquire) {
+            return Err(self
+                .fault
+                .take()
+                .unwrap_or_else(|| undecodable("the demuxer does not expose the track")));
+        }
+        Ok(false)
+    }
+
+    /// Handles all pending bus messages without waiting.
+    fn drain_bus(&self) -> Result<(), Failure> {
+        while let Some(message) = self.pipeline.bus().and_then(|bus| bus.pop()) {
+            self.handle_message(&message)?;
+        }
+        Ok(())
+    }
+
+    fn handle_message(&self, message: &gst::Message) -> Result<bool, Failure> {
+        match message.view() {
+            gst::MessageView::Eos(_) => Ok(true),
+            gst::MessageView::Error(error) if self.sound_decoders.is_end_of_short_track(error) => {
+                Ok(false)
+            }
+            gst::MessageView::Error(error) => Err(self
+                .fault
+                .take()
+                .unwrap_or_else(|| classify(&error.error(), error.debug().as_deref()))),
+            gst::MessageView::Warning(warning) => {
+                static WARNINGS: AtomicUsize = AtomicUsize::new(0);
+                if WARNINGS.fetch_add(1, Ordering::Relaxed) < WARNINGS_MAX {
+                    super::log(&format!("warning: {}", warning.error()));
+                }
+                Ok(false)
+            }
+            _ => Ok(false),
+        }
+    }
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        let _ = self.pipeline.set_state(gst::State::Null);
+    }
+}
+
+/// Wakes up [`Running::run`], so that it calls its `tick` at once.
+pub(super) fn wake(element: &impl IsA<gst::Element>) {
+    let enough = gst::message::Application::new(gst::Structure::new_empty("enough"));
+    // A pipeline that is shutting down takes no messages.
+    let _posted = element.post_message(enough);
+}
+
+/// Stream time, which has the edit list applied, in nanoseconds; may be negative.
+pub(super) fn stream_time(
+    segment: &gst::FormattedSegment<gst::ClockTime>,
+    time: Option<gst::ClockTime>,
+) -> Option<i64> {
+    match segment.to_stream_time_full(time?)? {
+        gst::Signed::Positive(time) => i64::try_from(time.nseconds()).ok(),
+        gst::Signed::Negative(time) => i64::try_from(time.nseconds()).ok().map(|ns| -ns),
+    }
+}
+
+/// Stream time of a sample from a sink; see [`stream_time`].
+pub(super) fn sample_time(sample: &gst::Sample) -> Option<i64> {
+    let segment = sample.segment()?.downcast_ref::<gst::ClockTime>()?;
+    stream_time(segment, sample.buffer()?.pts())
+}
+
+/// Content of the `moov` box; `None` if it is missing or too large.
+pub(super) fn read_index(input: &str) -> io::Result<Option<Vec<u8>>> {
+    let mut file = Original::open(input)?;
+    let size_bytes = file.size_bytes();
+    let Some(range) = Layout::scan(&mut file, size_bytes)?.moov else {
+        return Ok(None);
+    };
+    Ok(Moov::read(&mut file, &range)?.map(|moov| moov.bytes))
+}
+
+impl Linker {
+    /// Links `pad`, the last of the exposed ones, if it is selected.
+    fn link(&self, pad: &gst::Pad) {
+        let Some(entry) = self.entry_for(pad).filter(|entry| !entry.is_linked()) else {
+            return;
+        };
+        if let Err(error) = pad.link(entry) {
+            // Without this link nothing reaches the sinks; the flag ends the loop.
+            let _ = self.fault.set(undecodable(&format!("link: {error}")));
+            self.unlinked.store(true, Ordering::Release);
+        }
+    }
+
+    fn entry_for(&self, pad: &gst::Pad) -> Option<&gst::Pad> {
+        match &self.selection {
+            Selection::Video { codec } => {
+                let caps = caps_of(pad);
+                let found = VideoCodec::of(&caps);
+                let matches = found.is_some_and(|found| found.name == codec.as_str());
+                self.entries.first().filter(|_| matches)
+            }
+            Selection::Audio(positions) => {
+                if !is_audio(pad) {
+                    return None;
+                }
+                let exposed = lock(&self.exposed);
+                let position = exposed
+                    .iter()
+                    .filter(|pad| is_audio(pad))
+                    .count()
+                    .checked_sub(1)?;
+                let index = positions
+                    .iter()
+                    .position(|wanted| usize::from(*wanted) == position);
+                self.entries.get(index?)
+            }
+            Selection::Ids(ids) => {
+                let id = track_id(pad)?;
+                let index = ids.iter().position(|wanted| *wanted == id);
+                self.entries.get(index?)
+            }
+        }
+    }
+
+    /// Ends the entries whose tracks are missing.
+    fn finish(&self) {
+        if self.entries.iter().all(|entry| !entry.is_linked()) {
+            self.unlinked.store(true, Ordering::Release);
+            return;
+        }
+        for (number, entry) in self.entries.iter().enumerate() {
+            if !entry.is_linked() {
+                super::log(&format!("the demuxer does not expose track {number}"));
+                entry.send_event(gst::event::Eos::new());
+            }
+        }
+    }
+}
+
+fn caps_of(pad: &gst::Pad) -> gst::Caps {
+    pad.current_caps().unwrap_or_else(|| pad.query_caps(None))
+}
+
+fn is_audio(pad: &gst::Pad) -> bool {
+    let caps = caps_of(pad);
+    let first = caps.structure(0);
+    first.is_some_and(|first| first.name().starts_with("audio/"))
+}
+
+/// The id of the track that qtdemux outputs at `pad`: the last part of its stream id.
+pub(super) fn track_id(pad: &gst::Pad) -> Option<u32> {
+    let id = pad.stream_id()?;
+    id.rsplit('/').next()?.parse().ok()
+}
+
+/// The number at the end of the pad's name, such as `track_2`.
+pub(super) fn track_number(pad: &gst::Pad) -> Option<u32> {
+    pad.name().rsplit('_').next()?.parse().ok()
+}
+
+/// Replaces bytes of the file that `source` reads.
+pub(super) fn patch(source: &gst::Element, patches: Vec<Patch>) -> Result<(), Failure> {
+    if patches.is_empty() {
+        return Ok(());
+    }
+    let pad = source.static_pad("src");
+    let pad = pad.ok_or_else(|| internal("the source has no pad"))?;
+    let mask = gst::PadProbeType::BUFFER | gst::PadProbeType::PULL | gst::PadProbeType::PUSH;
+    pad.add_probe(mask, move |_, info| {
+        if let Some(gst::PadProbeData::Buffer(buffer)) = &mut info.data {
+            let offset = buffer.offset();
+            if demux_patch::touches(&patches, offset, buffer.size() as u64)
+                && let Ok(mut bytes) = buffer.make_mut().map_writable()
+            {
+                demux_patch::apply(&patches, offset, &mut bytes);
+            }
+        }
+        gst::PadProbeReturn::Ok
+    });
+    Ok(())
+}
+
+/// Decides from a GStreamer error whether the file, the node or our own code is at fault.
+fn classify(error: &gst::glib::Error, debug: Option<&str>) -> Failure {
+    let detail = format!("{error}; {}", debug.unwrap_or_default());
+    if error.matches(gst::CoreError::MissingPlugin)
+        || error.matches(gst::StreamError::CodecNotFound)
+    {
+        return Failure::new(
+            FailureClass::Resource,
+            "missing_plugin",
+            "This node lacks a GStreamer plugin that the video needs; install the packages named in the documentation.",
+            detail,
+        );
+    }
+    if error.matches(gst::StreamError::Encode) {
+        return Failure::new(
+            FailureClass::Resource,
+            "encoder_failed",
+            "The encoder stopped; the node may be out of memory.",
+            detail,
+        );
+    }
+    if error.is::<gst::StreamError>() {
+        return undecodable(&detail);
+    }
+    if error.is::<gst::ResourceError>() {
+        return Failure::new(
+            FailureClass::Resource,
+            "input_not_read",
+            "The node could not read the original; it will try again.",
+            detail,
+        );
+    }
+    internal(&detail)
+}
+
+fn undecodable(detail: &str) -> Failure {
+    Failure::new(
+        FailureClass::Input,
+        "not_decodable",
+        "The file cannot be decoded; it may be damaged or use a variant of its format that is not supported. Export it again and upload the new file.",
+        detail,
+    )
+}
+
+pub(super) fn internal(detail: &str) -> Failure {
+    Failure::new(
+        FailureClass::Internal,
+        "worker_failed",
+        "The video could not be processed; this is a bug in Reelmesh.",
+        detail,
+    )
+}

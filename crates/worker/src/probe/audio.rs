@@ -1,0 +1,244 @@
+//! Collects the facts about the audio tracks of a file.
+
+use protocol::media::probe::AudioTrack;
+
+use super::codec::audio_name;
+use super::index::{Index, Sound};
+use super::scan::{Kind, Scan, Stream};
+use crate::elements::is_audio_decodable;
+
+/// The audio tracks, with facts from the index and from the streams.
+pub(super) fn tracks(
+    scan: &Scan,
+    index: Option<&Index>,
+    remarks: &mut Vec<String>,
+) -> Vec<AudioTrack> {
+    let streams = || scan.of_kind(Kind::Audio);
+    let tracks: Vec<AudioTrack> = match index {
+        // Every track of the index has a place, so that positions do not depend on the demuxer.
+        Some(index) if !index.patches.is_empty() => {
+            let stream = |sound: &Sound| streams().find(|stream| stream.track == Some(sound.track));
+            let tracks = index.sound.iter();
+            tracks
+                .map(|sound| track(stream(sound), Some(sound)))
+                .collect()
+        }
+        Some(index) => {
+            // Tracks can be matched by position only if both have the same number of them.
+            let matches = index.sound.len() == streams().count();
+            let sound = |position: usize| index.sound.get(position).filter(|_| matches);
+            let streams = streams().enumerate();
+            streams
+                .map(|(position, stream)| track(Some(stream), sound(position)))
+                .collect()
+        }
+        None => streams().map(|stream| track(Some(stream), None)).collect(),
+    };
+    for (number, track) in (1..).zip(&tracks) {
+        if !is_audio_decodable(&track.codec) {
+            remarks.push(format!(
+                "Audio track {number} is encoded as {}, which cannot be decoded here; it is left out.",
+                track.codec
+            ));
+        }
+    }
+    tracks
+}
+
+fn track(stream: Option<&Stream>, indexed: Option<&Sound>) -> AudioTrack {
+    let none = gst::Caps::new_empty();
+    let container = stream.map_or(&none, |stream| &stream.caps);
+    let caps = stream
+        .and_then(|stream| stream.parsed.as_ref())
+        .unwrap_or(container);
+    let number = |field| {
+        let of = |caps: &gst::Caps| caps.structure(0)?.get::<i32>(field).ok();
+        of(caps).or_else(|| of(container)).unwrap_or(0)
+    };
+    // Demuxers and parsers of GStreamer 1.22 guess these values, but the codec's own header has
+    // them.
+    let own = [caps, container].into_iter().find_map(aac_config);
+    let (sample_rate, channels) = own.unwrap_or_else(|| {
+        let channels = u16::try_from(number("channels")).unwrap_or(0);
+        (u32::try_from(number("rate")).unwrap_or(0), channels)
+    });
+    // Unknown codecs may not tell; no track has none.
+    let (sample_rate, channels) = (sample_rate.max(1), channels.max(1));
+    let tags = || stream.into_iter().flat_map(|stream| &stream.tags);
+    let tagged = tags().find_map(|tags| {
+        let language = tags.get::<gst::tags::LanguageCode>()?;
+        Some(language.get().to_owned())
+    });
+    let tagged = tagged.filter(|code| {
+        (2..=3).contains(&code.len())
+            && code.bytes().all(|b| b.is_ascii_lowercase())
+            && code != "und"
+    });
+    let codec = match (stream, indexed) {
+        (None, Some(sound)) => sound.codec.to_lowercase(),
+        // Its parser is its decoder.
+        _ if audio_name(container).starts_with("private1-") => audio_name(container),
+        _ => audio_name(caps),
+    };
+    let span = stream.and_then(|stream| stream.span);
+    let layout = match indexed {
+        Some(sound) if sound.layout.is_some() => sound.layout.clone().unwrap_or_default(),
+        // qtdemux makes up a layout for PCM in some versions.
+        Some(_) if codec.starts_with("pcm") && channels > 2 => String::new(),
+        _ => layout(caps, container, channels),
+    };
+    AudioTrack {
+        codec,
+        channels,
+        sample_rate,
+        language: indexed.and_then(|sound| sound.language.clone()).or(tagged),
+        duration_ns: indexed.map_or_else(
+            || span.map_or(0, |(first, last)| last - first),
+            |sound| sound.duration_ns,
+        ),
+        label: indexed
+            .and_then(|sound| sound.label.clone())
+            .or_else(|| stream.and_then(title)),
+        layout,
+        sample_bits: match indexed.map_or(0, |sound| sound.sample_bits) {
+            0 => sample_bits(caps),
+            bits => bits,
+        },
+    }
+}
+
+/// Title of the track from its tags.
+fn title(stream: &Stream) -> Option<String> {
+    let title = stream.tags.iter().find_map(|tags| {
+        let title = tags.get::<gst::tags::Title>()?;
+        Some(title.get().trim().to_owned())
+    });
+    title.filter(|title| !title.is_empty() && !title.contains(char::is_control))
+}
+
+/// Channel layout, as in `AudioTrack::layout`.
+fn layout(parsed: &gst::Caps, container: &gst::Caps, channels: u16) -> String {
+    let mask = [parsed, container].into_iter().find_map(|caps| {
+        let mask = caps
+            .structure(0)?
+            .get::<gst::Bitmask>("channel-mask")
+            .ok()?;
+        Some(mask.0).filter(|mask| *mask != 0)
+    });
+    // Side and rear speakers have the same name.
+    let name = match (channels, mask) {
+        (1, _) => "mono",
+        (2, None | Some(0x3)) => "stereo",
+        (6, Some(0x3f | 0x60f)) => "5.1",
+        (8, Some(0xc3f | 0x63f | 0xff)) => "7.1",
+        // The number of channels implies the layout in these codecs.
+        (6, None) if has_fixed_layouts(parsed) => "5.1",
+        (8, None) if has_fixed_layouts(parsed) => "7.1",
+        _ => "",
+    };
+    name.to_owned()
+}
+
+/// Codecs in which a number of channels always has the same layout.
+fn has_fixed_layouts(caps: &gst::Caps) -> bool {
+    let codec = audio_name(caps);
+    matches!(
+        codec.as_str(),
+        "aac" | "ac3" | "eac3" | "dts" | "opus" | "vorbis" | "flac"
+    )
+}
+
+/// Bits of an uncompressed sample; 0 for codecs that have no such number.
+fn sample_bits(caps: &gst::Caps) -> u16 {
+    let info = gst_audio::AudioInfo::from_caps(caps).ok();
+    info.map_or(0, |info| u16::try_from(info.depth()).unwrap_or(0))
+}
+
+/// Sample rates by their index (ISO/IEC 14496-3, table 1.18).
+const AAC_RATES: [u32; 13] = [
+    96_000, 88_200, 64_000, 48_000, 44_100, 32_000, 24_000, 22_050, 16_000, 12_000, 11_025, 8_000,
+    7_350,
+];
+
+/// Sample rate and channels from the `AudioSpecificConfig` of AAC (ISO/IEC 14496-3, 1.6.2.1).
+fn aac_config(caps: &gst::Caps) -> Option<(u32, u16)> {
+    let structure = caps.structure(0)?;
+    if structure.name() != "audio/mpeg" || structure.get::<i32>("mpegversion").ok()? < 4 {
+        return None;
+    }
+    let config = structure.get::<gst::Buffer>("codec_data").ok()?;
+    let config = config.map_readable().ok()?;
+    aac_header(&config)
+}
+
+fn aac_header(config: &[u8]) -> Option<(u32, u16)> {
+    const SBR: u32 = 5;
+    const PARAMETRIC_STEREO: u32 = 29;
+    /// Sync word of a backward-compatible extension, which older decoders take for padding.
+    const SYNC_EXTENSION: u32 = 0x2b7;
+    let mut at = 0;
+    let mut bits = |count: usize| -> Option<u32> {
+        let mut value = 0;
+        for _ in 0..count {
+            let byte = config.get(at / 8)?;
+            value = value << 1 | u32::from(byte >> (7 - at % 8) & 1);
+            at += 1;
+        }
+        Some(value)
+    };
+    let object_type = bits(5)?;
+    let mut rate = match bits(4)? {
+        15 => bits(24)?,
+        number => *AAC_RATES.get(usize::try_from(number).ok()?)?,
+    };
+    let mut channels = match bits(4)? {
+        count @ 1..=6 => count,
+        7 => 8,
+        // The channels are described in a program config element.
+        _ => return None,
+    };
+    if object_type == SBR || object_type == PARAMETRIC_STEREO {
+        rate = match bits(4)? {
+            15 => bits(24)?,
+            number => *AAC_RATES.get(usize::try_from(number).ok()?)?,
+        };
+        if object_type == PARAMETRIC_STEREO {
+            channels = 2;
+        }
+    } else if bits(3) == Some(0)
+        && bits(11) == Some(SYNC_EXTENSION)
+        && bits(5) == Some(SBR)
+        && bits(1) == Some(1)
+    {
+        let number = usize::try_from(bits(4)?).ok()?;
+        rate = AAC_RATES.get(number).copied().unwrap_or(rate);
+    }
+    Some((rate, u16::try_from(channels).ok()?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sample_rate_and_channels_come_from_the_aac_config() {
+        // Mono at 44.1 kHz as libav writes it, with an extension that signals no SBR. The MP4
+        // header says two channels, and aacparse of GStreamer 1.22 reports 88.2 kHz.
+        assert_eq!(
+            aac_header(&[0x12, 0x08, 0x56, 0xe5, 0x00]),
+            Some((44_100, 1))
+        );
+        // Stereo at 48 kHz, and 5.1.
+        assert_eq!(aac_header(&[0x11, 0x90]), Some((48_000, 2)));
+        assert_eq!(aac_header(&[0x11, 0xb0]), Some((48_000, 6)));
+        // 24 kHz with SBR, which decodes to 48 kHz, in both forms of signalling.
+        assert_eq!(aac_header(&[0x2b, 0x11, 0x88, 0x00]), Some((48_000, 2)));
+        assert_eq!(
+            aac_header(&[0x13, 0x10, 0x56, 0xe5, 0x98]),
+            Some((48_000, 2))
+        );
+        for cut in [&[][..], &[0x12], &[0xff, 0xff, 0xff]] {
+            assert_eq!(aac_header(cut), None, "{cut:?}");
+        }
+    }
+}

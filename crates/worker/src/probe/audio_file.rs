@@ -1,0 +1,164 @@
+//! Probes files that have only sound: those of recorders, and music.
+//!
+//! They get a plain picture, whose frames are those of the recorder's timecode. So everything that
+//! counts in frames works for them too: playlists, subclips, markers, exports.
+
+use std::path::Path;
+
+use protocol::cluster::format_level::Since;
+use protocol::failure::Failure;
+use protocol::media::FrameRate;
+use protocol::media::probe::{
+    AudioTrack, Found, Keyframes, Probe, Recording, SourceTimecode, VideoTrack,
+};
+use protocol::media::timecode::Counting;
+
+use super::scan::{Kind, Scan};
+use super::{Headers, audio, recording};
+use crate::container::pcm_file::{Coding, PcmFile};
+use crate::container::pcm_tracks;
+use crate::container::recorder::Notes;
+use crate::elements::is_audio_decodable;
+use crate::input::check::{MAX_TRACKS, Refusal, check_time};
+
+/// Frame rate of the plain picture if the file names none.
+const RATE: (u32, u32) = (25, 1);
+
+/// What is known of such a file.
+struct Facts {
+    container: String,
+    audio: Vec<AudioTrack>,
+    duration_ns: u64,
+    rate: Option<FrameRate>,
+    timecode: Option<SourceTimecode>,
+    reel: Option<(String, &'static str)>,
+    recording: Recording,
+}
+
+/// Probes a WAV or AIFF file.
+pub(super) fn of_pcm(file: &PcmFile, remarks: Vec<String>) -> Result<Probe, Failure> {
+    if file.missing_bytes > 0 {
+        let missing_bytes = file.missing_bytes;
+        return Err(Refusal::Truncated { missing_bytes }.with_detail("samples beyond the end"));
+    }
+    if file.samples() == 0 {
+        return Err(Refusal::NoSound.into());
+    }
+    if file.format().is_none() {
+        let name = match file.coding {
+            Coding::Other(tag) => format!("format {tag:#x} in {}", file.container),
+            coding => format!("{coding:?} in {}", file.container),
+        };
+        return Err(Refusal::UnsupportedSound { name }.into());
+    }
+    let notes = Notes::of(&file.bext, &file.ixml, file.sample_rate, file.channels);
+    let audio = pcm_tracks::tracks(file, &notes.channels);
+    if audio.len() > MAX_TRACKS {
+        return Err(Refusal::TooManyTracks { video: false }.into());
+    }
+    // Others cannot be written as timecode.
+    let is_counted = |rate: &FrameRate| Counting::new(*rate, false).is_some();
+    let rate = notes.counting.map(|(rate, _)| rate).filter(is_counted);
+    let facts = Facts {
+        container: file.container.to_owned(),
+        audio,
+        duration_ns: file.duration_ns(),
+        rate,
+        timecode: notes.timecode(rate.unwrap_or_else(default_rate), file.sample_rate),
+        reel: notes.reel,
+        recording: notes.recording,
+    };
+    facts.probe(remarks)
+}
+
+/// Whether the file has no video, but sound.
+pub(super) fn is_only_sound(scan: &Scan, headers: &Headers) -> bool {
+    if let Some(index) = &headers.index {
+        return index.only_sound.is_some();
+    }
+    // `mxfdemux` may end the process at MXF files with a single track.
+    headers.container.name != "mxf"
+        && scan.of_kind(Kind::Video).next().is_none()
+        && scan.of_kind(Kind::Audio).next().is_some()
+}
+
+/// Probes any other file, of which a demuxer and parsers tell the rest.
+pub(super) fn of_streams(
+    path: &Path,
+    headers: Headers,
+    scan: &Scan,
+    mut remarks: Vec<String>,
+) -> Result<Probe, Failure> {
+    let index = headers.index.as_ref();
+    let audio = audio::tracks(scan, index, &mut remarks);
+    if !audio.iter().any(|track| is_audio_decodable(&track.codec)) {
+        let name = audio.first().map(|track| track.codec.clone());
+        let name = name.unwrap_or_default();
+        return Err(Refusal::UnsupportedSound { name }.with_detail(path.display().to_string()));
+    }
+    // `wavparse` tells wrong times for blocks of compressed samples.
+    let compressed = audio.iter().find(|track| track.codec.starts_with("adpcm"));
+    if let Some(track) = compressed.filter(|_| headers.container.name == "wav") {
+        let name = track.codec.clone();
+        return Err(Refusal::UnsupportedSound { name }.into());
+    }
+    if scan.error.is_some() {
+        remarks.push("The file is damaged; what can be read is played.".to_owned());
+    }
+    let rate = index.and_then(|index| index.only_sound.as_ref()?.rate);
+    let container = match (headers.container.demuxer, audio.first()) {
+        // Only the parser knows what follows the tags.
+        ("parsebin", Some(track)) if track.codec != "mp2" && track.codec != "mp1" => {
+            track.codec.clone()
+        }
+        _ => headers.container.name.to_owned(),
+    };
+    let first = scan.of_kind(Kind::Audio).next();
+    let longest = audio.iter().map(|track| track.duration_ns).max();
+    let untold = scan.of_kind(Kind::Audio).map(|stream| stream.untold_ns);
+    let untold = untold.filter(|_| index.is_none()).max();
+    let facts = Facts {
+        container,
+        duration_ns: longest.unwrap_or(0) + untold.unwrap_or(0),
+        audio,
+        rate,
+        recording: first
+            .map(|stream| recording::recording(index, stream, scan))
+            .unwrap_or_default(),
+        timecode: index.and_then(|index| index.timecode.clone()),
+        reel: headers.index.and_then(|index| index.reel),
+    };
+    if facts.duration_ns == 0 {
+        return Err(Refusal::NoSound.with_detail(scan.error.clone().unwrap_or_default()));
+    }
+    facts.probe(remarks)
+}
+
+fn default_rate() -> FrameRate {
+    FrameRate::new(RATE.0, RATE.1).expect("the rate is not zero")
+}
+
+impl Facts {
+    fn probe(self, remarks: Vec<String>) -> Result<Probe, Failure> {
+        let rate = self.rate.unwrap_or_else(default_rate);
+        check_time(rate, self.duration_ns)?;
+        let video = VideoTrack::plain(rate, self.duration_ns);
+        let (reel, reel_source) = self.reel.unzip();
+        Ok(Probe {
+            container: self.container,
+            web: protocol::media::probe::Web::default(),
+            found: Found {
+                reel_source: reel_source.map(str::to_owned),
+                key_pictures: Keyframes::of(vec![0], video.frames),
+                pictures: None,
+                recording: Since(self.recording),
+            },
+            video,
+            audio: self.audio,
+            timecode: self.timecode,
+            reel,
+            remarks,
+            subtitles: Vec::new(),
+        })
+    }
+}

@@ -1,0 +1,143 @@
+//! Probes clips in the raw format of a camera: the element that reads them says what they are.
+
+use std::time::{Duration, Instant};
+
+use gst::prelude::*;
+use protocol::cluster::format_level::Since;
+use protocol::failure::Failure;
+use protocol::media::Resolution;
+use protocol::media::probe::{
+    AudioTrack, Found, Keyframes, Probe, Recording, SourceTimecode, VideoTrack, Web,
+};
+use protocol::media::timecode::Timecode;
+
+use super::first_frame;
+use super::video_format;
+use crate::input::camera_raw::{self, PICTURES};
+use crate::input::check::{Refusal, check_dimensions, check_time};
+use crate::pipeline::{Pipeline, Running, internal};
+
+/// Time limit for the first buffer of a track.
+const TIMEOUT: Duration = Duration::from_secs(20);
+
+/// Probes the file at `path`, which has this raw format.
+pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
+    let source = camera_raw::element(format, path, PICTURES)?;
+    let first = first_sample(&source)?;
+    let undecodable = |why: &str| {
+        let codec = format.to_uppercase();
+        Refusal::Undecodable { codec }.with_detail(why)
+    };
+    let frame = first_frame::describe(&first);
+    let frame = frame.ok_or_else(|| undecodable("the first frame has no format"))?;
+    check_dimensions(frame.width, frame.height)?;
+    let rate = first.caps_owned();
+    let rate = rate.and_then(|caps| video_format::field_fraction(&caps, "framerate"));
+    let rate = rate.ok_or_else(|| undecodable("its caps have no frame rate"))?;
+    let frames = source.property::<u64>("frames");
+    if frames == 0 {
+        return Err(Refusal::NoPictures.into());
+    }
+    let duration_ns = rate.frame_to_ns(frames);
+    check_time(rate, duration_ns)?;
+    let coded = Resolution {
+        width: frame.width,
+        height: frame.height,
+    };
+    let colour = frame.colour;
+    let text = |name: &str| source.property::<Option<String>>(name);
+    let timecode = text("timecode").filter(|text| Timecode::parse(text, rate).is_ok());
+    let reel = text("reel");
+    let tracks = source.property::<u32>("audio-tracks");
+    let audio = (1..=tracks).map(|track| sound(path, format, PICTURES + track, duration_ns));
+    Ok(Probe {
+        container: format.to_owned(),
+        web: Web::default(),
+        video: VideoTrack {
+            codec: "raw".to_owned(),
+            coded,
+            display: video_format::display(coded, frame.pixel_aspect, 0),
+            pixel_aspect: frame.pixel_aspect,
+            rotation: 0,
+            frame_rate: rate,
+            variable_frame_rate: false,
+            frames,
+            duration_ns,
+            bit_depth: frame.bit_depth,
+            chroma: frame.chroma.to_owned(),
+            field_order: "progressive".to_owned(),
+            hdr: video_format::is_hdr(colour),
+            colorimetry: video_format::colorimetry_name(colour),
+            colour,
+            random_access: true,
+        },
+        audio: audio.collect::<Result<_, _>>()?,
+        timecode: timecode.map(|text| SourceTimecode {
+            drop_frame: text.contains(';'),
+            text,
+            source: "tag".to_owned(),
+        }),
+        found: Found {
+            reel_source: reel.as_ref().map(|_| format.to_owned()),
+            key_pictures: Keyframes::of(keyframes(frames), frames),
+            pictures: None,
+            recording: Since(Recording {
+                camera: text("camera"),
+                ..Recording::default()
+            }),
+        },
+        reel,
+        remarks: Vec::new(),
+        subtitles: Vec::new(),
+    })
+}
+
+/// Every frame of a raw clip can be decoded alone.
+pub(crate) fn keyframes(frames: u64) -> Vec<u32> {
+    (0..u32::try_from(frames).unwrap_or(u32::MAX)).collect()
+}
+
+fn sound(path: &str, format: &str, track: u32, duration_ns: u64) -> Result<AudioTrack, Failure> {
+    let source = camera_raw::element(format, path, track)?;
+    let first = first_sample(&source)?;
+    let info = first
+        .caps()
+        .and_then(|caps| gst_audio::AudioInfo::from_caps(caps).ok());
+    let info = info.ok_or_else(|| internal("an audio track that is not raw audio"))?;
+    let channels = u16::try_from(info.channels()).unwrap_or(u16::MAX);
+    let layout = match channels {
+        1 => "mono",
+        2 => "stereo",
+        _ => "",
+    };
+    Ok(AudioTrack {
+        codec: "pcm".to_owned(),
+        channels,
+        sample_rate: info.rate(),
+        language: None,
+        duration_ns,
+        label: None,
+        layout: layout.to_owned(),
+        sample_bits: u16::try_from(info.depth()).unwrap_or(0),
+    })
+}
+
+/// The first buffer of a track, with its caps.
+fn first_sample(source: &gst::Element) -> Result<gst::Sample, Failure> {
+    let text = format!(
+        "queue name={} ! appsink name={} sync=false async=false max-buffers=1 wait-on-eos=false",
+        Pipeline::ENTRY,
+        Pipeline::sink(0),
+    );
+    let running = Running::with_source(&Pipeline { text }, source, Pipeline::ENTRY)?;
+    let sink = running.sink(0)?;
+    running.play()?;
+    let deadline = Instant::now() + TIMEOUT;
+    while Instant::now() < deadline && !sink.is_eos() {
+        if let Some(sample) = sink.try_pull_sample(gst::ClockTime::from_mseconds(10)) {
+            return Ok(sample);
+        }
+        running.poll_bus()?;
+    }
+    Err(Refusal::NoPictures.with_detail("the element for camera raw gives nothing"))
+}

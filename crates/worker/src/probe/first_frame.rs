@@ -1,0 +1,127 @@
+//! Decodes the first frame of a file whose headers have passed all checks. That shows that it can
+//! be decoded, and the actual format of its frames.
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use gst_video::prelude::VideoBufferExt as _;
+use protocol::failure::Failure;
+use protocol::media::probe::Colour;
+
+use super::codec::Container;
+use super::video_format::colour_of_caps;
+use crate::codec::VideoCodec;
+use crate::elements::{entry, source, video_decoder};
+use crate::input::sample_reader::SampleFeed;
+use crate::pipeline::{Pipeline, Running, Selection, internal};
+
+/// Format of the first frame, by its decoder.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct FirstFrame {
+    pub(super) width: u32,
+    pub(super) height: u32,
+    pub(super) pixel_aspect: (u32, u32),
+    pub(super) bit_depth: u8,
+    /// As in `VideoTrack::chroma`.
+    pub(super) chroma: &'static str,
+    /// As in `VideoTrack::field_order`.
+    pub(super) field_order: &'static str,
+    /// What the stream says, by its decoder.
+    pub(super) colour: Colour,
+}
+
+/// Time limit for the first frame.
+const TIMEOUT: Duration = Duration::from_secs(20);
+
+/// Decodes the first frame, which comes from `feed` if there is one, or else from a demuxer. The
+/// inner error says why there is none.
+pub(super) fn first_frame(
+    path: &Path,
+    container: Container,
+    codec: VideoCodec,
+    feed: Option<SampleFeed>,
+) -> Result<Result<FirstFrame, String>, Failure> {
+    // With one thread: frame threads would fill their queue before the first output. A sink that
+    // waits at its end would block the start of a pipeline with a single frame.
+    let text = format!(
+        "{} ! {} ! appsink name={} sync=false async=false max-buffers=1 wait-on-eos=false",
+        entry(),
+        video_decoder(codec.name, 1)?,
+        Pipeline::sink(0),
+    );
+    let running = if let Some(feed) = feed {
+        Running::with_feed(&Pipeline { text }, feed)?
+    } else {
+        let text = format!("{} {text}", source(container.name)?);
+        let path = path
+            .to_str()
+            .ok_or_else(|| internal("a path that is no text"))?;
+        let codec = codec.name.to_owned();
+        let selection = Selection::Video { codec };
+        Running::with_demuxer(&Pipeline { text }, path, selection, Vec::new())?
+    };
+    let sink = running.sink(0)?;
+    if let Err(failure) = running.play() {
+        return Ok(Err(failure.detail));
+    }
+    let deadline = Instant::now() + TIMEOUT;
+    loop {
+        if let Some(sample) = sink.try_pull_sample(gst::ClockTime::from_mseconds(10)) {
+            return Ok(describe(&sample).ok_or_else(|| "the first frame has no format".to_owned()));
+        }
+        if let Err(failure) = running.poll_bus() {
+            return Ok(Err(failure.detail));
+        }
+        if sink.is_eos() {
+            return Ok(Err("the stream ended without a frame".to_owned()));
+        }
+        if Instant::now() > deadline {
+            return Ok(Err("no frame was decoded in time".to_owned()));
+        }
+    }
+}
+
+pub(super) fn describe(sample: &gst::Sample) -> Option<FirstFrame> {
+    let info = gst_video::VideoInfo::from_caps(sample.caps()?).ok()?;
+    let format = info.format_info();
+    // These are flags of GStreamer's video library, not of its core.
+    let flags = sample.buffer()?.video_flags();
+    let first_field_is_top = flags.contains(gst_video::VideoBufferFlags::TFF);
+    let is_interlaced = flags.contains(gst_video::VideoBufferFlags::INTERLACED);
+    let field_order = match (info.interlace_mode(), info.field_order()) {
+        (gst_video::VideoInterlaceMode::Progressive, _) => "progressive",
+        // Some frames are interlaced; the first one decides.
+        (gst_video::VideoInterlaceMode::Mixed, _) if !is_interlaced => "progressive",
+        (_, gst_video::VideoFieldOrder::TopFieldFirst) => "tff",
+        (_, gst_video::VideoFieldOrder::BottomFieldFirst) => "bff",
+        _ if first_field_is_top => "tff",
+        _ => "bff",
+    };
+    let chroma = if format.is_rgb() || format.has_palette() {
+        "rgb"
+    } else if format.is_gray() {
+        "gray"
+    } else {
+        match (format.w_sub().get(1), format.h_sub().get(1)) {
+            (Some(1), Some(1)) => "4:2:0",
+            (Some(1), Some(0)) => "4:2:2",
+            (Some(2), _) => "4:1:1",
+            (Some(0), Some(1)) => "4:4:0",
+            _ => "4:4:4",
+        }
+    };
+    let par = info.par();
+    Some(FirstFrame {
+        width: info.width(),
+        height: info.height(),
+        pixel_aspect: (
+            u32::try_from(par.numer()).ok()?,
+            u32::try_from(par.denom()).ok()?,
+        ),
+        bit_depth: u8::try_from(*format.depth().first()?).ok()?,
+        chroma,
+        field_order,
+        // Not from `info`, which replaces a colorimetry that is not complete.
+        colour: sample.caps().and_then(colour_of_caps).unwrap_or_default(),
+    })
+}

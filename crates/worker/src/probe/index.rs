@@ -1,0 +1,491 @@
+//! Reads the index of an MP4 or MOV file: whether the file is complete, and facts about video,
+//! audio and timecode.
+
+use std::io::{Read, Seek, SeekFrom};
+
+use protocol::failure::Failure;
+use protocol::media::FrameRate;
+use protocol::media::probe::{Colour, Recording, SourceTimecode, Web};
+use protocol::media::timecode::{Counting, Timecode};
+
+use crate::container::gps;
+use crate::container::mp4::demux_patch::{self, Patch};
+use crate::container::mp4::layout::Layout;
+use crate::container::mp4::moov::Moov;
+use crate::container::mp4::movie::{Error, Kind, Movie, TimecodeEntry, Track, Turn};
+use crate::container::mp4::random_access::Access;
+use crate::container::mp4::samples::Presentation;
+use crate::container::mp4::timed_text;
+use crate::container::recording;
+use crate::container::timing::Timing;
+use crate::input::check::{Refusal, check_dimensions, check_tracks};
+use crate::input::original::Original;
+use crate::probe::web;
+
+/// Facts from the index about the rendered video track, and the tracks that belong to it.
+#[derive(Debug)]
+pub(super) struct Index {
+    /// `mov` or `mp4`.
+    pub(super) container: &'static str,
+    /// What a demuxer must see to output all samples; none if they are in fragments, or if the index
+    /// is compressed.
+    pub(super) patches: Vec<Patch>,
+    /// Id of the rendered track, and its sample entry type.
+    pub(super) video: u32,
+    pub(super) codec: String,
+    /// Locates the samples of the rendered track; `None` if they are in fragments or displayed in
+    /// another order.
+    pub(super) access: Option<Access>,
+    pub(super) turn: Turn,
+    /// Displayed frames and their timing; `None` if the samples are in fragments after the index.
+    pub(super) timing: Option<(u64, Timing)>,
+    /// Longest distance of two keyframes in frames; `None` if parts of the track cannot be decoded
+    /// separately.
+    pub(super) longest_gop: Option<u64>,
+    /// Whether the video can be published without encoding; `None` if its samples are in fragments.
+    pub(super) web: Option<Web>,
+    pub(super) sound: Vec<Sound>,
+    /// Language and label of each text track; none if the samples are in fragments.
+    pub(super) texts: Vec<(Option<String>, Option<String>)>,
+    pub(super) timecode: Option<SourceTimecode>,
+    /// Reel name, and the field that contains it.
+    pub(super) reel: Option<(String, &'static str)>,
+    /// Frames at which decoding can start.
+    pub(super) keys: Vec<u32>,
+    /// From the sample entry.
+    pub(super) colour: Option<Colour>,
+    pub(super) field_order: Option<&'static str>,
+    pub(super) pixel_aspect: Option<(u32, u32)>,
+    pub(super) recording: Recording,
+    /// Set if the file has only sound; there are no facts about a video then.
+    pub(super) only_sound: Option<OnlySound>,
+}
+
+/// Facts about a file without a video track.
+#[derive(Debug)]
+pub(super) struct OnlySound {
+    /// Frame rate of its timecode.
+    pub(super) rate: Option<FrameRate>,
+    /// Whether the samples are in fragments.
+    pub(super) is_fragmented: bool,
+}
+
+#[derive(Debug)]
+pub(super) struct Sound {
+    /// Id of the track, and its sample entry type.
+    pub(super) track: u32,
+    pub(super) codec: String,
+    pub(super) language: Option<String>,
+    pub(super) duration_ns: u64,
+    pub(super) label: Option<String>,
+    pub(super) layout: Option<String>,
+    pub(super) sample_bits: u16,
+}
+
+impl Index {
+    /// Reads and checks the index of `file`, and adds its peculiarities to `remarks`.
+    pub(super) fn read(
+        file: &mut Original,
+        size_bytes: u64,
+        remarks: &mut Vec<String>,
+    ) -> Result<Self, Failure> {
+        let unreadable = |error: std::io::Error| Refusal::Unreadable.with_detail(error.to_string());
+        let layout = Layout::scan(file, size_bytes).map_err(unreadable)?;
+        let Some(range) = layout.moov.clone() else {
+            let missing_bytes = layout.missing_bytes;
+            return Err(match missing_bytes {
+                0 => Refusal::IncompleteRecording.with_detail("no moov box"),
+                _ => Refusal::Truncated { missing_bytes }.with_detail("cut before the moov box"),
+            });
+        };
+        let moov = Moov::read(file, &range).map_err(unreadable)?;
+        let moov = moov.ok_or_else(|| Refusal::Damaged.with_detail("the moov box is too large"))?;
+        let movie = Movie::parse(&moov.bytes).map_err(refuse)?;
+        check_tracks(movie.tracks.len(), movie.of_kind(Kind::Video).count())?;
+        let Some(video) = movie.video().filter(|video| !is_cover(video, &movie)) else {
+            if movie.of_kind(Kind::Sound).next().is_none() {
+                return Err(Refusal::NoVideoTrack.into());
+            }
+            return Self::of_sound(&movie, &layout, moov.offset, size_bytes, file);
+        };
+        if matches!(&video.codec, b"encv" | b"drmi") {
+            return Err(Refusal::Encrypted.into());
+        }
+        remark_on_tracks(&movie, video, remarks);
+        let (width, height) = video.coded;
+        if width > 0 && height > 0 {
+            check_dimensions(u32::from(width), u32::from(height))?;
+        }
+        let is_fragmented = movie.fragmented && layout.fragments > 0;
+        let data_end = movie.data_end();
+        if data_end > size_bytes {
+            let missing_bytes = data_end - size_bytes;
+            return Err(Refusal::Truncated { missing_bytes }.with_detail("samples beyond the end"));
+        }
+        if layout.missing_bytes > 0 && is_fragmented {
+            remarks.push("The recording is cut off; its last fragment is left out.".to_owned());
+        }
+        let timing = if is_fragmented {
+            None
+        } else {
+            Some(timing(video, &movie, remarks)?)
+        };
+        let rate = timing.as_ref().map(|(_, timing)| timing.frame_rate);
+        let access = if is_fragmented {
+            None
+        } else {
+            Access::of(video, movie.timescale).map_err(refuse)?
+        };
+        Ok(Self {
+            container: container(&layout),
+            only_sound: None,
+            patches: match moov.offset {
+                Some(offset) if !is_fragmented => demux_patch::patches(&moov.bytes, offset, None),
+                _ => Vec::new(),
+            },
+            video: video.id,
+            codec: fourcc(video),
+            turn: video.turn,
+            web: (!is_fragmented).then(|| web::inspect(video, access.as_ref(), file)),
+            keys: (access.as_ref().zip(timing.as_ref()))
+                .map(|(access, (starts, timing))| keys(access, starts, timing, video.timescale))
+                .unwrap_or_default(),
+            timing: timing.map(|(starts, timing)| (starts.len() as u64, timing)),
+            longest_gop: access.as_ref().map(|access| access.longest_gop() as u64),
+            access: access.filter(|_| video.entries() == 1),
+            sound: movie
+                .of_kind(Kind::Sound)
+                .map(|track| sound(track, &movie))
+                .collect(),
+            texts: timed_text::tracks(&movie)
+                .filter(|_| !is_fragmented)
+                .map(|track| (track.language.clone(), track.label()))
+                .collect(),
+            reel: reel(&movie, video),
+            colour: video
+                .colour()
+                .map(|(primaries, transfer, matrix, full_range)| Colour {
+                    primaries,
+                    transfer,
+                    matrix,
+                    full_range,
+                }),
+            field_order: video.field_order(),
+            pixel_aspect: video.pixel_aspect(),
+            recording: {
+                let recording = recording::of(&movie);
+                Recording {
+                    place: (recording.place).or_else(|| telemetry_place(&movie, file)),
+                    ..recording
+                }
+            },
+            timecode: movie
+                .timecode_of(video)
+                .and_then(|track| timecode(track, rate, file))
+                .or_else(|| camera_timecode(&movie, rate?, file)),
+        })
+    }
+}
+
+impl Index {
+    /// The index of a file without a video track.
+    fn of_sound(
+        movie: &Movie<'_>,
+        layout: &Layout,
+        offset: Option<u64>,
+        size_bytes: u64,
+        file: &mut Original,
+    ) -> Result<Self, Failure> {
+        let missing_bytes = movie.data_end().saturating_sub(size_bytes);
+        if missing_bytes > 0 {
+            return Err(Refusal::Truncated { missing_bytes }.with_detail("samples beyond the end"));
+        }
+        let is_fragmented = movie.fragmented && layout.fragments > 0;
+        let clock = movie.of_kind(Kind::Timecode).next();
+        let entry = clock.and_then(|track| track.timecode);
+        let rate = entry.and_then(|entry| FrameRate::new(entry.timescale, entry.frame_duration));
+        let tracks = movie.of_kind(Kind::Sound);
+        Ok(Self {
+            container: container(layout),
+            patches: match offset {
+                Some(offset) if !is_fragmented => demux_patch::patches(movie.bytes(), offset, None),
+                _ => Vec::new(),
+            },
+            video: 0,
+            codec: String::new(),
+            access: None,
+            turn: Turn::default(),
+            timing: None,
+            longest_gop: None,
+            web: None,
+            sound: tracks.map(|track| sound(track, movie)).collect(),
+            texts: Vec::new(),
+            timecode: clock.and_then(|track| timecode(track, rate, file)),
+            reel: clock
+                .and_then(Track::reel)
+                .map(|name| (name, "tmcd"))
+                .or_else(|| keyed_reel(movie)),
+            keys: Vec::new(),
+            colour: None,
+            field_order: None,
+            pixel_aspect: None,
+            recording: recording::of(movie),
+            only_sound: Some(OnlySound {
+                rate,
+                is_fragmented,
+            }),
+        })
+    }
+}
+
+impl Index {
+    /// Whether the index locates all samples, so that the rest of the file need not be read.
+    pub(super) fn locates_samples(&self) -> bool {
+        match &self.only_sound {
+            Some(sound) => !sound.is_fragmented,
+            None => self.timing.is_some(),
+        }
+    }
+}
+
+fn container(layout: &Layout) -> &'static str {
+    match layout.brand {
+        None | Some([b'q', b't', b' ', b' ']) => "mov",
+        Some(_) => "mp4",
+    }
+}
+
+/// Whether `video` is the cover of an album.
+fn is_cover(video: &Track<'_>, movie: &Movie<'_>) -> bool {
+    let is_image = matches!(
+        &video.codec,
+        b"jpeg" | b"mjpa" | b"mjpb" | b"png " | b"mp4v"
+    );
+    is_image
+        && !movie.fragmented
+        && video.samples.count() <= 1
+        && movie.of_kind(Kind::Sound).next().is_some()
+}
+
+fn remark_on_tracks(movie: &Movie<'_>, video: &Track<'_>, remarks: &mut Vec<String>) {
+    if !video.enabled {
+        remarks.push("The video track is disabled in the file; it is shown anyway.".to_owned());
+    }
+    let others = movie.of_kind(Kind::Video);
+    let others: Vec<_> = others.filter(|track| track.id != video.id).collect();
+    if others.iter().any(|track| track.samples.count() > 1) {
+        remarks.push("The file has several video tracks; only one is shown.".to_owned());
+    } else if !others.is_empty() {
+        remarks.push("The file also has a still image, which is not shown.".to_owned());
+    }
+}
+
+/// Frames at which decoding can start. At a variable rate, these are the output frames that show
+/// the keyframes first.
+fn keys(access: &Access, starts: &[i64], timing: &Timing, timescale: u32) -> Vec<u32> {
+    let keys = access.keys();
+    if !timing.variable {
+        return keys;
+    }
+    let first = starts.first().copied().unwrap_or(0);
+    let frame = |picture: u32| {
+        let ticks = starts
+            .get(usize::try_from(picture).ok()?)?
+            .checked_sub(first)?;
+        let ns = u128::try_from(ticks).ok()? * 1_000_000_000 / u128::from(timescale.max(1));
+        u32::try_from(timing.frame_rate.ns_to_frame(u64::try_from(ns).ok()?)).ok()
+    };
+    keys.into_iter().filter_map(frame).collect()
+}
+
+/// Reel name from the timecode track, or else from the metadata of the file, with the field that
+/// contains it.
+fn reel(movie: &Movie<'_>, video: &Track<'_>) -> Option<(String, &'static str)> {
+    let named = movie.timecode_of(video).and_then(Track::reel);
+    named
+        .map(|name| (name, "tmcd"))
+        .or_else(|| keyed_reel(movie))
+}
+
+fn keyed_reel(movie: &Movie<'_>) -> Option<(String, &'static str)> {
+    let mut keys = [
+        "com.apple.proapps.reel",
+        "com.apple.quicktime.reel",
+        "reel_name",
+    ]
+    .into_iter();
+    keys.find_map(|key| Some((movie.text_of(key)?, key)))
+}
+
+/// Position of the timecode in the metadata samples that Sony cameras record with each frame: hour,
+/// minute, second, drop-frame flag and frame, one byte each.
+const RTMD_TIMECODE: u64 = 13;
+
+/// Timecode from the first of these metadata samples.
+fn camera_timecode(
+    movie: &Movie<'_>,
+    rate: FrameRate,
+    file: &mut Original,
+) -> Option<SourceTimecode> {
+    let track = movie
+        .of_kind(Kind::Other)
+        .find(|track| &track.codec == b"rtmd")?;
+    let sample = track.samples.iter().next()?;
+    if u64::from(sample.size) < RTMD_TIMECODE + 5 {
+        return None;
+    }
+    let mut bytes = [0; 5];
+    file.seek(SeekFrom::Start(sample.offset + RTMD_TIMECODE))
+        .ok()?;
+    file.read_exact(&mut bytes).ok()?;
+    let [hour, minute, second, drop_frame, frame] = bytes;
+    // Cameras set to NTSC count drop-frame, although many leave the flag at 0.
+    let is_ntsc = rate.den() == 1001 && Counting::can_drop(rate);
+    let mark = if drop_frame == 0 && !is_ntsc {
+        ':'
+    } else {
+        ';'
+    };
+    let text = format!("{hour:02}:{minute:02}:{second:02}{mark}{frame:02}");
+    // Cameras without a timecode have other bytes there.
+    let timecode = Timecode::parse(&text, rate).ok()?;
+    Some(SourceTimecode {
+        text: timecode.to_string(),
+        drop_frame: timecode.counting().is_drop_frame(),
+        source: "rtmd".to_owned(),
+    })
+}
+
+/// Samples of telemetry, one a second, in which a position is looked for: a camera that was just
+/// switched on has none yet.
+const TELEMETRY_SAMPLES: usize = 120;
+/// Longest of these samples.
+const TELEMETRY_MAX_BYTES: u32 = 1 << 20;
+
+/// Place of the recording from the telemetry track of a `GoPro`.
+fn telemetry_place(movie: &Movie<'_>, file: &mut Original) -> Option<String> {
+    let track = movie
+        .of_kind(Kind::Other)
+        .find(|track| &track.codec == b"gpmd")?;
+    let samples = track.samples.iter().take(TELEMETRY_SAMPLES);
+    let mut samples = samples.filter(|sample| sample.size <= TELEMETRY_MAX_BYTES);
+    samples.find_map(|sample| {
+        // While a file arrives, the place is found later.
+        if !file.has(sample.offset..sample.offset.saturating_add(sample.size.into())) {
+            return None;
+        }
+        let mut bytes = vec![0; usize::try_from(sample.size).ok()?];
+        file.seek(SeekFrom::Start(sample.offset)).ok()?;
+        file.read_exact(&mut bytes).ok()?;
+        gps::of_gopro(&bytes)
+    })
+}
+
+fn sound(track: &Track<'_>, movie: &Movie<'_>) -> Sound {
+    let entry = track.sound_entry().unwrap_or_default();
+    Sound {
+        track: track.id,
+        codec: fourcc(track),
+        language: track.language.clone(),
+        duration_ns: sound_duration(track, movie),
+        label: track.label(),
+        layout: entry.layout,
+        sample_bits: entry.sample_bits,
+    }
+}
+
+/// Sample entry type of a track, such as `avc1`.
+fn fourcc(track: &Track<'_>) -> String {
+    let letters = track.codec.iter().map(|byte| char::from(*byte));
+    letters.filter(char::is_ascii_graphic).collect()
+}
+
+fn refuse(error: Error) -> Failure {
+    match error {
+        Error::TooManyPictures => Refusal::TooLong.with_detail(error.to_string()),
+        Error::Compressed => {
+            let name = "QuickTime with a compressed index".to_owned();
+            Refusal::UnsupportedContainer { name }.with_detail(error.to_string())
+        }
+        Error::Malformed(_) => Refusal::Damaged.with_detail(error.to_string()),
+    }
+}
+
+/// Presentation time of each frame in ticks, and the timing that follows from them.
+fn timing(
+    video: &Track<'_>,
+    movie: &Movie<'_>,
+    remarks: &mut Vec<String>,
+) -> Result<(Vec<i64>, Timing), Failure> {
+    // Each sample has at least one byte, so the size of the file limits the size of the tables.
+    let shown = Presentation::of(video, movie.timescale).map_err(refuse)?;
+    if video
+        .edits
+        .iter()
+        .any(|edit| edit.media_time.is_some() && !edit.normal_speed)
+    {
+        return Err(Refusal::UnsupportedEdit.into());
+    }
+    if shown.hidden > 0 {
+        remarks.push(format!(
+            "{} frames of the file are hidden by its edit list.",
+            shown.hidden
+        ));
+    }
+    let timing = Timing::of(&shown.starts, shown.end, video.timescale, None)
+        .ok_or_else(|| Failure::from(Refusal::NoPictures))?;
+    Ok((shown.starts, timing))
+}
+
+/// Duration that the edit list plays, or else that of the whole track.
+fn sound_duration(track: &Track<'_>, movie: &Movie<'_>) -> u64 {
+    let edits = track.edits.iter().filter(|edit| edit.media_time.is_some());
+    let edited: u64 = edits.map(|edit| edit.duration).fold(0, u64::saturating_add);
+    let (ticks, timescale) = match edited {
+        0 => (track.duration, track.timescale),
+        ticks => (ticks, movie.timescale),
+    };
+    let ns = u128::from(ticks) * 1_000_000_000 / u128::from(timescale.max(1));
+    u64::try_from(ns).unwrap_or(u64::MAX)
+}
+
+/// Timecode of the first frame: a frame number in the track's only sample (`QuickTime` File Format,
+/// "Timecode media").
+fn timecode(
+    track: &Track<'_>,
+    video_rate: Option<FrameRate>,
+    file: &mut Original,
+) -> Option<SourceTimecode> {
+    let entry = track.timecode?;
+    let mut sample = [0; 4];
+    let offset = track.samples.first_offset()?;
+    // While a file arrives, its timecode is found later.
+    if !file.has(offset..offset.saturating_add(4)) {
+        return None;
+    }
+    file.seek(SeekFrom::Start(offset)).ok()?;
+    file.read_exact(&mut sample).ok()?;
+    // An edit may skip the start of the timecode track.
+    let edit = track.edits.iter().find_map(|edit| edit.media_time);
+    let later = edit.unwrap_or(0) / u64::from(entry.frame_duration);
+    let frame = u64::from(u32::from_be_bytes(sample)).checked_add(later)?;
+    let own = FrameRate::new(entry.timescale, entry.frame_duration)?;
+    let video = video_rate.unwrap_or(own);
+    let timecode = Timecode::counted(frame, per_second(entry, own), entry.drop_frame, video)?;
+    Some(SourceTimecode {
+        text: timecode.to_string(),
+        drop_frame: timecode.counting().is_drop_frame(),
+        source: "tmcd".to_owned(),
+    })
+}
+
+/// Frame numbers in a second of the track's timecode. Cameras may count at a part of their frame
+/// rate; others write a rate such as 29.97 rounded down, or nothing.
+fn per_second(entry: TimecodeEntry, own: FrameRate) -> u32 {
+    let nominal = own.num().div_ceil(own.den());
+    match u32::from(entry.per_second) {
+        0 => nominal,
+        written if written + 1 == nominal => nominal,
+        written => written,
+    }
+}

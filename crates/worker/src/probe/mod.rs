@@ -1,0 +1,476 @@
+//! Probes a file: detects its type, refuses unsuitable files before any decoding, and collects the
+//! facts.
+
+pub mod codec;
+
+mod audio;
+mod audio_file;
+pub(crate) mod camera_raw;
+mod first_frame;
+mod index;
+mod lost_frames;
+pub(crate) mod raw;
+mod recording;
+mod scan;
+mod timestamps;
+mod typefind;
+mod video_format;
+mod web;
+
+use std::path::Path;
+
+use protocol::cluster::format_level::Since;
+use protocol::failure::Failure;
+use protocol::media::probe::{Found, Keyframes, Probe, SubtitleTrack, VideoTrack};
+use protocol::media::{FrameRange, Resolution};
+use protocol::worker::Request;
+
+use self::codec::{Container, display_name};
+use self::first_frame::first_frame;
+use self::index::Index;
+use self::lost_frames::lost_frame;
+use self::scan::{Depth, Kind, Scan, Stream};
+use crate::codec::VideoCodec;
+use crate::container::matroska;
+use crate::container::mp4::demux_patch::Patch;
+use crate::container::mp4::movie::Turn;
+use crate::container::mp4::random_access::Access;
+use crate::container::mxf;
+use crate::container::mxf_op_atom::Atom;
+use crate::container::pcm_file::{self, PcmFile};
+use crate::container::timing::Timing;
+use crate::input::camera_raw as raw_source;
+use crate::input::check::{Refusal, check_dimensions, check_time, check_tracks};
+use crate::input::original::Original;
+use crate::input::sample_reader::SampleFeed;
+use crate::subtitles::text::TextFormat;
+use crate::subtitles::{TIMED_TEXT, text_format};
+
+/// Codecs whose decoders can start at any keyframe.
+const RANDOM_ACCESS_CODECS: [&str; 13] = [
+    "cineform", "dnxhd", "dv", "ffv1", "h264", "hevc", "huffyuv", "jpeg2000", "mjpeg", "mpeg4",
+    "png", "prores", "raw",
+];
+/// Maximum distance of keyframes for random access. Beyond it, decoding from the keyframe costs
+/// more than is gained.
+const RANDOM_ACCESS_GOP_MS: u64 = 20_000;
+
+/// Probes the input of `request`.
+///
+/// GStreamer must be initialised. Problems of the file itself are returned as a [`Failure`] of
+/// class `Input`; the module `input_check` lists the codes.
+pub fn run(request: &Request) -> Result<Probe, Failure> {
+    if let Some(format) = raw_source::format_of(&request.filename) {
+        return camera_raw::run(&request.input, format);
+    }
+    let path = Path::new(&request.input);
+    let mut remarks = Vec::new();
+    let mut headers = Headers::read(path, &mut remarks)?;
+    if let Some(pcm) = headers.pcm.take_if(|pcm| pcm.has_numbers()) {
+        return audio_file::of_pcm(&pcm, remarks);
+    }
+    let scan = headers.scan(path)?;
+    if audio_file::is_only_sound(&scan, &headers) {
+        return audio_file::of_streams(path, headers, &scan, remarks);
+    }
+    of_pictures(request, headers, &scan, remarks)
+}
+
+/// The facts of a file with pictures.
+fn of_pictures(
+    request: &Request,
+    mut headers: Headers,
+    scan: &Scan,
+    mut remarks: Vec<String>,
+) -> Result<Probe, Failure> {
+    let path = Path::new(&request.input);
+    let container = headers.container;
+    let has_index = headers.has_index();
+    let access = headers.access();
+    let longest_gop = headers.longest_gop();
+    let blocks = headers.blocks.take();
+    let Headers {
+        index, mxf, atom, ..
+    } = headers;
+    let (stream, codec) = select_video(scan, index.as_ref())?;
+    let caps = stream.parsed.as_ref().unwrap_or(&stream.caps);
+    let sizes = [
+        video_format::size(&stream.caps),
+        video_format::size(caps),
+        stream.coded,
+    ];
+    for (width, height) in sizes.into_iter().flatten() {
+        check_dimensions(width, height)?;
+    }
+    let indexed = index.as_ref().and_then(|index| index.timing);
+    let (frames, timing) = match indexed.or_else(|| Some(atom.as_ref()?.timing())) {
+        Some(found) => found,
+        None => timestamps::timing(stream, scan, container)?,
+    };
+    check_time(timing.frame_rate, timing.duration_ns)?;
+    let pictures = timing.variable.then_some(frames);
+    let (frames, duration_ns) = timestamps::displayed(frames, &timing);
+    let longest_gop = longest_gop.or_else(|| longest_gop_of(&blocks?, scan, stream, frames));
+    // Nothing has been decoded so far, so a refused file is never decoded.
+    let feed = access.as_ref();
+    let feed = feed.map(|access| first_feed(&request.input, access, stream, &timing));
+    let first_frame = first_frame(path, container, codec, feed.transpose()?)?;
+    let first_frame = first_frame.map_err(|why| undecodable(codec.name, &mxf, why))?;
+    check_dimensions(first_frame.width, first_frame.height)?;
+    let lost = access.and_then(|access| lost_frame(path, &access, codec, &stream.caps));
+    if let Some(frame) = lost {
+        if !timing.variable {
+            let at_ms = timing.frame_rate.frame_to_ns(frame) / 1_000_000;
+            return Err(Refusal::FramesLost { at_ms }.with_detail(format!("frame {frame}")));
+        }
+        // The conversion to a constant rate shows the frames before them for longer.
+        remarks
+            .push("The data of some frames is lost; the ones before them are repeated.".to_owned());
+    }
+
+    let turn = index.as_ref().map(|index| index.turn);
+    let turn = turn.unwrap_or_else(|| video_format::tagged_rotation(stream, scan));
+    let colour = video_format::colour(index.as_ref(), [caps, &stream.caps], &first_frame);
+    let colorimetry = video_format::colorimetry_name(colour);
+    let field_order = video_format::field_order(index.as_ref(), codec, &first_frame);
+    let pixel_aspect = video_format::pixel_aspect(index.as_ref(), caps, &stream.caps, &first_frame);
+    let square = pixel_aspect.unwrap_or((1, 1));
+    let coded = Resolution {
+        width: first_frame.width,
+        height: first_frame.height,
+    };
+    let video = VideoTrack {
+        codec: codec.name.to_owned(),
+        coded,
+        display: video_format::display(coded, square, turn.degrees),
+        pixel_aspect: square,
+        rotation: turn.degrees,
+        frame_rate: timing.frame_rate,
+        variable_frame_rate: timing.variable,
+        frames,
+        duration_ns,
+        bit_depth: first_frame.bit_depth,
+        chroma: first_frame.chroma.to_owned(),
+        field_order: field_order.to_owned(),
+        hdr: video_format::is_hdr(colour),
+        colour,
+        colorimetry,
+        random_access: supports_random_access(longest_gop, codec, &timing, has_index)
+            && field_order == "progressive",
+    };
+    add_remarks(&mut remarks, &video, pictures, scan, stream);
+    remarks.extend(corrections(turn, pixel_aspect));
+    let keys = match (&index, &atom) {
+        (Some(index), _) if index.timing.is_some() => index.keys.clone(),
+        (_, Some(atom)) => atom.frames.keys(),
+        _ => stream.keys(&timing),
+    };
+    let timecode = index.as_ref().and_then(|index| index.timecode.clone());
+    let timecode = timecode
+        .or_else(|| recording::mxf_timecode(&mxf, timing.frame_rate))
+        .or_else(|| recording::stream_timecode(stream, scan, container, timing.frame_rate));
+    Ok(Probe {
+        container: container.name.to_owned(),
+        web: web::evaluate(index.as_ref().and_then(|index| index.web.clone()), &video),
+        video,
+        audio: audio::tracks(scan, index.as_ref(), &mut remarks),
+        subtitles: subtitles(scan, index.as_ref(), &mut remarks),
+        timecode,
+        found: Found {
+            reel_source: recording::reel_source(index.as_ref(), &mxf),
+            key_pictures: Keyframes::of(keys, frames),
+            pictures,
+            recording: Since(recording::recording(index.as_ref(), stream, scan)),
+        },
+        reel: index.and_then(|index| Some(index.reel?.0)).or(mxf.reel),
+        remarks,
+    })
+}
+
+/// What is known of a file before GStreamer reads it.
+struct Headers {
+    container: Container,
+    /// Of an MP4 or MOV file.
+    index: Option<Index>,
+    mxf: mxf::Facts,
+    /// Of an MXF file with a single track.
+    atom: Option<Atom>,
+    /// Of a WAV or AIFF file.
+    pcm: Option<PcmFile>,
+    /// The frames of a Matroska or WebM file.
+    blocks: Option<Access>,
+}
+
+impl Headers {
+    fn read(path: &Path, remarks: &mut Vec<String>) -> Result<Self, Failure> {
+        let unreadable = |error: std::io::Error| Refusal::Unreadable.with_detail(error.to_string());
+        let mut file = Original::open(path).map_err(unreadable)?;
+        let size_bytes = file.size_bytes();
+        if size_bytes == 0 {
+            return Err(Refusal::Empty.into());
+        }
+        let mut headers = Self {
+            container: typefind::container(path, &mut file)?,
+            index: None,
+            mxf: mxf::Facts::default(),
+            atom: None,
+            pcm: None,
+            blocks: None,
+        };
+        if matches!(headers.container.name, "wav" | "aiff") {
+            let pcm = PcmFile::read(&mut file, size_bytes);
+            let pcm = pcm.map_err(|error| match error {
+                pcm_file::Error::Io(error) => unreadable(error),
+                error @ pcm_file::Error::Malformed(_) => {
+                    Refusal::Damaged.with_detail(error.to_string())
+                }
+            })?;
+            headers.pcm = Some(pcm);
+        }
+        if headers.container.demuxer == "qtdemux" {
+            let index = Index::read(&mut file, size_bytes, remarks)?;
+            headers.container.name = index.container;
+            headers.index = Some(index);
+        }
+        if headers.container.demuxer == "matroskademux" {
+            headers.blocks = matroska::frames(&mut file, size_bytes).unwrap_or_default();
+        }
+        if headers.container.name == "mxf" {
+            headers.atom = Atom::read(&mut file, size_bytes).map_err(unreadable)?;
+            headers.mxf = recording::mxf_facts(&mut file);
+        }
+        Ok(headers)
+    }
+
+    fn scan(&self, path: &Path) -> Result<Scan, Failure> {
+        if let Some(atom) = &self.atom {
+            return Ok(Scan::of_video(atom.caps));
+        }
+        // The index of an MP4 file contains all timestamps; other files must be read to the end.
+        let (depth, patches) = match &self.index {
+            Some(index) if index.locates_samples() => (Depth::Headers, index.patches.clone()),
+            _ => (Depth::Everything, Vec::new()),
+        };
+        scan::scan(path, self.container, depth, patches)
+    }
+
+    /// Whether an index has the place and the time of each frame.
+    fn has_index(&self) -> bool {
+        let index = self.index.as_ref();
+        index.is_some_and(|index| index.access.is_some())
+    }
+
+    /// Locates the samples of the video.
+    fn access(&mut self) -> Option<Access> {
+        let access = self.index.as_mut().and_then(|index| index.access.take());
+        access.or_else(|| Some(self.atom.as_ref()?.frames.clone()))
+    }
+
+    fn longest_gop(&self) -> Option<u64> {
+        let indexed = self.index.as_ref().and_then(|index| index.longest_gop);
+        indexed.or_else(|| Some(self.atom.as_ref()?.frames.longest_gop() as u64))
+    }
+}
+
+/// Longest distance of two keyframes by the headers of the blocks, which are only used if the demuxer
+/// finds as many frames.
+fn longest_gop_of(blocks: &Access, scan: &Scan, stream: &Stream, frames: u64) -> Option<u64> {
+    let is_whole = scan.error.is_none() && stream.outside == 0;
+    (is_whole && blocks.runs().frames() == frames).then(|| blocks.longest_gop() as u64)
+}
+
+/// Remarks about what the file says and what is not followed.
+fn corrections(turn: Turn, pixel_aspect: Option<(u32, u32)>) -> impl Iterator<Item = String> {
+    let mirrored = "The video is marked as mirrored; it is shown unmirrored.";
+    let implausible = "The pixel aspect ratio is implausible; square pixels are assumed.";
+    let remarks = [
+        turn.mirrored.then_some(mirrored),
+        pixel_aspect.is_none().then_some(implausible),
+    ];
+    remarks.into_iter().flatten().map(str::to_owned)
+}
+
+/// The samples that decode to the first frame.
+fn first_feed(
+    path: &str,
+    access: &Access,
+    stream: &Stream,
+    timing: &Timing,
+) -> Result<SampleFeed, Failure> {
+    let mut caps = stream.caps.clone();
+    // The decoder would repeat what the container says, and that is known.
+    for structure in caps.make_mut().iter_mut() {
+        structure.remove_field("colorimetry");
+    }
+    let frames = FrameRange { start: 0, end: 1 };
+    SampleFeed::located(path, access, Some(frames), timing.frame_rate, caps)
+}
+
+/// The failure if no frame can be decoded.
+fn undecodable(codec: &str, mxf: &mxf::Facts, why: String) -> Failure {
+    if mxf.is_atom {
+        let name = "MXF OP-Atom, in which Avid keeps each track".to_owned();
+        return Refusal::UnsupportedContainer { name }.with_detail(why);
+    }
+    let codec = codec.to_owned();
+    Refusal::Undecodable { codec }.with_detail(why)
+}
+
+/// Text tracks. Browsers cannot show bitmap subtitles.
+fn subtitles(scan: &Scan, index: Option<&Index>, remarks: &mut Vec<String>) -> Vec<SubtitleTrack> {
+    let has_bitmaps = scan.streams.iter().any(|stream| {
+        let name = stream.caps.structure(0).map(gst::StructureRef::name);
+        name.is_some_and(|name| name.starts_with("subpicture/"))
+    });
+    if has_bitmaps {
+        remarks.push("The file has bitmap subtitles; they are not shown.".to_owned());
+    }
+    if let Some(index) = index.filter(|index| !index.texts.is_empty()) {
+        let tracks = index.texts.iter().map(|(language, label)| SubtitleTrack {
+            codec: TIMED_TEXT.to_owned(),
+            language: language.clone(),
+            label: label.clone(),
+        });
+        return tracks.collect();
+    }
+    let texts = scan.of_kind(Kind::Text);
+    let tracks = texts.filter_map(|stream| {
+        let codec = match text_format(&stream.caps)? {
+            TextFormat::Ass => "ass",
+            TextFormat::Markup | TextFormat::Plain => "text",
+            TextFormat::WebVtt => "webvtt",
+        };
+        let mut tags = stream.tags.iter();
+        let language = tags.find_map(|tags| tags.get::<gst::tags::LanguageCode>());
+        let mut tags = stream.tags.iter();
+        let label = tags.find_map(|tags| tags.get::<gst::tags::Title>());
+        Some(SubtitleTrack {
+            codec: codec.to_owned(),
+            language: language.map(|tag| tag.get().to_owned()),
+            label: label.map(|tag| tag.get().to_owned()),
+        })
+    });
+    tracks.collect()
+}
+
+/// Whether decoding may start at any keyframe. With a variable frame rate, an index has to name the
+/// time of each frame, and a deinterlacer needs the neighbouring frames, which the caller checks.
+fn supports_random_access(
+    longest_gop: Option<u64>,
+    codec: VideoCodec,
+    timing: &Timing,
+    has_index: bool,
+) -> bool {
+    longest_gop.is_some_and(|gop| {
+        gop <= timing.frame_rate.frames_in_ms(RANDOM_ACCESS_GOP_MS)
+            && RANDOM_ACCESS_CODECS.contains(&codec.name)
+            && (has_index || !timing.variable)
+    })
+}
+
+/// Adds remarks about peculiarities of the video that are dealt with.
+fn add_remarks(
+    remarks: &mut Vec<String>,
+    video: &VideoTrack,
+    pictures: Option<u64>,
+    scan: &Scan,
+    stream: &Stream,
+) {
+    if scan.error.is_some() {
+        remarks.push("The file is damaged; what can be read is shown.".to_owned());
+    }
+    if stream.outside > 0 {
+        remarks.push(format!(
+            "{} frames are outside the duration that the file specifies, and are left out.",
+            stream.outside
+        ));
+    }
+    if let Some(pictures) = pictures {
+        remarks.push(format!(
+            "The frame rate is variable: {pictures} frames become {} at a constant {} per second.",
+            video.frames, video.frame_rate
+        ));
+    }
+    if video.field_order != "progressive" {
+        remarks.push("The video is interlaced; it is deinterlaced for playback.".to_owned());
+    }
+    if video.hdr {
+        remarks.push("The video is HDR; it is tone-mapped to SDR for playback.".to_owned());
+    }
+}
+
+/// Selects the video stream to render, with its codec.
+fn select_video<'a>(
+    scan: &'a Scan,
+    index: Option<&Index>,
+) -> Result<(&'a Stream, VideoCodec), Failure> {
+    let videos = scan.of_kind(Kind::Video).count();
+    check_tracks(scan.streams.len(), videos)?;
+    let detail = scan.error.clone().unwrap_or_default();
+    let Some(stream) = film(scan, index) else {
+        // The index has a video track that GStreamer does not expose.
+        if let Some(index) = index {
+            let name = display_name(&index.codec);
+            return Err(Refusal::UnsupportedCodec { name }.with_detail(detail));
+        }
+        if scan.streams.is_empty() {
+            return Err(Refusal::Damaged.with_detail(detail));
+        }
+        return Err(Refusal::NoVideoTrack.with_detail(detail));
+    };
+    if let Some(codec) = stream.codec.filter(VideoCodec::is_decodable) {
+        return Ok((stream, codec));
+    }
+    let kind = stream.caps.structure(0).map(|s| s.name().to_string());
+    let kind = kind.unwrap_or_default();
+    if kind == "application/x-cenc" {
+        return Err(Refusal::Encrypted.into());
+    }
+    let name = match (index, kind.strip_prefix("video/x-gst-fourcc-")) {
+        (Some(index), _) => display_name(&index.codec),
+        (None, Some(fourcc)) => display_name(fourcc),
+        (None, None) => display_name(&kind),
+    };
+    Err(Refusal::UnsupportedCodec { name }.with_detail(stream.caps.to_string()))
+}
+
+/// The video stream to show: that of the index, or else the first that is no still image.
+fn film<'a>(scan: &'a Scan, index: Option<&Index>) -> Option<&'a Stream> {
+    let videos = || scan.of_kind(Kind::Video);
+    let indexed = index.and_then(|index| videos().find(|stream| stream.track == Some(index.video)));
+    let films = || videos().filter(|stream| stream.codec.is_some() && stream.shown > 1);
+    indexed
+        .or_else(|| films().next())
+        .or_else(|| videos().next())
+}
+
+/// The caps of the first video track that `demuxer` exposes when it reads the file at `path` with
+/// `patches`.
+pub(super) fn track_caps(
+    path: &Path,
+    demuxer: &'static str,
+    patches: Vec<Patch>,
+) -> Result<Option<gst::Caps>, Failure> {
+    let name = if demuxer == "qtdemux" { "mp4" } else { "mkv" };
+    let container = Container { name, demuxer };
+    let scan = scan::scan(path, container, Depth::Headers, patches)?;
+    let video = scan.of_kind(Kind::Video).next();
+    Ok(video.map(|stream| stream.caps.clone()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::input::check::CODES;
+
+    #[test]
+    fn every_refusal_has_a_row_in_the_manual() {
+        let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/errors.md");
+        let page = std::fs::read_to_string(page).expect("the manual has a page on errors");
+        for code in CODES {
+            let row = format!("| `{code}` |");
+            let rows = page.lines().filter(|line| line.starts_with(&row)).count();
+            assert_eq!(rows, 1, "{code}");
+        }
+    }
+}

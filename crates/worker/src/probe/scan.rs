@@ -1,0 +1,514 @@
+//! Scans a file with a demuxer and parsers, without decoding: finds its streams, their headers, and
+//! the timestamp of every frame.
+
+use std::path::Path;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use gst::prelude::*;
+use protocol::failure::Failure;
+
+use super::codec::{Container, audio_parser};
+use crate::codec::VideoCodec;
+use crate::container::coded_frames::{self, Counter};
+use crate::container::mp4::demux_patch::Patch;
+use crate::container::mp4::samples::MAX_PICTURES;
+use crate::container::timing::Timing;
+use crate::input::check::{MAX_TRACKS, Refusal};
+use crate::input::original::set_location;
+use crate::pipeline::{patch, track_id, track_number};
+use crate::subtitles::text_format;
+
+/// How far to read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Depth {
+    /// Until the headers of all streams are known.
+    Headers,
+    /// To the end, to count all frames.
+    Everything,
+}
+
+/// Result of a scan.
+#[derive(Debug, Default)]
+pub(super) struct Scan {
+    /// In the order in which the demuxer exposes them.
+    pub(super) streams: Vec<Stream>,
+    /// Tags of the whole file.
+    pub(super) tags: Vec<gst::TagList>,
+    /// The error that ended the scan, if there was one. Everything found before it is kept.
+    pub(super) error: Option<String>,
+    complete: bool,
+}
+
+/// An elementary stream.
+#[derive(Debug)]
+pub(super) struct Stream {
+    pub(super) kind: Kind,
+    /// Id of the track in an MP4 or MOV file.
+    pub(super) track: Option<u32>,
+    /// Number at the end of the pad's name.
+    number: Option<u32>,
+    /// Caps from the container.
+    pub(super) caps: gst::Caps,
+    /// Caps from the stream's own headers.
+    pub(super) parsed: Option<gst::Caps>,
+    pub(super) codec: Option<VideoCodec>,
+    pub(super) tags: Vec<gst::TagList>,
+    /// Start of each displayed frame in nanoseconds, in decoding order.
+    pub(super) starts: Vec<u64>,
+    /// The same for keyframes only.
+    pub(super) key_starts: Vec<u64>,
+    /// Number of displayed frames, with or without a timestamp.
+    pub(super) shown: u64,
+    /// Duration of the latest frame, if known.
+    pub(super) frame_ns: Option<u64>,
+    /// First start and last end of all buffers, in nanoseconds.
+    pub(super) span: Option<(u64, u64)>,
+    /// Length of the last buffer if the container does not tell it: the distance from the one before.
+    pub(super) untold_ns: u64,
+    /// Frame size from the header of the first frame.
+    pub(super) coded: Option<(u32, u32)>,
+    /// Timecode attached to the first frame, and whether it is drop-frame.
+    pub(super) timecode: Option<(String, bool)>,
+    /// Buffers that left the parser.
+    parsed_buffers: u64,
+    segment: Option<gst::FormattedSegment<gst::ClockTime>>,
+    counter: Counter,
+    /// Frames outside the segment that the container specifies.
+    pub(super) outside: u64,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    Audio,
+    Other,
+    Text,
+    Video,
+}
+
+impl Scan {
+    /// For a file whose only stream, a video with these caps, is read without a demuxer.
+    pub(super) fn of_video(caps: &str) -> Self {
+        let caps: gst::Caps = caps.parse().expect("caps of our own");
+        let codec = VideoCodec::of(&caps);
+        Self {
+            streams: vec![Stream::new(Kind::Video, caps, codec, Counter::Buffers)],
+            complete: true,
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn of_kind(&self, kind: Kind) -> impl Iterator<Item = &Stream> {
+        self.streams
+            .iter()
+            .filter(move |stream| stream.kind == kind)
+    }
+
+    fn has_headers(&self) -> bool {
+        self.complete
+            && self
+                .of_kind(Kind::Video)
+                .all(|stream| stream.codec.is_none() || stream.parsed_buffers > 0)
+    }
+}
+
+/// Time without any progress after which the scan ends.
+const STALL_TIMEOUT: Duration = Duration::from_secs(30);
+
+type Shared = Arc<Mutex<Scan>>;
+
+fn lock(scan: &Shared) -> MutexGuard<'_, Scan> {
+    scan.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Scans `path`, whose type was detected as `container`. The demuxer reads it with `patches`.
+pub(super) fn scan(
+    path: &Path,
+    container: Container,
+    depth: Depth,
+    patches: Vec<Patch>,
+) -> Result<Scan, Failure> {
+    let pipeline = Running(gst::Pipeline::new());
+    let shared = Shared::default();
+    let source = make("filesrc")?;
+    set_location(&source, path)?;
+    patch(&source, patches)?;
+    let demuxer = make(container.demuxer)?;
+    pipeline
+        .0
+        .add_many([&source, &demuxer])
+        .and_then(|()| source.link(&demuxer))
+        .map_err(internal)?;
+
+    if let Some(pad) = demuxer.static_pad("src") {
+        attach(&pipeline.0, &pad, &shared, container, depth);
+        lock(&shared).complete = true;
+    }
+    // Weak, because the pipeline owns the closures.
+    let weak = pipeline.0.downgrade();
+    let on_pad = shared.clone();
+    demuxer.connect_pad_added(move |_, pad| {
+        if let Some(pipeline) = weak.upgrade() {
+            attach(&pipeline, pad, &on_pad, container, depth);
+        }
+    });
+    let on_complete = shared.clone();
+    let bus = pipeline
+        .0
+        .bus()
+        .ok_or_else(|| internal("a pipeline without a bus"))?;
+    let wake = bus.clone();
+    demuxer.connect_no_more_pads(move |_| {
+        lock(&on_complete).complete = true;
+        drop(
+            wake.post(gst::message::Application::new(gst::Structure::new_empty(
+                "looked",
+            ))),
+        );
+    });
+    // An error also arrives as a message, with more details.
+    let _started = pipeline.0.set_state(gst::State::Playing);
+
+    let (mut moved, mut since) = (0, Instant::now());
+    loop {
+        let message = bus.timed_pop(gst::ClockTime::from_mseconds(100));
+        match message.as_deref().map(gst::MessageRef::view) {
+            Some(gst::MessageView::Eos(_)) => break,
+            Some(gst::MessageView::Error(error)) => {
+                check_readable(error)?;
+                let text = format!("{}: {}", error.error(), error.debug().unwrap_or_default());
+                lock(&shared).error = Some(text);
+                break;
+            }
+            Some(gst::MessageView::Tag(tag)) => {
+                let tags = tag.tags();
+                if tags.scope() == gst::TagScope::Global {
+                    lock(&shared).tags.push(tags);
+                }
+            }
+            _ => {}
+        }
+        let now = {
+            let state = lock(&shared);
+            let videos = state.of_kind(Kind::Video).count();
+            crate::input::check::check_tracks(state.streams.len(), videos)?;
+            if state.streams.iter().any(|s| s.starts.len() >= MAX_PICTURES) {
+                return Err(Refusal::TooLong.into());
+            }
+            if depth == Depth::Headers && state.has_headers() {
+                break;
+            }
+            state.streams.iter().map(|s| s.parsed_buffers).sum::<u64>() + state.streams.len() as u64
+        };
+        if now != moved {
+            (moved, since) = (now, Instant::now());
+        } else if since.elapsed() > STALL_TIMEOUT {
+            lock(&shared).error = Some("reading has stalled".to_owned());
+            break;
+        }
+    }
+    drop(pipeline);
+    let mut scan = std::mem::take(&mut *lock(&shared));
+    if container.demuxer == "mxfdemux" {
+        // It exposes the tracks in reverse.
+        scan.streams.sort_by_key(|stream| stream.number);
+    }
+    Ok(scan)
+}
+
+/// Fails if `error` is an I/O error of the source, which says nothing about the file's contents.
+pub(super) fn check_readable(error: &gst::message::Error) -> Result<(), Failure> {
+    let element = error
+        .src()
+        .and_then(|src| src.downcast_ref::<gst::Element>());
+    let is_source =
+        element.is_some_and(|element| element.element_flags().contains(gst::ElementFlags::SOURCE));
+    if is_source && error.error().is::<gst::ResourceError>() {
+        let detail = format!("{}: {}", error.error(), error.debug().unwrap_or_default());
+        return Err(Refusal::Unreadable.with_detail(detail));
+    }
+    Ok(())
+}
+
+/// Pipeline that is stopped when dropped.
+struct Running(gst::Pipeline);
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        let _stopped = self.0.set_state(gst::State::Null);
+    }
+}
+
+pub(super) fn make(element: &str) -> Result<gst::Element, Failure> {
+    if element.contains(' ') {
+        return gst::parse::launch(element).map_err(internal);
+    }
+    gst::ElementFactory::make(element).build().map_err(internal)
+}
+
+/// A fault of our code or of the installation, not of the file.
+pub(super) fn internal(error: impl std::fmt::Display) -> Failure {
+    Failure::new(
+        protocol::failure::FailureClass::Internal,
+        "internal",
+        "GStreamer does not work properly on this node; ask its operator to look at the log.",
+        error.to_string(),
+    )
+}
+
+/// How to count the frames of a stream. Where each buffer of the demuxer is one frame, only hidden
+/// frames matter.
+fn counter(codec: Option<VideoCodec>, container: Container) -> Counter {
+    let name = codec.map_or("", |codec| codec.name);
+    match name {
+        "h264" | "mpeg2" if container.is_packetised() => Counter::Buffers,
+        _ => Counter::new(name),
+    }
+}
+
+/// Links the new `pad` to a sink, through a parser if it needs one, and watches its buffers and
+/// events.
+fn attach(
+    pipeline: &gst::Pipeline,
+    pad: &gst::Pad,
+    shared: &Shared,
+    container: Container,
+    depth: Depth,
+) {
+    let caps = pad.current_caps().unwrap_or_else(|| pad.query_caps(None));
+    let name = caps.structure(0).map(|s| s.name().to_string());
+    let name = name.unwrap_or_default();
+    let kind = if name.starts_with("audio/") {
+        Kind::Audio
+    } else if name.starts_with("video/")
+        || name.starts_with("image/")
+        || name == "application/x-cenc"
+    {
+        Kind::Video
+    } else if text_format(&caps).is_some() {
+        Kind::Text
+    } else {
+        Kind::Other
+    };
+    let codec = (kind == Kind::Video)
+        .then(|| VideoCodec::of(&caps))
+        .flatten();
+    let index = {
+        let mut scan = lock(shared);
+        let counter = counter(codec, container);
+        scan.streams.push(Stream {
+            track: track_id(pad),
+            number: track_number(pad),
+            ..Stream::new(kind, caps.clone(), codec, counter)
+        });
+        scan.streams.len() - 1
+    };
+    // The scan ends at its next check, so thousands of sinks would be created in vain.
+    if index > MAX_TRACKS {
+        return;
+    }
+    let parser = match (kind, depth) {
+        (Kind::Video, _) => codec
+            .map(|codec| codec.parser)
+            .filter(|name| !name.is_empty()),
+        (Kind::Audio, Depth::Everything) => audio_parser(&caps, container.demuxer == "parsebin"),
+        _ => None,
+    };
+    let sink = link_sink(pipeline, pad, parser, codec);
+    let Some(sink) = sink.and_then(|sink| sink.static_pad("sink")) else {
+        return;
+    };
+    // A parser splits a stream into frames. Where the container has done so already, its own
+    // buffers and timestamps are better, because parsers invent missing ones.
+    let has_frames = container.is_packetised();
+    let shared_scan = shared.clone();
+    let mask = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_DOWNSTREAM;
+    sink.add_probe(mask, move |_, info| {
+        if let Some(stream) = lock(&shared_scan).streams.get_mut(index) {
+            match &info.data {
+                Some(gst::PadProbeData::Buffer(buffer)) => {
+                    stream.parsed_buffers += 1;
+                    if !has_frames {
+                        stream.buffer(buffer);
+                    }
+                }
+                Some(gst::PadProbeData::Event(event)) => stream.event(event),
+                _ => {}
+            }
+        }
+        gst::PadProbeReturn::Ok
+    });
+    if !has_frames {
+        return;
+    }
+    let shared_scan = shared.clone();
+    pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
+        if let Some(stream) = lock(&shared_scan).streams.get_mut(index)
+            && let Some(buffer) = info.buffer()
+        {
+            if stream.segment.is_none() {
+                let segment = pad.sticky_event::<gst::event::Segment>(0);
+                stream.segment = segment.and_then(|event| {
+                    let time = event.segment().downcast_ref::<gst::ClockTime>();
+                    time.cloned()
+                });
+            }
+            stream.buffer(buffer);
+        }
+        gst::PadProbeReturn::Ok
+    });
+}
+
+/// Links `pad` through `parser` to a sink that consumes buffers at once.
+fn link_sink(
+    pipeline: &gst::Pipeline,
+    pad: &gst::Pad,
+    parser: Option<&str>,
+    codec: Option<VideoCodec>,
+) -> Option<gst::Element> {
+    let sink = gst::ElementFactory::make("fakesink")
+        .property("sync", false)
+        .property("async", false)
+        .property("enable-last-sample", false)
+        .build()
+        .ok()?;
+    let mut elements = Vec::new();
+    if let Some(parser) = parser.and_then(|name| make(name).ok()) {
+        elements.push(parser);
+        if codec.is_some_and(|codec| codec.name == "h264") {
+            let caps = gst::Caps::builder("video/x-h264")
+                .field("stream-format", "byte-stream")
+                .field("alignment", "au")
+                .build();
+            let filter = gst::ElementFactory::make("capsfilter").property("caps", caps);
+            elements.push(filter.build().ok()?);
+        }
+    }
+    elements.push(sink.clone());
+    pipeline.add_many(&elements).ok()?;
+    gst::Element::link_many(&elements).ok()?;
+    for element in elements.iter().rev() {
+        element.sync_state_with_parent().ok()?;
+    }
+    pad.link(&elements.first()?.static_pad("sink")?).ok()?;
+    Some(sink)
+}
+
+impl Stream {
+    fn new(kind: Kind, caps: gst::Caps, codec: Option<VideoCodec>, counter: Counter) -> Self {
+        Self {
+            kind,
+            track: None,
+            number: None,
+            caps,
+            parsed: None,
+            codec,
+            tags: Vec::new(),
+            starts: Vec::new(),
+            key_starts: Vec::new(),
+            shown: 0,
+            frame_ns: None,
+            span: None,
+            untold_ns: 0,
+            coded: None,
+            timecode: None,
+            parsed_buffers: 0,
+            segment: None,
+            counter,
+            outside: 0,
+        }
+    }
+
+    fn event(&mut self, event: &gst::Event) {
+        match event.view() {
+            gst::EventView::Caps(caps) => {
+                self.parsed.get_or_insert_with(|| caps.caps_owned());
+            }
+            gst::EventView::Segment(segment) => {
+                let time = segment.segment().downcast_ref::<gst::ClockTime>();
+                self.segment = time.cloned();
+            }
+            gst::EventView::Tag(tag) if self.tags.len() < 64 => self.tags.push(tag.tag_owned()),
+            _ => {}
+        }
+    }
+
+    fn buffer(&mut self, buffer: &gst::Buffer) {
+        let start = buffer
+            .pts()
+            .or_else(|| buffer.dts())
+            .map(gst::ClockTime::nseconds);
+        let duration = buffer.duration().map(gst::ClockTime::nseconds);
+        if let Some(start) = start {
+            let end = start.saturating_add(duration.unwrap_or(0));
+            let (first, last) = self.span.unwrap_or((start, end));
+            self.untold_ns = match duration {
+                Some(_) => 0,
+                None => start.saturating_sub(last),
+            };
+            self.span = Some((first.min(start), last.max(end)));
+        }
+        let Some(codec) = self.codec else {
+            return;
+        };
+        if self.timecode.is_none() {
+            self.timecode = buffer.meta::<gst_video::VideoTimeCodeMeta>().map(|meta| {
+                let timecode = meta.tc();
+                let flags = timecode.flags();
+                let drop_frame = flags.contains(gst_video::VideoTimeCodeFlags::DROP_FRAME);
+                (timecode.to_string(), drop_frame)
+            });
+        }
+        let bytes = buffer.map_readable();
+        if self.coded.is_none() {
+            let bytes = bytes.as_ref().ok();
+            self.coded = bytes.and_then(|bytes| coded_frames::size(codec.name, bytes));
+        }
+        let shown = match (&mut self.counter, &bytes) {
+            (Counter::Buffers, _) | (_, Err(_)) => 1,
+            (counter, Ok(bytes)) => counter.shown(bytes),
+        };
+        if shown > 0 && !self.is_in_segment(start, duration) {
+            self.outside += 1;
+            return;
+        }
+        if shown == 0 {
+            return;
+        }
+        self.shown += u64::from(shown);
+        self.frame_ns = duration.filter(|ns| *ns > 0).or(self.frame_ns);
+        if self.starts.len() < MAX_PICTURES {
+            let start = buffer.pts().map(gst::ClockTime::nseconds);
+            self.starts.extend(start);
+            if !buffer.flags().contains(gst::BufferFlags::DELTA_UNIT) {
+                self.key_starts.extend(start);
+            }
+        }
+    }
+
+    /// Frames at which decoding can start; empty if frames have no timestamps.
+    pub(super) fn keys(&self, timing: &Timing) -> Vec<u32> {
+        let mut starts = self.starts.clone();
+        starts.sort_unstable();
+        let first = starts.first().copied().unwrap_or(0);
+        let frame = |key: &u64| {
+            if timing.variable {
+                let at_ns = key.saturating_sub(first);
+                return u32::try_from(timing.frame_rate.ns_to_frame(at_ns)).ok();
+            }
+            u32::try_from(starts.binary_search(key).ok()?).ok()
+        };
+        self.key_starts.iter().filter_map(frame).collect()
+    }
+
+    /// Whether the middle of a frame is in the segment that the container specifies.
+    fn is_in_segment(&self, start: Option<u64>, duration: Option<u64>) -> bool {
+        let (Some(start), Some(segment)) = (start, &self.segment) else {
+            return true;
+        };
+        let middle = start.saturating_add(duration.unwrap_or(0) / 2);
+        let from = segment.start().map_or(0, gst::ClockTime::nseconds);
+        let to = segment.stop().map_or(u64::MAX, gst::ClockTime::nseconds);
+        (from..to).contains(&middle)
+    }
+}

@@ -1,0 +1,96 @@
+//! Number of frames and frame rate of files without an index, from the timestamps of all frames.
+
+use protocol::failure::Failure;
+
+use super::codec::Container;
+use super::scan::{Scan, Stream};
+use super::video_format::field_fraction;
+use crate::container::timing::{Timing, unrounded};
+use crate::input::check::Refusal;
+
+/// A file that lasts so many frames longer than its rate allows has another rate.
+const SLOWER_FRAMES: u64 = 3;
+
+/// Number of frames, and timing from the timestamps of a pass through the whole file.
+pub(super) fn timing(
+    stream: &Stream,
+    scan: &Scan,
+    container: Container,
+) -> Result<(u64, Timing), Failure> {
+    let frames = stream.shown;
+    if frames == 0 {
+        return Err(match &scan.error {
+            Some(text) => Refusal::Damaged.with_detail(text),
+            None => Refusal::NoPictures.into(),
+        });
+    }
+    let parsed = stream.parsed.as_ref();
+    let declared = parsed
+        .and_then(|caps| field_fraction(caps, "framerate"))
+        .or_else(|| field_fraction(&stream.caps, "framerate"));
+    let stamped = stream.starts.len() as u64;
+    let mut starts: Vec<i64> = stream
+        .starts
+        .iter()
+        .map(|start| i64::try_from(*start).unwrap_or(i64::MAX))
+        .collect();
+    starts.sort_unstable();
+    // AVI and MXF have a constant rate instead of timestamps. Timestamps are not used either if
+    // some are missing, or if two frames have the same: qtdemux 1.22 outputs that if fragments
+    // differ in their composition offset.
+    let has_grid = matches!(container.name, "avi" | "mxf");
+    let declared = declared.map(unrounded);
+    let repeated = starts.windows(2).any(|pair| pair[0] == pair[1]);
+    let (first, last) = (starts.first().copied(), starts.last().copied());
+    let span_ns = last
+        .unwrap_or(0)
+        .saturating_sub(first.unwrap_or(0))
+        .unsigned_abs();
+    // Some cameras declare a rate that they do not reach, and time every other frame.
+    if let Some(frame_rate) = declared.filter(|_| !has_grid && stamped < frames && stamped > 1) {
+        let declared_ns = frame_rate.frame_to_ns(frames - 1);
+        let frame_ns = frame_rate.frame_to_ns(1);
+        if span_ns > declared_ns + SLOWER_FRAMES * frame_ns {
+            let timing = Timing {
+                frame_rate,
+                variable: true,
+                duration_ns: span_ns + frame_ns,
+            };
+            return Ok((frames, timing));
+        }
+    }
+    if let Some(frame_rate) = declared.filter(|_| has_grid || stamped < frames || repeated) {
+        return Ok((frames, Timing::constant(frame_rate, frames)));
+    }
+    let gaps = i64::try_from(starts.len()).unwrap_or(i64::MAX).max(2) - 1;
+    let mean = last.unwrap_or(0).saturating_sub(first.unwrap_or(0)) / gaps;
+    let length = stream
+        .frame_ns
+        .and_then(|ns| i64::try_from(ns).ok())
+        .unwrap_or(mean);
+    let end = last.unwrap_or(0).saturating_add(length);
+    // Timestamps have the container's resolution: milliseconds in Matroska and FLV, 90 kHz in MPEG.
+    // In these units, [`Timing`] recognises rounding.
+    let ticks: u32 = match container.name {
+        "mkv" | "webm" | "flv" => 1000,
+        "ts" | "ps" => 90_000,
+        _ => 1_000_000_000,
+    };
+    let tick_ns = 1_000_000_000 / i64::from(ticks);
+    let to_ticks = |ns: i64| ns.saturating_add(tick_ns / 2) / tick_ns;
+    let in_ticks: Vec<i64> = starts.iter().map(|ns| to_ticks(*ns)).collect();
+    let timing = Timing::of(&in_ticks, to_ticks(end), ticks, declared)
+        .ok_or_else(|| Failure::from(Refusal::NoPictures))?;
+    Ok((frames, timing))
+}
+
+/// Number of displayed frames, and their duration in nanoseconds. At a variable rate, they are
+/// those of the constant rate that the video is converted to.
+pub(super) fn displayed(pictures: u64, timing: &Timing) -> (u64, u64) {
+    if !timing.variable {
+        return (pictures, timing.duration_ns);
+    }
+    let rate = timing.frame_rate;
+    let frames = rate.ns_to_frame(timing.duration_ns).max(1);
+    (frames, rate.frame_to_ns(frames))
+}

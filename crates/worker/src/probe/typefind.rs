@@ -1,0 +1,161 @@
+//! Detects the type of a file by GStreamer's typefind and by our own check, which must agree.
+
+use std::io::Read;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use gst::prelude::*;
+use protocol::failure::Failure;
+
+use super::codec::Container;
+use super::scan::{check_readable, make};
+use crate::input::check::{Magic, Refusal};
+use crate::input::original::{Original, set_location};
+
+/// Long enough for any disk; typefind reads a few hundred kilobytes.
+const TIMEOUT: Duration = Duration::from_secs(20);
+
+/// The container of a supported file.
+pub(super) fn container(path: &Path, file: &mut Original) -> Result<Container, Failure> {
+    let mut head = Vec::new();
+    let is_whole = file.has(0..file.size_bytes());
+    file.take(Magic::HEAD_BYTES)
+        .read_to_end(&mut head)
+        .map_err(|error| Refusal::Unreadable.with_detail(error.to_string()))?;
+    let magic = Magic::of(&head);
+    if magic == Some(Magic::Playlist) {
+        return Err(Refusal::Playlist.into());
+    }
+    if magic == Some(Magic::Pcm) {
+        // The worker reads them itself.
+        let name = if head.starts_with(b"FORM") {
+            "aiff"
+        } else {
+            "wav"
+        };
+        return Ok(Container {
+            name,
+            demuxer: "wavparse",
+        });
+    }
+    if magic == Some(Magic::Mp4) && !is_whole {
+        // GStreamer also looks at the end of the file, which may arrive much later.
+        return Ok(Container {
+            name: "mp4",
+            demuxer: "qtdemux",
+        });
+    }
+    let Some(caps) = typefind(path)? else {
+        return Err(unrecognised(magic));
+    };
+    let name = caps.structure(0).map(|s| s.name().to_string());
+    let name = name.unwrap_or_default();
+    let Some(container) = Container::of(&caps) else {
+        return Err(refusal(&name, magic).with_detail(caps.to_string()));
+    };
+    let expected = match container.name {
+        "mp4" => Magic::Mp4,
+        "mkv" | "webm" => Magic::Matroska,
+        "ts" => Magic::TransportStream,
+        "ps" => Magic::ProgramStream,
+        "avi" => Magic::Avi,
+        "mxf" => Magic::Mxf,
+        "flv" => Magic::Flv,
+        "asf" => Magic::Asf,
+        "dv" => Magic::Dv,
+        "flac" => Magic::Flac,
+        "mp3" | "aac" => Magic::Sound,
+        _ => Magic::Ogg,
+    };
+    if magic == Some(expected) {
+        return Ok(container);
+    }
+    // A program stream may start with junk from a tape or a cut, and MPEG audio as well; other types
+    // may not.
+    if matches!(container.name, "ps" | "mp3" | "aac") && magic.is_none() {
+        return Ok(container);
+    }
+    Err(Refusal::NotMedia.with_detail(format!(
+        "detected as {caps}, but its first bytes are those of {magic:?}"
+    )))
+}
+
+fn unrecognised(magic: Option<Magic>) -> Failure {
+    match magic {
+        // The file is cut off so early that only the first box is there.
+        Some(Magic::Mp4) => Refusal::IncompleteRecording.with_detail("no type found"),
+        _ => Refusal::NotMedia.with_detail("no type found"),
+    }
+}
+
+/// Why a type that GStreamer recognises is not supported.
+fn refusal(name: &str, magic: Option<Magic>) -> Refusal {
+    let lists = [
+        "application/x-hls",
+        "application/dash+xml",
+        "application/vnd.ms-sstr+xml",
+        "application/sdp",
+        "application/smil",
+        "application/x-rtsp",
+        "text/uri-list",
+    ];
+    if lists.contains(&name) {
+        return Refusal::Playlist;
+    }
+    if name.starts_with("image/") {
+        return Refusal::StillPicture;
+    }
+    if let Some(name) = name.strip_prefix("audio/") {
+        let name = name.strip_prefix("x-").unwrap_or(name).to_owned();
+        return Refusal::UnsupportedSound { name };
+    }
+    if name.starts_with("video/") || magic.is_some() || name == "application/vnd.rn-realmedia" {
+        let short = name.rsplit('/').next().unwrap_or(name);
+        let name = short.strip_prefix("x-").unwrap_or(short).to_owned();
+        return Refusal::UnsupportedContainer { name };
+    }
+    Refusal::NotMedia
+}
+
+/// Runs GStreamer's type finders, and nothing after them.
+fn typefind(path: &Path) -> Result<Option<gst::Caps>, Failure> {
+    let pipeline = gst::Pipeline::new();
+    let source = make("filesrc")?;
+    set_location(&source, path)?;
+    let typefind = make("typefind")?;
+    let sink = make("fakesink")?;
+    pipeline
+        .add_many([&source, &typefind, &sink])
+        .and_then(|()| gst::Element::link_many([&source, &typefind, &sink]))
+        .map_err(super::scan::internal)?;
+    let _started = pipeline.set_state(gst::State::Paused);
+    let deadline = Instant::now() + TIMEOUT;
+    let bus = pipeline.bus();
+    let kinds = [gst::MessageType::AsyncDone, gst::MessageType::Error];
+    let mut message = None;
+    while message.is_none() && Instant::now() < deadline {
+        let wait = gst::ClockTime::from_mseconds(100);
+        message = bus
+            .as_ref()
+            .and_then(|bus| bus.timed_pop_filtered(wait, &kinds));
+    }
+    let caps = typefind.property::<Option<gst::Caps>>("caps");
+    let _stopped = pipeline.set_state(gst::State::Null);
+    if let Some(gst::MessageView::Error(error)) = message.as_deref().map(gst::MessageRef::view) {
+        check_readable(error)?;
+    }
+    Ok(caps)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_that_cannot_be_opened_is_not_reported_as_an_unknown_type() {
+        gst::init().unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let failure = typefind(&dir.path().join("missing")).unwrap_err();
+        assert_eq!(failure.code, "source_unreadable");
+    }
+}

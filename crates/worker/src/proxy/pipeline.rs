@@ -1,0 +1,351 @@
+//! Pure: the pipelines that create an edit proxy, and the one that decodes it again for
+//! verification.
+//!
+//! Edit codecs are intra-only, so several encoders can take turns with the frames of one decoder.
+//! That uses all cores, whatever the source, and nothing has to be joined.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::fmt::Write as _;
+
+use protocol::media::Resolution;
+use protocol::media::probe::{AudioTrack, Probe, VideoTrack};
+use protocol::preset::{EditCodec, Lut, Preset};
+use protocol::worker::{ProxyTask, Recording};
+
+use crate::elements::{
+    Error, audio_decoder, audio_entry, entry, is_audio_decodable, source, video_decoder,
+};
+use crate::pipeline::Pipeline;
+use crate::video::colour;
+
+/// Maximum number of encoders; more would wait for the one decoder.
+const LANES_MAX: u16 = 16;
+
+/// A task, and the pipelines for it.
+#[derive(Debug, Clone)]
+pub(crate) struct Plan {
+    pub(crate) probe: Probe,
+    pub(crate) preset: Preset,
+    pub(crate) lut: Option<Lut>,
+    /// Stored frame size of the proxy.
+    pub(crate) size: Resolution,
+    /// Number of encoders, which take turns: frame `n` goes to encoder `n % lanes`.
+    pub(crate) lanes: u16,
+    /// Outputs encoded frames to one sink for each encoder. The encoders are linked to their
+    /// [`Pipeline::encoder_input`] at run time.
+    pub(crate) video: Pipeline,
+    /// One for each audio track, in their order, with samples in sink 0.
+    pub(crate) sound: Vec<SoundTrack>,
+    pub(crate) recording: Option<Box<Recording>>,
+    /// The tracks of the recording.
+    pub(crate) recorded: Vec<SoundTrack>,
+    /// Decodes encoded frames from an `appsrc` named [`Pipeline::SOURCE`] to sink 0.
+    pub(crate) readback: Pipeline,
+}
+
+/// How an audio track is decoded to PCM.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SoundTrack {
+    /// Position among the audio tracks of the source.
+    pub position: u16,
+    pub pipeline: Pipeline,
+    pub sample_rate: u32,
+    pub channels: u16,
+    /// 16 or 24.
+    pub sample_bits: u16,
+}
+
+/// The task that creates a proxy of `probe` with `preset` and `threads` threads.
+///
+/// # Errors
+/// An unsupported container or codec, or a source for which the preset cannot be used.
+pub fn task(
+    probe: &Probe,
+    preset: &Preset,
+    lut: Option<&Lut>,
+    threads: u16,
+) -> Result<ProxyTask, Error> {
+    if probe.is_sound() {
+        let reason = "the file has only sound, which edit software reads as it is";
+        return Err(Error::Preset(reason.to_owned()));
+    }
+    let size = preset
+        .size(&probe.video)
+        .map_err(|error| Error::Preset(error.to_string()))?;
+    let task = ProxyTask {
+        probe: probe.clone(),
+        preset: preset.clone(),
+        lut: lut.cloned(),
+        recording: None,
+        size,
+        threads,
+    };
+    plan(&task)?;
+    Ok(task)
+}
+
+/// The pipelines of `task`.
+///
+/// # Errors
+/// An unsupported container or codec.
+pub(crate) fn plan(task: &ProxyTask) -> Result<Plan, Error> {
+    let ProxyTask {
+        probe,
+        preset,
+        lut,
+        recording,
+        size,
+        threads,
+    } = task;
+    let lanes = match preset.codec {
+        // x264 has its own threads.
+        EditCodec::H264Intra => 1,
+        _ => (*threads).clamp(1, LANES_MAX),
+    };
+    Ok(Plan {
+        probe: probe.clone(),
+        preset: preset.clone(),
+        lut: lut.clone(),
+        size: *size,
+        lanes,
+        video: video(probe, preset, *size, lanes, *threads)?,
+        sound: sound_tracks(probe)?,
+        recorded: match recording {
+            Some(recording) => sound_tracks(&recording.probe)?,
+            None => Vec::new(),
+        },
+        recording: recording.clone(),
+        readback: readback(preset.codec),
+    })
+}
+
+fn video(
+    probe: &Probe,
+    preset: &Preset,
+    size: Resolution,
+    lanes: u16,
+    threads: u16,
+) -> Result<Pipeline, Error> {
+    let video = &probe.video;
+    // Queues let decoding, scaling and encoding run in parallel.
+    let queue = "queue max-size-buffers=3 max-size-bytes=0 max-size-time=0";
+    source(&probe.container)?;
+    let mut text = format!(
+        "{} ! {} ! {} ! identity name={} silent=true ! {queue} ! {}identity name={} silent=true ! {}tee name=lanes",
+        entry(),
+        video_decoder(&video.codec, (threads / 2).clamp(2, 16))?,
+        colour::normalised(video),
+        Pipeline::GATE,
+        conversion(video, preset, size),
+        Pipeline::TIMECODE_OVERLAY,
+        progressive_caps(video, preset.codec),
+    );
+    for lane in 0..usize::from(lanes) {
+        let _ = write!(
+            text,
+            " lanes. ! {queue} ! identity name={} silent=true  {} ! appsink name={} sync=false async=false max-buffers=8",
+            Pipeline::encoder_input(lane),
+            encoder(lane, video, preset, threads),
+            Pipeline::sink(lane),
+        );
+    }
+    Ok(Pipeline { text })
+}
+
+/// The `DNxHR` encoder refuses interlaced caps, although it can code both fields as one frame.
+fn progressive_caps(video: &VideoTrack, codec: EditCodec) -> &'static str {
+    if codec == EditCodec::DnxhrLb && video.field_order != "progressive" {
+        "capssetter caps=\"video/x-raw,interlace-mode=(string)progressive\" ! "
+    } else {
+        ""
+    }
+}
+
+/// Converts frames to the chroma subsampling and size of the proxy, with LUT and file name.
+/// Interlacing and pixel aspect ratio stay as they are; the file describes them as the source does.
+fn conversion(video: &VideoTrack, preset: &Preset, size: Resolution) -> String {
+    let format = match preset.codec {
+        EditCodec::ProresProxy | EditCodec::ProresLt => "I422_10LE",
+        EditCodec::DnxhrLb => "Y42B",
+        EditCodec::H264Intra => "I420",
+    };
+    let colours = colours(video, preset.codec);
+    // LUT and overlay need RGB, so the format of the proxy comes last.
+    let mut text = format!(
+        "{} ! video/x-raw,width={},height={} ! capssetter caps=\"video/x-raw,pixel-aspect-ratio={}/{}\" ! ",
+        scaler(video),
+        size.width,
+        size.height,
+        video.pixel_aspect.0,
+        video.pixel_aspect.1,
+    );
+    if preset.lut.is_some() {
+        let _ = write!(
+            text,
+            "videoconvert ! video/x-raw,format=ARGB64_LE ! identity name={} silent=true ! ",
+            Pipeline::LUT,
+        );
+    }
+    if preset.burn_in.name {
+        let _ = write!(
+            text,
+            "videoconvert ! video/x-raw,format=BGRA ! rsvgoverlay name={} ! ",
+            Pipeline::NAME_OVERLAY,
+        );
+    }
+    let _ = write!(
+        text,
+        "videoconvert ! capsfilter caps=\"video/x-raw,format={format}{colours}\" ! ",
+    );
+    text
+}
+
+/// Our own scaler for progressive 8-bit 4:2:0, because `videoscale` is slower; see `worker::scale`.
+fn scaler(video: &VideoTrack) -> &'static str {
+    let is_supported = (video.bit_depth, video.chroma.as_str()) == (8, "4:2:0");
+    if is_supported && video.field_order == "progressive" {
+        Pipeline::SCALE
+    } else {
+        "videoscale method=lanczos add-borders=false"
+    }
+}
+
+/// The colours of the source, in limited range.
+fn colours(video: &VideoTrack, codec: EditCodec) -> String {
+    let mut codes = colour::limited(video);
+    // DNxHR has no room for the matrix of SD, and decoders take BT.709.
+    if codec == EditCodec::DnxhrLb && codes.matrix != 9 {
+        codes.matrix = 1;
+    }
+    format!(",colorimetry=(string){}", colour::notation(codes))
+}
+
+/// The encoder of one lane.
+fn encoder(lane: usize, video: &VideoTrack, preset: &Preset, threads: u16) -> String {
+    let name = Pipeline::encoder(lane);
+    match preset.codec {
+        // Frames leave the pipeline as they are, for `Prores`.
+        EditCodec::ProresProxy | EditCodec::ProresLt => format!("identity name={name} silent=true"),
+        // This profile has no interlaced mode: both fields are coded as one frame.
+        EditCodec::DnxhrLb => format!("avenc_dnxhd name={name} profile=dnxhr_lb"),
+        EditCodec::H264Intra => format!(
+            "x264enc name={name} pass=qual quantizer=20 bitrate=200000 speed-preset=ultrafast threads={} key-int-max=1 bframes=0 cabac=false aud=false interlaced={} option-string=\"open-gop=0:scenecut=0\" ! video/x-h264,profile=high,stream-format=avc,alignment=au",
+            threads.max(1),
+            video.field_order != "progressive",
+        ),
+    }
+}
+
+/// The audio tracks that can be decoded. Others, such as the spatial track of a phone beside its
+/// stereo one, are left out.
+///
+/// # Errors
+/// An unsupported container.
+pub(crate) fn sound_tracks(probe: &Probe) -> Result<Vec<SoundTrack>, Error> {
+    let tracks = (0..).zip(&probe.audio);
+    let decodable = tracks.filter(|(_, track)| is_audio_decodable(&track.codec));
+    decodable
+        .map(|(position, track)| sound(probe, position, track))
+        .collect()
+}
+
+/// Decodes an audio track with its own channels and sample rate, and with no fewer bits.
+fn sound(probe: &Probe, number: u16, track: &AudioTrack) -> Result<SoundTrack, Error> {
+    let sample_bits = if track.sample_bits > 16 { 24 } else { 16 };
+    let format = if sample_bits == 24 { "S24BE" } else { "S16LE" };
+    let (rate, channels) = (track.sample_rate, track.channels);
+    if rate == 0 || channels == 0 {
+        return Err(Error::Track(number));
+    }
+    // No mix matrix is set, because an empty one would mix the channels; the channel mask is kept
+    // instead.
+    source(&probe.container)?;
+    let text = format!(
+        "{} ! {} ! audioconvert dithering=none noise-shaping=none ! audioresample quality=6 ! capsfilter caps=\"audio/x-raw,format={format},layout=interleaved,rate={rate},channels={channels}\" ! appsink name={} sync=false async=false max-buffers=32",
+        audio_entry(0),
+        audio_decoder(&track.codec)?,
+        Pipeline::sink(0),
+    );
+    Ok(SoundTrack {
+        position: number,
+        pipeline: Pipeline { text },
+        sample_rate: rate,
+        channels,
+        sample_bits,
+    })
+}
+
+/// Decodes encoded frames, one in each buffer.
+fn readback(codec: EditCodec) -> Pipeline {
+    let decoder = match codec {
+        EditCodec::ProresProxy | EditCodec::ProresLt => "avdec_prores max-threads=0",
+        EditCodec::DnxhrLb => "avdec_dnxhd max-threads=0",
+        EditCodec::H264Intra => "h264parse ! avdec_h264 max-threads=2",
+    };
+    let text = format!(
+        "appsrc name={} format=time block=true max-bytes=8388608 ! {decoder} ! appsink name={} sync=false async=false max-buffers=8",
+        Pipeline::SOURCE,
+        Pipeline::sink(0),
+    );
+    Pipeline { text }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ladder::pipeline::tests::probe;
+
+    fn preset(name: &str) -> Preset {
+        let mut all = Preset::built_in().into_iter();
+        all.find(|preset| preset.name == name).unwrap()
+    }
+
+    fn planned(probe: &Probe, preset: &Preset, threads: u16) -> Plan {
+        plan(&task(probe, preset, None, threads).unwrap()).unwrap()
+    }
+
+    #[test]
+    fn several_encoders_take_turns_except_x264() {
+        let task = planned(&probe(), &preset("prores-proxy"), 3);
+        assert_eq!(task.lanes, 3);
+        assert!(task.video.text.contains("name=encoder2"));
+        assert_eq!((task.size.width, task.size.height), (960, 540));
+        let task = planned(&probe(), &preset("h264-intra"), 3);
+        assert_eq!(task.lanes, 1);
+    }
+
+    #[test]
+    fn interlaced_video_stays_interlaced() {
+        let mut probe = probe();
+        probe.video.field_order = "bff".to_owned();
+        let task = planned(&probe, &preset("h264-intra"), 1);
+        assert!(task.video.text.contains("interlaced=true"));
+        assert!(!task.video.text.contains("deinterlace"));
+    }
+
+    #[test]
+    fn lut_and_file_name_are_applied_only_on_request() {
+        let mut preset = preset("prores-lt");
+        let text = |preset: &Preset| planned(&probe(), preset, 1).video.text;
+        assert!(!text(&preset).contains("ARGB64") && !text(&preset).contains("rsvgoverlay"));
+        preset.burn_in.name = true;
+        preset.lut = Some(protocol::id::BlobHash::of(b""));
+        assert!(text(&preset).contains("ARGB64") && text(&preset).contains("rsvgoverlay"));
+    }
+
+    #[test]
+    fn frames_too_small_for_the_codec_are_refused() {
+        let mut probe = probe();
+        probe.video.coded = Resolution {
+            width: 160,
+            height: 90,
+        };
+        let error = task(&probe, &preset("dnxhr-lb"), None, 1).unwrap_err();
+        assert!(error.to_string().contains("256x120"), "{error}");
+    }
+}

@@ -1,0 +1,350 @@
+//! Encodes the video of an edit proxy: decoded once, scaled once, and encoded by several encoders
+//! in turn.
+
+use std::fs::File;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+
+use crate::pipeline::Pipeline;
+use crate::proxy::pipeline::Plan;
+use gst::prelude::*;
+use protocol::failure::{Failure, FailureClass};
+use protocol::media::FrameRange;
+use protocol::media::probe::Colour;
+use protocol::preset::EditCodec;
+use protocol::subclip::Clock;
+
+use super::effects;
+use super::encoder;
+use super::prores::Prores;
+use crate::audio::lock;
+use crate::input::Input;
+use crate::output::{Output, Stream};
+use crate::pipeline::{Running, internal, sample_time};
+use crate::verify::fingerprint::Fingerprint;
+use crate::verify::frame_check::FrameCheck;
+use crate::video::frame_range::{self, FrameNumbering, Timing};
+
+/// The output of the encoders.
+#[derive(Debug)]
+pub(super) struct EncodedVideo {
+    /// All encoded frames, in the order in which they were finished.
+    pub(super) file: File,
+    /// Sorted by time.
+    pub(super) frames: Vec<EncodedFrame>,
+    /// Caps of the encoder, for a decoder.
+    pub(super) caps: gst::Caps,
+    /// The `avcC` record, for H.264.
+    pub(super) avcc: Option<Vec<u8>>,
+    /// The compression id, for `DNxHR`.
+    pub(super) compression: u32,
+    pub(super) colour: Colour,
+    /// Fingerprint of each frame before encoding.
+    pub(super) fingerprints: Vec<Fingerprint>,
+}
+
+/// An encoded frame.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct EncodedFrame {
+    /// Presentation time, counted from the first frame.
+    pub(super) at_ns: u64,
+    pub(super) offset: u64,
+    pub(super) size: u32,
+}
+
+/// What arrived at the sinks of the encoders.
+struct Received {
+    stream: Option<Stream>,
+    bytes: u64,
+    frames: Vec<EncodedFrame>,
+    caps: Option<gst::Caps>,
+    compression: u32,
+}
+
+/// Encodes the video of `input`, and reports the number of encoded frames.
+pub(super) fn run(
+    task: &Plan,
+    input: &str,
+    filename: &str,
+    scratch: &Output,
+    report: &mut dyn FnMut(u64),
+) -> Result<EncodedVideo, Failure> {
+    let video = &task.probe.video;
+    let running = Input::new(input, &task.probe).open_video(&task.video, None)?;
+    let gate = running.element(Pipeline::GATE)?.static_pad("src");
+    let gate = gate.ok_or_else(|| internal("the gate has no source pad"))?;
+    frame_range::install(
+        &gate,
+        Timing {
+            rate: video.frame_rate,
+            variable: video.variable_frame_rate,
+            frames: FrameRange {
+                start: 0,
+                end: task.probe.pictures(),
+            },
+            numbering: FrameNumbering::Arrival,
+        },
+    );
+    // Fingerprints of the decoded frames, before anything changes them.
+    let after_gate = gate.peer();
+    let after_gate = after_gate.ok_or_else(|| internal("the gate is not linked"))?;
+    let frame_check = FrameCheck::attach(&after_gate, true, |_| 0);
+    install_lut_and_name(task, filename, &running)?;
+    let fingerprints = Arc::new(Mutex::new(Vec::new()));
+    let colour = Arc::new(Mutex::new(None));
+    install_timecode(task, &running, &fingerprints, &colour)?;
+    let received = Arc::new(Mutex::new(Received {
+        stream: Some(scratch.stream()?),
+        bytes: 0,
+        frames: Vec::new(),
+        caps: None,
+        compression: 0,
+    }));
+    let done = Arc::new(AtomicU64::new(0));
+    for lane in 0..task.lanes {
+        encoder::link(&running, lane, task.lanes)?;
+        let (received, done, fault) = (Arc::clone(&received), Arc::clone(&done), running.fault());
+        let (codec, colour) = (task.preset.codec, Arc::clone(&colour));
+        let mut prores = Prores::new(codec, video);
+        let callbacks = gst_app::AppSinkCallbacks::builder()
+            .new_sample(move |sink| {
+                let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
+                // Lanes encode at the same time, and wait for each other only to write.
+                let encoded = match &mut prores {
+                    Some(prores) => {
+                        let colour = lock(&colour).unwrap_or_default();
+                        prores.encode(&sample, colour)
+                    }
+                    None => encoded(&sample),
+                };
+                encoded
+                    .and_then(|(data, caps)| lock(&received).take(&sample, &data, caps, codec))
+                    .map_err(|failure| fault.set(failure))?;
+                done.fetch_add(1, Ordering::Relaxed);
+                Ok(gst::FlowSuccess::Ok)
+            })
+            .build();
+        running.sink(lane.into())?.set_callbacks(callbacks);
+    }
+    running.run(|| {
+        report(done.load(Ordering::Relaxed));
+        true
+    })?;
+    drop(running);
+    let mut received = lock(&received);
+    let fingerprints = std::mem::take(&mut *lock(&fingerprints));
+    // A LUT may make frames as dark as it likes.
+    if task.preset.lut.is_none() {
+        check_not_black(&frame_check.fingerprints(), &fingerprints)?;
+    }
+    let colour = lock(&colour).unwrap_or_default();
+    received.finish(task, scratch, fingerprints, colour)
+}
+
+/// Checks that no frame turned black on its way to the encoder.
+fn check_not_black(source: &[Fingerprint], encoded: &[Fingerprint]) -> Result<(), Failure> {
+    // There are no fingerprints at all for formats that are not supported.
+    let mut pairs = source.iter().zip(encoded);
+    let Some(frame) = pairs.position(|(source, encoded)| source.is_black_in(encoded)) else {
+        return Ok(());
+    };
+    Err(Failure::new(
+        FailureClass::Verification,
+        "proxy_mismatch",
+        format!(
+            "The edit proxy does not match its original: frame {frame} is black where the original's is not."
+        ),
+        "",
+    ))
+}
+
+/// Installs the LUT of the preset, and the overlay with the file name.
+fn install_lut_and_name(task: &Plan, filename: &str, running: &Running) -> Result<(), Failure> {
+    if task.preset.burn_in.name {
+        let caption = running.element(Pipeline::NAME_OVERLAY)?;
+        caption.set_property("data", effects::text_overlay(filename));
+    }
+    if task.preset.lut.is_none() {
+        return Ok(());
+    }
+    let lut = task.lut.clone();
+    let lut = lut.ok_or_else(|| internal("the task lacks the LUT of its preset"))?;
+    let pad = running.element(Pipeline::LUT)?.static_pad("src");
+    let pad = pad.ok_or_else(|| internal("the LUT element has no source pad"))?;
+    pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
+        let video_info = pad
+            .current_caps()
+            .and_then(|caps| gst_video::VideoInfo::from_caps(&caps).ok());
+        if let (Some(gst::PadProbeData::Buffer(buffer)), Some(of)) = (&mut info.data, video_info) {
+            let buffer = buffer.make_mut();
+            if let Ok(mut frame) = gst_video::VideoFrameRef::from_buffer_ref_writable(buffer, &of) {
+                effects::apply_lut(&lut, &mut frame);
+            }
+        }
+        gst::PadProbeReturn::Ok
+    });
+    Ok(())
+}
+
+/// Burns in the timecode if requested, and fingerprints each frame as it enters the encoder.
+fn install_timecode(
+    task: &Plan,
+    running: &Running,
+    fingerprints: &Arc<Mutex<Vec<Fingerprint>>>,
+    colour: &Arc<Mutex<Option<Colour>>>,
+) -> Result<(), Failure> {
+    let pad = running
+        .element(Pipeline::TIMECODE_OVERLAY)?
+        .static_pad("src");
+    let pad = pad.ok_or_else(|| internal("the timecode element has no source pad"))?;
+    let with_timecode = task.preset.burn_in.timecode;
+    let clock = Clock::of(&task.probe);
+    let rate = task.probe.video.frame_rate;
+    let (fingerprints, colour, fault) = (
+        Arc::clone(fingerprints),
+        Arc::clone(colour),
+        running.fault(),
+    );
+    pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
+        let of = pad
+            .current_caps()
+            .and_then(|caps| gst_video::VideoInfo::from_caps(&caps).ok());
+        let (Some(gst::PadProbeData::Buffer(buffer)), Some(of)) = (&mut info.data, of) else {
+            return gst::PadProbeReturn::Ok;
+        };
+        lock(&colour).get_or_insert_with(|| colour_of(&of));
+        if with_timecode {
+            let frame_number = buffer
+                .pts()
+                .map_or(0, |pts| rate.ns_to_frame(pts.nseconds()));
+            let buffer = buffer.make_mut();
+            if let Ok(mut frame) = gst_video::VideoFrameRef::from_buffer_ref_writable(buffer, &of) {
+                effects::burn_timecode(clock.as_ref(), frame_number, &mut frame);
+            }
+        }
+        let fingerprint = gst_video::VideoFrameRef::from_buffer_ref_readable(buffer, &of);
+        match fingerprint.ok().and_then(|frame| Fingerprint::of(&frame)) {
+            Some(fingerprint) => lock(&fingerprints).push(fingerprint),
+            None => {
+                let _ = fault.set(internal("a frame cannot be fingerprinted"));
+            }
+        }
+        gst::PadProbeReturn::Ok
+    });
+    Ok(())
+}
+
+/// Colour description by the code points of ITU-T H.273. Where nothing is specified, those that the
+/// frame height suggests.
+fn colour_of(info: &gst_video::VideoInfo) -> Colour {
+    let colorimetry = info.colorimetry();
+    let default = if info.height() > 576 { 1 } else { 6 };
+    let number = |iso: u32| match u16::try_from(iso) {
+        Ok(0 | 2) | Err(_) => default,
+        Ok(number) => number,
+    };
+    Colour {
+        primaries: number(colorimetry.primaries().to_iso()),
+        transfer: number(colorimetry.transfer().to_iso()),
+        matrix: number(colorimetry.matrix().to_iso()),
+        full_range: false,
+    }
+}
+
+/// What an encoder of the pipeline made, and the caps for its decoder.
+fn encoded(sample: &gst::Sample) -> Result<(Vec<u8>, gst::Caps), Failure> {
+    let (Some(buffer), Some(caps)) = (sample.buffer(), sample.caps_owned()) else {
+        return Err(internal("an encoded frame has no data or no format"));
+    };
+    let data = buffer
+        .map_readable()
+        .map_err(|error| internal(&error.to_string()))?;
+    Ok((data.to_vec(), caps))
+}
+
+impl Received {
+    /// Takes an encoded frame, and the caps for its decoder. `sample` has its time.
+    fn take(
+        &mut self,
+        sample: &gst::Sample,
+        data: &[u8],
+        caps: gst::Caps,
+        codec: EditCodec,
+    ) -> Result<(), Failure> {
+        let at_ns = sample_time(sample).and_then(|ns| u64::try_from(ns).ok());
+        let at_ns = at_ns.ok_or_else(|| internal("an encoded frame has no timestamp"))?;
+        let size = u32::try_from(data.len())
+            .map_err(|_| internal("an encoded frame of several gigabytes"))?;
+        if self.caps.is_none() {
+            self.caps = Some(caps);
+            if codec == EditCodec::DnxhrLb {
+                self.compression = compression_id(data)?;
+            }
+        }
+        let stream = self.stream.as_mut();
+        let stream = stream.ok_or_else(|| internal("a frame arrived after the end"))?;
+        stream.write(data)?;
+        self.frames.push(EncodedFrame {
+            at_ns,
+            offset: self.bytes,
+            size,
+        });
+        self.bytes += u64::from(size);
+        Ok(())
+    }
+
+    fn finish(
+        &mut self,
+        task: &Plan,
+        scratch: &Output,
+        fingerprints: Vec<Fingerprint>,
+        colour: Colour,
+    ) -> Result<EncodedVideo, Failure> {
+        let stream = self.stream.take();
+        let stream = stream.ok_or_else(|| internal("the video was finished twice"))?;
+        let object = stream.finish("pictures", "bin")?;
+        let mut frames = std::mem::take(&mut self.frames);
+        frames.sort_unstable_by_key(|frame| frame.at_ns);
+        let video = &task.probe.video;
+        let rate = video.frame_rate;
+        let in_place = video.variable_frame_rate
+            || (0..)
+                .zip(&frames)
+                .all(|(number, frame)| rate.ns_to_frame(frame.at_ns) == number);
+        let count = frames.len() as u64;
+        let wanted = task.probe.pictures();
+        if count != wanted || fingerprints.len() as u64 != count || !in_place {
+            return Err(Failure::new(
+                FailureClass::Verification,
+                "proxy_mismatch",
+                format!(
+                    "The edit proxy does not match its original: {count} frames were encoded, {} were decoded, and the original has {wanted}.",
+                    fingerprints.len(),
+                ),
+                "",
+            ));
+        }
+        let caps = self.caps.take();
+        let caps = caps.ok_or_else(|| internal("the encoder has no caps"))?;
+        let avcc = caps
+            .structure(0)
+            .and_then(|caps| caps.get::<gst::Buffer>("codec_data").ok())
+            .and_then(|record| record.map_readable().ok().map(|record| record.to_vec()));
+        Ok(EncodedVideo {
+            file: scratch.open(&object)?,
+            frames,
+            caps,
+            avcc,
+            compression: self.compression,
+            colour,
+            fingerprints,
+        })
+    }
+}
+
+/// The compression id at byte 40 of a frame header (SMPTE ST 2019-1).
+fn compression_id(frame: &[u8]) -> Result<u32, Failure> {
+    let id = frame.get(40..44).and_then(|bytes| bytes.try_into().ok());
+    id.map(u32::from_be_bytes)
+        .ok_or_else(|| internal("an encoded frame without a header"))
+}

@@ -1,0 +1,213 @@
+//! Subclips of files that have only sound: a WAV file with the samples of the range and the time of
+//! day at which they were recorded.
+
+use std::fs::File;
+use std::os::unix::fs::FileExt as _;
+
+use protocol::failure::Failure;
+use protocol::media::manifest::{Manifest, Object};
+use protocol::subclip::Clock;
+use protocol::worker::ClipTask;
+
+use super::mismatch;
+use crate::audio::file_tracks::sample_at;
+use crate::audio::pcm;
+use crate::container::pcm_file::{Coding, PcmFile};
+use crate::container::wave_write::{self, Head};
+use crate::input::Input;
+use crate::input::pcm_reader;
+use crate::input::sample_reader::unreadable;
+use crate::output::{Output, Stream};
+use crate::pipeline::internal;
+use crate::proxy::pipeline::{SoundTrack, sound_tracks};
+
+/// Bytes that are copied at once, about.
+const COPY_BYTES: u64 = 1 << 20;
+
+/// Renders `task` from `input` into `output`, and reports the number of written bytes.
+pub(super) fn run(
+    task: &ClipTask,
+    input: &str,
+    output: &Output,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<Manifest, Failure> {
+    let source = Input::new(input, &task.probe);
+    let (clip, samples) = if source.has_pcm() {
+        copy(task, input, output, progress)?
+    } else {
+        decode(task, source, output, progress)?
+    };
+    let file = pcm_reader::open(&output.path(&clip))?.1;
+    if file.samples() != samples || file.missing_bytes > 0 {
+        let found = file.samples();
+        return Err(mismatch(&format!(
+            "it has {found} samples instead of {samples}"
+        )));
+    }
+    Ok(Manifest {
+        frames: Some(task.frames),
+        clip: Some(clip),
+        ..Manifest::default()
+    })
+}
+
+/// Copies samples that are stored as numbers. Returns the file and its number of samples.
+fn copy(
+    task: &ClipTask,
+    input: &str,
+    output: &Output,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<(Object, u64), Failure> {
+    let (file, pcm) = pcm_reader::open(input)?;
+    let (start, end) = range(task, pcm.sample_rate);
+    let (start, end) = (start.min(pcm.samples()), end.min(pcm.samples()));
+    let frame_bytes = pcm.frame_bytes();
+    let total = (end - start) * frame_bytes;
+    let format = match pcm.format_chunk.as_slice() {
+        [] => wave_write::format(pcm.channels, pcm.sample_rate, pcm.sample_bits),
+        own => own.to_vec(),
+    };
+    let first = task.probe.found.recording.first_sample;
+    let mut writer = output.stream()?;
+    let head = Head {
+        format: &format,
+        bext: &pcm.bext,
+        ixml: &pcm.ixml,
+        first_sample: first.map_or_else(|| time_of(task, pcm.sample_rate), |first| first + start),
+        data_bytes: total,
+    };
+    writer.write(&head.bytes())?;
+    let block = (COPY_BYTES / frame_bytes).max(1) * frame_bytes;
+    let mut done = 0;
+    while done < total {
+        let mut bytes = vec![0; usize::try_from(block.min(total - done)).unwrap_or(0)];
+        let offset = pcm.data.start + start * frame_bytes + done;
+        file.read_exact_at(&mut bytes, offset)
+            .map_err(|error| unreadable(&error))?;
+        to_wave(&pcm, &mut bytes);
+        writer.write(&bytes)?;
+        done += bytes.len() as u64;
+        progress(done, total);
+    }
+    Ok((finish(writer, total)?, end - start))
+}
+
+/// Changes samples of an AIFF file to those of a WAV file.
+fn to_wave(pcm: &PcmFile, bytes: &mut [u8]) {
+    match pcm.coding {
+        Coding::Integer { .. } if pcm.sample_bytes == 1 => {
+            for byte in bytes {
+                *byte ^= 0x80;
+            }
+        }
+        Coding::Integer { big_endian: true } | Coding::Float { big_endian: true } => {
+            for sample in bytes.chunks_exact_mut(pcm.sample_bytes.into()) {
+                sample.reverse();
+            }
+        }
+        _ => {}
+    }
+}
+
+/// Decodes all other sound. Several tracks become the channels of one file.
+fn decode(
+    task: &ClipTask,
+    source: Input<'_>,
+    output: &Output,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<(Object, u64), Failure> {
+    let all = sound_tracks(&task.probe)?;
+    let first = all.first().ok_or_else(|| internal("no track to decode"))?;
+    let (rate, bits) = (first.sample_rate, first.sample_bits);
+    let is_like = |track: &&SoundTrack| (track.sample_rate, track.sample_bits) == (rate, bits);
+    let tracks: Vec<&SoundTrack> = all.iter().filter(is_like).collect();
+    let (start, end) = range(task, rate);
+    let samples = end - start;
+    let begins_ns = task.probe.video.frame_rate.frame_to_ns(task.frames.start);
+    let begins_ns = i64::try_from(begins_ns).unwrap_or(i64::MAX);
+    let scratch = output.subfolder("decoded")?;
+    let mut files = Vec::new();
+    for track in &tracks {
+        let folder = scratch.subfolder(&track.position.to_string())?;
+        let decoded = pcm::decode(track, samples, begins_ns, source, &folder)?;
+        files.push((decoded.file, usize::from(track.channels)));
+    }
+    let channels: u16 = tracks.iter().map(|track| track.channels).sum();
+    let sample_bytes = usize::from(bits / 8);
+    let frame_bytes = u64::from(channels) * u64::from(bits / 8);
+    let total = samples * frame_bytes;
+    let format = wave_write::format(channels, rate, bits);
+    let mut writer = output.stream()?;
+    let head = Head {
+        format: &format,
+        bext: &[],
+        ixml: &[],
+        first_sample: time_of(task, rate),
+        data_bytes: total,
+    };
+    writer.write(&head.bytes())?;
+    let block = (COPY_BYTES / frame_bytes).max(1);
+    let mut at = 0;
+    while at < samples {
+        let count = block.min(samples - at);
+        let mut bytes = interleave(&files, sample_bytes, at, count)?;
+        if bits == 24 {
+            // The decoder writes them for edit software, with the most significant byte first.
+            for sample in bytes.chunks_exact_mut(sample_bytes) {
+                sample.reverse();
+            }
+        }
+        writer.write(&bytes)?;
+        at += count;
+        progress(at * frame_bytes, total);
+    }
+    drop(files);
+    scratch.remove()?;
+    Ok((finish(writer, total)?, samples))
+}
+
+/// `count` samples of all channels from sample `at` on, out of `files` with some channels each.
+fn interleave(
+    files: &[(File, usize)],
+    sample_bytes: usize,
+    at: u64,
+    count: u64,
+) -> Result<Vec<u8>, Failure> {
+    let mut parts = Vec::new();
+    for (file, channels) in files {
+        let width = channels * sample_bytes;
+        let mut bytes = vec![0; usize::try_from(count).unwrap_or(0) * width];
+        file.read_exact_at(&mut bytes, at * width as u64)
+            .map_err(|error| unreadable(&error))?;
+        parts.push((bytes, width));
+    }
+    let count = usize::try_from(count).unwrap_or(0);
+    let frames = (0..count).flat_map(|frame| {
+        let part = move |(bytes, width): &'_ (Vec<u8>, usize)| {
+            bytes[frame * width..(frame + 1) * width].to_vec()
+        };
+        parts.iter().flat_map(part)
+    });
+    Ok(frames.collect())
+}
+
+fn finish(mut writer: Stream, data_bytes: u64) -> Result<Object, Failure> {
+    if data_bytes % 2 == 1 {
+        writer.write(&[0])?;
+    }
+    writer.finish("clip", "wav")
+}
+
+/// The first sample of the subclip, and the one behind its last.
+fn range(task: &ClipTask, sample_rate: u32) -> (u64, u64) {
+    super::part(task).samples(sample_rate)
+}
+
+/// Time of day of the first frame by the timecode of the source, in samples since midnight.
+fn time_of(task: &ClipTask, sample_rate: u32) -> u64 {
+    let clock = Clock::of(&task.probe);
+    let frame = clock.map_or(task.frames.start, |clock| {
+        clock.at(task.frames.start).frame().into()
+    });
+    sample_at(frame, task.probe.video.frame_rate, sample_rate)
+}

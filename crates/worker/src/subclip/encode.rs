@@ -1,0 +1,173 @@
+//! Subclips whose video is encoded again; the audio is copied.
+//!
+//! First the needed video samples are copied to a temporary file, so that the encoder reads no more
+//! than those. Its output is then combined with the audio.
+
+use std::fs::File;
+
+use protocol::failure::Failure;
+use protocol::media::manifest::Track as Encoded;
+use protocol::worker::ClipTask;
+
+use super::{Finish, copy, non_reference, read_moov};
+use crate::container::mp4::cut::{Chunk, Cut, Span, TrackCut};
+use crate::container::mp4::movie::Movie;
+use crate::container::mp4::write::FileLayout;
+use crate::ladder;
+use crate::ladder::fragments::fragments;
+use crate::output::Output;
+use crate::pipeline::internal;
+use crate::subclip::pipeline::Encode;
+use crate::verify::fingerprint::Fingerprint;
+
+/// Folder for temporary files.
+pub(super) const SCRATCH: &str = "encoded";
+
+/// Position of the encoded video among the files of a cut, after the source.
+pub(super) const ENCODED_FILE: usize = 1;
+
+/// Encodes the video of `cut` with `ladder`, and hands the cut with the new video to `finish`.
+pub(super) fn run(
+    task: &ClipTask,
+    ladder: &Encode,
+    cut: Cut<'_>,
+    source: File,
+    output: &Output,
+    progress: &mut dyn FnMut(u64, u64),
+    finish: Finish<'_>,
+) -> Result<(), Failure> {
+    let scratch = output.subfolder(SCRATCH)?;
+    let files = vec![source];
+    let (encoded, _) = encode_video(task, ladder, &cut, &files, &scratch, progress)?;
+    replace_video(&encoded, Some(cut), files, &scratch, finish)?;
+    scratch.remove()
+}
+
+/// Replaces the video of `cut` by the encoded one, or makes a cut of that alone. The source is the
+/// first of `files`.
+pub(super) fn replace_video(
+    encoded: &Encoded,
+    cut: Option<Cut<'_>>,
+    mut files: Vec<File>,
+    scratch: &Output,
+    finish: Finish<'_>,
+) -> Result<(), Failure> {
+    let mut init = scratch.open(&encoded.init)?;
+    let moov = read_moov(&mut init).map_err(|error| internal(&error))?;
+    let movie = Movie::parse(&moov).map_err(|error| internal(&error.to_string()))?;
+    let track = movie.video();
+    let track = track.ok_or_else(|| internal("an init segment without a track"))?;
+    let (chunks, media_time, joined) = chunks(scratch, encoded)?;
+    files.push(joined);
+    let mut new_cut = cut.unwrap_or(Cut {
+        timescale: track.timescale,
+        duration: 0,
+        tracks: Vec::new(),
+        picture: 0,
+        begins_with_key: true,
+    });
+    // At a variable rate, the source's frames may end a little before the last encoded frame.
+    let encoded: u64 = chunks.iter().map(|chunk| chunk.duration).sum();
+    let length = rescale(encoded, track.timescale, new_cut.timescale);
+    new_cut.duration = new_cut.duration.max(length);
+    let video = TrackCut {
+        track,
+        chunks,
+        delay: 0,
+        media_time,
+        shown: new_cut.duration,
+        shift: 0,
+        parameter_sets: None,
+    };
+    match new_cut.tracks.get_mut(new_cut.picture) {
+        Some(old) => *old = video,
+        None => new_cut.tracks.push(video),
+    }
+    finish(new_cut, files)
+}
+
+/// Encodes the video of `cut`, and returns the fingerprint of every frame.
+pub(super) fn encode_video(
+    task: &ClipTask,
+    ladder: &Encode,
+    cut: &Cut<'_>,
+    files: &[File],
+    scratch: &Output,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<(Encoded, Vec<Fingerprint>), Failure> {
+    let mut video = cut.pictures();
+    if let (Some(track), Some(source)) = (video.tracks.first_mut(), files.first()) {
+        non_reference::drop_frames(track, source);
+    }
+    let layout = FileLayout::of(&video, copy::brand(task), None);
+    let layout = layout.map_err(|error| internal(&error.to_string()))?;
+    let mut stream = scratch.stream()?;
+    copy::write(&layout, files, &mut stream, &mut |_, _| ())?;
+    let input = scratch.path(&stream.finish("pictures", copy::extension(copy::brand(task)))?);
+    let (manifest, fingerprints) = ladder::run_pipeline(
+        &ladder.task,
+        &ladder.pipeline,
+        &input,
+        scratch,
+        progress,
+        true,
+        &[],
+    )?;
+    let encoded = manifest.tracks.into_iter().next();
+    let encoded = encoded.ok_or_else(|| internal("no rendition was encoded"))?;
+    Ok((encoded, fingerprints))
+}
+
+/// Converts `ticks` from one timescale to another.
+fn rescale(ticks: u64, from: u32, to: u32) -> u64 {
+    let ticks = u128::from(ticks) * u128::from(to) / u128::from(from.max(1));
+    u64::try_from(ticks).unwrap_or(u64::MAX)
+}
+
+/// The samples of all segments, the presentation time of the first frame, and one file with all
+/// segments: a long subclip has more of them than files may be open.
+pub(super) fn chunks(
+    scratch: &Output,
+    encoded: &Encoded,
+) -> Result<(Vec<Chunk>, u64, File), Failure> {
+    let mut joined = scratch.stream()?;
+    let mut base = 0;
+    let mut chunks = Vec::new();
+    let mut at = 0;
+    let mut first = None;
+    for segment in &encoded.segments {
+        let bytes = scratch.read(&segment.object)?;
+        let fragments = fragments(&bytes).map_err(|error| internal(&error.to_string()))?;
+        for (offset, fragment) in fragments {
+            let mut chunk = Chunk {
+                start: at,
+                duration: 0,
+                spans: Vec::new(),
+            };
+            let data = u64::try_from(fragment.data_offset).unwrap_or(0);
+            let mut sample_offset = base + offset + data;
+            for sample in &fragment.samples {
+                let shown = i64::try_from(at + chunk.duration).unwrap_or(0) + sample.offset;
+                first = Some(first.map_or(shown, |first: i64| first.min(shown)));
+                chunk.spans.push(Span {
+                    file: ENCODED_FILE,
+                    offset: sample_offset,
+                    count: 1,
+                    size: sample.size,
+                    duration: sample.duration,
+                    composition: sample.offset,
+                    sync: sample.sync,
+                });
+                sample_offset += u64::from(sample.size);
+                chunk.duration += u64::from(sample.duration);
+            }
+            at += chunk.duration;
+            chunks.push(chunk);
+        }
+        joined.write(&bytes)?;
+        base += bytes.len() as u64;
+    }
+    let joined = joined.finish("joined", "m4s")?;
+    let first = u64::try_from(first.unwrap_or(0)).unwrap_or(0);
+    Ok((chunks, first, scratch.open(&joined)?))
+}

@@ -1,0 +1,262 @@
+//! Creates the file of a subclip, and verifies it by reading it back.
+
+mod audio_file;
+pub(crate) mod copy;
+mod encode;
+mod non_reference;
+pub mod pipeline;
+mod remux;
+mod seam_check;
+mod sequential;
+mod smart;
+
+use std::fs::File;
+use std::io::{Read as _, Seek as _, SeekFrom};
+
+use protocol::failure::{Failure, FailureClass};
+use protocol::media::manifest::{Manifest, Object};
+use protocol::media::timecode::Timecode;
+use protocol::subclip::{Clock, Mode};
+use protocol::worker::ClipTask;
+
+use self::pipeline::Plan;
+use super::init_gstreamer;
+use super::output::Output;
+use super::pipeline::internal;
+use super::proxy::pipeline::sound_tracks;
+use crate::audio::file_tracks::{FileSound, Part};
+use crate::container::mp4::cut::{self, Cut};
+use crate::container::mp4::layout::Layout;
+use crate::container::mp4::moov::Moov;
+use crate::container::mp4::movie::{Kind, Movie};
+use crate::container::mp4::samples::Presentation;
+use crate::container::mp4::write::Brand;
+use crate::input::check::Refusal;
+
+use self::seam_check::SeamCheck;
+use self::smart::Joined;
+
+/// Renders `task` from `input` into `output`, and reports progress.
+pub(super) fn run(
+    task: &ClipTask,
+    input: &str,
+    output: &Output,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<Manifest, Failure> {
+    if task.probe.is_sound() {
+        return audio_file::run(task, input, output, progress);
+    }
+    let unreadable = |error: std::io::Error| Refusal::Unreadable.with_detail(error.to_string());
+    let mut source = File::open(input).map_err(unreadable)?;
+    let plan = pipeline::plan(task)?;
+    let moov = match task.probe.container.as_str() {
+        "mp4" | "mov" => {
+            Some(read_moov(&mut source).map_err(|error| Refusal::Damaged.with_detail(error))?)
+        }
+        _ => None,
+    };
+    let movie = moov.as_deref().map(Movie::parse).transpose();
+    let movie = movie.map_err(|error| Refusal::Damaged.with_detail(error.to_string()))?;
+    let mut writer = output.stream()?;
+    let (brand, audio_tracks, seam) =
+        match (movie.filter(|movie| !movie.fragmented), &plan.sequential) {
+            (Some(movie), _) => {
+                let sound = recorded_sound(task, output)?;
+                let sound_index = sound.index();
+                let sound_movie = Movie::parse(&sound_index);
+                let sound_movie = sound_movie.map_err(|error| internal(&error.to_string()))?;
+                let mut finish = |cut: Cut<'_>, files: Vec<File>| {
+                    let (cut, files) = sound.behind(cut, files, &sound_movie)?;
+                    let layout = copy::layout(task, &cut).map_err(cannot_cut)?;
+                    copy::write(&layout, &files, &mut writer, &mut |_, _| ())
+                };
+                let seam = cut_video(task, &plan, &movie, source, output, progress, &mut finish)?;
+                let tracks = task.probe.audio.len() + sound_movie.tracks.len();
+                (copy::brand(task), tracks, seam)
+            }
+            (None, Some(pipelines)) => {
+                let seam =
+                    sequential::run(task, &plan, pipelines, input, output, &mut writer, progress)?;
+                let recorded = task.recording.as_deref();
+                let recorded = recorded.map(|recording| sound_tracks(&recording.probe));
+                let recorded = recorded.transpose()?.map_or(0, |tracks| tracks.len());
+                (Brand::Mov, pipelines.sound.len() + recorded, seam)
+            }
+            (None, None) => return Err(cannot_cut(cut::Error::Fragmented)),
+        };
+    let clip = writer.finish("clip", copy::extension(brand))?;
+    verify(task, output, &clip, audio_tracks, seam.as_ref())?;
+    Ok(Manifest {
+        frames: Some(task.frames),
+        clip: Some(clip),
+        ..Manifest::default()
+    })
+}
+
+/// The tracks of the recording with which the video plays.
+fn recorded_sound(task: &ClipTask, output: &Output) -> Result<FileSound, Failure> {
+    let mut sound = FileSound::default();
+    if let Some(recording) = &task.recording {
+        init_gstreamer()?;
+        let scratch = output.subfolder("recording")?;
+        sound.add_recording(recording, part(task), &scratch)?;
+        // The open files stay readable.
+        scratch.remove()?;
+    }
+    Ok(sound)
+}
+
+fn part(task: &ClipTask) -> Part {
+    Part {
+        frames: task.frames,
+        rate: task.probe.video.frame_rate,
+    }
+}
+
+/// Writes the file for a cut; the source is the first of the given files.
+type Finish<'a> = &'a mut dyn FnMut(Cut<'_>, Vec<File>) -> Result<(), Failure>;
+
+/// Cuts the video track out of `movie` in the mode of `task`, together with its other tracks.
+/// Returns a check of the seam if encoded frames meet copied ones.
+fn cut_video(
+    task: &ClipTask,
+    plan: &Plan,
+    movie: &Movie<'_>,
+    source: File,
+    output: &Output,
+    progress: &mut dyn FnMut(u64, u64),
+    finish: Finish<'_>,
+) -> Result<Option<SeamCheck>, Failure> {
+    let video = &task.probe.video;
+    let full_cut = || {
+        let cut = if video.variable_frame_rate {
+            Cut::conformed(movie, task.probe.pictures(), video.frame_rate, task.frames)
+        } else {
+            Cut::of(movie, video.frames, task.frames)
+        };
+        cut.map_err(cannot_cut)
+    };
+    let cut = full_cut()?;
+    let is_copy = match task.mode {
+        Mode::Instant => true,
+        Mode::Smart => cut.begins_with_key && smart::starts_with_idr(&cut, &source)?,
+        Mode::Encode => false,
+    };
+    if is_copy {
+        finish(cut, vec![source])?;
+        return Ok(None);
+    }
+    let ladder = plan.encode.as_ref();
+    let ladder = ladder.ok_or_else(|| internal("the task has no encoder"))?;
+    let plan = match task.mode {
+        Mode::Smart => smart::plan(task, ladder, movie, &source)?,
+        _ => None,
+    };
+    let mut source = source;
+    if let Some(plan) = plan {
+        match smart::run(&plan, cut, source, output, progress, finish)? {
+            Joined::Done(seam_check) => return Ok(Some(seam_check)),
+            Joined::Incompatible(file) => source = file,
+        }
+    }
+    encode::run(task, ladder, full_cut()?, source, output, progress, finish)?;
+    Ok(None)
+}
+
+/// A class that is not retried: another attempt would give the same answer.
+fn cannot_cut(error: cut::Error) -> Failure {
+    Failure::new(
+        FailureClass::Input,
+        "clip_not_cut",
+        format!("No subclip can be cut out of this file: {error}."),
+        "",
+    )
+}
+
+/// Timecode of the subclip's first frame; `None` if there is no timecode for the frame rate.
+fn start_timecode(task: &ClipTask) -> Option<Timecode> {
+    let clock = Clock::of(&task.probe)?;
+    // The timecode track stores the nominal frame rate in one byte.
+    let fits = u8::try_from(clock.start().counting().per_second()).is_ok();
+    fits.then(|| clock.at(task.frames.start))
+}
+
+/// Reads the `moov` box of a file, which must be complete.
+fn read_moov(file: &mut File) -> Result<Vec<u8>, String> {
+    let to_text = |error: std::io::Error| error.to_string();
+    let size_bytes = file.metadata().map_err(to_text)?.len();
+    let layout = Layout::scan(file, size_bytes).map_err(to_text)?;
+    let range = layout.moov.ok_or("there is no moov box")?;
+    if layout.missing_bytes > 0 {
+        return Err(format!("{} bytes are missing", layout.missing_bytes));
+    }
+    let moov = Moov::read(file, &range).map_err(to_text)?;
+    Ok(moov.ok_or("the moov box is too large")?.bytes)
+}
+
+/// Checks that the written file has the requested number of frames, the right timecode and every
+/// audio track, and that no sample is beyond its end.
+fn verify(
+    task: &ClipTask,
+    output: &Output,
+    clip: &Object,
+    audio_tracks: usize,
+    seam_check: Option<&SeamCheck>,
+) -> Result<(), Failure> {
+    let mut file = output.open(clip)?;
+    let moov = read_moov(&mut file).map_err(|what| mismatch(&what))?;
+    let movie = Movie::parse(&moov).map_err(|error| mismatch(&error.to_string()))?;
+    let video = movie.video();
+    let video = video.ok_or_else(|| mismatch("it has no video track"))?;
+    let shown = Presentation::of(video, movie.timescale);
+    let shown = shown.map_err(|error| mismatch(&error.to_string()))?;
+    let (found, wanted) = (shown.starts.len() as u64, task.frames.len());
+    // At a variable rate, frames are copied with their own timestamps, so their number differs.
+    let fits = task.probe.video.variable_frame_rate && found > 0;
+    if found != wanted && !fits {
+        return Err(mismatch(&format!(
+            "it shows {found} frames instead of {wanted}"
+        )));
+    }
+    let begins = shown.starts.first().copied().unwrap_or(0);
+    if begins != 0 {
+        return Err(mismatch(&format!(
+            "its first frame starts at tick {begins} instead of 0"
+        )));
+    }
+    let (found, wanted) = (movie.of_kind(Kind::Sound).count(), audio_tracks);
+    if found != wanted {
+        return Err(mismatch(&format!(
+            "it has {found} audio tracks instead of {wanted}"
+        )));
+    }
+    if movie.data_end() > clip.size_bytes {
+        return Err(mismatch("its index points beyond its end"));
+    }
+    if let Some(start) = start_timecode(task) {
+        let track = movie.timecode_of(video);
+        let entry = track.and_then(|track| Some((track.timecode?, track.samples.first_offset()?)));
+        let (entry, offset) = entry.ok_or_else(|| mismatch("it has no timecode"))?;
+        let mut sample = [0; 4];
+        file.seek(SeekFrom::Start(offset))
+            .and_then(|_| file.read_exact(&mut sample))
+            .map_err(|error| mismatch(&error.to_string()))?;
+        let frame = u32::from_be_bytes(sample);
+        if frame != start.frame() || entry.drop_frame != start.counting().is_drop_frame() {
+            return Err(mismatch(&format!("its timecode is not {start}")));
+        }
+    }
+    match seam_check {
+        Some(seam_check) => seam_check.check(video, &file),
+        None => Ok(()),
+    }
+}
+
+fn mismatch(what: &str) -> Failure {
+    Failure::new(
+        FailureClass::Verification,
+        "clip_mismatch",
+        format!("The subclip does not match its source: {what}."),
+        "",
+    )
+}

@@ -1,0 +1,331 @@
+//! Pure: which modes can make a file of a subclip from a source, and the pipelines for them.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use protocol::cluster::format_level::Since;
+use protocol::media::probe::Probe;
+use protocol::media::{FrameRange, Rendition};
+use protocol::subclip::Mode;
+use protocol::worker::{ClipTask, Encoder, LadderTask};
+
+use crate::elements::{Error, entry, source};
+use crate::encode::encoder::at_fixed_rate;
+use crate::ladder::pipeline::KeyframeInterval;
+use crate::pipeline::Pipeline;
+use crate::proxy::pipeline::{SoundTrack, sound_tracks};
+
+/// Checks that `mode` supports this source.
+///
+/// # Errors
+/// It does not, with the reason.
+pub fn offered(mode: Mode, probe: &Probe) -> Result<(), Error> {
+    if probe.is_sound() {
+        return Ok(());
+    }
+    let reason = match mode {
+        Mode::Smart | Mode::Encode if probe.video.hdr => {
+            "encoding would lose the high dynamic range; choose the mode `instant`"
+        }
+        Mode::Instant if !has_sample_tables(probe) && parser(probe).is_none() => {
+            "from this kind of file, only progressive H.264 and HEVC with a constant frame rate can be copied; choose `smart` or `encode`"
+        }
+        Mode::Instant | Mode::Smart | Mode::Encode => return Ok(()),
+    };
+    Err(Error::Mode { reason })
+}
+
+/// Whether sample tables in the file locate each frame.
+fn has_sample_tables(probe: &Probe) -> bool {
+    matches!(probe.container.as_str(), "mp4" | "mov")
+}
+
+/// The parser that turns the video stream into samples for a movie; `None` if they cannot be
+/// copied.
+fn parser(probe: &Probe) -> Option<&'static str> {
+    if probe.video.variable_frame_rate {
+        return None;
+    }
+    // Interlaced streams may code each field separately, so a frame has one sample or two.
+    match (probe.video.codec.as_str(), probe.video.field_order.as_str()) {
+        ("h264", "progressive") => Some("h264parse ! video/x-h264,stream-format=avc,alignment=au"),
+        ("hevc" | "h265", "progressive") => {
+            Some("h265parse ! video/x-h265,stream-format=hvc1,alignment=au")
+        }
+        _ => None,
+    }
+}
+
+/// The pipelines that a subclip may need.
+#[derive(Debug, Clone)]
+pub(crate) struct Plan {
+    /// Encodes frames that were cut out; `None` if the mode copies everything.
+    pub(crate) encode: Option<Encode>,
+    /// Reads a file without usable sample tables; `None` if that is not possible.
+    pub(crate) sequential: Option<SequentialRead>,
+}
+
+/// A ladder of one rendition, with a pipeline that gives all threads to its encoder.
+#[derive(Debug, Clone)]
+pub(crate) struct Encode {
+    pub(crate) task: LadderTask,
+    pub(crate) pipeline: Pipeline,
+}
+
+/// Pipelines that read a file from its start, because nothing in it locates a frame.
+#[derive(Debug, Clone)]
+pub(crate) struct SequentialRead {
+    /// Outputs coded frames, one in each buffer, to sink 0; `None` if they cannot be copied.
+    pub(crate) remux: Option<Pipeline>,
+    /// One for each audio track, in their order.
+    pub(crate) sound: Vec<SoundTrack>,
+    /// Encodes frames straight from the file, if the mode asks for that: one rendition, with frame
+    /// numbers that count from the start of the file.
+    pub(crate) encode: Option<Encode>,
+}
+
+/// The pipelines of `task`.
+///
+/// # Errors
+/// The mode does not support this source, or something in the file cannot be decoded.
+pub(crate) fn plan(task: &ClipTask) -> Result<Plan, Error> {
+    let ClipTask { probe, .. } = task;
+    offered(task.mode, probe)?;
+    let encoder = task.encoder.filter(|_| task.mode != Mode::Instant);
+    let encode = encoder.map(|encoder| encode(task, encoder)).transpose()?;
+    let sequential = match sequential_read(task, encoder) {
+        Ok(sequential) => Some(sequential),
+        // With sample tables it is most likely not needed.
+        Err(_) if has_sample_tables(probe) => None,
+        Err(error) => return Err(error),
+    };
+    Ok(Plan { encode, sequential })
+}
+
+/// The pipelines that read a file without usable sample tables.
+///
+/// # Errors
+/// An unsupported container or audio codec.
+fn sequential_read(task: &ClipTask, encoder: Option<Encoder>) -> Result<SequentialRead, Error> {
+    let probe = &task.probe;
+    let remux = parser(probe).map(|parser| {
+        source(&probe.container)?;
+        let text = format!(
+            "{} ! {parser} ! appsink name={} sync=false async=false max-buffers=32",
+            entry(),
+            Pipeline::sink(0),
+        );
+        Ok(Pipeline { text })
+    });
+    let encode = encoder.map(|encoder| ladder(probe, task, encoder));
+    Ok(SequentialRead {
+        remux: remux.transpose()?,
+        sound: sound_tracks(probe)?,
+        encode: encode.transpose()?,
+    })
+}
+
+/// Encodes the video of a subclip that was cut out: upright, at the source's size, and at no less
+/// than its bit rate.
+///
+/// # Errors
+/// The video cannot be decoded, or nothing can encode it.
+fn encode(task: &ClipTask, encoder: Encoder) -> Result<Encode, Error> {
+    let probe = &task.probe;
+    let mut cut = probe.clone();
+    if !has_sample_tables(probe) {
+        // The video is remuxed to MOV first.
+        "mov".clone_into(&mut cut.container);
+    }
+    ladder(&cut, task, encoder)
+}
+
+fn ladder(probe: &Probe, task: &ClipTask, encoder: Encoder) -> Result<Encode, Error> {
+    let (frames, threads) = (task.frames, task.threads);
+    let rate = probe.video.frame_rate;
+    let gop_frames = u32::try_from(rate.frames_in_ms(GOP_MS)).unwrap_or(u32::MAX);
+    let renditions = vec![Rendition {
+        name: "clip".to_owned(),
+        resolution: probe.video.display.even(),
+        video_kbps: bit_rate(probe, task.size_bytes),
+        skipped: Since(0),
+        codec: Since::default(),
+    }];
+    let mut cut = probe.clone();
+    cut.video.frames = frames.len();
+    cut.video.duration_ns = rate.frame_to_ns(frames.len());
+    let mut pipeline = crate::ladder::pipeline::describe(
+        &cut,
+        &renditions,
+        KeyframeInterval::fixed(gop_frames),
+        threads,
+        encoder,
+    )?;
+    pipeline.text = pipeline.text.replacen(ONE_THREAD, &all_threads(threads), 1);
+    pipeline.text = at_fixed_rate(&limit_lookahead(&pipeline.text));
+    let task = LadderTask {
+        probe: cut,
+        frames: FrameRange {
+            start: 0,
+            end: frames.len(),
+        },
+        renditions,
+        kept: None,
+        cuts: Vec::new(),
+        first_segment: 0,
+        keys: Vec::new(),
+        gop_frames,
+        segment_frames: gop_frames,
+        threads,
+        cells: None,
+        encoder,
+        device: None,
+        by_index: false,
+    };
+    Ok(Encode { task, pipeline })
+}
+
+/// Encoders of a ladder have one thread each, because several of them run in parallel.
+const ONE_THREAD: &str = " threads=1 ";
+/// More threads cost quality, because each refers only to the finished part of the previous frame.
+const THREADS_MAX: u16 = 8;
+
+/// The x264 option for the number of frames that it looks ahead.
+const LOOKAHEAD_OPTION: &str = "rc-lookahead=";
+/// At the bit rate of a source, half the look-ahead of a ladder looks as good.
+const LOOKAHEAD_MAX: u32 = 10;
+
+/// Limits the look-ahead, so that the first frame is ready sooner.
+fn limit_lookahead(text: &str) -> String {
+    let parts = text
+        .split_once(LOOKAHEAD_OPTION)
+        .and_then(|(before, rest)| {
+            let (ahead, after) = rest.split_once(':')?;
+            Some((before, ahead.parse::<u32>().ok()?, after))
+        });
+    match parts {
+        Some((before, ahead, after)) => {
+            format!(
+                "{before}{LOOKAHEAD_OPTION}{}:{after}",
+                ahead.min(LOOKAHEAD_MAX)
+            )
+        }
+        // Other encoders do not look ahead.
+        None => text.to_owned(),
+    }
+}
+
+/// A user waits for this one encoder, so it gets all cores.
+fn all_threads(threads: u16) -> String {
+    format!(" threads={} ", threads.clamp(1, THREADS_MAX))
+}
+
+/// Distance of keyframes; short, because the user will step through the subclip.
+const GOP_MS: u64 = 1000;
+/// Minimum number of bits for a hundred pixels, and maximum bit rate.
+const BITS_PER_HUNDRED_PIXELS: u128 = 12;
+const KBPS_MAX: u128 = 60_000;
+
+/// Bit rate of the source in kbit/s, including audio, within the useful range of H.264.
+fn bit_rate(probe: &Probe, size_bytes: u64) -> u32 {
+    let video = &probe.video;
+    let duration_ns = u128::from(video.duration_ns.max(1));
+    let source = u128::from(size_bytes) * 8 * 1_000_000 / duration_ns;
+    let size = video.display;
+    let pixels = u128::from(size.width) * u128::from(size.height);
+    let rate = video.frame_rate;
+    let pixels = pixels * u128::from(rate.num()) / u128::from(rate.den());
+    let least = pixels * BITS_PER_HUNDRED_PIXELS / 100 / 1000;
+    let kbps = source.max(least).clamp(300, KBPS_MAX);
+    u32::try_from(kbps).unwrap_or(u32::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::media::{FrameRate, Resolution};
+
+    use super::*;
+    use crate::ladder::pipeline::tests::probe;
+
+    fn task(probe: Probe) -> ClipTask {
+        ClipTask {
+            probe,
+            recording: None,
+            size_bytes: 1 << 20,
+            frames: FrameRange { start: 3, end: 9 },
+            mode: Mode::Encode,
+            encoder: Some(Encoder::X264),
+            threads: 2,
+        }
+    }
+
+    #[test]
+    fn bit_rates_follow_the_source_within_limits() {
+        let check = |size_bytes: u64, (width, height): (u32, u32), kbps: u32| {
+            let mut probe = probe();
+            probe.video.display = Resolution { width, height };
+            probe.video.frame_rate = FrameRate::new(25, 1).unwrap();
+            probe.video.duration_ns = 10_000_000_000;
+            assert_eq!(bit_rate(&probe, size_bytes), kbps);
+        };
+        check(25_000_000, (1920, 1080), 20_000);
+        check(1000, (1920, 1080), 6220);
+        check(u64::MAX, (1920, 1080), 60_000);
+        check(1, (2, 2), 300);
+    }
+
+    #[test]
+    fn one_encoder_has_all_threads() {
+        for (threads, used) in [(0, 1), (2, 2), (64, 8)] {
+            let mut task = task(probe());
+            task.threads = threads;
+            let plan = plan(&task).expect("offered");
+            let text = plan.encode.expect("asked for").pipeline.text;
+            assert!(text.contains(&format!(" threads={used} ")), "{text}");
+        }
+    }
+
+    #[test]
+    fn the_look_ahead_of_x264_is_limited() {
+        for (before, after) in [("20", "10"), ("17", "10"), ("3", "3")] {
+            let text = |ahead| format!("x264enc option-string=\"a=1:rc-lookahead={ahead}:b=2\"");
+            assert_eq!(limit_lookahead(&text(before)), text(after));
+        }
+        assert_eq!(limit_lookahead("vah264enc"), "vah264enc");
+    }
+
+    #[test]
+    fn modes_are_offered_only_where_they_work() {
+        let mut probe = probe();
+        for mode in Mode::ALL {
+            assert_eq!(offered(mode, &probe), Ok(()));
+        }
+        probe.video.hdr = true;
+        assert_eq!(offered(Mode::Instant, &probe), Ok(()));
+        assert!(offered(Mode::Encode, &probe).is_err());
+        probe.container = "mkv".to_owned();
+        assert_eq!(offered(Mode::Instant, &probe), Ok(()));
+        probe.video.codec = "vp9".to_owned();
+        assert!(offered(Mode::Instant, &probe).is_err());
+        probe.video.hdr = false;
+        assert_eq!(offered(Mode::Smart, &probe), Ok(()));
+    }
+
+    #[test]
+    fn a_file_without_sample_tables_is_remuxed_or_encoded_while_it_is_read() {
+        let mut probe = probe();
+        probe.container = "mkv".to_owned();
+        let found = plan(&task(probe.clone())).expect("offered");
+        let sequential = found.sequential.expect("offered");
+        assert!(sequential.remux.is_some());
+        let container = |encode: Option<Encode>| encode.expect("there").task.probe.container;
+        assert_eq!(container(sequential.encode), "mkv");
+        assert_eq!(container(found.encode), "mov");
+        probe.video.field_order = "tff".to_owned();
+        let found = plan(&task(probe)).expect("offered");
+        assert_eq!(found.sequential.expect("offered").remux, None);
+    }
+}

@@ -1,0 +1,376 @@
+//! Remuxes the video track of a stream to a temporary movie, whose index allows cutting.
+//!
+//! The stream is read from its start, because its frames can only be numbered by counting. Frames
+//! well before the in point are discarded on the way, so that the temporary files do not grow with
+//! the length of the video.
+
+use std::fs::File;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use protocol::failure::Failure;
+use protocol::media::FrameRange;
+use protocol::worker::ClipTask;
+
+use super::read_moov;
+use crate::container::mp4::cut::{Chunk, Cut, Span, TrackCut};
+use crate::container::mp4::mov_tracks::{self, Coding};
+use crate::container::mp4::movie::Movie;
+use crate::container::mp4::samples::MAX_PICTURES;
+use crate::container::mp4::write::{Brand, FileLayout};
+use crate::input::Input;
+use crate::output::{Output, Stream};
+use crate::pipeline::{Pipeline, internal, sample_time};
+use crate::subclip::copy;
+
+/// Number of frames after the out point, in decoding order, among which one may be displayed before
+/// it.
+const REORDER_FRAMES: u64 = 64;
+/// A group before the in point ends at the next keyframe once it has this size.
+const GROUP_MIN_BYTES: u64 = 4 << 20;
+/// Frames in a chunk.
+const CHUNK_FRAMES: usize = 15;
+
+/// The frames around a subclip, as a movie.
+pub(super) struct Remuxed {
+    pub(super) file: File,
+    pub(super) moov: Vec<u8>,
+    /// The same subclip, with the frame numbers of this movie.
+    pub(super) task: ClipTask,
+}
+
+/// Remuxes the frames that `task` needs; `None` if the stream cannot be copied.
+pub(super) fn video(
+    task: &ClipTask,
+    pipeline: &Pipeline,
+    input: &str,
+    scratch: &Output,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<Option<Remuxed>, Failure> {
+    let running = Input::new(input, &task.probe).open_video(pipeline, None)?;
+    let remuxer = Arc::new(Mutex::new(Remuxer {
+        frames: task.frames,
+        scratch: scratch.clone(),
+        groups: Vec::new(),
+        created: 0,
+        coded_frames: Vec::new(),
+        discarded: Discarded::default(),
+        record: None,
+        can_copy: true,
+        is_done: false,
+    }));
+    let (sink, fault) = (Arc::clone(&remuxer), running.fault());
+    let callbacks = gst_app::AppSinkCallbacks::builder()
+        .new_sample(move |appsink| {
+            let sample = appsink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
+            lock(&sink)
+                .take(&sample)
+                .map_err(|failure| fault.set(failure))?;
+            Ok(gst::FlowSuccess::Ok)
+        })
+        .build();
+    running.sink(0)?.set_callbacks(callbacks);
+    let mut reached_end = true;
+    running.run(|| {
+        let remuxer = lock(&remuxer);
+        // Progress counts the frames that are encoded later; reading is the smaller part.
+        progress(0, task.frames.len());
+        reached_end = !remuxer.is_done;
+        reached_end
+    })?;
+    drop(running);
+    let mut remuxer = lock(&remuxer);
+    remuxer.finish(task, reached_end)
+}
+
+/// A coded frame.
+#[derive(Debug, Clone, Copy)]
+struct CodedFrame {
+    at_ns: i64,
+    sync: bool,
+    /// Number of the group that contains it.
+    group: u64,
+    offset: u64,
+    size: u32,
+}
+
+/// Temporary file of frames that starts with a keyframe.
+struct Group {
+    number: u64,
+    folder: Output,
+    stream: Stream,
+    bytes: u64,
+    /// Number of its first frame, in decoding order from the start of the stream.
+    first: u64,
+}
+
+/// Frames that were discarded.
+#[derive(Debug, Default)]
+struct Discarded {
+    coded_frames: u64,
+    latest_ns: Option<i64>,
+}
+
+struct Remuxer {
+    frames: FrameRange,
+    scratch: Output,
+    groups: Vec<Group>,
+    /// Number of groups created so far.
+    created: u64,
+    coded_frames: Vec<CodedFrame>,
+    discarded: Discarded,
+    /// Parameter sets: the `avcC` or `hvcC` record.
+    record: Option<Vec<u8>>,
+    can_copy: bool,
+    is_done: bool,
+}
+
+fn lock(remuxer: &Mutex<Remuxer>) -> MutexGuard<'_, Remuxer> {
+    remuxer.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Remuxer {
+    /// Number of frames that arrived.
+    fn arrived(&self) -> u64 {
+        self.discarded.coded_frames + self.coded_frames.len() as u64
+    }
+
+    fn take(&mut self, sample: &gst::Sample) -> Result<(), Failure> {
+        if !self.can_copy || self.is_done {
+            self.is_done = true;
+            return Ok(());
+        }
+        let number = self.arrived();
+        if number >= self.frames.end.saturating_add(REORDER_FRAMES)
+            || self.coded_frames.len() >= MAX_PICTURES
+        {
+            self.is_done = true;
+            return Ok(());
+        }
+        let buffer = sample.buffer();
+        let buffer = buffer.ok_or_else(|| internal("a frame has no buffer"))?;
+        let sync = !buffer.flags().contains(gst::BufferFlags::DELTA_UNIT);
+        let record = sample
+            .caps()
+            .and_then(|caps| caps.structure(0)?.get::<gst::Buffer>("codec_data").ok())
+            .and_then(|record| Some(record.map_readable().ok()?.to_vec()));
+        let at_ns = sample_time(sample).filter(|at| *at >= 0);
+        // Streams without timestamps, or whose parameter sets change, must be decoded.
+        let known = self
+            .record
+            .get_or_insert_with(|| record.clone().unwrap_or_default());
+        let (Some(at_ns), true) = (
+            at_ns,
+            record.as_ref() == Some(known) && (number > 0 || sync),
+        ) else {
+            self.can_copy = false;
+            return Ok(());
+        };
+        let data = buffer
+            .map_readable()
+            .map_err(|error| internal(&error.to_string()))?;
+        let size = u32::try_from(data.len())
+            .map_err(|_| internal("a coded frame of several gigabytes"))?;
+        if self.begins_group(number, sync) {
+            self.begin(number)?;
+        }
+        let group = self.groups.last_mut();
+        let group = group.ok_or_else(|| internal("a frame before the first group"))?;
+        group.stream.write(&data)?;
+        self.coded_frames.push(CodedFrame {
+            at_ns,
+            sync,
+            group: group.number,
+            offset: group.bytes,
+            size,
+        });
+        group.bytes += u64::from(size);
+        Ok(())
+    }
+
+    /// Nothing is discarded after the in point, so a single group is enough there.
+    fn begins_group(&self, number: u64, sync: bool) -> bool {
+        let Some(open) = self.groups.last() else {
+            return true;
+        };
+        sync && number <= self.frames.start && open.bytes >= GROUP_MIN_BYTES
+    }
+
+    fn begin(&mut self, number: u64) -> Result<(), Failure> {
+        // A group is kept until the second group after it has started: frames displayed before a
+        // keyframe may refer to frames before it.
+        while let [first, second, ..] = self.groups.as_slice()
+            && second.first <= self.frames.start
+            && self.groups.len() >= 2
+        {
+            let (gone, next) = (first.number, second.first);
+            let count = next.saturating_sub(self.discarded.coded_frames);
+            let count = usize::try_from(count).unwrap_or(usize::MAX);
+            for coded_frame in self
+                .coded_frames
+                .drain(..count.min(self.coded_frames.len()))
+            {
+                let discarded = &mut self.discarded;
+                discarded.coded_frames += 1;
+                let late = discarded.latest_ns;
+                discarded.latest_ns =
+                    Some(late.map_or(coded_frame.at_ns, |at| at.max(coded_frame.at_ns)));
+            }
+            let group = self.groups.remove(0);
+            debug_assert_eq!(group.number, gone);
+            group.folder.remove()?;
+        }
+        let folder = self.scratch.subfolder(&format!("group{}", self.created))?;
+        self.groups.push(Group {
+            number: self.created,
+            stream: folder.stream()?,
+            folder,
+            bytes: 0,
+            first: number,
+        });
+        self.created += 1;
+        Ok(())
+    }
+
+    /// The movie, once all needed frames have arrived.
+    fn finish(&mut self, task: &ClipTask, reached_end: bool) -> Result<Option<Remuxed>, Failure> {
+        let video = &task.probe.video;
+        // If the stream has ended, there must be as many frames as the probe has counted; otherwise
+        // the frame numbers do not match.
+        let count_matches = !reached_end || self.arrived() == video.frames;
+        let before = self.discarded.coded_frames;
+        let mut times: Vec<i64> = self
+            .coded_frames
+            .iter()
+            .map(|coded_frame| coded_frame.at_ns)
+            .collect();
+        times.sort_unstable();
+        let times_increase = times.windows(2).all(|pair| pair[0] < pair[1]);
+        let ordered = match (self.discarded.latest_ns, times.first()) {
+            (Some(latest), Some(first)) => latest < *first,
+            (None, Some(_)) => true,
+            (_, None) => false,
+        };
+        let covers_range = before <= task.frames.start
+            && task.frames.end <= before + self.coded_frames.len() as u64;
+        if !(self.can_copy && count_matches && times_increase && ordered && covers_range) {
+            return Ok(None);
+        }
+        let Some(mut file) = self.write_movie(task, &times)? else {
+            return Ok(None);
+        };
+        let moov = read_moov(&mut file).map_err(|error| internal(&error))?;
+        let mut task = task.clone();
+        "mov".clone_into(&mut task.probe.container);
+        task.probe.video.frames = self.coded_frames.len() as u64;
+        task.frames = FrameRange {
+            start: task.frames.start - before,
+            end: task.frames.end - before,
+        };
+        Ok(Some(Remuxed { file, moov, task }))
+    }
+
+    /// Writes all kept frames to one file with an index. `times` are their presentation times,
+    /// sorted.
+    fn write_movie(&mut self, task: &ClipTask, times: &[i64]) -> Result<Option<File>, Failure> {
+        let video = &task.probe.video;
+        let rate = video.frame_rate;
+        let timescale = rate.num();
+        // Presentation time of each frame, and the end, in ticks from the first kept frame.
+        let tick = |rank: u64| rank.saturating_mul(rate.den().into());
+        let ranks = 0..=times.len() as u64;
+        let ticks = ranks.map(|rank| i64::try_from(tick(rank)).unwrap_or(i64::MAX));
+        let ticks: Vec<i64> = ticks.collect();
+        let record = self.record.clone().unwrap_or_default();
+        let coding = match video.codec.as_str() {
+            "h264" => Coding::Avc,
+            "hevc" | "h265" => Coding::Hevc,
+            _ => return Ok(None),
+        };
+        let described = mov_tracks::index(
+            Some(&mov_tracks::Pictures {
+                coding,
+                size: video.coded,
+                timescale,
+                source: &task.probe,
+                colour: video.colour,
+                record: Some(&record),
+                compression: 0,
+            }),
+            &[],
+        );
+        let movie = Movie::parse(&described).map_err(|error| internal(&error.to_string()))?;
+        let track = movie.video().ok_or_else(|| internal("no video track"))?;
+        let mut files = Vec::new();
+        let numbers: Vec<u64> = self.groups.iter().map(|group| group.number).collect();
+        for group in self.groups.drain(..) {
+            let object = group.stream.finish("pictures", "bin")?;
+            files.push(group.folder.open(&object)?);
+        }
+        let (chunks, shift) = chunks(&self.coded_frames, times, &ticks, &numbers);
+        let shown = ticks.last().copied().unwrap_or(0);
+        let shown = u64::try_from(shown).unwrap_or(0);
+        let cut = Cut {
+            timescale,
+            duration: shown,
+            tracks: vec![TrackCut {
+                track,
+                chunks,
+                delay: 0,
+                media_time: u64::try_from(shift).unwrap_or(0),
+                shown,
+                shift,
+                parameter_sets: None,
+            }],
+            picture: 0,
+            begins_with_key: true,
+        };
+        let layout = FileLayout::of(&cut, Brand::Mov, None);
+        let layout = layout.map_err(|error| internal(&error.to_string()))?;
+        let mut stream = self.scratch.stream()?;
+        copy::write(&layout, &files, &mut stream, &mut |_, _| ())?;
+        let object = stream.finish("import", "mov")?;
+        self.scratch.open(&object).map(Some)
+    }
+}
+
+/// The samples of all frames in decoding order, and the shift that moves all presentation times
+/// after the first decoding time. The decoding times are the sorted presentation times.
+fn chunks(
+    coded_frames: &[CodedFrame],
+    times: &[i64],
+    ticks: &[i64],
+    groups: &[u64],
+) -> (Vec<Chunk>, i64) {
+    let mut chunks: Vec<Chunk> = Vec::new();
+    let mut lowest = 0;
+    for (number, coded_frame) in coded_frames.iter().enumerate() {
+        let rank = times.partition_point(|time| *time < coded_frame.at_ns);
+        let tick = |rank: usize| ticks.get(rank).copied().unwrap_or(0);
+        let (start, next) = (tick(number), tick(number + 1));
+        let composition = tick(rank) - start;
+        lowest = lowest.min(composition);
+        let duration = u32::try_from(next - start).unwrap_or(1);
+        if number % CHUNK_FRAMES == 0 {
+            chunks.push(Chunk {
+                start: u64::try_from(start).unwrap_or(0),
+                duration: 0,
+                spans: Vec::new(),
+            });
+        }
+        let Some(chunk) = chunks.last_mut() else {
+            continue;
+        };
+        chunk.duration += u64::from(duration);
+        let file = groups.iter().position(|group| *group == coded_frame.group);
+        chunk.spans.push(Span {
+            file: file.unwrap_or(0),
+            offset: coded_frame.offset,
+            count: 1,
+            size: coded_frame.size,
+            duration,
+            composition,
+            sync: coded_frame.sync,
+        });
+    }
+    (chunks, -lowest)
+}

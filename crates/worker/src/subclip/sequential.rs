@@ -1,0 +1,122 @@
+//! Subclips of files in which nothing locates a frame: MXF, Matroska, MPEG streams, and fragmented
+//! MP4.
+//!
+//! The video is remuxed to a temporary movie, or encoded straight from the file. Audio is always
+//! decoded, because packets in such files have no sample-accurate position.
+
+use std::fs::File;
+
+use protocol::failure::Failure;
+use protocol::subclip::Mode;
+use protocol::worker::ClipTask;
+
+use super::remux::{self, Remuxed};
+use super::seam_check::SeamCheck;
+use super::{cannot_cut, copy, cut_video, encode, part};
+use crate::audio::file_tracks::FileSound;
+use crate::container::mp4::cut::{self, Cut};
+use crate::container::mp4::movie::Movie;
+use crate::container::mp4::write::{Brand, FileLayout};
+use crate::input::Input;
+use crate::input::check::Refusal;
+use crate::output::{Output, Stream};
+use crate::pipeline::internal;
+use crate::subclip::pipeline::{Encode, Plan, SequentialRead};
+use crate::{init_gstreamer, ladder};
+
+/// Folder for temporary files.
+const SCRATCH: &str = "stream";
+
+/// Writes the subclip to `writer`. Returns a check of the seam if encoded frames meet copied ones.
+pub(super) fn run(
+    task: &ClipTask,
+    plan: &Plan,
+    pipelines: &SequentialRead,
+    input: &str,
+    output: &Output,
+    writer: &mut Stream,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<Option<SeamCheck>, Failure> {
+    init_gstreamer()?;
+    let scratch = output.subfolder(SCRATCH)?;
+    let imported = match (task.mode, &pipelines.remux) {
+        (Mode::Smart | Mode::Instant, Some(pipeline)) => {
+            remux::video(task, pipeline, input, &scratch, progress)?
+        }
+        _ => None,
+    };
+    let sound = decode_audio(task, pipelines, input, &scratch)?;
+    let sound_index = sound.index();
+    let sound_movie = Movie::parse(&sound_index).map_err(|error| internal(&error.to_string()))?;
+    let mut finish = |cut: Cut<'_>, files: Vec<File>| {
+        let (cut, files) = sound.behind(without_audio(cut), files, &sound_movie)?;
+        let start = copy::timecode_start(task);
+        let layout = FileLayout::of(&cut, Brand::Mov, start).map_err(cannot_cut)?;
+        copy::write(&layout, &files, writer, &mut |_, _| ())
+    };
+    let seam_check = if let Some(imported) = imported {
+        let Remuxed { file, moov, task } = imported;
+        let movie = Movie::parse(&moov).map_err(|error| internal(&error.to_string()))?;
+        cut_video(&task, plan, &movie, file, output, progress, &mut finish)?
+    } else {
+        let ladder = pipelines
+            .encode
+            .as_ref()
+            .ok_or_else(|| cannot_cut(cut::Error::NoStart))?;
+        let ladder = ladder_for_range(ladder, task);
+        let folder = output.subfolder(encode::SCRATCH)?;
+        let Encode { task, pipeline } = &ladder;
+        let (manifest, _) =
+            ladder::run_pipeline(task, pipeline, input, &folder, progress, false, &[])?;
+        let encoded = manifest.tracks.into_iter().next();
+        let encoded = encoded.ok_or_else(|| internal("no rendition was encoded"))?;
+        let unreadable = |error: std::io::Error| Refusal::Unreadable.with_detail(error.to_string());
+        let source = File::open(input).map_err(unreadable)?;
+        encode::replace_video(&encoded, None, vec![source], &folder, &mut finish)?;
+        folder.remove()?;
+        None
+    };
+    scratch.remove()?;
+    Ok(seam_check)
+}
+
+/// The ladder for the range of `task`, in a pipeline that also gets the frames before it.
+fn ladder_for_range(ladder: &Encode, task: &ClipTask) -> Encode {
+    let mut ladder = ladder.clone();
+    ladder.task.frames = task.frames;
+    // Counted from the in point: an encoder forgets a keyframe that follows another one closely.
+    let step = usize::try_from(ladder.task.gop_frames.max(1)).unwrap_or(usize::MAX);
+    ladder.task.keys = (task.frames.start..task.frames.end).step_by(step).collect();
+    ladder.task.cuts.clone_from(&ladder.task.keys);
+    let video = &mut ladder.task.probe.video;
+    video.frames = task.frames.end;
+    video.duration_ns = video.frame_rate.frame_to_ns(task.frames.end);
+    ladder
+}
+
+/// Every audio track of the file, from the first frame of the subclip to its last, and those of the
+/// recording with which it plays.
+fn decode_audio(
+    task: &ClipTask,
+    pipelines: &SequentialRead,
+    input: &str,
+    scratch: &Output,
+) -> Result<FileSound, Failure> {
+    let mut sound = FileSound::default();
+    let input = Input::new(input, &task.probe);
+    for track in &pipelines.sound {
+        sound.add(track, input, 0, part(task), scratch)?;
+    }
+    if let Some(recording) = &task.recording {
+        sound.add_recording(recording, part(task), scratch)?;
+    }
+    Ok(sound)
+}
+
+/// `cut` with its video alone.
+fn without_audio(mut cut: Cut<'_>) -> Cut<'_> {
+    let picture = cut.tracks.swap_remove(cut.picture);
+    cut.tracks = vec![picture];
+    cut.picture = 0;
+    cut
+}

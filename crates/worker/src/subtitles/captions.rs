@@ -1,0 +1,169 @@
+//! Pure: finds the closed captions in an H.264 track (CEA-608 and CEA-708).
+//!
+//! Broadcasters put them into SEI messages next to the slices (ATSC A/53 part 4). They survive
+//! where frames are copied. Of the encoders, x264 writes them again, and others drop them.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::collections::BTreeSet;
+
+/// NAL unit type of supplemental enhancement information (SEI).
+const SEI: u8 = 6;
+/// SEI payload type "user data registered by ITU-T recommendation T.35".
+const USER_DATA_T35: usize = 4;
+/// Start of such a payload with captions: United States, ATSC, its identifier, `cc_data` (ATSC A/53
+/// part 4, 6.2.3).
+const ATSC_CAPTIONS: [u8; 8] = [0xb5, 0, 0x31, b'G', b'A', b'9', b'4', 3];
+
+/// The captions found so far.
+#[derive(Debug, Default)]
+pub(crate) struct Captions {
+    /// CEA-608 channels, 1 to 4.
+    channels: BTreeSet<u8>,
+    /// CEA-708 services.
+    services: BTreeSet<u8>,
+}
+
+impl Captions {
+    /// Looks for captions in a sample, whose NAL units each follow a length of four bytes.
+    pub(crate) fn scan(&mut self, mut sample: &[u8]) {
+        while let Some((length, rest)) = sample.split_first_chunk::<4>() {
+            let length = usize::try_from(u32::from_be_bytes(*length)).unwrap_or(usize::MAX);
+            let unit = rest.get(..length).unwrap_or(rest);
+            if unit.first().is_some_and(|head| head & 0x1f == SEI) {
+                self.scan_sei(&without_emulation_prevention(&unit[1..]));
+            }
+            sample = rest.get(length..).unwrap_or_default();
+        }
+    }
+
+    /// Values for `INSTREAM-ID` (RFC 8216, 4.3.4.1). Services repeat the content of the channels.
+    pub(crate) fn names(&self) -> Vec<String> {
+        if self.channels.is_empty() {
+            let services = self.services.iter();
+            return services.map(|number| format!("SERVICE{number}")).collect();
+        }
+        let channels = self.channels.iter();
+        channels.map(|number| format!("CC{number}")).collect()
+    }
+
+    fn scan_sei(&mut self, mut messages: &[u8]) {
+        while let Some((kind, rest)) = sei_number(messages)
+            && let Some((size, rest)) = sei_number(rest)
+            && let Some((payload, rest)) = rest.split_at_checked(size)
+        {
+            if kind == USER_DATA_T35
+                && let Some([flags, _, data @ ..]) = payload.strip_prefix(&ATSC_CAPTIONS)
+            {
+                let count = usize::from(flags & 0x1f);
+                for triplet in data.as_chunks::<3>().0.iter().take(count) {
+                    self.scan_triplet(*triplet);
+                }
+            }
+            messages = rest;
+        }
+    }
+
+    fn scan_triplet(&mut self, [head, first, second]: [u8; 3]) {
+        if head & 4 == 0 {
+            return;
+        }
+        match head & 3 {
+            // The two fields of CEA-608. Only control codes name a channel, and no caption is
+            // displayed without one; other data in the second field describes the programme.
+            field @ (0 | 1) if matches!(first & 0x7f, 0x10..=0x1f) => {
+                self.channels.insert(1 + 2 * field + (first >> 3 & 1));
+            }
+            // The start of a CEA-708 packet, with the header of its first service block.
+            3 if second & 0x1f != 0 && matches!(second >> 5, 1..=6) => {
+                self.services.insert(second >> 5);
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Reads a number in the coding of SEI: the sum of bytes of 255 and a last byte below that.
+fn sei_number(bytes: &[u8]) -> Option<(usize, &[u8])> {
+    let full = bytes.iter().take_while(|byte| **byte == 255).count();
+    let last = usize::from(*bytes.get(full)?);
+    Some((full * 255 + last, &bytes[full + 1..]))
+}
+
+/// The payload of a NAL unit without its emulation prevention bytes (H.264, 7.4.1).
+fn without_emulation_prevention(unit: &[u8]) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(unit.len());
+    let mut zeros = 0;
+    for &byte in unit {
+        if zeros >= 2 && byte == 3 {
+            zeros = 0;
+            continue;
+        }
+        zeros = if byte == 0 { zeros + 1 } else { 0 };
+        bytes.push(byte);
+    }
+    bytes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A sample with these `cc_data` triplets in an SEI message before its slice.
+    fn sample_with(triplets: &[[u8; 3]]) -> Vec<u8> {
+        let mut payload = ATSC_CAPTIONS.to_vec();
+        payload.extend([0xc0 | u8::try_from(triplets.len()).unwrap(), 0xff]);
+        payload.extend(triplets.as_flattened());
+        payload.push(0xff);
+        let mut sei = vec![SEI, 5, 1, 0x42, 4, u8::try_from(payload.len()).unwrap()];
+        sei.extend(payload);
+        sei.push(0x80);
+        let mut sample = u32::try_from(sei.len()).unwrap().to_be_bytes().to_vec();
+        sample.extend(sei);
+        sample.extend([0, 0, 0, 2, 0x65, 1]);
+        sample
+    }
+
+    fn check(triplets: &[[u8; 3]], expected: &[&str]) {
+        let mut captions = Captions::default();
+        captions.scan(&sample_with(triplets));
+        assert_eq!(captions.names(), expected, "{triplets:02x?}");
+    }
+
+    #[test]
+    fn captions_are_found_by_their_control_codes() {
+        check(&[], &[]);
+        // Padding, text without a control code, and a triplet that is not marked as valid.
+        check(
+            &[[0xfc, 0x80, 0x80], [0xfc, b'a', b'b'], [0xf8, 0x14, 0x20]],
+            &[],
+        );
+        check(&[[0xfc, 0x94, 0x20]], &["CC1"]);
+        check(&[[0xfc, 0x1c, 0x20], [0xfd, 0x15, 0x2c]], &["CC2", "CC3"]);
+        // Information about the programme in the second field.
+        check(&[[0xfd, 0x01, 0x03]], &[]);
+        check(&[[0xff, 0x02, 0x21]], &["SERVICE1"]);
+        check(&[[0xff, 0x02, 0x21], [0xfc, 0x94, 0x20]], &["CC1"]);
+    }
+
+    #[test]
+    fn damaged_data_is_ignored() {
+        let whole = sample_with(&[[0xfc, 0x94, 0x20], [0xff, 0x02, 0x21]]);
+        for length in 0..whole.len() {
+            Captions::default().scan(&whole[..length]);
+        }
+        Captions::default().scan(&[0xff; 64]);
+    }
+
+    #[test]
+    fn emulation_prevention_bytes_are_removed() {
+        assert_eq!(
+            without_emulation_prevention(&[1, 0, 0, 3, 1, 0, 0, 3, 0, 3]),
+            [1, 0, 0, 1, 0, 0, 0, 3]
+        );
+    }
+}

@@ -1,0 +1,4 @@
+//! Poster images and sprite sheets.
+
+pub mod poster;
+pub mod sprites;

@@ -1,0 +1,222 @@
+//! Checks that encoded frames show what went into the encoders: raw frames are fingerprinted on
+//! their way in, and the encoded ones are decoded again once they are written.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use gst::prelude::*;
+use protocol::failure::{Failure, FailureClass};
+use protocol::media::manifest::Track;
+
+use super::fingerprint::Fingerprint;
+use crate::codec::VideoCodec;
+use crate::container::mp4::movie::Movie;
+use crate::input::coded_samples;
+use crate::ladder::fragments::fragments;
+use crate::output::Output;
+use crate::pipeline::{internal, read_index, sample_time};
+
+/// Fingerprints raw frames on their way to the encoders.
+#[derive(Debug)]
+pub(crate) struct FrameCheck {
+    /// Keep the fingerprint of every frame, not only of the brightest one that starts a GOP.
+    all: bool,
+    recorded: Mutex<Recorded>,
+}
+
+#[derive(Debug, Default)]
+struct Recorded {
+    fingerprints: Vec<Fingerprint>,
+    gop: Option<u64>,
+    /// The brightest frame that starts a GOP, with its presentation time in nanoseconds.
+    brightest: Option<(u64, Fingerprint)>,
+}
+
+impl FrameCheck {
+    /// Watches the frames that arrive at `pad`. `gop` returns the number of the GOP at a time in
+    /// nanoseconds.
+    pub(crate) fn attach(
+        pad: &gst::Pad,
+        all: bool,
+        gop: impl Fn(u64) -> u64 + Send + Sync + 'static,
+    ) -> Arc<Self> {
+        let frame_check = Arc::new(Self {
+            all,
+            recorded: Mutex::default(),
+        });
+        let in_probe = Arc::clone(&frame_check);
+        pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
+            if let Some(buffer) = info.buffer()
+                && let Some(at) = buffer.pts()
+            {
+                let at_ns = at.nseconds();
+                in_probe.record_frame(pad, buffer, at_ns, gop(at_ns));
+            }
+            gst::PadProbeReturn::Ok
+        });
+        frame_check
+    }
+
+    fn record_frame(&self, pad: &gst::Pad, buffer: &gst::BufferRef, at_ns: u64, gop: u64) {
+        let mut recorded = self.recorded();
+        let starts_gop = recorded.gop.replace(gop) != Some(gop);
+        if !starts_gop && !self.all {
+            return;
+        }
+        let caps = pad.current_caps();
+        let info = caps.and_then(|caps| gst_video::VideoInfo::from_caps(&caps).ok());
+        let Some(info) = info else { return };
+        let frame = gst_video::VideoFrameRef::from_buffer_ref_readable(buffer, &info);
+        let Some(fingerprint) = frame.ok().and_then(|frame| Fingerprint::of(&frame)) else {
+            return;
+        };
+        let previous = recorded.brightest.as_ref();
+        if starts_gop
+            && previous.is_none_or(|(_, previous)| previous.brightest() < fingerprint.brightest())
+        {
+            recorded.brightest = Some((at_ns, fingerprint));
+        }
+        if self.all {
+            recorded.fingerprints.push(fingerprint);
+        }
+    }
+
+    /// Fingerprints of all frames in their order, if they were requested.
+    pub(crate) fn fingerprints(&self) -> Vec<Fingerprint> {
+        std::mem::take(&mut self.recorded().fingerprints)
+    }
+
+    /// Decodes the keyframe of each of `tracks` that was encoded from the brightest frame, and
+    /// compares them. `ticks` converts nanoseconds to the timescale of the tracks.
+    ///
+    /// # Errors
+    /// A keyframe cannot be decoded, or is black.
+    pub(crate) fn check<'a>(
+        &self,
+        tracks: impl Iterator<Item = &'a Track>,
+        ticks: impl Fn(u64) -> u64,
+        output: &Output,
+    ) -> Result<(), Failure> {
+        let Some((at_ns, fingerprint)) = self.recorded().brightest else {
+            return Ok(());
+        };
+        for track in tracks {
+            let keyframe = keyframe_at(track, ticks(at_ns), output)?;
+            let keyframe = vec![(keyframe, 0)];
+            let decoded = if track.codec.starts_with("av01") {
+                decode_av1(keyframe)?
+            } else {
+                decode(&parameter_sets(&output.path(&track.init))?, keyframe)?
+            };
+            let [decoded] = decoded.as_slice() else {
+                return Err(mismatch(track, "has a keyframe that cannot be decoded"));
+            };
+            if fingerprint.is_black_in(decoded) {
+                return Err(mismatch(track, "is black where its source is not"));
+            }
+        }
+        Ok(())
+    }
+
+    fn recorded(&self) -> MutexGuard<'_, Recorded> {
+        self.recorded.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn mismatch(track: &Track, what: &str) -> Failure {
+    Failure::new(
+        FailureClass::Verification,
+        "picture_lost",
+        format!("The rendition {} {what}.", track.name),
+        "",
+    )
+}
+
+/// The `avcC` record in the index of a file.
+pub(crate) fn parameter_sets(path: &str) -> Result<Vec<u8>, Failure> {
+    let invalid = |error: &dyn std::fmt::Display| internal(&error.to_string());
+    let index = read_index(path).map_err(|error| invalid(&error))?;
+    let index = index.ok_or_else(|| internal("a track without an index"))?;
+    let movie = Movie::parse(&index).map_err(|error| invalid(&error))?;
+    let avcc = movie.video().and_then(|video| video.box_of_entry(*b"avcC"));
+    let avcc = avcc.ok_or_else(|| internal("a track without parameter sets"))?;
+    Ok(avcc.to_vec())
+}
+
+/// The first frame of the fragment that starts at `ticks`: every GOP is one fragment.
+fn keyframe_at(track: &Track, ticks: u64, output: &Output) -> Result<Vec<u8>, Failure> {
+    for segment in &track.segments {
+        let bytes = output.read(&segment.object)?;
+        let fragments = fragments(&bytes).map_err(|error| internal(&error.to_string()))?;
+        for (offset, fragment) in fragments {
+            if fragment.start != ticks {
+                continue;
+            }
+            let frame = fragment.samples.first().and_then(|sample| {
+                let data = u64::try_from(fragment.data_offset).ok()?;
+                let size = usize::try_from(sample.size).ok()?;
+                let from = usize::try_from(offset + data).ok()?;
+                bytes.get(from..from.checked_add(size)?)
+            });
+            let frame = frame.ok_or_else(|| internal("a fragment without a frame"))?;
+            return Ok(frame.to_vec());
+        }
+    }
+    Err(internal("a GOP was not written"))
+}
+
+/// Decodes H.264 `samples`, given with their timestamps in decoding order, and returns fingerprints
+/// in presentation order. `avcc` is their `avcC` record.
+pub(crate) fn decode(
+    avcc: &[u8],
+    samples: Vec<(Vec<u8>, u64)>,
+) -> Result<Vec<Fingerprint>, Failure> {
+    fingerprints(|take| decode_each(avcc, samples, take))
+}
+
+/// The same for AV1 samples that begin with a sequence header.
+pub(crate) fn decode_av1(samples: Vec<(Vec<u8>, u64)>) -> Result<Vec<Fingerprint>, Failure> {
+    let caps = gst::Caps::builder("video/x-av1")
+        .field("stream-format", "obu-stream")
+        .field("alignment", "tu")
+        .build();
+    let codec = VideoCodec::named("av1").ok_or_else(|| internal("no decoder for AV1"))?;
+    fingerprints(|take| coded_samples::decode_each(&codec.elements(2), &caps, samples, take))
+}
+
+/// Receives each decoded frame, and returns `None` if it cannot be read.
+type Take = Box<dyn FnMut(&gst::Sample) -> Option<()> + Send>;
+
+/// Fingerprints in presentation order of the frames that `decode` passes on.
+fn fingerprints(
+    decode: impl FnOnce(Take) -> Result<(), Failure>,
+) -> Result<Vec<Fingerprint>, Failure> {
+    let fingerprints = Arc::new(Mutex::new(Vec::new()));
+    let collected = Arc::clone(&fingerprints);
+    decode(Box::new(move |sample| {
+        let fingerprint = Fingerprint::of_sample(sample)?;
+        let mut collected = collected.lock().unwrap_or_else(PoisonError::into_inner);
+        collected.push((sample_time(sample), fingerprint));
+        Some(())
+    }))?;
+    let mut fingerprints = fingerprints.lock().unwrap_or_else(PoisonError::into_inner);
+    fingerprints.sort_by_key(|(at, _)| *at);
+    Ok(fingerprints
+        .drain(..)
+        .map(|(_, fingerprint)| fingerprint)
+        .collect())
+}
+
+/// Like [`decode`], and passes each frame to `take`, which returns `None` if it cannot be read.
+pub(crate) fn decode_each(
+    avcc: &[u8],
+    samples: Vec<(Vec<u8>, u64)>,
+    take: impl FnMut(&gst::Sample) -> Option<()> + Send + 'static,
+) -> Result<(), Failure> {
+    let caps = gst::Caps::builder("video/x-h264")
+        .field("stream-format", "avc")
+        .field("alignment", "au")
+        .field("codec_data", gst::Buffer::from_slice(avcc.to_vec()))
+        .build();
+    let decoder = "h264parse ! avdec_h264 max-threads=2";
+    coded_samples::decode_each(decoder, &caps, samples, take)
+}

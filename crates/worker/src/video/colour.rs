@@ -1,0 +1,224 @@
+//! Pure: what the numbers of a picture mean: the one place that decides which colours ladders,
+//! stills, edit proxies and subclips start from.
+//!
+//! Codes are those of ITU-T H.273. GStreamer writes them as `range:matrix:transfer:primaries`, with
+//! numbers of its own. A decoder reports what the stream says, which is often nothing; without a
+//! matrix, `videoconvert` would not convert at all.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use protocol::media::Resolution;
+use protocol::media::probe::{Colour as Codes, VideoTrack};
+
+use crate::ladder::cmaf::Colour;
+use crate::pipeline::Pipeline;
+
+/// From H.273 to GStreamer's numbers.
+const PRIMARIES: [(u16, u16); 11] = [
+    (1, 1),
+    (4, 2),
+    (5, 3),
+    (6, 4),
+    (7, 5),
+    (8, 6),
+    (9, 7),
+    (10, 9),
+    (11, 10),
+    (12, 11),
+    (22, 12),
+];
+const TRANSFERS: [(u16, u16); 14] = [
+    (1, 5),
+    (4, 4),
+    (5, 8),
+    (6, 16),
+    (7, 6),
+    (8, 1),
+    (9, 9),
+    (10, 10),
+    (11, 5),
+    (13, 7),
+    (14, 13),
+    (15, 11),
+    (16, 14),
+    (18, 15),
+];
+const MATRICES: [(u16, u16); 7] = [(1, 3), (4, 2), (5, 4), (6, 4), (7, 5), (9, 6), (10, 6)];
+
+/// What players assume where a file says nothing: BT.709 for HD, which is wider than 1279 or higher
+/// than 576 pixels, and BT.601 below.
+const HD: Codes = codes(1, 1, 1);
+const SD: Codes = codes(6, 6, 6);
+const HD_WIDTH: u32 = 1280;
+const SD_HEIGHT_MAX: u32 = 576;
+
+fn is_hd(size: Resolution) -> bool {
+    size.width >= HD_WIDTH || size.height > SD_HEIGHT_MAX
+}
+
+const fn codes(primaries: u16, transfer: u16, matrix: u16) -> Codes {
+    Codes {
+        primaries,
+        transfer,
+        matrix,
+        full_range: false,
+    }
+}
+
+/// The complete colour description of `video`.
+pub(crate) fn complete(video: &VideoTrack) -> Codes {
+    let said = video.colour;
+    let usual = if said.primaries == 9 {
+        codes(9, 14, 9)
+    } else if is_hd(video.coded) {
+        HD
+    } else {
+        SD
+    };
+    let known = |code: u16, table: &[(u16, u16)], usual: u16| {
+        let is_known = table.iter().any(|(known, _)| *known == code);
+        if is_known { code } else { usual }
+    };
+    Codes {
+        primaries: known(said.primaries, &PRIMARIES, usual.primaries),
+        transfer: known(said.transfer, &TRANSFERS, usual.transfer),
+        matrix: known(said.matrix, &MATRICES, usual.matrix),
+        // Older programs kept the range of the stream only in this text.
+        full_range: said.full_range || video.colorimetry.starts_with("1:"),
+    }
+}
+
+/// In GStreamer's notation.
+pub(crate) fn notation(codes: Codes) -> String {
+    let number = |code: u16, table: &[(u16, u16)]| {
+        let found = table.iter().find(|(known, _)| *known == code);
+        found.map_or(0, |(_, number)| *number)
+    };
+    format!(
+        "{}:{}:{}:{}",
+        if codes.full_range { 1 } else { 2 },
+        number(codes.matrix, &MATRICES),
+        number(codes.transfer, &TRANSFERS),
+        number(codes.primaries, &PRIMARIES),
+    )
+}
+
+/// Elements that tell what decoded frames mean, and give them the probe's frame rate.
+///
+/// `videoconvert` of GStreamer 1.22 keeps the range of 8-bit frames if only that differs, so it is
+/// converted here: see [`crate::full_range`].
+pub(crate) fn normalised(video: &VideoTrack) -> String {
+    let (num, den) = (video.frame_rate.num(), video.frame_rate.den());
+    let rate = format!("capssetter caps=\"video/x-raw,framerate={num}/{den}");
+    // RGB has no matrix.
+    if video.chroma == "rgb" {
+        return format!("{rate}\"");
+    }
+    let codes = complete(video);
+    if codes.full_range && video.bit_depth == 8 {
+        return format!(
+            "identity name={} silent=true ! {rate},colorimetry=(string){}\"",
+            Pipeline::FULL_RANGE,
+            notation(limited(video))
+        );
+    }
+    format!("{rate},colorimetry=(string){}\"", notation(codes))
+}
+
+/// The same colours in the limited range of television, which players and edit software expect.
+pub(crate) fn limited(video: &VideoTrack) -> Codes {
+    Codes {
+        full_range: false,
+        ..complete(video)
+    }
+}
+
+/// Whether the primaries are wider than those of BT.709: BT.2020 or P3.
+pub(crate) fn is_wide_gamut(video: &VideoTrack) -> bool {
+    matches!(video.colour.primaries, 9 | 11 | 12) || video.colorimetry.starts_with("bt2020")
+}
+
+impl Colour {
+    /// Converts a GStreamer colorimetry to the code points of ISO/IEC 23091-2. Where it says
+    /// nothing, uses what players assume for the frame height.
+    pub(crate) fn from_colorimetry(name: &str, height: u32) -> Self {
+        let parsed = name.parse::<gst_video::VideoColorimetry>().ok();
+        let iso = |value: u32| u16::try_from(value).ok().filter(|value| *value != 0);
+        let default = if height > SD_HEIGHT_MAX { 1 } else { 6 };
+        Self {
+            primaries: parsed
+                .as_ref()
+                .and_then(|colour| iso(colour.primaries().to_iso()))
+                .unwrap_or(default),
+            transfer: parsed
+                .as_ref()
+                .and_then(|colour| iso(colour.transfer().to_iso()))
+                .unwrap_or(default),
+            matrix: parsed
+                .as_ref()
+                .and_then(|colour| iso(colour.matrix().to_iso()))
+                .unwrap_or(default),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ladder::pipeline::tests::probe;
+
+    fn check(height: u32, said: Codes, wanted: &str) {
+        let mut video = probe().video;
+        video.coded.width = height;
+        video.coded.height = height;
+        video.colorimetry.clear();
+        video.colour = said;
+        assert_eq!(notation(complete(&video)), wanted);
+    }
+
+    #[test]
+    fn what_a_file_does_not_say_follows_from_its_size() {
+        check(1080, codes(0, 0, 0), "2:3:5:1");
+        check(480, codes(0, 0, 0), "2:4:16:4");
+        check(480, codes(0, 0, 1), "2:3:16:4");
+        // Unspecified, and a reserved number.
+        check(1080, codes(2, 2, 3), "2:3:5:1");
+        check(2160, codes(9, 0, 0), "2:6:13:7");
+        let full = Codes {
+            full_range: true,
+            ..codes(12, 1, 6)
+        };
+        check(1080, full, "1:4:5:11");
+    }
+
+    #[test]
+    fn gstreamer_reads_the_same_codes() {
+        gst::init().expect("GStreamer is installed");
+        let tables = [(&PRIMARIES[..], 0), (&TRANSFERS[..], 1), (&MATRICES[..], 2)];
+        for (table, place) in tables {
+            for (code, _) in table {
+                let mut parts = [1, 1, 1];
+                parts[place] = *code;
+                let text = notation(codes(parts[0], parts[1], parts[2]));
+                let read: gst_video::VideoColorimetry = text.parse().expect("colorimetry");
+                let found = [
+                    read.primaries().to_iso(),
+                    read.transfer().to_iso(),
+                    read.matrix().to_iso(),
+                ][place];
+                // These mean the same to GStreamer.
+                let same = match (place, *code) {
+                    (1, 11) => 1,
+                    (2, 5) => 6,
+                    (2, 10) => 9,
+                    (_, code) => code,
+                };
+                assert_eq!(found, u32::from(same), "{text}");
+            }
+        }
+    }
+}

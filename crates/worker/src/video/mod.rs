@@ -1,0 +1,12 @@
+//! Processing of decoded video frames.
+
+pub(crate) mod colour;
+pub(crate) mod constant_rate;
+pub(crate) mod frame_map;
+pub(crate) mod frame_range;
+pub(crate) mod full_range;
+pub mod hdr_to_sdr;
+pub(crate) mod placeholder;
+pub(crate) mod raw_rows;
+pub(crate) mod scale;
+pub(crate) mod signatures;

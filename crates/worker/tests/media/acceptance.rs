@@ -1,0 +1,524 @@
+//! Checks the acceptance set: frame `n` of each proxy shows `n`, a subclip from `a` to `b` shows
+//! exactly `a` to `b - 1`, and timecodes, tracks and interlacing are right.
+
+use std::path::{Path, PathBuf};
+
+use media::verify;
+use protocol::cluster::format_level::Since;
+use protocol::media::manifest::{Manifest, Proxy};
+use protocol::media::probe::Probe;
+use protocol::media::{FrameRange, Rendition};
+use protocol::preset::Preset;
+use protocol::subclip::{Clock, Mode};
+use protocol::worker::{Encoder, LadderTask, Request, Task};
+
+use super::numbered::{NUMBERS, Numbered, read, set};
+use super::probe::probe;
+use super::subclips::{cut, grey, sound_of};
+
+type Checked = Result<(), String>;
+
+/// `Err` with both values unless they are equal.
+fn same<T: PartialEq + std::fmt::Debug>(what: &str, wanted: &T, found: &T) -> Checked {
+    if wanted == found {
+        Ok(())
+    } else {
+        Err(format!("{what}: {found:?} instead of {wanted:?}"))
+    }
+}
+
+/// The numbers in all frames of a file.
+fn numbers(path: &Path, rotation: u16) -> Vec<Option<u64>> {
+    let frames = grey(path);
+    frames.iter().map(|frame| read(frame, rotation)).collect()
+}
+
+fn counted(range: impl Iterator<Item = u64>) -> Vec<Option<u64>> {
+    range.map(|number| Some(number % NUMBERS)).collect()
+}
+
+fn facts(case: &Numbered, path: &Path) -> Result<Probe, String> {
+    let found = probe(path).map_err(|failure| format!("{}: {}", failure.code, failure.detail))?;
+    let video = &found.video;
+    let rate = (video.frame_rate.num(), video.frame_rate.den());
+    same("frame rate", &case.rate, &rate)?;
+    same("frames", &case.frames, &video.frames)?;
+    same("varies", &case.keep.is_some(), &video.variable_frame_rate)?;
+    same(
+        "field order",
+        &case.field_order,
+        &video.field_order.as_str(),
+    )?;
+    same("rotation", &case.rotation, &video.rotation)?;
+    same("pixel aspect", &case.pixel_aspect, &video.pixel_aspect)?;
+    same("high dynamic range", &case.hdr, &video.hdr)?;
+    same("bit depth", &case.bit_depth, &video.bit_depth)?;
+    let timecode = found.timecode.as_ref();
+    let timecode = timecode.map(|timecode| (timecode.text.as_str(), timecode.source.as_str()));
+    same("timecode", &case.timecode, &timecode)?;
+    let channels: Vec<u16> = found.audio.iter().map(|track| track.channels).collect();
+    same("channels", &case.audio, &channels)?;
+    Ok(found)
+}
+
+/// Makes an edit proxy by `preset`. The file exists as long as the returned folder.
+pub(crate) fn proxy(
+    source: &Path,
+    facts: &Probe,
+    preset: &Preset,
+) -> Result<(tempfile::TempDir, PathBuf, Proxy), String> {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let task = worker::proxy::pipeline::task(facts, preset, None, 2).map_err(|e| e.to_string())?;
+    let task = Task::Proxy(Box::new(task));
+    let text = |path: &Path| path.to_str().expect("a plain path").to_owned();
+    let request = Request {
+        input: text(source),
+        filename: "A001_C002.mov".to_owned(),
+        output: text(folder.path()),
+        task: task.clone(),
+    };
+    worker::render(&request, &mut |_| ())
+        .map_err(|failure| format!("{}: {} {}", failure.code, failure.message, failure.detail))?;
+    let manifest: Manifest =
+        verify::unit(folder.path(), &task).map_err(|error| error.to_string())?;
+    let proxy = manifest.proxy.expect("there is a proxy");
+    let path = folder.path().join(&proxy.object.name);
+    Ok((folder, path, proxy))
+}
+
+/// What an independent reader must find in a file.
+struct Wanted<'a> {
+    frames: u64,
+    /// The facts that our own probe has found.
+    facts: &'a Probe,
+}
+
+/// Checks a file with `ffprobe`, which shares no code with ours; `scripts/setup.sh test` installs
+/// it. The other independent reader is GStreamer's demuxer, which all comparisons of frames and
+/// samples below use.
+fn independent(path: &Path, wanted: &Wanted<'_>) -> Checked {
+    let output = std::process::Command::new("ffprobe")
+        .args([
+            "-v",
+            "error",
+            "-count_frames",
+            "-show_streams",
+            "-of",
+            "json",
+        ])
+        .arg(path)
+        .output();
+    let output = output.map_err(|error| format!("ffprobe cannot be started: {error}"))?;
+    let text = String::from_utf8_lossy(&output.stderr);
+    // Where copying starts in an open GOP, hidden frames lack their references.
+    let complaint = text
+        .lines()
+        .find(|line| !line.contains("mmco: unref short failure"));
+    same("complaints of ffprobe", &None, &complaint)?;
+    let found: serde_json::Value =
+        serde_json::from_slice(&output.stdout).map_err(|error| error.to_string())?;
+    let streams = found["streams"]
+        .as_array()
+        .ok_or("ffprobe names no streams")?;
+    let of = |kind: &str| -> Vec<&serde_json::Value> {
+        let streams = streams.iter();
+        streams
+            .filter(|stream| stream["codec_type"] == kind)
+            .collect()
+    };
+    let facts = wanted.facts;
+    let video = of("video");
+    let video = video.first().ok_or("ffprobe finds no video")?;
+    let text = |value: &serde_json::Value| value.as_str().unwrap_or_default().to_owned();
+    let frames = text(&video["nb_read_frames"]);
+    same("frames by ffprobe", &wanted.frames.to_string(), &frames)?;
+    if !facts.video.variable_frame_rate && wanted.frames > 1 {
+        let rate = facts.video.frame_rate;
+        let wanted = format!("{}/{}", rate.num(), rate.den());
+        same("rate by ffprobe", &wanted, &text(&video["r_frame_rate"]))?;
+    }
+    let orders = match facts.video.field_order.as_str() {
+        "tff" => ["tt", "tb"],
+        "bff" => ["bb", "bt"],
+        _ => ["progressive", "unknown"],
+    };
+    let order = text(&video["field_order"]);
+    if !order.is_empty() && !orders.contains(&order.as_str()) {
+        return Err(format!("field order by ffprobe: {order}"));
+    }
+    let wanted = facts
+        .timecode
+        .as_ref()
+        .map(|timecode| timecode.text.clone());
+    let timecode = text(&video["tags"]["timecode"]);
+    same(
+        "timecode by ffprobe",
+        &wanted.unwrap_or_default(),
+        &timecode,
+    )?;
+    let channels: Vec<u64> = (of("audio").iter())
+        .map(|stream| stream["channels"].as_u64().unwrap_or(0))
+        .collect();
+    let wanted: Vec<u64> = facts
+        .audio
+        .iter()
+        .map(|track| track.channels.into())
+        .collect();
+    same("channels by ffprobe", &wanted, &channels)
+}
+
+fn presets() -> Vec<Preset> {
+    Preset::built_in()
+}
+
+/// Checks everything that edit software compares.
+fn check_proxy(case: &Numbered, path: &Path, source: &Probe, preset: &Preset) -> Checked {
+    let (_folder, file, made) = proxy(path, source, preset)?;
+    let frames = made.facts.video.frames;
+    let facts = &made.facts;
+    independent(&file, &Wanted { frames, facts })?;
+    let wanted = match &made.frame_map {
+        Some(map) => {
+            check_map(source, map)?;
+            counted(map.iter().map(|number| u64::from(*number)))
+        }
+        None => counted(0..case.frames),
+    };
+    same("frame numbers", &wanted, &numbers(&file, 0))?;
+    let found = &made.facts;
+    same("codec", &preset.codec.family(), &found.video.codec.as_str())?;
+    same("frames", &(wanted.len() as u64), &found.video.frames)?;
+    // Matroska rounds timestamps to milliseconds, and renditions keep the rounded rate.
+    if source.container != "mkv" {
+        same("rate", &source.video.frame_rate, &found.video.frame_rate)?;
+    }
+    same("varies", &false, &found.video.variable_frame_rate)?;
+    same(
+        "fields",
+        &source.video.field_order,
+        &found.video.field_order,
+    )?;
+    same("rotation", &source.video.rotation, &found.video.rotation)?;
+    same("reel", &source.reel, &found.reel)?;
+    let (a, b) = source.video.pixel_aspect;
+    let (c, d) = found.video.pixel_aspect;
+    same("pixel aspect", &(a * d), &(b * c))?;
+    let start = |probe: &Probe| Clock::of(probe).map(|clock| clock.start().to_string());
+    same("timecode", &start(source), &start(found))?;
+    let written = found
+        .timecode
+        .as_ref()
+        .map(|timecode| timecode.source.as_str());
+    same("place of the timecode", &Some("tmcd"), &written)?;
+    let tracks = |probe: &Probe| -> Vec<(u16, u32, Option<String>, Option<String>)> {
+        let track = |track: &protocol::media::probe::AudioTrack| {
+            // Matroska has two-letter language codes, and MP4 has three-letter ones.
+            let language = track.language.as_ref();
+            let language = language.map(|code| code.chars().take(2).collect());
+            let label = track.label.clone();
+            (track.channels, track.sample_rate, label, language)
+        };
+        probe.audio.iter().map(track).collect()
+    };
+    same("sound", &tracks(source), &tracks(found))?;
+    check_sound(path, source, (0, made.facts.video.frames), &file, found)?;
+    let colour = |probe: &Probe| probe.video.colour;
+    let (one, other) = (colour(source), colour(found));
+    if one.primaries != 0 && (one.primaries, one.transfer) != (other.primaries, other.transfer) {
+        return Err(format!("colour {other:?} instead of {one:?}"));
+    }
+    Ok(())
+}
+
+/// Compares the audio with a PCM source, sample by sample: from the first frame to the last, with
+/// silence where the source has none.
+fn check_sound(
+    path: &Path,
+    source: &Probe,
+    (start, end): (u64, u64),
+    file: &Path,
+    found: &Probe,
+) -> Checked {
+    let rate = found.video.frame_rate;
+    for (number, track) in source.audio.iter().enumerate() {
+        if !track.codec.starts_with("pcm") {
+            continue;
+        }
+        let at = |frame: u64| {
+            let (num, den) = (u64::from(rate.num()), u64::from(rate.den()));
+            let sample = (frame * den * u64::from(track.sample_rate) + num / 2) / num;
+            usize::try_from(sample * u64::from(track.channels) * 2).expect("small")
+        };
+        let mut wanted = sound_of(path, number);
+        wanted.resize(wanted.len().max(at(end)), 0);
+        let wanted = &wanted[at(start)..at(end)];
+        let heard = sound_of(file, number);
+        let differs = wanted
+            .iter()
+            .zip(&heard)
+            .position(|(one, other)| one != other);
+        if heard.len() != wanted.len() || differs.is_some() {
+            return Err(format!(
+                "sound track {number}: {} bytes instead of {}, the first other one at {differs:?}",
+                heard.len(),
+                wanted.len()
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Checks that the map reaches from the first source frame to the last: no drift at the end.
+fn check_map(source: &Probe, map: &[u32]) -> Checked {
+    same(
+        "frames of the map",
+        &source.video.frames,
+        &(map.len() as u64),
+    )?;
+    same("the first source frame", &Some(&0), &map.first())?;
+    let last = u32::try_from(source.pictures() - 1).expect("small");
+    same("the last source frame", &Some(&last), &map.last())
+}
+
+/// Checks the lowest rendition of a ladder. At a variable rate, returns the source frame that each
+/// of its frames shows.
+fn check_rendition(
+    case: &Numbered,
+    path: &Path,
+    source: &Probe,
+) -> Result<Option<Vec<u32>>, String> {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let display = source.video.display;
+    let part = (display.height / 120).max(1);
+    let low = Rendition {
+        name: "low".to_owned(),
+        resolution: protocol::media::Resolution {
+            width: display.width / part,
+            height: display.height / part,
+        }
+        .even(),
+        video_kbps: 800,
+        skipped: Since(0),
+        codec: Since::default(),
+    };
+    let slower = Rendition {
+        name: "slower".to_owned(),
+        skipped: Since(2),
+        ..low.clone()
+    };
+    let renditions = vec![low, slower];
+    let gop_frames = u32::try_from(source.video.frame_rate.frames_in_ms(500)).expect("small");
+    let task = Task::Ladder(LadderTask {
+        probe: source.clone(),
+        frames: FrameRange {
+            start: 0,
+            end: source.video.frames,
+        },
+        renditions,
+        gop_frames,
+        segment_frames: gop_frames * 2,
+        kept: None,
+        cuts: Vec::new(),
+        first_segment: 0,
+        keys: Vec::new(),
+        cells: None,
+        threads: 2,
+        encoder: Encoder::X264,
+        device: None,
+        by_index: false,
+    });
+    let text = |path: &Path| path.to_str().expect("a plain path").to_owned();
+    let request = Request {
+        input: text(path),
+        filename: "A001_C002.mov".to_owned(),
+        output: text(folder.path()),
+        task: task.clone(),
+    };
+    worker::render(&request, &mut |_| ())
+        .map_err(|failure| format!("{}: {}", failure.code, failure.detail))?;
+    let manifest = verify::unit(folder.path(), &task).map_err(|error| error.to_string())?;
+    let [whole, slower] = [0, 1].map(|number| {
+        let track = &manifest.tracks[number];
+        let read = |name: &str| std::fs::read(folder.path().join(name)).expect("it is there");
+        let mut bytes = read(&track.init.name);
+        for segment in &track.segments {
+            bytes.extend(read(&segment.object.name));
+        }
+        let path = folder.path().join(format!("{}.mp4", track.name));
+        std::fs::write(&path, bytes).expect("it can be written");
+        path
+    });
+    let wanted = match &manifest.frame_map {
+        Some(map) => {
+            check_map(source, map)?;
+            counted(map.iter().map(|number| u64::from(*number)))
+        }
+        None => counted(0..case.frames),
+    };
+    same(
+        "frame numbers",
+        &wanted,
+        &numbers(&whole, source.video.rotation),
+    )?;
+    let gop_frames = usize::try_from(gop_frames).expect("small");
+    let fewer = wanted
+        .chunks(gop_frames)
+        .flat_map(|gop| gop.iter().step_by(3));
+    same(
+        "frame numbers of the slower rendition",
+        &fewer.copied().collect(),
+        &numbers(&slower, source.video.rotation),
+    )?;
+    check_for_browsers(source, &whole)?;
+    Ok(manifest.frame_map)
+}
+
+/// Checks that a rendition is upright, progressive, 8-bit 4:2:0 with square pixels, in SDR colours
+/// that are tagged.
+fn check_for_browsers(source: &Probe, rung: &Path) -> Checked {
+    let found = probe(rung).map_err(|failure| format!("{}: {}", failure.code, failure.detail))?;
+    let video = &found.video;
+    same("frames", &source.video.frames, &video.frames)?;
+    // Matroska rounds timestamps to milliseconds, and renditions keep the rounded rate.
+    if source.container != "mkv" {
+        same("rate", &source.video.frame_rate, &video.frame_rate)?;
+    }
+    same("varies", &false, &video.variable_frame_rate)?;
+    same("fields", &"progressive", &video.field_order.as_str())?;
+    same("rotation", &0, &video.rotation)?;
+    same("pixel aspect", &(1, 1), &video.pixel_aspect)?;
+    same("depth", &8, &video.bit_depth)?;
+    same("chroma", &"4:2:0", &video.chroma.as_str())?;
+    same("high dynamic range", &false, &video.hdr)?;
+    let shape = |size: protocol::media::Resolution| f64::from(size.width) / f64::from(size.height);
+    let (wanted, found) = (shape(source.video.display), shape(video.display));
+    if (wanted / found - 1.0).abs() > 0.02 {
+        return Err(format!("shape: {found} instead of {wanted}"));
+    }
+    if source.video.hdr {
+        same("colours", &"bt709", &video.colorimetry.as_str())?;
+    }
+    same("range", &false, &video.colour.full_range)?;
+    same("named colours", &true, &(video.colour.primaries != 0))
+}
+
+/// Ranges in the middle and at the end.
+fn ranges(frames: u64) -> Vec<FrameRange> {
+    let range = |start, end| FrameRange { start, end };
+    let mut ranges = vec![
+        range(frames / 3, 2 * frames / 3 + 1),
+        range(frames - 1, frames),
+    ];
+    ranges.retain(|range| range.is_within(frames));
+    ranges
+}
+
+/// At a variable rate, `map` is the source frame that each frame shows.
+fn check_clips(case: &Numbered, path: &Path, source: &Probe, map: Option<&[u32]>) -> Checked {
+    for mode in Mode::ALL {
+        if worker::subclip::pipeline::offered(mode, source).is_err() {
+            continue;
+        }
+        for frames in ranges(case.frames) {
+            let label = format!("{mode} {}-{}", frames.start, frames.end);
+            let (_folder, file) = cut(path, source, frames, mode)
+                .map_err(|failure| format!("{label}: {} {}", failure.code, failure.message))?;
+            // Encoded subclips are upright.
+            let encoded = probe(&file).is_ok_and(|facts| facts.video.rotation == 0);
+            let turned = if encoded { source.video.rotation } else { 0 };
+            let mut wanted = counted(frames.start..frames.end);
+            if let Some(map) = map {
+                let seen = wanted.iter().flatten();
+                let seen =
+                    seen.map(|frame| u64::from(map[usize::try_from(*frame).expect("small")]));
+                wanted = counted(seen);
+                // Copied frames are displayed once, and as long as in the source.
+                if mode == Mode::Instant {
+                    wanted.dedup();
+                }
+            }
+            // GStreamer 1.22 supports the usual edit lists; see `clips` for the others.
+            if numbers(&file, turned) != wanted {
+                let found: Vec<_> = (super::subclips::shown_grey(&file).iter())
+                    .map(|frame| read(frame, turned))
+                    .collect();
+                same(&label, &wanted, &found)?;
+            }
+            let Ok(facts) = probe(&file) else { continue };
+            let wanted = Wanted {
+                frames: wanted.len() as u64,
+                facts: &facts,
+            };
+            independent(&file, &wanted).map_err(|what| format!("{label}: {what}"))?;
+            if !matches!(source.container.as_str(), "mp4" | "mov") {
+                let range = (frames.start, frames.end);
+                check_sound(path, source, range, &file, &facts)
+                    .map_err(|what| format!("{label}: {what}"))?;
+            }
+            let wanted = Clock::of(source).map(|clock| clock.at(frames.start).to_string());
+            let timecode = facts.timecode.map(|timecode| timecode.text);
+            same(&format!("{label} timecode"), &wanted, &timecode)?;
+        }
+    }
+    Ok(())
+}
+
+fn check(case: &Numbered, presets: &[Preset]) -> Vec<String> {
+    let path = case.file();
+    let facts = match facts(case, &path) {
+        Ok(facts) => facts,
+        Err(what) => return vec![format!("{}: {what}", case.name)],
+    };
+    let mut complaints = Vec::new();
+    let mut note = |part: String, checked: Checked| {
+        if let Err(what) = checked {
+            complaints.push(format!("{} {part}: {what}", case.name));
+        }
+    };
+    for preset in presets {
+        note(
+            preset.name.clone(),
+            check_proxy(case, &path, &facts, preset),
+        );
+    }
+    let rung = check_rendition(case, &path, &facts);
+    let map = rung.as_ref().ok().cloned().flatten();
+    note("rung".to_owned(), rung.map(drop));
+    let clips = check_clips(case, &path, &facts, map.as_deref());
+    note("clip".to_owned(), clips);
+    complaints
+}
+
+/// The core of the set, each file with one of the presets in turn.
+#[test]
+fn every_frame_of_proxies_renditions_and_subclips_shows_its_number() {
+    gst::init().expect("GStreamer is installed");
+    let all = presets();
+    let mut complaints = Vec::new();
+    for (number, case) in set().iter().filter(|case| case.core).enumerate() {
+        complaints.extend(check(case, &all[number % all.len()..][..1]));
+    }
+    assert!(complaints.is_empty(), "\n{}", complaints.join("\n"));
+}
+
+/// The whole set with all presets: `make acceptance`.
+#[test]
+#[ignore = "takes minutes: make acceptance"]
+fn the_whole_acceptance_set_holds() {
+    gst::init().expect("GStreamer is installed");
+    let only = std::env::var("REELMESH_CASE").ok();
+    let mut complaints = Vec::new();
+    for case in set() {
+        if only
+            .as_deref()
+            .is_some_and(|only| !case.name.contains(only))
+        {
+            continue;
+        }
+        // A file that cannot even be created must not hide the results of others.
+        let checked = std::panic::catch_unwind(|| check(&case, &presets()));
+        let failed = |_| vec![format!("{}: panicked", case.name)];
+        complaints.extend(checked.unwrap_or_else(failed));
+    }
+    assert!(complaints.is_empty(), "\n{}", complaints.join("\n"));
+}

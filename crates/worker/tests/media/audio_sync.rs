@@ -1,0 +1,119 @@
+//! Edit proxies and subclips of videos that play with a recording.
+
+use std::path::{Path, PathBuf};
+
+use protocol::media::FrameRange;
+use protocol::media::manifest::Manifest;
+use protocol::media::probe::Probe;
+use protocol::preset::Preset;
+use protocol::subclip::Mode;
+use protocol::worker::{ClipTask, Encoder, Recording, Task};
+
+use super::audio_files::made;
+use super::render::{probe, rendered};
+use super::subclips::sound_of;
+
+const RATE: usize = 48_000;
+/// The recording began this many samples before the video.
+const EARLIER: usize = 24_000;
+
+struct Take {
+    folder: tempfile::TempDir,
+    video: PathBuf,
+    facts: Probe,
+    recording: Recording,
+}
+
+impl Take {
+    /// A video of 4 s, and a recording of 3 s whose samples count.
+    fn new(container: &str) -> Self {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let video = made(
+            folder.path(),
+            &format!("a.{container}"),
+            "-f lavfi -i testsrc2=s=320x180:r=25:d=4 -f lavfi -i sine=440:r=48000:d=4 -c:v libx264 -g 12 -c:a aac",
+        );
+        let counting = "-f lavfi -i aevalsrc=mod(n\\,30000)/32768:s=48000:d=3 -c:a pcm_s16le";
+        let sound = made(folder.path(), "a.wav", counting);
+        Self {
+            facts: probe(&video).expect("readable"),
+            recording: Recording {
+                input: sound.to_str().expect("a plain path").to_owned(),
+                probe: probe(&sound).expect("readable"),
+                start_ns: -500_000_000,
+            },
+            folder,
+            video,
+        }
+    }
+
+    fn render(&self, name: &str, task: &Task) -> (PathBuf, Manifest) {
+        let folder = self.folder.path().join(name);
+        let manifest = rendered(&self.video, &folder, task).expect(name);
+        let file = manifest.clip.as_ref();
+        let file = file.or_else(|| Some(&manifest.proxy.as_ref()?.object));
+        (folder.join(&file.expect("a file").name), manifest)
+    }
+}
+
+/// Checks that the second track has the recording from the sample `first` on, and then silence.
+#[track_caller]
+fn check(file: &Path, first: usize, length: usize) {
+    let bytes = sound_of(file, 1);
+    let samples = bytes
+        .chunks_exact(2)
+        .map(|pair| i16::from_le_bytes([pair[0], pair[1]]));
+    let samples: Vec<i16> = samples.collect();
+    assert_eq!(samples.len(), length);
+    let heard = (3 * RATE - first).min(length);
+    for at in [0, 1, heard / 2, heard - 1] {
+        let wanted = i16::try_from((first + at) % 30_000).expect("small");
+        // The generator rounds.
+        assert!(
+            samples[at].abs_diff(wanted) <= 1,
+            "{at}: {} {wanted}",
+            samples[at]
+        );
+    }
+    assert!(samples[heard..].iter().all(|sample| *sample == 0));
+}
+
+#[test]
+fn files_have_the_recording_behind_the_sound_of_the_camera() {
+    let take = Take::new("mp4");
+    let recording = Some(Box::new(take.recording.clone()));
+    let preset = Preset::built_in()
+        .into_iter()
+        .find(|preset| preset.name == "prores-proxy");
+    let preset = preset.expect("built in");
+    let task = worker::proxy::pipeline::task(&take.facts, &preset, None, 2).expect("offered");
+    let task = Task::Proxy(Box::new(protocol::worker::ProxyTask {
+        recording: recording.clone(),
+        ..task
+    }));
+    let (proxy, manifest) = take.render("proxy", &task);
+    check(&proxy, EARLIER, 4 * RATE);
+    let facts = manifest.proxy.expect("a proxy").facts;
+    assert_eq!(facts.audio.len(), 2);
+
+    let clip = |take: &Take, mode| {
+        Task::Clip(ClipTask {
+            probe: take.facts.clone(),
+            recording: Some(Box::new(take.recording.clone())),
+            size_bytes: 1 << 20,
+            frames: FrameRange { start: 25, end: 50 },
+            mode,
+            encoder: (mode != Mode::Instant).then_some(Encoder::X264),
+            threads: 2,
+        })
+    };
+    for mode in [Mode::Instant, Mode::Smart] {
+        let (file, _) = take.render(mode.as_str(), &clip(&take, mode));
+        assert!(file.extension().is_some_and(|ending| ending == "mov"));
+        check(&file, EARLIER + RATE, RATE);
+    }
+    // Nothing in this file locates a frame.
+    let take = Take::new("mkv");
+    let (file, _) = take.render("sequential", &clip(&take, Mode::Smart));
+    check(&file, EARLIER + RATE, RATE);
+}

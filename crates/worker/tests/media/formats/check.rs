@@ -1,0 +1,395 @@
+//! Renders a film in every way, and compares the results with what ffmpeg reads in the film.
+
+use std::path::{Path, PathBuf};
+
+use media::verify;
+use protocol::cluster::format_level::Since;
+use protocol::media::manifest::{Manifest, Track};
+use protocol::media::probe::Probe;
+use protocol::media::{FrameRange, Rendition, Resolution};
+use protocol::preset::Preset;
+use protocol::subclip::{Clock, Mode};
+use protocol::worker::{AudioTask, Encoder, LadderTask, Request, StillsTask, Task};
+use tempfile::TempDir;
+
+use super::compare::{
+    COARSE_DIFFERENCE_MAX, DIFFERENCE_MAX, frequency, same_pictures, same_sound, same_tones, side,
+};
+use super::facts::{self, option};
+use super::reference::{self, Decoded, Streams};
+use crate::acceptance::proxy;
+use crate::probe::probe;
+use crate::subclips::cut;
+
+/// What is wrong with the way in which the worker treats `path`.
+pub(super) fn check(path: &Path, expect: &str) -> Vec<String> {
+    let found = match (probe(path), option(expect, "refused")) {
+        (Ok(found), None) => found,
+        (Ok(_), Some(code)) => return vec![format!("taken, and not refused as {code}")],
+        (Err(failure), Some(code)) if failure.code == code => return Vec::new(),
+        (Err(failure), _) => {
+            return vec![format!("refused: {} {}", failure.code, failure.detail)];
+        }
+    };
+    if let Err(what) = verify::probe::check(&found) {
+        return vec![what];
+    }
+    let mut complaints = facts::compare(&found, expect);
+    let film = Rendered {
+        path,
+        found: &found,
+        expect,
+    };
+    let mut parts = Vec::new();
+    for (name, part) in [
+        ("ladder", film.ladder()),
+        ("piece", film.piece()),
+        ("sound", film.sound()),
+        ("stills", film.stills()),
+        ("proxy", film.edit_proxy()),
+        ("clip", film.clip()),
+    ] {
+        match part {
+            Ok(part) => parts.extend(part.map(|part| (name, part))),
+            Err(what) => complaints.push(format!("{name}: {what}")),
+        }
+    }
+    match film.compare(parts) {
+        Ok(differences) => complaints.extend(differences),
+        Err(what) => complaints.push(format!("ffmpeg: {what}")),
+    }
+    complaints
+}
+
+/// A film, and what the probe has found in it.
+#[derive(Clone, Copy)]
+struct Rendered<'a> {
+    path: &'a Path,
+    found: &'a Probe,
+    expect: &'a str,
+}
+
+/// Results of one task that are still to be compared.
+struct Part<'a> {
+    files: Vec<Streams>,
+    /// Gets the source and `files`, decoded.
+    compare: Box<Comparison<'a>>,
+    _folder: TempDir,
+}
+
+type Comparison<'a> = dyn FnOnce(&Decoded, &[Decoded]) -> Result<(), String> + 'a;
+
+impl<'a> Rendered<'a> {
+    /// Compares all `parts` with the source.
+    fn compare(self, parts: Vec<(&str, Part<'a>)>) -> Result<Vec<String>, String> {
+        let pictures = option(self.expect, "pictures_of") != Some("none") && !self.found.video.hdr;
+        let tracks = (0..self.found.audio.len()).filter(|number| self.is_compared(*number));
+        let source = Streams::of_source(self.path, tracks.collect())?;
+        let results = parts.iter().flat_map(|(_, part)| &part.files);
+        let files: Vec<Streams> = std::iter::once(&source).chain(results).cloned().collect();
+        let mut decoded = reference::decode(&files)?;
+        if !pictures {
+            decoded[0].pictures.clear();
+        }
+        let (source, mut results) = decoded.split_first().expect("the source is the first file");
+        let mut complaints = Vec::new();
+        let frames = source.pictures.len() as u64;
+        if pictures && frames != self.found.pictures() {
+            complaints.push(format!(
+                "frames by ffmpeg: {} instead of {frames}",
+                self.found.pictures()
+            ));
+        }
+        for (name, part) in parts {
+            let (own, others) = results.split_at(part.files.len());
+            results = others;
+            if let Err(what) = (part.compare)(source, own) {
+                complaints.push(format!("{name}: {what}"));
+            }
+        }
+        Ok(complaints)
+    }
+
+    /// Whether track `number` has to sound as in the source. More channels are mixed.
+    fn is_compared(self, number: usize) -> bool {
+        let track = &self.found.audio[number];
+        track.channels <= 2
+            && worker::elements::is_audio_decodable(&track.codec)
+            && option(self.expect, "sound_of") != Some("none")
+    }
+
+    /// A rendition of the whole film, in the size of the source.
+    fn ladder(self) -> Result<Option<Part<'a>>, String> {
+        let all = FrameRange {
+            start: 0,
+            end: self.found.video.frames,
+        };
+        let (folder, file, manifest) = self.encoded(all, false)?;
+        Ok(Some(Part {
+            files: vec![Streams::of_result(file, true, 0)],
+            compare: Box::new(move |source, results| {
+                let shown = &results[0].pictures;
+                counts(shown.len(), self.found.video.frames)?;
+                let source_frame = shows(manifest.frame_map.as_deref());
+                let pictures = &source.pictures;
+                same_pictures(self.found, pictures, shown, DIFFERENCE_MAX, source_frame)
+            }),
+            _folder: folder,
+        }))
+    }
+
+    /// The last segments of a film that can be entered anywhere.
+    fn piece(self) -> Result<Option<Part<'a>>, String> {
+        let video = &self.found.video;
+        let segment = 2 * video.frame_rate.frames_in_ms(500);
+        let start = video.frames / 2 / segment * segment;
+        if !video.random_access || start == 0 {
+            return Ok(None);
+        }
+        let range = FrameRange {
+            start,
+            end: video.frames,
+        };
+        let (folder, file, manifest) = self.encoded(range, true)?;
+        Ok(Some(Part {
+            files: vec![Streams::of_result(file, true, 0)],
+            compare: Box::new(move |source, results| {
+                let shown = &results[0].pictures;
+                counts(shown.len(), range.len())?;
+                let start = usize::try_from(start).expect("small");
+                let map = manifest.frame_map.as_deref();
+                let source_frame =
+                    |frame: usize| map.map_or(start + frame, |map| map[frame] as usize);
+                let pictures = &source.pictures;
+                same_pictures(self.found, pictures, shown, DIFFERENCE_MAX, source_frame)
+            }),
+            _folder: folder,
+        }))
+    }
+
+    /// Renders `frames` to one rendition.
+    fn encoded(
+        self,
+        frames: FrameRange,
+        by_index: bool,
+    ) -> Result<(TempDir, PathBuf, Manifest), String> {
+        let video = &self.found.video;
+        let display = video.display;
+        let part = (display.height.max(display.width) / 640).max(1);
+        let gop_frames = u32::try_from(video.frame_rate.frames_in_ms(500)).expect("small");
+        let task = Task::Ladder(LadderTask {
+            probe: self.found.clone(),
+            frames,
+            renditions: vec![Rendition {
+                name: "full".to_owned(),
+                resolution: Resolution {
+                    width: (display.width / part).max(2),
+                    height: (display.height / part).max(2),
+                }
+                .even(),
+                video_kbps: 6000,
+                skipped: Since(0),
+                codec: Since::default(),
+            }],
+            kept: None,
+            cuts: Vec::new(),
+            first_segment: 0,
+            keys: Vec::new(),
+            gop_frames,
+            segment_frames: gop_frames * 2,
+            threads: 2,
+            cells: None,
+            encoder: Encoder::X264,
+            device: None,
+            by_index,
+        });
+        let (folder, manifest) = self.render(&task)?;
+        let track = manifest.tracks.first().ok_or("no track")?;
+        let file = joined(folder.path(), track);
+        Ok((folder, file, manifest))
+    }
+
+    /// Every sound rendition that contains a single track.
+    fn sound(self) -> Result<Option<Part<'a>>, String> {
+        if self.found.audio.is_empty() {
+            return Ok(None);
+        }
+        let video = &self.found.video;
+        let outputs =
+            worker::audio::pipeline::outputs(self.found).map_err(|error| error.to_string())?;
+        let frames = worker::audio::pipeline::frames(video.frame_rate.frame_to_ns(video.frames));
+        let task = Task::Audio(AudioTask {
+            probe: self.found.clone(),
+            outputs: outputs.clone(),
+            kbps: 160,
+            segment_ns: 1_000_000_000,
+            cuts_ns: Vec::new(),
+            frames: 0..frames,
+            frames_in_all: frames,
+        });
+        let (folder, manifest) = self.render(&task)?;
+        let mut files = Vec::new();
+        let mut positions = Vec::new();
+        for (track, output) in manifest.tracks.iter().zip(&outputs) {
+            if let &[position] = output.tracks.as_slice() {
+                let file = joined(folder.path(), track);
+                files.push(Streams::of_result(file, false, 1));
+                positions.push(usize::from(position));
+            }
+        }
+        Ok(Some(Part {
+            files,
+            compare: Box::new(move |source, results| {
+                let heard: Vec<&[f32]> = results.iter().map(|file| &*file.sounds[&0]).collect();
+                for (position, heard) in positions.into_iter().zip(&heard) {
+                    self.same_track(position, source, heard)?;
+                }
+                let sides: String = heard.iter().map(|heard| side(heard)).collect();
+                if let Some(wanted) = option(self.expect, "sides")
+                    && wanted != sides
+                {
+                    return Err(format!("sides: {sides} instead of {wanted}"));
+                }
+                self.same_tones(&heard)
+            }),
+            _folder: folder,
+        }))
+    }
+
+    fn stills(self) -> Result<Option<Part<'a>>, String> {
+        let task = Task::Stills(StillsTask {
+            probe: self.found.clone(),
+            widths: vec![320],
+        });
+        self.render(&task)?;
+        Ok(None)
+    }
+
+    fn edit_proxy(self) -> Result<Option<Part<'a>>, String> {
+        let (found, expect) = (self.found, self.expect);
+        if option(expect, "proxy") == Some("none") {
+            return Ok(None);
+        }
+        // Every preset gets its share of the films.
+        let presets = Preset::built_in().into_iter();
+        let presets = presets.filter(|preset| preset.size(&found.video).is_ok());
+        let presets: Vec<Preset> = presets.collect();
+        let chosen = expect.len() + found.video.codec.len() + found.container.len();
+        let preset = presets[chosen % presets.len()].clone();
+        let (folder, file, made) = proxy(self.path, found, &preset)?;
+        keep(&file);
+        let start = |probe: &Probe| Clock::of(probe).map(|clock| clock.start().to_string());
+        if start(found) != start(&made.facts) {
+            return Err(format!("starts at {:?}", start(&made.facts)));
+        }
+        let tracks = (0..).zip(&found.audio);
+        let tracks = tracks.filter(|(_, track)| worker::elements::is_audio_decodable(&track.codec));
+        let tracks: Vec<usize> = tracks.map(|(number, _)| number).collect();
+        Ok(Some(Part {
+            files: vec![Streams::of_result(file, true, tracks.len())],
+            compare: Box::new(move |source, results| {
+                let shown = &results[0].pictures;
+                counts(shown.len(), found.video.frames)?;
+                let source_frame = shows(made.frame_map.as_deref());
+                let allowed = COARSE_DIFFERENCE_MAX;
+                same_pictures(found, &source.pictures, shown, allowed, source_frame)
+                    .map_err(|what| format!("{}: {what}", preset.name))?;
+                let heard: Vec<&[f32]> = results[0].sounds.values().map(Vec::as_slice).collect();
+                for (number, heard) in tracks.into_iter().zip(&heard) {
+                    self.same_track(number, source, heard)?;
+                }
+                self.same_tones(&heard)
+            }),
+            _folder: folder,
+        }))
+    }
+
+    /// A subclip of the middle, encoded.
+    fn clip(self) -> Result<Option<Part<'a>>, String> {
+        let frames = self.found.video.frames;
+        let range = FrameRange {
+            start: frames / 3,
+            end: (frames / 3 + 10).min(frames),
+        };
+        if worker::subclip::pipeline::offered(Mode::Encode, self.found).is_err() {
+            return Ok(None);
+        }
+        let (folder, file) = cut(self.path, self.found, range, Mode::Encode)
+            .map_err(|failure| format!("{} {}", failure.code, failure.detail))?;
+        keep(&file);
+        Ok(Some(Part {
+            files: vec![Streams::of_result(file, true, 0)],
+            compare: Box::new(move |source, results| {
+                let shown = &results[0].pictures;
+                counts(shown.len(), range.len())?;
+                if self.found.video.variable_frame_rate {
+                    return Ok(());
+                }
+                let start = usize::try_from(range.start).expect("small");
+                let source_frame = |frame| start + frame;
+                let pictures = &source.pictures;
+                same_pictures(self.found, pictures, shown, DIFFERENCE_MAX, source_frame)
+            }),
+            _folder: folder,
+        }))
+    }
+
+    fn render(self, task: &Task) -> Result<(TempDir, Manifest), String> {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let text = |path: &Path| path.to_str().expect("a plain path").to_owned();
+        let request = Request {
+            input: text(self.path),
+            filename: "holiday.mov".to_owned(),
+            output: text(folder.path()),
+            task: task.clone(),
+        };
+        worker::render(&request, &mut |_| ())
+            .map_err(|failure| format!("{} {}", failure.code, failure.detail))?;
+        let manifest = verify::unit(folder.path(), task).map_err(|error| error.to_string())?;
+        Ok((folder, manifest))
+    }
+
+    fn same_track(self, number: usize, source: &Decoded, heard: &[f32]) -> Result<(), String> {
+        let Some(wanted) = source.sounds.get(&number) else {
+            return Ok(());
+        };
+        same_sound(self.found, wanted, heard).map_err(|what| format!("track {number}: {what}"))
+    }
+
+    fn same_tones(self, heard: &[&[f32]]) -> Result<(), String> {
+        let tones: Vec<usize> = heard.iter().map(|heard| frequency(heard)).collect();
+        same_tones(option(self.expect, "tones"), &tones)
+    }
+}
+
+fn counts(shown: usize, wanted: u64) -> Result<(), String> {
+    if shown as u64 == wanted {
+        return Ok(());
+    }
+    Err(format!("{shown} frames instead of {wanted}"))
+}
+
+/// The source frame that a frame of a result shows.
+fn shows(map: Option<&[u32]>) -> impl Fn(usize) -> usize {
+    move |frame| map.map_or(frame, |map| map[frame] as usize)
+}
+
+/// Copies a result into the folder `REELMESH_KEEP`, to look at it.
+fn keep(file: &Path) {
+    if let Some(folder) = std::env::var_os("REELMESH_KEEP") {
+        let name = file.file_name().expect("a file");
+        std::fs::copy(file, Path::new(&folder).join(name)).expect("writable");
+    }
+}
+
+/// Joins a track to one file, as a player does.
+fn joined(folder: &Path, track: &Track) -> PathBuf {
+    let mut bytes = std::fs::read(folder.join(&track.init.name)).expect("the init segment");
+    for segment in &track.segments {
+        bytes.extend(std::fs::read(folder.join(&segment.object.name)).expect("a segment"));
+    }
+    let path = folder.join(format!("{}.mp4", track.name));
+    std::fs::write(&path, bytes).expect("written");
+    keep(&path);
+    path
+}

@@ -1,0 +1,82 @@
+//! Films as cameras, phones, editors and the web make them, each made by a command of ffmpeg.
+//!
+//! What the worker finds and renders is compared with what ffmpeg reads in the same file:
+//! pictures, sound, timecode and facts. Whoever adds a codec adds a line to [`table`].
+
+#![expect(clippy::print_stdout, reason = "the results are a table for people")]
+
+mod check;
+mod compare;
+mod facts;
+mod manual;
+mod random;
+mod reference;
+mod sample;
+mod subprocess;
+mod table;
+
+use std::path::PathBuf;
+
+use self::sample::Film;
+use self::subprocess::{Check, check_all, check_apart, check_file_apart};
+
+/// The core of the table.
+#[test]
+fn films_are_rendered_as_ffmpeg_reads_them() {
+    let films = table::films().into_iter().filter(|film| film.core);
+    run(films.collect(), check_apart);
+}
+
+/// The whole table, and the files in the folder `REELMESH_FILMS`: `make films`.
+#[test]
+#[ignore = "takes minutes: make films"]
+fn all_films_are_rendered_as_ffmpeg_reads_them() {
+    let only = std::env::var("REELMESH_CASE").unwrap_or_default();
+    let films = table::films().into_iter();
+    let films = films.filter(|film| film.name.contains(&only));
+    run(films.collect(), check_apart);
+}
+
+/// Random combinations: a few in every `make test`, thousands in `make soak`.
+#[test]
+fn random_films_are_rendered_as_ffmpeg_reads_them() {
+    let seeds = std::env::var("REELMESH_SEEDS").unwrap_or_else(|_| "0..4".to_owned());
+    let (from, to) = seeds.split_once("..").expect("FROM..TO");
+    let seeds = from.parse::<u64>().expect("a number")..to.parse().expect("a number");
+    run(seeds.map(random::film).collect(), |film| {
+        let complaints = check_apart(film);
+        // Thousands of films fill a disk; the others can be looked at.
+        if complaints.is_empty() {
+            film.remove();
+        }
+        complaints
+    });
+}
+
+/// Files of the user's own: `make films FOLDER=path`.
+#[test]
+#[ignore = "needs a folder in REELMESH_FILMS: make films FOLDER=path"]
+fn films_of_a_folder_are_rendered_as_ffmpeg_reads_them() {
+    let folder = std::env::var_os("REELMESH_FILMS").expect("set");
+    let files = std::fs::read_dir(folder).expect("a folder");
+    let mut files: Vec<PathBuf> = files.map(|file| file.expect("readable").path()).collect();
+    files.sort();
+    let films = files.into_iter().map(|path| {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let check: Check = {
+            let path = path.clone();
+            Box::new(move || check_file_apart(&path, ""))
+        };
+        (name.into_owned(), check)
+    });
+    assert_eq!(check_all(&films.collect::<Vec<_>>()), 0, "films differ");
+}
+
+fn run(films: Vec<Film>, check: fn(&Film) -> Vec<String>) {
+    let films = films.into_iter().map(|film| {
+        let name = film.name.clone();
+        let check: Check = Box::new(move || check(&film));
+        (name, check)
+    });
+    assert_eq!(check_all(&films.collect::<Vec<_>>()), 0, "films differ");
+}

@@ -1,0 +1,97 @@
+//! Checks films in processes of their own, several at a time.
+
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
+
+use super::check::check;
+use super::sample::Film;
+
+/// Longest check of one film.
+const TIMEOUT: Duration = Duration::from_mins(3);
+
+/// Checks one film in a process of its own, so that a crash or an endless loop is one complaint.
+pub(super) fn check_apart(film: &Film) -> Vec<String> {
+    let path = match film.file() {
+        Ok(path) => path,
+        Err(error) => return vec![error],
+    };
+    check_file_apart(&path, &film.expect)
+}
+
+pub(super) fn check_file_apart(path: &Path, expect: &str) -> Vec<String> {
+    let program = std::env::current_exe().expect("this program");
+    let log = tempfile::NamedTempFile::new().expect("a temporary file");
+    let child = Command::new(program)
+        .args([
+            "--exact",
+            "films::apart::one_film",
+            "--ignored",
+            "--nocapture",
+        ])
+        .env("REELMESH_FILM", path)
+        .env("REELMESH_EXPECT", expect)
+        .env("REELMESH_COMPLAINTS", log.path())
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .spawn();
+    let mut child = child.expect("this program can be started");
+    let began = Instant::now();
+    let status = loop {
+        if let Some(status) = child.try_wait().expect("a child of ours") {
+            break Some(status);
+        }
+        if began.elapsed() > TIMEOUT {
+            child.kill().expect("a child of ours");
+            child.wait().expect("a child of ours");
+            break None;
+        }
+        std::thread::sleep(Duration::from_millis(20));
+    };
+    let said = std::fs::read_to_string(log.path()).unwrap_or_default();
+    match status {
+        Some(status) if status.success() => said.lines().map(str::to_owned).collect(),
+        Some(status) => vec![format!("the worker ends with {status}")],
+        None => vec![format!("not finished in {} s", TIMEOUT.as_secs())],
+    }
+}
+
+#[test]
+#[ignore = "run by the other tests of this module, with a file in REELMESH_FILM"]
+fn one_film() {
+    let path = PathBuf::from(std::env::var_os("REELMESH_FILM").expect("set"));
+    let expect = std::env::var("REELMESH_EXPECT").unwrap_or_default();
+    gst::init().expect("GStreamer is installed");
+    let complaints = check(&path, &expect).join("\n");
+    match std::env::var_os("REELMESH_COMPLAINTS") {
+        Some(log) => std::fs::write(log, complaints).expect("writable"),
+        None => println!("{complaints}"),
+    }
+}
+
+/// Finds what is wrong with a film.
+pub(super) type Check = Box<dyn Fn() -> Vec<String> + Sync + Send>;
+
+/// Checks `films` on all cores, and prints a line for each.
+pub(super) fn check_all(films: &[(String, Check)]) -> usize {
+    let next = AtomicUsize::new(0);
+    let failed = AtomicUsize::new(0);
+    let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    std::thread::scope(|scope| {
+        for _ in 0..cores {
+            scope.spawn(|| {
+                while let Some((name, check)) = films.get(next.fetch_add(1, Ordering::Relaxed)) {
+                    let complaints = check();
+                    if complaints.is_empty() {
+                        println!("| {name} | as ffmpeg |");
+                    } else {
+                        failed.fetch_add(1, Ordering::Relaxed);
+                        println!("| {name} | {} |", complaints.join("; "));
+                    }
+                }
+            });
+        }
+    });
+    failed.into_inner()
+}

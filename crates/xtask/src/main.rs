@@ -1,0 +1,73 @@
+//! `cargo xtask tidy`: checks rules of this repository that the compiler and clippy do not cover.
+
+mod headers;
+mod layout;
+mod numbers;
+mod output;
+mod tree;
+
+use std::process::ExitCode;
+
+use tree::{Complaint, Tree};
+
+fn main() -> ExitCode {
+    if std::env::args().nth(1).as_deref() == Some("tidy") {
+        return report(&check(&Tree::of_workspace()));
+    }
+    complain("usage: cargo xtask tidy");
+    ExitCode::from(2)
+}
+
+/// All complaints about the sources, sorted by path.
+fn check(tree: &Tree) -> Vec<Complaint> {
+    let mut complaints = headers::check(tree);
+    complaints.extend(layout::check(tree));
+    complaints.extend(numbers::check(tree));
+    complaints.extend(output::check(tree));
+    complaints.sort();
+    complaints
+}
+
+fn report(complaints: &[Complaint]) -> ExitCode {
+    for complaint in complaints {
+        complain(&complaint.to_string());
+    }
+    if complaints.is_empty() {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
+    }
+}
+
+#[expect(clippy::print_stderr, reason = "this program talks to a developer")]
+fn complain(text: &str) {
+    eprintln!("{text}");
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_sources_follow_all_rules() {
+        let complaints: Vec<String> = check(&Tree::of_workspace())
+            .iter()
+            .map(ToString::to_string)
+            .collect();
+        assert!(complaints.is_empty(), "{}", complaints.join("\n"));
+    }
+
+    #[test]
+    fn violations_are_reported() {
+        let tree = Tree::from_files([
+            (
+                "node/core/src/edge.rs",
+                "//! Pure: chooses the segments to keep.\n",
+            ),
+            ("node/render/src/lib.rs", "mod runner;\n"),
+        ]);
+        let complaints = headers::check(&tree);
+        let rules: Vec<&str> = complaints.iter().map(|c| c.rule).collect();
+        assert_eq!(rules, ["pure-attribute", "header"]);
+    }
+}

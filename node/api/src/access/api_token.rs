@@ -1,0 +1,209 @@
+//! Serves `/api/v1/api-tokens`.
+
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use catalog::access::api_token::{self, AccessCommand, SetQuota};
+use catalog::access::caller::Caller;
+use catalog::{Catalog, Command};
+use coordinator::raft;
+use protocol::cluster::format_level::{Only, Since};
+use protocol::http::Page;
+use protocol::http::access::api_token::{
+    ApiToken, ChangeApiToken, CreateApiToken, NewApiToken, ReplaceSecret, TokenAccess,
+};
+use protocol::http::problem::Problem;
+use protocol::id::UploadId;
+use protocol::time::Span;
+use tracing::warn;
+
+use super::session::new_secret;
+use crate::error::Error;
+use crate::server::extract::Json;
+use crate::server::local_client::Local;
+use crate::state::Api;
+
+/// Longest time that a previous secret stays valid, in seconds.
+const PREVIOUS_MAX_S: u64 = 366 * 86_400;
+
+/// Create an API token
+#[utoipa::path(post, path = "/api/v1/api-tokens", tag = "access",
+    request_body = CreateApiToken,
+    responses((status = 201, body = NewApiToken), (status = 403, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn create(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    Json(wanted): Json<CreateApiToken>,
+) -> Result<(StatusCode, axum::Json<NewApiToken>), Error> {
+    let secret = new_secret()?;
+    let create = AccessCommand::CreateToken(api_token::CreateApiToken {
+        token: secret.hash(),
+        name: wanted.name.clone(),
+        quota_bytes: wanted.quota_bytes,
+        scope: Since(scope(wanted.access)),
+    });
+    api.catalog.propose(caller, Command::Access(create)).await?;
+    let made = NewApiToken {
+        token: secret.to_string(),
+        name: wanted.name,
+    };
+    Ok((StatusCode::CREATED, axum::Json(made)))
+}
+
+/// Limit what an API token may do
+#[utoipa::path(put, path = "/api/v1/api-tokens/{name}/access", tag = "access",
+    params(("name" = String, Path)), request_body = TokenAccess,
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
+pub(crate) async fn limit(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    Path(name): Path<String>,
+    Json(wanted): Json<TokenAccess>,
+) -> Result<StatusCode, Error> {
+    let scope = scope(wanted);
+    let set = AccessCommand::SetScope(Only(api_token::SetScope { name, scope }));
+    api.catalog.propose(caller, Command::Access(set)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// `None` for a token without limits, which nodes of every version understand.
+fn scope(wanted: TokenAccess) -> Option<api_token::Scope> {
+    let TokenAccess {
+        projects,
+        valid_until,
+    } = wanted;
+    (projects.is_some() || valid_until.is_some()).then_some(api_token::Scope {
+        projects,
+        valid_until,
+    })
+}
+
+/// Give an API token another secret
+///
+/// Its quota and its videos stay with it.
+#[utoipa::path(post, path = "/api/v1/api-tokens/{name}/secret", tag = "access",
+    params(("name" = String, Path)), request_body = ReplaceSecret,
+    responses((status = 200, body = NewApiToken), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn replace_secret(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    Path(name): Path<String>,
+    Json(wanted): Json<ReplaceSecret>,
+) -> Result<axum::Json<NewApiToken>, Error> {
+    if wanted.previous_valid_for_s > PREVIOUS_MAX_S {
+        return Err(Error::bad_request(
+            "bad_span",
+            format!("The previous secret can stay valid for at most {PREVIOUS_MAX_S} seconds."),
+        ));
+    }
+    let secret = new_secret()?;
+    let replace = AccessCommand::ReplaceSecret(Only(api_token::ReplaceSecret {
+        name: name.clone(),
+        token: secret.hash(),
+        previous_until: api.catalog.now() + Span::from_secs(wanted.previous_valid_for_s),
+    }));
+    api.catalog
+        .propose(caller, Command::Access(replace))
+        .await?;
+    Ok(axum::Json(NewApiToken {
+        token: secret.to_string(),
+        name,
+    }))
+}
+
+/// List API tokens with their usage
+#[utoipa::path(get, path = "/api/v1/api-tokens", tag = "access",
+    responses((status = 200, body = Page<ApiToken>), (status = 403, body = Problem)))]
+pub(crate) async fn list(
+    State(api): State<Api>,
+    _: Local,
+) -> Result<axum::Json<Page<ApiToken>>, Error> {
+    let mut items: Vec<ApiToken> = api.catalog.read(|catalog| {
+        let programs = catalog.api_tokens().filter(|token| token.person.is_none());
+        let tokens = programs.map(|token| ApiToken {
+            name: token.name.clone(),
+            quota_bytes: token.quota_bytes,
+            used_bytes: token.used_bytes,
+            created_at: token.created_at,
+            access: token
+                .scope
+                .as_ref()
+                .map_or_else(TokenAccess::default, |scope| TokenAccess {
+                    projects: scope.projects.clone(),
+                    valid_until: scope.valid_until,
+                }),
+        });
+        tokens.collect()
+    });
+    items.sort_by(|a, b| a.name.cmp(&b.name));
+    let total = u64::try_from(items.len()).unwrap_or(u64::MAX);
+    Ok(axum::Json(Page {
+        items,
+        next_cursor: None,
+        total,
+    }))
+}
+
+/// Change the quota of an API token
+#[utoipa::path(patch, path = "/api/v1/api-tokens/{name}", tag = "access",
+    params(("name" = String, Path)), request_body = ChangeApiToken,
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
+pub(crate) async fn change(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    Path(name): Path<String>,
+    Json(wanted): Json<ChangeApiToken>,
+) -> Result<StatusCode, Error> {
+    let change = AccessCommand::SetQuota(SetQuota {
+        name,
+        quota_bytes: wanted.quota_bytes,
+    });
+    api.catalog.propose(caller, Command::Access(change)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Revoke an API token
+#[utoipa::path(delete, path = "/api/v1/api-tokens/{name}", tag = "access",
+    params(("name" = String, Path)),
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
+pub(crate) async fn revoke(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    Path(name): Path<String>,
+) -> Result<StatusCode, Error> {
+    // No other token can resume its unfinished uploads, so they are cancelled. They are read first
+    // because the catalogue drops their owner together with the token.
+    let uploads = api.catalog.read(|catalog| unfinished(catalog, &name));
+    let revoke = AccessCommand::RevokeToken { name };
+    api.catalog.propose(caller, Command::Access(revoke)).await?;
+    for upload in uploads {
+        match api
+            .catalog
+            .propose(caller, Command::AbortUpload { upload })
+            .await
+        {
+            // The upload was completed in the meantime.
+            Ok(_) | Err(raft::Error::Rejected(_)) => {}
+            // The token is revoked in any case, and the upload expires by itself.
+            Err(error) => warn!(%upload, %error, "an upload of a revoked token stays for now"),
+        }
+    }
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Unfinished uploads that belong to the API token `name`.
+fn unfinished(catalog: &Catalog, name: &str) -> Vec<UploadId> {
+    let token = catalog.api_tokens().find(|token| token.name == name);
+    let Some(token) = token.map(|token| token.hash) else {
+        return Vec::new();
+    };
+    let uploads = catalog.uploads();
+    uploads
+        .filter(|upload| catalog.owner(upload.video) == Some(token))
+        .map(|upload| upload.id)
+        .collect()
+}

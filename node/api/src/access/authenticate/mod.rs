@@ -1,0 +1,269 @@
+//! Authenticates requests: by API token, or as a person who has signed in.
+//!
+//! Programs send the token as `Authorization: Bearer`; browsers sign in once and then send it as a
+//! cookie. A token is evaluated even where none is required, so that uploads count against its
+//! quota.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::RequestExt as _;
+use axum::extract::{MatchedPath, RawPathParams, Request, State};
+use axum::http::Method;
+use axum::http::header::{self, HeaderMap, HeaderValue};
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Redirect, Response};
+use catalog::Catalog;
+use catalog::access::caller::{By, Caller, Who};
+use catalog::access::users::Rights;
+use coordinator::raft::Handle;
+use node_base::runtime::Reading;
+use node_core::auth::oidc::form_encoded;
+use protocol::api_token::{ParseSecretError, Secret};
+use protocol::id::BlobHash;
+use protocol::time::Timestamp;
+
+use super::permissions::{self, Access};
+use super::return_url;
+use super::sign_in::accepts_pages;
+use crate::error::Error;
+use crate::route::Permission;
+use crate::routes::{PERMISSIONS, UI_FILES};
+use crate::server::cookie;
+use crate::server::local_client::{Local, Loopback};
+use crate::upload::tus;
+
+/// Name of the cookie that holds the token.
+pub(crate) const COOKIE: &str = "reelmesh_token";
+
+/// Where browsers sign in.
+pub(crate) const SIGN_IN: &str = "/api/v1/sign-in";
+
+/// Where pages and programs sign in with a name and a password.
+const SESSION: &str = "/api/v1/session";
+
+/// Where people choose a password.
+const INVITATION: &str = "/api/v1/invitation";
+
+/// The API token that a request was authenticated with, or the account of a person.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Owner(pub(crate) BlobHash);
+
+/// Who sends a request, in a form that can be checked again while an answer goes on.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Identity {
+    /// Hash of the secret that the client has shown.
+    pub(crate) secret: Option<BlobHash>,
+    /// The account behind the ticket of an upload.
+    ticket: Option<BlobHash>,
+    is_machine: bool,
+}
+
+impl Identity {
+    /// The account: that of a person, or an API token.
+    fn account(&self, catalog: &Catalog, now: Timestamp) -> Option<BlobHash> {
+        let secret = self.secret.as_ref();
+        let found = secret.and_then(|secret| catalog.authenticate(secret, now));
+        found.or(self.ticket)
+    }
+
+    /// What the client may do at this moment.
+    pub(crate) fn rights(&self, catalog: &Catalog, now: Timestamp) -> Rights {
+        match self.account(catalog, now) {
+            Some(account) => catalog.rights(&account),
+            None if self.is_machine || !catalog.has_people() => Rights::ALL,
+            None => Rights::NONE,
+        }
+    }
+}
+
+/// Configuration of the authentication layer.
+#[derive(Debug, Clone)]
+pub(crate) struct AuthPolicy {
+    pub(crate) catalog: Handle,
+    pub(crate) is_required: bool,
+    pub(crate) loopback: Loopback,
+    /// How long this node answers people after it has lost the other nodes.
+    pub(crate) stale_for: Duration,
+    /// How long no majority of the nodes has confirmed what this one knows.
+    pub(crate) out_of_contact: Reading<Duration>,
+}
+
+/// Middleware: passes requests that carry a valid token, come from the local machine, or need
+/// neither.
+pub(crate) async fn admit(
+    State(gate): State<AuthPolicy>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    let path = request.uri().path();
+    let is_api = path.starts_with("/api/v1/");
+    let has_people = gate.catalog.read(Catalog::has_people);
+    let given = if is_api || gate.is_required || has_people {
+        given(request.headers())
+    } else {
+        Ok(None)
+    };
+    let now = gate.catalog.now();
+    // A browser that signs in again may still send an expired cookie.
+    let signs_in = [SESSION, INVITATION].contains(&path) || path.starts_with(SIGN_IN);
+    let secret = match given {
+        Ok(secret) => secret.map(|secret| secret.hash()),
+        Err(_) if signs_in => None,
+        Err(_) => return refuse(&request, Error::token_unknown()),
+    };
+    // An upload ticket lets a page continue its upload here after its own node has failed.
+    let ticket = secret.map_or_else(|| tus::ticket::owner(&gate.catalog, &request), |_| None);
+    let loopback = if has_people {
+        Loopback::Untrusted
+    } else {
+        gate.loopback
+    };
+    let mut local = Local::find(&request, loopback);
+    let identity = Identity {
+        secret,
+        ticket,
+        is_machine: local.is_some(),
+    };
+    let Some(permission) = permission(&request) else {
+        return Error::forbidden().into_response();
+    };
+    let is_public = permission.is_public();
+    let (owner, rights, home) = gate.catalog.read(|catalog| {
+        let rights = identity.rights(catalog, now);
+        let home = catalog.home(&rights).unwrap_or_default();
+        (identity.account(catalog, now), rights, home)
+    });
+    // People may have lost their rights meanwhile, and this node would not know.
+    if has_people && local.is_none() && !is_public && gate.out_of_contact.read() > gate.stale_for {
+        return Error::out_of_contact().into_response();
+    }
+    if secret.is_some() && owner.is_none() && !signs_in && !(is_public && has_people) {
+        return refuse(&request, Error::token_unknown());
+    }
+    let is_required = gate.is_required || has_people;
+    if is_required && owner.is_none() && local.is_none() && !is_public {
+        return refuse(&request, Error::token_missing());
+    }
+    if permission == Permission::Machine && local.is_none() {
+        return Error::not_local().into_response();
+    }
+    if has_people {
+        if let Err(error) = gate.permit(permission, &mut request, &rights).await {
+            return error.into_response();
+        }
+        if permission == Permission::Admin {
+            local = Some(Local::of_admin());
+        }
+    }
+    let by = has_people.then(|| By {
+        who: owner.map_or_else(|| Who::Machine(gate.catalog.node()), Who::Account),
+        project: home,
+    });
+    let known = request.extensions_mut();
+    known.insert(identity);
+    known.insert(by.map_or(Caller::Node, Caller::Client));
+    known.insert(Access(Arc::new(rights)));
+    if let Some(owner) = owner {
+        known.insert(Owner(owner));
+    }
+    if let Some(local) = local {
+        known.insert(local);
+    }
+    let is_restricted = has_people && is_api && !is_public;
+    let mut response = next.run(request).await;
+    if is_restricted {
+        keep_private(response.headers_mut());
+    }
+    response
+}
+
+/// Lets only the browser keep an answer that not everybody may see, and no cache between.
+fn keep_private(headers: &mut HeaderMap) {
+    let text = headers
+        .get(header::CACHE_CONTROL)
+        .and_then(|value| value.to_str().ok());
+    let private = text.and_then(|text| text.strip_prefix("public"));
+    if let Some(Ok(value)) = private.map(|rest| HeaderValue::try_from(format!("private{rest}"))) {
+        headers.insert(header::CACHE_CONTROL, value);
+    }
+}
+
+impl AuthPolicy {
+    /// Checks the permission of a route against those of an authenticated client.
+    async fn permit(
+        &self,
+        permission: Permission,
+        request: &mut Request,
+        rights: &Rights,
+    ) -> Result<(), Error> {
+        match permission {
+            Permission::Admin => rights.is_admin.then_some(()).ok_or_else(Error::forbidden),
+            Permission::On(kind, act) => {
+                // Percent-decoded, so that this is the id that the handler gets.
+                let params = request.extract_parts::<RawPathParams>().await;
+                let params = params.map_err(|error| Error::bad_id(error.body_text()))?;
+                let id = params.iter().find(|(name, _)| *name == "id");
+                let (_, id) = id.ok_or_else(Error::forbidden)?;
+                self.catalog
+                    .read(|catalog| permissions::check(catalog, rights, act, kind, id))
+            }
+            Permission::Public(_)
+            | Permission::ReviewLink
+            | Permission::Account
+            | Permission::CheckedByHandler
+            | Permission::Machine => Ok(()),
+        }
+    }
+}
+
+/// The permission that a request needs; `None` if its route was added without a declaration.
+fn permission(request: &Request) -> Option<Permission> {
+    if request.method() == Method::OPTIONS {
+        return Some(Permission::Public("CORS preflights carry no token"));
+    }
+    match request.extensions().get::<MatchedPath>() {
+        Some(route) => PERMISSIONS.find(request.method(), route.as_str()),
+        // Browsers without a token are redirected to the sign-in page.
+        None if wants_page(request) || request.uri().path().starts_with("/api/") => {
+            Some(Permission::Account)
+        }
+        None => Some(UI_FILES),
+    }
+}
+
+fn wants_page(request: &Request) -> bool {
+    request.method() == Method::GET && accepts_pages(request.headers())
+}
+
+/// Redirects browsers to the sign-in page; API clients get the problem document.
+fn refuse(request: &Request, error: Error) -> Response {
+    if wants_page(request) && !request.uri().path().starts_with("/api/v1/") {
+        let wanted = request
+            .uri()
+            .path_and_query()
+            .map_or("/", |path| path.as_str());
+        let next = match return_url::path(wanted).as_str() {
+            "/" => String::new(),
+            next => format!("?next={}", form_encoded(next)),
+        };
+        return Redirect::to(&format!("{SIGN_IN}{next}")).into_response();
+    }
+    error.into_response()
+}
+
+/// The token that the request carries.
+fn given(headers: &HeaderMap) -> Result<Option<Secret>, ParseSecretError> {
+    if let Some(value) = headers.get(header::AUTHORIZATION) {
+        let text = value.to_str().unwrap_or_default();
+        let (scheme, token) = text.split_once(' ').unwrap_or((text, ""));
+        // Other schemes belong to a proxy in front of the node.
+        if scheme.eq_ignore_ascii_case("bearer") {
+            return token.parse().map(Some);
+        }
+    }
+    cookie::value(headers, COOKIE).map(str::parse).transpose()
+}
+
+#[cfg(test)]
+mod tests;

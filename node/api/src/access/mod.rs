@@ -1,0 +1,13 @@
+//! Authentication, users, projects, permissions and the audit log.
+
+pub(crate) mod api_token;
+pub(crate) mod audit_log;
+pub(crate) mod authenticate;
+pub(crate) mod device_login;
+pub(crate) mod permissions;
+pub(crate) mod project;
+pub(crate) mod return_url;
+pub(crate) mod session;
+pub(crate) mod sign_in;
+pub(crate) mod sso;
+pub(crate) mod users;

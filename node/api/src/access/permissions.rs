@@ -1,0 +1,194 @@
+//! Checks permissions on the objects that a request names.
+//!
+//! An object that an account can't see gets the same response as one that does not exist. The
+//! catalogue checks every change again when it is applied.
+
+use std::sync::Arc;
+
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
+use catalog::Catalog;
+use catalog::access::users::{Act, Rights};
+use coordinator::raft::Handle;
+use protocol::id::{PersonId, ProjectId, VideoId};
+
+use crate::error::Error;
+
+/// The kind of object that `{id}` in a path names.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Object {
+    Video,
+    Clip,
+    Proxy,
+    Marker,
+    Comment,
+    Job,
+    Bin,
+    Search,
+    Share,
+    Card,
+}
+
+/// Checks a permission in the project of the object `id`. The handler reports a missing object or
+/// an invalid id.
+pub(crate) fn check(
+    catalog: &Catalog,
+    rights: &Rights,
+    act: Act,
+    kind: Object,
+    id: &str,
+) -> Result<(), Error> {
+    let Some(found) = Named::find(catalog, kind, id) else {
+        return Ok(());
+    };
+    let may = |act| {
+        found
+            .projects
+            .iter()
+            .all(|id| catalog.permits(rights, act, *id))
+    };
+    let sees = found
+        .projects
+        .iter()
+        .any(|id| catalog.permits(rights, Act::Watch, *id));
+    if !sees {
+        return Err(found.missing);
+    }
+    if act == Act::Watch || may(act) {
+        return Ok(());
+    }
+    Err(Error::forbidden())
+}
+
+/// Something that a path names.
+struct Named {
+    /// Several for a card whose files are in several projects.
+    projects: Vec<ProjectId>,
+    /// The answer to accounts that may not see it.
+    missing: Error,
+}
+
+impl Named {
+    fn find(catalog: &Catalog, kind: Object, text: &str) -> Option<Self> {
+        let of = |video: VideoId| {
+            let project = *catalog.video(video)?.project;
+            Some(vec![project])
+        };
+        let (projects, missing) = match kind {
+            Object::Video => {
+                let id = text.parse().ok()?;
+                (of(id)?, Error::video_not_found(id))
+            }
+            Object::Clip => {
+                let id = text.parse().ok()?;
+                (of(catalog.clip(id)?.video)?, Error::clip_not_found(id))
+            }
+            Object::Proxy => {
+                let id = text.parse().ok()?;
+                (of(catalog.proxy(id)?.video)?, Error::proxy_not_found(id))
+            }
+            Object::Marker => {
+                let id = text.parse().ok()?;
+                (of(catalog.marker(id)?.video)?, Error::marker_not_found(id))
+            }
+            Object::Comment => {
+                let id = text.parse().ok()?;
+                (
+                    of(catalog.comment(id)?.video)?,
+                    Error::comment_not_found(id),
+                )
+            }
+            Object::Job => {
+                let id = text.parse().ok()?;
+                (of(catalog.job(id)?.video)?, Error::job_not_found(id))
+            }
+            Object::Bin => {
+                let id = text.parse().ok()?;
+                (vec![*catalog.bin(id)?.project], Error::bin_not_found(id))
+            }
+            Object::Search => {
+                let id = text.parse().ok()?;
+                let project = catalog.search(id)?.project;
+                (vec![project], Error::search_not_found(id))
+            }
+            Object::Share => {
+                let id = text.parse().ok()?;
+                let project = catalog.share(id)?.project;
+                (vec![project], Error::share_not_found(id))
+            }
+            Object::Card => {
+                let id = text.parse().ok()?;
+                let files = catalog.files_of_card(id);
+                let mut projects: Vec<_> = files.map(|(_, video)| *video.project).collect();
+                projects.sort_unstable();
+                projects.dedup();
+                if projects.is_empty() {
+                    catalog.card(id)?;
+                    projects.push(ProjectId::LIBRARY);
+                }
+                (projects, Error::card_not_found(id))
+            }
+        };
+        Some(Self { projects, missing })
+    }
+}
+
+/// The rights of a request, for handlers that filter what they return.
+#[derive(Debug, Clone)]
+pub(crate) struct Access(pub(crate) Arc<Rights>);
+
+/// A request that skipped authentication has no permissions.
+impl Default for Access {
+    fn default() -> Self {
+        Self(Arc::new(Rights::NONE))
+    }
+}
+
+impl<S: Sync> FromRequestParts<S> for Access {
+    type Rejection = std::convert::Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Self::Rejection> {
+        Ok(parts.extensions.get::<Self>().cloned().unwrap_or_default())
+    }
+}
+
+impl Access {
+    /// Checks a right on a video that a body or query names. What the account does not see is
+    /// answered like a video that does not exist.
+    pub(crate) fn check(&self, catalog: &Catalog, act: Act, id: VideoId) -> Result<(), Error> {
+        let Some(video) = catalog.video(id) else {
+            return Ok(());
+        };
+        if catalog.permits(&self.0, act, *video.project) {
+            return Ok(());
+        }
+        Err(if self.0.sees(*video.project) {
+            Error::forbidden()
+        } else {
+            Error::video_not_found(id)
+        })
+    }
+
+    /// The project in which something new belongs: the wanted one, or the usual one of the account.
+    pub(crate) fn project(
+        &self,
+        catalog: &Handle,
+        wanted: Option<ProjectId>,
+    ) -> Result<ProjectId, Error> {
+        catalog.read(|catalog| {
+            let Some(wanted) = wanted else {
+                return catalog.home(&self.0).ok_or_else(Error::forbidden);
+            };
+            let is_known = wanted == ProjectId::LIBRARY || catalog.project(wanted).is_some();
+            if !is_known || !self.0.sees(wanted) {
+                return Err(Error::project_not_found(wanted));
+            }
+            let may = catalog.permits(&self.0, Act::Edit, wanted);
+            may.then_some(wanted).ok_or_else(Error::forbidden)
+        })
+    }
+
+    pub(crate) fn person(&self) -> Option<PersonId> {
+        self.0.person
+    }
+}

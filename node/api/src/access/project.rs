@@ -1,0 +1,345 @@
+//! Serves `/api/v1/projects`: videos with the people who may use them.
+
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use catalog::access::caller::Caller;
+use catalog::access::users::{
+    Act, ChangeProject, CreateProject, Member, MoveVideos, PeopleCommand, SetMember,
+};
+use catalog::{Catalog, Command};
+use protocol::cluster::format_level::Only;
+use protocol::http::Page;
+use protocol::http::access::users::{
+    LosingVideo, Member as MemberBody, MemberLevel, MovePreview, Moved, MovingVideo, NewProject,
+    Project, ProjectChange,
+};
+use protocol::http::problem::Problem;
+use protocol::id::{GroupId, PersonId, ProjectId, VideoId};
+use protocol::name::folded;
+use protocol::role::AccessLevel;
+
+use super::permissions::Access;
+use crate::error::Error;
+use crate::server::extract::{Id, Json};
+use crate::server::local_client::Local;
+use crate::state::Api;
+
+/// A project as `access` may see it; `None` if it may not.
+fn shown(
+    catalog: &Catalog,
+    access: &Access,
+    project: &catalog::access::users::Project,
+) -> Option<Project> {
+    let level = access.0.level(project.id);
+    (level.is_some() || catalog.manages(&access.0, project.id))
+        .then(|| described(catalog, project, level))
+}
+
+fn described(
+    catalog: &Catalog,
+    project: &catalog::access::users::Project,
+    level: Option<AccessLevel>,
+) -> Project {
+    let member = |(member, level): (&Member, &AccessLevel)| {
+        let (id, name, is_group) = match member {
+            Member::Person(id) => {
+                let name = catalog.person(*id)?.name.clone();
+                (id.to_string(), name, false)
+            }
+            Member::Group(id) => (id.to_string(), catalog.group(*id)?.name.clone(), true),
+        };
+        Some(MemberBody {
+            id,
+            name,
+            is_group,
+            level: *level,
+        })
+    };
+    let mut members: Vec<MemberBody> = project.members.iter().filter_map(member).collect();
+    members.sort_by_cached_key(|member| folded(&member.name));
+    Project {
+        id: project.id,
+        name: project.name.clone(),
+        created_at: project.created_at,
+        videos: catalog.count_in_project(project.id),
+        level,
+        members,
+        viewers_download: project.viewers_download,
+        editors_download_originals: project.editors_download_originals,
+        editors_share: project.editors_share,
+        is_sealed: project.is_sealed,
+        is_closed: project.is_closed,
+        locked_until: project.locked_until,
+        used_bytes: catalog.bytes_in_project(project.id),
+        quota_bytes: project.quota_bytes,
+        copies: project.copies,
+        share: project.share,
+        preset: project.preset.clone(),
+    }
+}
+
+fn found(api: &Api, access: &Access, id: ProjectId) -> Result<Project, Error> {
+    let found = api.catalog.read(|catalog| {
+        let project = catalog.project(id)?;
+        shown(catalog, access, project)
+    });
+    found.ok_or_else(|| Error::project_not_found(id))
+}
+
+/// The answer to a change, with the caller's role after it. The change may have ended that role, as
+/// when an administrator seals a project.
+fn changed(api: &Api, access: &Access, id: ProjectId) -> Result<axum::Json<Project>, Error> {
+    let found = api.catalog.read(|catalog| {
+        let now = access.0.account.map(|account| catalog.rights(&account));
+        let level = now.as_ref().unwrap_or(&access.0).level(id);
+        Some(described(catalog, catalog.project(id)?, level))
+    });
+    found
+        .map(axum::Json)
+        .ok_or_else(|| Error::project_not_found(id))
+}
+
+async fn propose(api: &Api, caller: Caller, command: PeopleCommand) -> Result<(), Error> {
+    api.catalog
+        .propose(caller, Command::People(Only(command)))
+        .await?;
+    Ok(())
+}
+
+/// List the projects that one sees, by name
+#[utoipa::path(get, path = "/api/v1/projects", tag = "projects",
+    responses((status = 200, body = Page<Project>)))]
+pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<Project>> {
+    let mut items: Vec<Project> = api.catalog.read(|catalog| {
+        let projects = catalog.projects();
+        projects
+            .filter_map(|project| shown(catalog, &access, project))
+            .collect()
+    });
+    items.sort_by_cached_key(|project| folded(&project.name));
+    axum::Json(Page {
+        total: items.len() as u64,
+        items,
+        next_cursor: None,
+    })
+}
+
+/// Create a project
+#[utoipa::path(post, path = "/api/v1/projects", tag = "projects", request_body = NewProject,
+    responses((status = 201, body = Project), (status = 403, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn create(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    access: Access,
+    Json(new): Json<NewProject>,
+) -> Result<(StatusCode, axum::Json<Project>), Error> {
+    let project = ProjectId::from_uuid(crate::server::idempotency::new_id());
+    let name = new.name.trim().to_owned();
+    let create = PeopleCommand::CreateProject(CreateProject { project, name });
+    propose(&api, caller, create).await?;
+    found(&api, &access, project).map(|project| (StatusCode::CREATED, axum::Json(project)))
+}
+
+/// Get a project with its members
+#[utoipa::path(get, path = "/api/v1/projects/{id}", tag = "projects",
+    params(("id" = ProjectId, Path)),
+    responses((status = 200, body = Project), (status = 404, body = Problem)))]
+pub(crate) async fn one(
+    State(api): State<Api>,
+    access: Access,
+    Id(id): Id<ProjectId>,
+) -> Result<axum::Json<Project>, Error> {
+    found(&api, &access, id).map(axum::Json)
+}
+
+/// Change a project
+#[utoipa::path(patch, path = "/api/v1/projects/{id}", tag = "projects",
+    params(("id" = ProjectId, Path)), request_body = ProjectChange,
+    responses((status = 200, body = Project), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn change(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Id(project): Id<ProjectId>,
+    Json(change): Json<ProjectChange>,
+) -> Result<axum::Json<Project>, Error> {
+    found(&api, &access, project)?;
+    let change = PeopleCommand::ChangeProject(ChangeProject {
+        project,
+        name: change.name.map(|name| name.trim().to_owned()),
+        viewers_download: change.viewers_download,
+        editors_download_originals: change.editors_download_originals,
+        editors_share: change.editors_share,
+        is_sealed: change.is_sealed,
+        is_closed: change.is_closed,
+        locked_until: change.locked_until,
+        quota_bytes: change.quota_bytes,
+        copies: change.copies,
+        share: change.share,
+        preset: change.preset,
+    });
+    propose(&api, caller, change).await?;
+    changed(&api, &access, project)
+}
+
+/// Remove an empty project
+#[utoipa::path(delete, path = "/api/v1/projects/{id}", tag = "projects",
+    params(("id" = ProjectId, Path)),
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn remove(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Id(project): Id<ProjectId>,
+) -> Result<StatusCode, Error> {
+    found(&api, &access, project)?;
+    propose(&api, caller, PeopleCommand::RemoveProject { project }).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// The person or group with this id.
+fn member(api: &Api, text: &str) -> Result<Member, Error> {
+    let found = api.catalog.read(|catalog| {
+        let person = text
+            .parse::<PersonId>()
+            .ok()
+            .filter(|id| catalog.person(*id).is_some());
+        let group = text
+            .parse::<GroupId>()
+            .ok()
+            .filter(|id| catalog.group(*id).is_some());
+        person
+            .map(Member::Person)
+            .or_else(|| group.map(Member::Group))
+    });
+    let shown: String = text.chars().take(60).collect();
+    found.ok_or_else(|| Error::person_not_found(shown))
+}
+
+/// Add a person or a group to a project, or change what they may do there
+#[utoipa::path(put, path = "/api/v1/projects/{id}/members/{member}", tag = "projects",
+    params(("id" = ProjectId, Path), ("member" = String, Path)), request_body = MemberLevel,
+    responses((status = 200, body = Project), (status = 403, body = Problem), (status = 404, body = Problem)))]
+pub(crate) async fn add_member(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Path((project, name)): Path<(ProjectId, String)>,
+    Json(MemberLevel { level }): Json<MemberLevel>,
+) -> Result<axum::Json<Project>, Error> {
+    set_member(&api, caller, &access, project, &name, Some(level)).await?;
+    changed(&api, &access, project)
+}
+
+/// Remove a member from a project
+#[utoipa::path(delete, path = "/api/v1/projects/{id}/members/{member}", tag = "projects",
+    params(("id" = ProjectId, Path), ("member" = String, Path)),
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
+pub(crate) async fn remove_member(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Path((project, name)): Path<(ProjectId, String)>,
+) -> Result<StatusCode, Error> {
+    set_member(&api, caller, &access, project, &name, None).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+async fn set_member(
+    api: &Api,
+    caller: Caller,
+    access: &Access,
+    project: ProjectId,
+    name: &str,
+    level: Option<AccessLevel>,
+) -> Result<(), Error> {
+    found(api, access, project)?;
+    let member = member(api, name)?;
+    let set = SetMember {
+        project,
+        member,
+        level,
+    };
+    propose(api, caller, PeopleCommand::SetMember(set)).await
+}
+
+/// Move videos into a project
+///
+/// All versions of a video move with it, and so does its deletion lock. The videos leave the bins and
+/// review links of their old project, and rejoin them if they are moved back.
+#[utoipa::path(post, path = "/api/v1/projects/{id}/videos", tag = "projects",
+    params(("id" = ProjectId, Path)), request_body = Moved,
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
+pub(crate) async fn take_videos(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Id(to): Id<ProjectId>,
+    Json(Moved { videos }): Json<Moved>,
+) -> Result<StatusCode, Error> {
+    check_move(&api, &access, &videos, to)?;
+    propose(
+        &api,
+        caller,
+        PeopleCommand::MoveVideos(MoveVideos { videos, to }),
+    )
+    .await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Preview a move of videos into a project
+///
+/// Lists the videos that would move, and the bins and review links that would lose one. Changes nothing.
+#[utoipa::path(post, path = "/api/v1/projects/{id}/videos/preview", tag = "projects",
+    params(("id" = ProjectId, Path)), request_body = Moved,
+    responses((status = 200, body = MovePreview), (status = 403, body = Problem), (status = 404, body = Problem)))]
+pub(crate) async fn preview_move(
+    State(api): State<Api>,
+    access: Access,
+    Id(to): Id<ProjectId>,
+    Json(Moved { videos }): Json<Moved>,
+) -> Result<axum::Json<MovePreview>, Error> {
+    check_move(&api, &access, &videos, to)?;
+    let now = api.catalog.now();
+    Ok(axum::Json(api.catalog.read(|catalog| {
+        let plan = catalog.plan_move(&videos, to);
+        let (bins, links) = catalog.left_by(&plan, now);
+        let videos = plan.videos.iter().filter_map(|id| catalog.video(*id));
+        let bins = bins.into_iter().filter_map(|id| catalog.bin(id));
+        let links = links.into_iter().filter_map(|id| catalog.share(id));
+        let losing = |id: String, name: &str| LosingVideo {
+            id,
+            name: name.to_owned(),
+        };
+        MovePreview {
+            videos: videos
+                .map(|video| MovingVideo {
+                    id: video.id,
+                    filename: video.filename.clone(),
+                    project: *video.project,
+                })
+                .collect(),
+            bins: bins
+                .map(|bin| losing(bin.id.to_string(), &bin.name))
+                .collect(),
+            links: links
+                .map(|link| losing(link.id.to_string(), &link.title))
+                .collect(),
+            locked_until: plan.locked_until,
+        }
+    })))
+}
+
+fn check_move(api: &Api, access: &Access, videos: &[VideoId], to: ProjectId) -> Result<(), Error> {
+    found(api, access, to)?;
+    api.catalog.read(|catalog| {
+        videos
+            .iter()
+            .try_for_each(|id| access.check(catalog, Act::Manage, *id))?;
+        catalog
+            .permits(&access.0, Act::Manage, to)
+            .then_some(())
+            .ok_or_else(Error::forbidden)
+    })
+}

@@ -1,0 +1,71 @@
+//! Pure: where a browser goes after signing in.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use reqwest::Url;
+
+/// Longest path that is kept.
+const PATH_MAX_BYTES: usize = 1000;
+
+/// The path and query of `wanted` if they are on this very site, or else the start page. Browsers read
+/// `//x`, `/\x` and paths with line feeds as other sites.
+pub(crate) fn path(wanted: &str) -> String {
+    let home = || "/".to_owned();
+    let is_plain = wanted.starts_with('/')
+        && !wanted.starts_with("//")
+        && wanted.len() <= PATH_MAX_BYTES
+        && !wanted.contains(|letter: char| letter == '\\' || letter.is_control());
+    let Ok(base) = Url::parse("http://here.invalid/") else {
+        return home();
+    };
+    let Some(url) = base.join(wanted).ok().filter(|_| is_plain) else {
+        return home();
+    };
+    if url.origin() != base.origin() || url.path().starts_with("//") {
+        return home();
+    }
+    match url.query() {
+        Some(query) => format!("{}?{query}", url.path()),
+        None => url.path().to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use node_core::auth::oidc::form_encoded;
+
+    #[test]
+    fn only_paths_of_this_site_are_followed() {
+        for fine in ["/", "/videos/7?t=3", "/terminal?key=a%2Fb", "/a//b"] {
+            assert_eq!(path(fine), fine);
+            let link = Url::parse(&format!("http://x/?next={}", form_encoded(fine))).unwrap();
+            let (_, next) = link.query_pairs().next().unwrap();
+            assert_eq!(next, fine);
+        }
+        for bad in [
+            "",
+            "x",
+            "//x",
+            "///x",
+            "/\\x",
+            "\\x",
+            "https:x",
+            "https://x/",
+            "/\t/x",
+            "/\n/x",
+            "/a/..//x",
+            "javascript:1",
+            "http://localhost:8081/",
+        ] {
+            assert_eq!(path(bad), "/", "{bad:?}");
+        }
+        // It stays a path here, whatever a browser decodes later.
+        assert_eq!(path("/%5Cx"), "/%5Cx");
+        assert_eq!(path(&format!("/{}", "a".repeat(1000))), "/");
+    }
+}

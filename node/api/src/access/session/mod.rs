@@ -1,0 +1,510 @@
+//! Signs people in and out (`/api/v1/session`, `/api/v1/me`), and lets them choose a password.
+
+use axum::extract::{Extension, Form, Path, Query as RawQuery, State};
+use axum::http::header::{self, HeaderMap};
+use axum::http::{Extensions, StatusCode};
+use axum::response::{Html, IntoResponse, Redirect, Response};
+use catalog::Command;
+use catalog::access::caller::{By, Caller, Who};
+use catalog::access::users::{
+    ChangePerson, PeopleCommand, Person, SetPassword, SignIn as Remember,
+};
+use catalog::notify::NotifyCommand;
+use node_base::authority;
+use node_core::auth::password::LENGTH;
+use protocol::api_token::Secret;
+use protocol::cluster::format_level::{Level, Only, Since};
+use protocol::http::Page;
+use protocol::http::access::users::{Me, MyChange, MyProject, SignIn, SignInEntry, SignedIn};
+use protocol::http::problem::Problem;
+use protocol::id::{BlobHash, PersonId};
+use protocol::time::{Span, Timestamp};
+use serde::Deserialize;
+
+use super::authenticate::{self, Identity};
+use super::permissions::Access;
+use super::sign_in::is_tls;
+use super::sso;
+use super::users::shown;
+use crate::error::Error;
+use crate::prerender::escaped;
+use crate::server::cookie::Cookie;
+use crate::server::extract::Json;
+use crate::server::local_client::Caller as Peer;
+use crate::state::Api;
+
+/// How long a browser stays signed in.
+const SIGNED_IN_FOR: Span = Span::from_secs(30 * 86_400);
+/// How long a browser keeps its cookie, in seconds.
+const COOKIE_LIFE_S: u32 = 30 * 86_400;
+/// How long a personal token is valid.
+pub(crate) const TOKEN_VALID_FOR: Span = Span::from_secs(90 * 86_400);
+/// Longest description of a browser in characters.
+const LABEL_MAX_CHARS: usize = 60;
+
+/// Sign in with a name and a password
+///
+/// Sets a cookie, or returns a personal token if the body names one.
+#[utoipa::path(post, path = "/api/v1/session", tag = "access", request_body = SignIn,
+    responses((status = 200, body = SignedIn), (status = 401, body = Problem), (status = 429, body = Problem), (status = 503, body = Problem)))]
+pub(crate) async fn sign_in(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    extensions: Extensions,
+    Json(wanted): Json<SignIn>,
+) -> Result<Response, Error> {
+    let SignIn {
+        name,
+        password,
+        token_name,
+    } = wanted;
+    let person = check(&api, &extensions, &name, password).await?;
+    let life = if token_name.is_some() {
+        TOKEN_VALID_FOR
+    } else {
+        SIGNED_IN_FOR
+    };
+    let is_token = token_name.is_some();
+    let label = token_name.unwrap_or_else(|| browser(&headers));
+    let sign_in = NewSignIn {
+        person: person.id,
+        label,
+        life,
+        is_by_directory: false,
+        sso_session: None,
+    };
+    let (secret, valid_until) = remember(&api, sign_in).await?;
+    let answer = axum::Json(SignedIn {
+        person: shown(&person),
+        token: is_token.then(|| secret.to_string()),
+        valid_until,
+    });
+    let mut response = answer.into_response();
+    if !is_token {
+        set_cookie(&mut response, is_tls(&headers), &secret);
+    }
+    Ok(response)
+}
+
+/// Signs in from the form of the sign-in page.
+pub(crate) async fn by_form(
+    api: &Api,
+    headers: &HeaderMap,
+    extensions: &Extensions,
+    name: &str,
+    password: String,
+) -> Result<Secret, Error> {
+    let person = check(api, extensions, name, password).await?;
+    let sign_in = NewSignIn::browser(person.id, headers);
+    Ok(remember(api, sign_in).await?.0)
+}
+
+/// Checks name and password. The answer does not tell whether there is such a person.
+async fn check(
+    api: &Api,
+    extensions: &Extensions,
+    name: &str,
+    password: String,
+) -> Result<Person, Error> {
+    let person = api.catalog.read(|catalog| {
+        let person = catalog.person_called(name);
+        person.filter(|person| !person.is_disabled).cloned()
+    });
+    let stored = person.as_ref().and_then(|person| person.password.clone());
+    let address = match extensions.get::<Peer>() {
+        Some(Peer::Network(address)) => address.ip().to_canonical().to_string(),
+        Some(Peer::Socket) | None => String::new(),
+    };
+    let is_right = api
+        .passwords
+        .verify(name, &address, password, stored)
+        .await?;
+    if !is_right {
+        tracing::warn!(address, "a sign-in was refused");
+    }
+    person
+        .filter(|_| is_right)
+        .ok_or_else(Error::sign_in_refused)
+}
+
+/// A browser, program or terminal to sign in.
+pub(crate) struct NewSignIn {
+    pub(crate) person: PersonId,
+    pub(crate) label: String,
+    pub(crate) life: Span,
+    pub(crate) is_by_directory: bool,
+    pub(crate) sso_session: Option<BlobHash>,
+}
+
+impl NewSignIn {
+    fn browser(person: PersonId, headers: &HeaderMap) -> Self {
+        Self {
+            person,
+            label: browser(headers),
+            life: SIGNED_IN_FOR,
+            is_by_directory: false,
+            sso_session: None,
+        }
+    }
+}
+
+/// Makes a secret that signs the person in.
+pub(crate) async fn remember(api: &Api, sign_in: NewSignIn) -> Result<(Secret, Timestamp), Error> {
+    let secret = new_secret()?;
+    let valid_until = store(api, secret.hash(), sign_in).await?;
+    Ok((secret, valid_until))
+}
+
+/// Signs in whoever has the secret with the hash `credential`; returns until when.
+pub(crate) async fn store(
+    api: &Api,
+    credential: BlobHash,
+    sign_in: NewSignIn,
+) -> Result<Timestamp, Error> {
+    let valid_until = api.catalog.now() + sign_in.life;
+    let label = sign_in.label.chars().filter(|letter| !letter.is_control());
+    let sign_in = PeopleCommand::SignIn(Remember {
+        credential,
+        person: sign_in.person,
+        label: label.take(LABEL_MAX_CHARS).collect(),
+        valid_until,
+        is_by_directory: sign_in.is_by_directory,
+        sso_session: Since(
+            sign_in
+                .sso_session
+                .filter(|_| api.catalog.level() >= Level::THIRD),
+        ),
+    });
+    api.catalog
+        .propose(Caller::Node, Command::People(Only(sign_in)))
+        .await?;
+    Ok(valid_until)
+}
+
+pub(crate) fn new_secret() -> Result<Secret, Error> {
+    let secret = authority::random_secret();
+    let secret = secret.map_err(|error| Error::internal("make a secret", &error))?;
+    Ok(Secret::from_bytes(secret))
+}
+
+/// The cookie with the secret of a browser; an empty one deletes it.
+fn cookie(is_tls: bool, secret: &str) -> Cookie<'_> {
+    Cookie {
+        name: authenticate::COOKIE,
+        value: secret,
+        path: "/",
+        life_s: if secret.is_empty() { 0 } else { COOKIE_LIFE_S },
+        is_tls,
+    }
+}
+
+pub(crate) fn set_cookie(response: &mut Response, is_tls: bool, secret: &Secret) {
+    cookie(is_tls, &secret.to_string()).set(response);
+}
+
+/// A short name for a browser, so that people recognise their sign-ins.
+pub(crate) fn browser(headers: &HeaderMap) -> String {
+    let agent = headers.get(header::USER_AGENT);
+    let agent = agent
+        .and_then(|agent| agent.to_str().ok())
+        .unwrap_or_default();
+    // The order matters: most browsers also name others.
+    let known = ["Edg", "OPR", "Firefox", "Chrome", "Safari", "curl"];
+    let name = known.into_iter().find(|name| agent.contains(name));
+    let system = ["iPhone", "iPad", "Android", "Windows", "Macintosh", "Linux"];
+    let system = system.into_iter().find(|name| agent.contains(name));
+    let name = match name {
+        Some("Edg") => "Edge",
+        Some("OPR") => "Opera",
+        Some(name) => name,
+        None => "Browser",
+    };
+    match system {
+        Some("Macintosh") => format!("{name} on macOS"),
+        Some(system) => format!("{name} on {system}"),
+        None => name.to_owned(),
+    }
+}
+
+/// Sign out
+#[utoipa::path(delete, path = "/api/v1/session", tag = "access", responses((status = 204)))]
+pub(crate) async fn sign_out(
+    State(api): State<Api>,
+    Extension(identity): Extension<Identity>,
+    headers: HeaderMap,
+) -> Result<Response, Error> {
+    if let Some(credential) = identity.secret {
+        let sign_out = PeopleCommand::SignOut { credential };
+        api.catalog
+            .propose(Caller::Node, Command::People(Only(sign_out)))
+            .await?;
+    }
+    let mut response = StatusCode::NO_CONTENT.into_response();
+    cookie(is_tls(&headers), "").set(&mut response);
+    sso::stop_automatic_sign_in(&mut response);
+    Ok(response)
+}
+
+/// Get the account of this request
+#[utoipa::path(get, path = "/api/v1/me", tag = "access", responses((status = 200, body = Me)))]
+pub(crate) async fn me(State(api): State<Api>, access: Access) -> axum::Json<Me> {
+    axum::Json(describe(&api, &access))
+}
+
+pub(crate) fn describe(api: &Api, access: &Access) -> Me {
+    api.catalog.read(|catalog| {
+        let rights = &access.0;
+        let visible = catalog.projects().filter_map(|project| {
+            Some(MyProject {
+                id: project.id,
+                name: project.name.clone(),
+                level: rights.level(project.id)?,
+            })
+        });
+        let mut projects: Vec<MyProject> = visible.collect();
+        projects.sort_by_cached_key(|project| protocol::name::folded(&project.name));
+        let person = rights.person.and_then(|id| catalog.person(id));
+        Me {
+            has_people: catalog.has_people(),
+            person: person.map(shown),
+            is_admin: rights.is_admin,
+            has_directory: api.oidc.is_some(),
+            mail: person
+                .filter(|person| catalog.has_mail() && node_notify::mail::reaches(&person.name))
+                .map(|person| catalog.mail_choice(person.id)),
+            projects,
+        }
+    })
+}
+
+/// Change one's own name or password
+#[utoipa::path(patch, path = "/api/v1/me", tag = "access", request_body = MyChange,
+    responses((status = 200, body = Me), (status = 401, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn change_me(
+    State(api): State<Api>,
+    access: Access,
+    extensions: Extensions,
+    headers: HeaderMap,
+    Json(change): Json<MyChange>,
+) -> Result<Response, Error> {
+    let Some(id) = access.person() else {
+        return Err(Error::forbidden());
+    };
+    // The password is checked first, so that a refused request changes nothing.
+    if let Some(password) = &change.password {
+        let name = api
+            .catalog
+            .read(|catalog| catalog.person(id).map(|one| one.name.clone()));
+        let old = change.old_password.unwrap_or_default();
+        check(&api, &extensions, &name.unwrap_or_default(), old).await?;
+        check_length(password)?;
+    }
+    if let Some(full_name) = change.full_name {
+        let change = PeopleCommand::ChangePerson(ChangePerson {
+            person: id,
+            name: None,
+            full_name: Some(full_name.trim().to_owned()),
+            is_admin: None,
+            is_disabled: None,
+        });
+        api.catalog
+            .propose(as_user(&api, id), Command::People(Only(change)))
+            .await?;
+    }
+    if let Some(choice) = change.mail {
+        let choose = NotifyCommand::ChooseMail { person: id, choice };
+        api.catalog
+            .propose(Caller::Node, Command::Notify(Only(choose)))
+            .await?;
+    }
+    let mut cookie = None;
+    if let Some(password) = change.password {
+        set_password(&api, id, password, None).await?;
+        cookie = Some(remember(&api, NewSignIn::browser(id, &headers)).await?.0);
+    }
+    let mut response = axum::Json(describe(&api, &access)).into_response();
+    if let Some(secret) = cookie {
+        set_cookie(&mut response, is_tls(&headers), &secret);
+    }
+    Ok(response)
+}
+
+/// The caller for a user's change to their own account. Below format level 3 only administrators can
+/// change accounts, so the node asks instead.
+fn as_user(api: &Api, person: PersonId) -> Caller {
+    if api.catalog.level() < Level::THIRD {
+        return Caller::Node;
+    }
+    Caller::Client(By {
+        who: Who::Account(catalog::access::users::account_of(person)),
+        project: protocol::id::ProjectId::LIBRARY,
+    })
+}
+
+fn check_length(password: &str) -> Result<(), Error> {
+    if LENGTH.contains(&password.chars().count()) {
+        return Ok(());
+    }
+    let (least, most) = (LENGTH.start(), LENGTH.end());
+    let detail = format!("A password has {least} to {most} characters.");
+    Err(Error::bad_request("bad_password", detail))
+}
+
+async fn set_password(
+    api: &Api,
+    person: PersonId,
+    password: String,
+    invitation: Option<BlobHash>,
+) -> Result<(), Error> {
+    check_length(&password)?;
+    let password = api.passwords.hash(password).await?;
+    let set = PeopleCommand::SetPassword(SetPassword {
+        person,
+        password,
+        invitation,
+    });
+    api.catalog
+        .propose(as_user(api, person), Command::People(Only(set)))
+        .await?;
+    Ok(())
+}
+
+/// List where one is signed in
+#[utoipa::path(get, path = "/api/v1/me/sessions", tag = "access",
+    responses((status = 200, body = Page<SignInEntry>)))]
+pub(crate) async fn sessions(
+    State(api): State<Api>,
+    access: Access,
+    Extension(identity): Extension<Identity>,
+) -> axum::Json<Page<SignInEntry>> {
+    let mut items: Vec<SignInEntry> = api.catalog.read(|catalog| {
+        let own = access
+            .person()
+            .into_iter()
+            .flat_map(|id| catalog.credentials_of(id));
+        own.map(|one| SignInEntry {
+            id: one.hash.short(),
+            name: one.label.clone(),
+            created_at: one.created_at,
+            valid_until: one.valid_until,
+            is_this: identity.secret == Some(one.hash),
+        })
+        .collect()
+    });
+    items.sort_by_key(|one| std::cmp::Reverse(one.created_at));
+    axum::Json(Page {
+        total: items.len() as u64,
+        items,
+        next_cursor: None,
+    })
+}
+
+/// Sign a browser or program out
+#[utoipa::path(delete, path = "/api/v1/me/sessions/{id}", tag = "access",
+    params(("id" = String, Path)), responses((status = 204), (status = 404, body = Problem)))]
+pub(crate) async fn end_session(
+    State(api): State<Api>,
+    access: Access,
+    Path(id): Path<String>,
+) -> Result<StatusCode, Error> {
+    let found = api.catalog.read(|catalog| {
+        let mut own = access
+            .person()
+            .into_iter()
+            .flat_map(|id| catalog.credentials_of(id));
+        own.find(|one| one.hash.short() == id).map(|one| one.hash)
+    });
+    let credential = found.ok_or_else(|| Error::bad_id("There is no such sign-in."))?;
+    let sign_out = PeopleCommand::SignOut { credential };
+    api.catalog
+        .propose(Caller::Node, Command::People(Only(sign_out)))
+        .await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// The secret of an invitation, in the link.
+#[derive(Deserialize)]
+pub(crate) struct Link {
+    #[serde(default)]
+    code: String,
+}
+
+/// The page on which somebody chooses a password. Opening it changes nothing: mail programs open
+/// every address that they see.
+pub(crate) async fn invitation_page(
+    State(api): State<Api>,
+    RawQuery(link): RawQuery<Link>,
+) -> Response {
+    let Some(person) = invited(&api, &link.code) else {
+        return gone();
+    };
+    invitation(&api, &person, &link.code, "").into_response()
+}
+
+fn invitation(api: &Api, person: &Person, code: &str, message: &str) -> Html<String> {
+    let company = if api.oidc.is_some() { "" } else { "hidden" };
+    let page = include_str!("invitation.html");
+    let page = page
+        .replace("{message}", message)
+        .replace("{company}", company)
+        .replace("{name}", &escaped(&person.name))
+        .replace("{code}", &escaped(code));
+    Html(page)
+}
+
+fn gone() -> Response {
+    (StatusCode::GONE, Html(include_str!("gone.html"))).into_response()
+}
+
+#[derive(Deserialize)]
+pub(crate) struct Chosen {
+    code: String,
+    password: String,
+    again: String,
+}
+
+pub(crate) async fn choose_password(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    Form(chosen): Form<Chosen>,
+) -> Response {
+    let Some(person) = invited(&api, &chosen.code) else {
+        return gone();
+    };
+    let code = chosen.code.clone();
+    match choose(&api, &headers, &person, chosen).await {
+        Ok(response) => response,
+        Err(error) => {
+            let text = escaped(error.detail());
+            let message = format!("  <p class=\"wrong\" role=\"alert\">{text}</p>\n");
+            let page = invitation(&api, &person, &code, &message);
+            (error.status(), page).into_response()
+        }
+    }
+}
+
+async fn choose(
+    api: &Api,
+    headers: &HeaderMap,
+    person: &Person,
+    chosen: Chosen,
+) -> Result<Response, Error> {
+    if chosen.password != chosen.again {
+        let detail = "The two passwords differ. Type them again.";
+        return Err(Error::bad_request("bad_password", detail));
+    }
+    let secret: Option<Secret> = chosen.code.parse().ok();
+    let invitation = secret.map(|secret| secret.hash());
+    set_password(api, person.id, chosen.password, invitation).await?;
+    let (secret, _) = remember(api, NewSignIn::browser(person.id, headers)).await?;
+    let mut response = Redirect::to("/").into_response();
+    set_cookie(&mut response, is_tls(headers), &secret);
+    Ok(response)
+}
+
+fn invited(api: &Api, code: &str) -> Option<Person> {
+    let hash = code.parse::<Secret>().ok()?.hash();
+    let now = api.catalog.now();
+    api.catalog
+        .read(|catalog| catalog.invited(&hash, now).cloned())
+}

@@ -1,0 +1,124 @@
+//! The page on which browsers sign in (`/api/v1/sign-in`), with a password or an API token.
+
+use axum::extract::{Form, Query, State};
+use axum::http::Extensions;
+use axum::http::header::{self, HeaderMap, HeaderValue};
+use axum::response::{Html, IntoResponse, Redirect, Response};
+use catalog::Catalog;
+use protocol::api_token::Secret;
+use serde::Deserialize;
+
+use super::{return_url, session, sso};
+use crate::error::Error;
+use crate::prerender;
+use crate::state::Api;
+
+/// The form of the page: a token, or a name and a password.
+#[derive(Deserialize)]
+pub(crate) struct SignIn {
+    #[serde(default)]
+    token: String,
+    #[serde(default)]
+    name: String,
+    #[serde(default)]
+    password: String,
+    #[serde(default)]
+    next: String,
+}
+
+/// Where the browser goes after signing in.
+#[derive(Deserialize)]
+pub(crate) struct Onward {
+    #[serde(default)]
+    next: String,
+}
+
+pub(crate) async fn ask(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    Query(Onward { next }): Query<Onward>,
+) -> Response {
+    if sso::signs_in_automatically(&api, &headers) && api.catalog.read(Catalog::has_people) {
+        let mut response = Redirect::to(&sso::address(&next)).into_response();
+        // The directory may not answer: whoever comes back can use a password.
+        sso::stop_automatic_sign_in(&mut response);
+        return response;
+    }
+    page(&api, "", &next).into_response()
+}
+
+/// The page; without people it asks for a token only.
+pub(crate) fn page(api: &Api, message: &str, next: &str) -> Html<String> {
+    let has_people = api.catalog.read(Catalog::has_people);
+    let message = if message.is_empty() {
+        String::new()
+    } else {
+        let text = prerender::escaped(message);
+        format!("<p class=\"wrong\" role=\"alert\">{text}</p>")
+    };
+    let company = if has_people && api.oidc.is_some() {
+        let address = prerender::escaped(&sso::address(next));
+        format!("<a class=\"company\" href=\"{address}\">Sign in with your company account</a>")
+    } else {
+        String::new()
+    };
+    let (people, open) = if has_people {
+        ("", "")
+    } else {
+        ("hidden", "open")
+    };
+    let page = include_str!("session/sign-in.html");
+    let page = page.replace("{people}", people).replace("{open}", open);
+    let page = page
+        .replace("{company}", &company)
+        .replace("{message}", &message);
+    Html(page.replace("{next}", &prerender::escaped(&return_url::path(next))))
+}
+
+pub(crate) async fn sign_in(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    extensions: Extensions,
+    Form(form): Form<SignIn>,
+) -> Response {
+    let next = return_url::path(&form.next);
+    let signed_in = if form.name.is_empty() {
+        by_token(&api, &form.token)
+    } else {
+        session::by_form(&api, &headers, &extensions, &form.name, form.password).await
+    };
+    match signed_in {
+        Ok(secret) => {
+            let mut response = Redirect::to(&next).into_response();
+            session::set_cookie(&mut response, is_tls(&headers), &secret);
+            response
+        }
+        // A program that signs in with its token reads the code.
+        Err(error) if form.name.is_empty() && !accepts_pages(&headers) => error.into_response(),
+        Err(error) => (error.status(), page(&api, error.detail(), &next)).into_response(),
+    }
+}
+
+fn by_token(api: &Api, token: &str) -> Result<Secret, Error> {
+    let now = api.catalog.now();
+    let secret = token.parse::<Secret>().ok().filter(|secret| {
+        let hash = secret.hash();
+        api.catalog
+            .read(|catalog| catalog.authenticate(&hash, now).is_some())
+    });
+    secret.ok_or_else(Error::token_unknown)
+}
+
+/// Whether the client is a browser that shows a page.
+pub(crate) fn accepts_pages(headers: &HeaderMap) -> bool {
+    let accepted = headers.get(header::ACCEPT);
+    accepted
+        .and_then(|value| value.to_str().ok())
+        .is_some_and(|kinds| kinds.contains("text/html"))
+}
+
+/// Whether a form was sent by a page over TLS, by the page's own origin, since TLS may end at a proxy.
+pub(crate) fn is_tls(headers: &HeaderMap) -> bool {
+    let page = headers.get(header::ORIGIN).map(HeaderValue::as_bytes);
+    page.is_some_and(|origin| origin.starts_with(b"https://"))
+}

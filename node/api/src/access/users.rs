@@ -1,0 +1,294 @@
+//! Serves `/api/v1/people` and `/api/v1/groups`.
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::access::users::{ChangePerson, CreatePerson, Invite, PeopleCommand};
+use protocol::cluster::format_level::Only;
+use protocol::http::Page;
+use protocol::http::access::users::{
+    Group, GroupContent, Invitation, NewPerson, Person, PersonChange,
+};
+use protocol::http::problem::Problem;
+use protocol::id::{GroupId, PersonId, VideoId};
+use protocol::name::folded;
+use protocol::time::{Span, Timestamp};
+
+use super::session::new_secret;
+use crate::error::Error;
+use crate::server::extract::{Id, Json};
+use crate::server::local_client::Local;
+use crate::state::Api;
+
+/// How long a link to choose a password is valid.
+const LINK_VALID_FOR: Span = Span::from_secs(7 * 86_400);
+
+pub(crate) fn shown(person: &catalog::access::users::Person) -> Person {
+    Person {
+        id: person.id,
+        name: person.name.clone(),
+        full_name: person.full_name.clone(),
+        is_admin: person.is_admin,
+        is_disabled: person.is_disabled,
+        is_invited: person.password.is_none() && person.identities.is_empty(),
+        is_by_directory: !person.identities.is_empty(),
+        created_at: person.created_at,
+    }
+}
+
+fn one(api: &Api, id: PersonId) -> Result<Person, Error> {
+    let found = api.catalog.read(|catalog| catalog.person(id).map(shown));
+    found.ok_or_else(|| Error::person_not_found(id))
+}
+
+async fn propose(api: &Api, caller: Caller, command: PeopleCommand) -> Result<(), Error> {
+    api.catalog
+        .propose(caller, Command::People(Only(command)))
+        .await?;
+    Ok(())
+}
+
+/// List people by name
+#[utoipa::path(get, path = "/api/v1/people", tag = "people",
+    responses((status = 200, body = Page<Person>)))]
+pub(crate) async fn list(State(api): State<Api>) -> axum::Json<Page<Person>> {
+    let mut items: Vec<Person> = api
+        .catalog
+        .read(|catalog| catalog.people().map(shown).collect());
+    items.sort_by_cached_key(|person| folded(&person.name));
+    axum::Json(Page {
+        total: items.len() as u64,
+        items,
+        next_cursor: None,
+    })
+}
+
+/// List who may watch a video, by name
+///
+/// They can be mentioned in its comments.
+#[utoipa::path(get, path = "/api/v1/videos/{id}/people", tag = "people", params(("id" = VideoId, Path)),
+    responses((status = 200, body = Page<Person>), (status = 404, body = Problem)))]
+pub(crate) async fn of_video(
+    State(api): State<Api>,
+    Id(id): Id<VideoId>,
+) -> Result<axum::Json<Page<Person>>, Error> {
+    let found = api.catalog.read(|catalog| {
+        let video = catalog.video(id)?;
+        let people = catalog.people_in(*video.project).into_iter();
+        Some(people.map(shown).collect::<Vec<_>>())
+    });
+    let items = found.ok_or_else(|| Error::video_not_found(id))?;
+    Ok(axum::Json(Page {
+        total: items.len() as u64,
+        items,
+        next_cursor: None,
+    }))
+}
+
+/// Add a person
+///
+/// Returns a link with which the person chooses a password. The first person is an administrator;
+/// from then on, everybody has to sign in.
+#[utoipa::path(post, path = "/api/v1/people", tag = "people", request_body = NewPerson,
+    responses((status = 201, body = Invitation), (status = 403, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn create(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    Json(new): Json<NewPerson>,
+) -> Result<(StatusCode, axum::Json<Invitation>), Error> {
+    let person = PersonId::from_uuid(uuid::Uuid::now_v7());
+    let (path, invitation) = link(&api)?;
+    let create = PeopleCommand::CreatePerson(CreatePerson {
+        person,
+        name: new.name.trim().to_owned(),
+        full_name: new.full_name.trim().to_owned(),
+        is_admin: new.is_admin,
+        invitation: Some(invitation),
+    });
+    propose(&api, caller, create).await?;
+    let invitation = told(&api, person, path, invitation.valid_until).await?;
+    Ok((StatusCode::CREATED, axum::Json(invitation)))
+}
+
+/// A new link and what the catalogue stores of it.
+fn link(api: &Api) -> Result<(String, catalog::access::users::Invitation), Error> {
+    let secret = new_secret()?;
+    let invitation = catalog::access::users::Invitation {
+        hash: secret.hash(),
+        valid_until: api.catalog.now() + LINK_VALID_FOR,
+    };
+    Ok((format!("/api/v1/invitation?code={secret}"), invitation))
+}
+
+/// Give a person a new link to choose a password
+#[utoipa::path(post, path = "/api/v1/people/{id}/invitation", tag = "people",
+    params(("id" = PersonId, Path)),
+    responses((status = 200, body = Invitation), (status = 403, body = Problem), (status = 404, body = Problem)))]
+pub(crate) async fn invite(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    Id(person): Id<PersonId>,
+) -> Result<axum::Json<Invitation>, Error> {
+    one(&api, person)?;
+    let (path, invitation) = link(&api)?;
+    propose(
+        &api,
+        caller,
+        PeopleCommand::Invite(Invite { person, invitation }),
+    )
+    .await?;
+    let invitation = told(&api, person, path, invitation.valid_until).await?;
+    Ok(axum::Json(invitation))
+}
+
+/// Sends the link to the person too, if the cluster has mail and the name is an address.
+async fn told(
+    api: &Api,
+    person: PersonId,
+    path: String,
+    valid_until: Timestamp,
+) -> Result<Invitation, Error> {
+    let person = one(api, person)?;
+    let is_mailed = match &api.mailer {
+        Some(mailer) => node_notify::mail::invite(mailer, &person.name, &path).await,
+        None => false,
+    };
+    Ok(Invitation {
+        person,
+        path,
+        valid_until,
+        is_mailed,
+    })
+}
+
+/// Change a person
+#[utoipa::path(patch, path = "/api/v1/people/{id}", tag = "people",
+    params(("id" = PersonId, Path)), request_body = PersonChange,
+    responses((status = 200, body = Person), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn change(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    Id(person): Id<PersonId>,
+    Json(change): Json<PersonChange>,
+) -> Result<axum::Json<Person>, Error> {
+    one(&api, person)?;
+    let change = PeopleCommand::ChangePerson(ChangePerson {
+        person,
+        name: change.name.map(|name| name.trim().to_owned()),
+        full_name: change.full_name.map(|name| name.trim().to_owned()),
+        is_admin: change.is_admin,
+        is_disabled: change.is_disabled,
+    });
+    propose(&api, caller, change).await?;
+    one(&api, person).map(axum::Json)
+}
+
+/// Remove a person
+///
+/// What the person uploaded and wrote stays, but the history loses the name. To keep it, disable the
+/// person instead.
+#[utoipa::path(delete, path = "/api/v1/people/{id}", tag = "people",
+    params(("id" = PersonId, Path)),
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn remove(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    Id(person): Id<PersonId>,
+) -> Result<StatusCode, Error> {
+    one(&api, person)?;
+    propose(&api, caller, PeopleCommand::RemovePerson { person }).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+fn shown_group(group: &catalog::access::users::Group) -> Group {
+    Group {
+        id: group.id,
+        name: group.name.clone(),
+        members: group.members.iter().copied().collect(),
+        directory_name: group.directory_name.clone(),
+    }
+}
+
+/// List groups by name
+#[utoipa::path(get, path = "/api/v1/groups", tag = "people",
+    responses((status = 200, body = Page<Group>)))]
+pub(crate) async fn groups(State(api): State<Api>) -> axum::Json<Page<Group>> {
+    let groups = api
+        .catalog
+        .read(|catalog| catalog.groups().map(shown_group).collect::<Vec<_>>());
+    let mut items = groups;
+    items.sort_by_cached_key(|group| folded(&group.name));
+    axum::Json(Page {
+        total: items.len() as u64,
+        items,
+        next_cursor: None,
+    })
+}
+
+/// Create a group
+#[utoipa::path(post, path = "/api/v1/groups", tag = "people", request_body = GroupContent,
+    responses((status = 201, body = Group), (status = 403, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn create_group(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    Json(content): Json<GroupContent>,
+) -> Result<(StatusCode, axum::Json<Group>), Error> {
+    let id = GroupId::from_uuid(crate::server::idempotency::new_id());
+    let group = put_group(&api, caller, id, content).await?;
+    Ok((StatusCode::CREATED, axum::Json(group)))
+}
+
+/// Replace the name and the members of a group
+#[utoipa::path(put, path = "/api/v1/groups/{id}", tag = "people",
+    params(("id" = GroupId, Path)), request_body = GroupContent,
+    responses((status = 200, body = Group), (status = 403, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn change_group(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    Id(id): Id<GroupId>,
+    Json(content): Json<GroupContent>,
+) -> Result<axum::Json<Group>, Error> {
+    put_group(&api, caller, id, content).await.map(axum::Json)
+}
+
+async fn put_group(
+    api: &Api,
+    caller: Caller,
+    id: GroupId,
+    content: GroupContent,
+) -> Result<Group, Error> {
+    let group = catalog::access::users::Group {
+        id,
+        name: content.name.trim().to_owned(),
+        members: content.members.into_iter().collect(),
+        directory_name: (content.directory_name)
+            .map(|name| name.trim().to_owned())
+            .filter(|name| !name.is_empty()),
+    };
+    let shown = shown_group(&group);
+    propose(api, caller, PeopleCommand::PutGroup { group }).await?;
+    Ok(shown)
+}
+
+/// Remove a group
+///
+/// Its members lose what they could do only through it.
+#[utoipa::path(delete, path = "/api/v1/groups/{id}", tag = "people",
+    params(("id" = GroupId, Path)),
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
+pub(crate) async fn remove_group(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    Id(group): Id<GroupId>,
+) -> Result<StatusCode, Error> {
+    propose(&api, caller, PeopleCommand::RemoveGroup { group }).await?;
+    Ok(StatusCode::NO_CONTENT)
+}

@@ -1,0 +1,81 @@
+//! Serves `/api/v1/cluster/backup`: the catalogue as one file.
+//!
+//! The file contains the signing keys of private playback, so only the local machine may download
+//! it.
+
+use std::fs::File;
+use std::io::{self, Seek};
+
+use axum::body::Body;
+use axum::extract::{Query, State};
+use axum::http::header;
+use axum::response::{IntoResponse, Response};
+use catalog::access::audit_log::Note;
+use catalog::access::caller::Caller;
+use coordinator::raft::Backup;
+use futures::TryStreamExt;
+use node_base::runtime::now;
+use node_core::telemetry::metrics;
+use protocol::http::problem::Problem;
+use tokio_util::io::ReaderStream;
+
+use crate::access::audit_log;
+use crate::error::Error;
+use crate::server::local_client::Local;
+use crate::state::Api;
+
+/// Read buffer size.
+const READ_BYTES: usize = 256 << 10;
+
+/// Query parameters.
+#[derive(Debug, serde::Deserialize, utoipa::IntoParams)]
+pub(crate) struct Asked {
+    /// Back up this node's copy even if the cluster has no leader. It may lack recent changes.
+    #[serde(default)]
+    without_leader: bool,
+}
+
+/// Download a backup of the catalogue
+#[utoipa::path(get, path = "/api/v1/cluster/backup", tag = "nodes", params(Asked),
+    responses(
+        (status = 200, content_type = "application/octet-stream"),
+        (status = 403, body = Problem),
+        (status = 503, body = Problem)))]
+pub(crate) async fn backup(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    Query(asked): Query<Asked>,
+) -> Result<Response, Error> {
+    // The backup includes every change that was acknowledged before the request.
+    if !asked.without_leader {
+        api.catalog.linearize().await?;
+        audit_log::record(&api, caller, Note::Backup).await?;
+    }
+    let failed = |error: &dyn std::fmt::Display| Error::internal("write the backup", error);
+    let written = tokio::task::spawn_blocking(move || {
+        // An unnamed file disappears even if the process is killed.
+        let mut file = tempfile::tempfile_in(&api.data_dir)?;
+        Backup::of(&api.catalog).write(&file)?;
+        file.rewind()?;
+        let size_bytes = file.metadata()?.len();
+        Ok::<(File, u64), io::Error>((file, size_bytes))
+    });
+    let written = written.await.map_err(|error| failed(&error))?;
+    let (file, size_bytes) = written.map_err(|error| failed(&error))?;
+    let stream = ReaderStream::with_capacity(tokio::fs::File::from_std(file), READ_BYTES);
+    let mut left_bytes = size_bytes;
+    let stream = stream.inspect_ok(move |part| {
+        left_bytes = left_bytes.saturating_sub(part.len() as u64);
+        // A download that breaks off is no backup.
+        if left_bytes == 0 {
+            metrics::backed_up(now());
+        }
+    });
+    let headers = [
+        (header::CONTENT_TYPE, "application/octet-stream".to_owned()),
+        (header::CONTENT_LENGTH, size_bytes.to_string()),
+        (header::CACHE_CONTROL, "no-store".to_owned()),
+    ];
+    Ok((headers, Body::from_stream(stream)).into_response())
+}

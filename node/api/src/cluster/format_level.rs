@@ -1,0 +1,72 @@
+//! Serves `/api/v1/cluster/level`: the level of the cluster, and what the next one waits for.
+
+use axum::extract::State;
+use node_core::cluster::format_level::begins_at;
+use protocol::cluster::format_level::Level;
+use protocol::http::cluster::{ClusterLevel, Obstacle};
+use protocol::http::problem::Problem;
+
+use super::node;
+use crate::error::Error;
+use crate::server::local_client::Local;
+use crate::state::Api;
+
+/// Get the level of the cluster
+#[utoipa::path(get, path = "/api/v1/cluster/level", tag = "nodes",
+    responses((status = 200, body = ClusterLevel)))]
+pub(crate) async fn level(State(api): State<Api>) -> axum::Json<ClusterLevel> {
+    axum::Json(describe(&api))
+}
+
+/// Begin the next level
+///
+/// From then on, nodes cannot go back to an older version.
+#[utoipa::path(post, path = "/api/v1/cluster/level", tag = "nodes",
+    responses((status = 200, body = ClusterLevel), (status = 403, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn raise_level(
+    State(api): State<Api>,
+    _: Local,
+) -> Result<axum::Json<ClusterLevel>, Error> {
+    let next = api.catalog.level().next();
+    if next > Level::NEWEST {
+        return Err(Error::conflict(
+            "newest_level",
+            "The cluster is at the newest level that this version supports.",
+        ));
+    }
+    api.catalog.raise_level(next).await?;
+    Ok(axum::Json(describe(&api)))
+}
+
+fn describe(api: &Api) -> ClusterLevel {
+    let level = api.catalog.level();
+    let next = Some(level.next()).filter(|next| *next <= Level::NEWEST);
+    let mut answer = ClusterLevel {
+        level,
+        next,
+        possible_since: None,
+        begins_at: None,
+        waits_for: Vec::new(),
+    };
+    let Some(next) = next else { return answer };
+    let mut waits_for = api.catalog.obstacles();
+    // Only the leader knows which members answer; every node hears of their reports.
+    for node in node::all(api) {
+        if node.state != "up" && waits_for.iter().all(|(id, _)| *id != node.id) {
+            waits_for.push((node.id, format!("{} does not answer", node.name)));
+        }
+    }
+    api.catalog.read(|catalog| {
+        let name = |id| catalog.node(id).map(|node| node.name.clone());
+        answer.possible_since = catalog.supports_since(next);
+        answer.begins_at = begins_at(catalog, api.raise_level_after);
+        answer.waits_for = waits_for
+            .into_iter()
+            .map(|(id, why)| Obstacle {
+                node: name(id).unwrap_or_else(|| id.to_string()),
+                why,
+            })
+            .collect();
+    });
+    answer
+}

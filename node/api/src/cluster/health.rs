@@ -1,0 +1,338 @@
+//! Health checks and metrics: `/healthz`, `/readyz` and `/metrics`.
+
+use std::collections::BTreeSet;
+
+use axum::extract::State;
+use axum::http::{HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use catalog::Catalog;
+use catalog::cluster::node::{Node, Role};
+use catalog::library::video::{Status, Video};
+use catalog::render::generation::{Stage, UnitState};
+use catalog::render::job::Phase;
+use coordinator::raft::Handle;
+use node_core::cluster::settings;
+use node_core::telemetry::metrics;
+use protocol::cluster::format_level::Level;
+use protocol::id::{NodeId, VideoId};
+use protocol::time::Span;
+use serde::Serialize;
+
+use crate::state::Api;
+
+/// Liveness: the process answers.
+pub(crate) async fn healthz() -> Response {
+    uncached((StatusCode::OK, axum::Json(Health { ok: true })))
+}
+
+#[derive(Debug, Serialize)]
+struct Health {
+    ok: bool,
+}
+
+#[derive(Debug, Serialize)]
+struct Readiness {
+    ready: bool,
+    /// Why the node is not ready, as whole sentences; empty when ready.
+    reasons: Vec<String>,
+    /// Problems that do not keep the node from serving, as whole sentences.
+    warnings: Vec<String>,
+}
+
+/// Readiness: whether this node should get requests, and if not, why.
+pub(crate) async fn readyz(State(api): State<Api>) -> Response {
+    let reasons = reasons(&api);
+    let ready = reasons.is_empty();
+    let status = if ready {
+        StatusCode::OK
+    } else {
+        StatusCode::SERVICE_UNAVAILABLE
+    };
+    let body = Readiness {
+        ready,
+        reasons,
+        warnings: warnings(&api),
+    };
+    uncached((status, axum::Json(body)))
+}
+
+/// The answer of `/readyz` until the node has read its catalogue.
+pub(crate) fn starting() -> Response {
+    let body = Readiness {
+        ready: false,
+        reasons: vec!["This node is starting.".to_owned()],
+        warnings: Vec::new(),
+    };
+    uncached((StatusCode::SERVICE_UNAVAILABLE, axum::Json(body)))
+}
+
+/// Why this node should get no requests, as whole sentences; empty if it should.
+fn reasons(api: &Api) -> Vec<String> {
+    let mut reasons = Vec::new();
+    // A removed node hears of no leader, and must not be told to recover the cluster.
+    if !api.catalog.has_majority() && api.trouble.borrow().is_none() {
+        reasons.push(no_leader(api));
+    }
+    if !api.catalog.has_caught_up() {
+        let reason = "This node has just started, and its copy of the catalogue is behind.";
+        reasons.push(reason.to_owned());
+    }
+    let me = api.catalog.node();
+    let vitals = api.live.vitals.borrow().get(&me).cloned();
+    if let Some(vitals) = vitals.filter(|vitals| vitals.disk_free_bytes < api.disk_floor_bytes) {
+        reasons.push(format!(
+            "The data disk has {} MB left; free some space, at least {} MB are needed.",
+            vitals.disk_free_bytes / 1_000_000,
+            api.disk_floor_bytes / 1_000_000,
+        ));
+    }
+    if let Some(why) = &*api.trouble.borrow() {
+        reasons.push(format!("The cluster rejects this node: {why}."));
+    }
+    if let Some(why) = &*api.unannounced.borrow() {
+        reasons.push(format!(
+            "The cluster rejects what this node announces about itself, so it gets no work: {why}."
+        ));
+    }
+    if api.events.is_stopping() {
+        reasons.push("This node is shutting down.".to_owned());
+    }
+    reasons
+}
+
+fn no_leader(api: &Api) -> String {
+    let members = api.catalog.members();
+    let voters = members.iter().filter(|member| member.voter);
+    let names: Vec<String> = api.catalog.read(|catalog| {
+        let known = voters.filter_map(|member| catalog.node(member.node));
+        known.map(|node| node.name.clone()).collect()
+    });
+    let sentence = "The cluster has no leader, so nothing can be changed.";
+    if names.is_empty() {
+        return sentence.to_owned();
+    }
+    let names = names.join(", ");
+    format!(
+        "{sentence} Most of its voters ({names}) must run and reach each other. If most of them are gone for good, stop this node, and `reelmesh cluster recover` says how to go on with it."
+    )
+}
+
+/// Warnings about wrong clocks. The catalogue follows the clocks of a majority of voters.
+fn clocks(api: &Api) -> Vec<String> {
+    let mut warnings = Vec::new();
+    if let Some(off) = api.catalog.clock_off() {
+        warnings.push(if off.is_outvoted {
+            format!("This machine's clock is {off} those of most voters, which the cluster goes by. Correct it, preferably with NTP; until then another node leads.")
+        } else {
+            format!("This machine's clock is {off} that of another voter, and there is no majority to tell which is right. Correct both, preferably with NTP.")
+        });
+    }
+    let (due_now, now) = (api.catalog.now(), api.catalog.time_of_day());
+    if due_now.since(now) > AHEAD_MAX {
+        warnings.push(format!(
+            "The catalogue's time is {due_now}, ahead of the clocks, since the cluster once followed a wrong clock. Uploads, tokens and jobs still work, but new entries get a date that is too late."
+        ));
+    }
+    warnings
+}
+
+/// Twice the difference that is tolerated between the clocks of voters.
+const AHEAD_MAX: Span = Span::from_secs(60);
+
+/// Problems that need an operator. An unreachable origin is only a warning: uploads and cached
+/// playback continue, so the node stays ready.
+fn warnings(api: &Api) -> Vec<String> {
+    let mut warnings = clocks(api);
+    warnings.extend(damaged_originals(api));
+    let file = api.file.borrow().clone();
+    warnings.extend(file.and_then(|file| settings::warning(&api.catalog, &file)));
+    let parts = api.warnings.iter();
+    warnings.extend(parts.flat_map(|part| part.borrow().clone()));
+    let strangers = api.strangers.borrow().clone();
+    for node in strangers {
+        let name = api
+            .catalog
+            .read(|catalog| catalog.node(node).map(|node| node.name.clone()));
+        warnings.push(format!(
+            "Node {} has left no mark in the origin of this node, {}: if it runs, it publishes elsewhere. Configure the same [origin] on all nodes, or a folder that all of them share.",
+            name.unwrap_or_else(|| node.to_string()),
+            api.edge.origin().url(),
+        ));
+    }
+    let trouble = api.edge.origin().trouble().borrow().clone();
+    let Some(trouble) = trouble else {
+        return warnings;
+    };
+    let me = api.catalog.node();
+    let waiting = api.catalog.read(|catalog| {
+        let building = catalog.generations_in(Stage::Building);
+        let units = building.flat_map(|generation| generation.units.values());
+        let mine =
+            |unit: &&UnitState| matches!(unit, UnitState::Rendered { node, .. } if *node == me);
+        units.filter(mine).count()
+    });
+    warnings.push(format!(
+        "The origin is unavailable: {trouble}. {waiting} finished units wait on this node and are published when it is back."
+    ));
+    warnings
+}
+
+/// Warnings about originals that are damaged on this disk and not repaired from another node yet.
+fn damaged_originals(api: &Api) -> Vec<String> {
+    let remedy = "repaired from another node if one has a copy; otherwise upload the file again. Check the disk.";
+    let damaged = api.blobs.damaged().borrow().clone();
+    api.catalog.read(|catalog| {
+        let videos = damaged.iter().flat_map(|hash| catalog.videos_of_blob(hash));
+        if !catalog.has_people() {
+            let sentence = |video: &Video| {
+                let name = &video.filename;
+                format!("The original of {name:?} is damaged on this node's disk. It is {remedy}")
+            };
+            return videos.map(|video| sentence(video)).collect();
+        }
+        // Strangers read this too.
+        let count = videos.count();
+        let sentence = format!(
+            "Damaged originals on this node's disk: {count}. `reelmesh nodes` names them. Each is {remedy}"
+        );
+        (count > 0).then_some(sentence).into_iter().collect()
+    })
+}
+
+/// All metrics in the Prometheus text format.
+pub(crate) async fn prometheus(State(api): State<Api>) -> Response {
+    let Some(handle) = api.metrics.clone() else {
+        return uncached((StatusCode::OK, String::new()));
+    };
+    measure(&api).await;
+    handle.run_upkeep();
+    let mut response = uncached((StatusCode::OK, handle.render()));
+    let kind = HeaderValue::from_static("text/plain; version=0.0.4; charset=utf-8");
+    response.headers_mut().insert(header::CONTENT_TYPE, kind);
+    response
+}
+
+const JOB_PHASES: [(&str, Phase); 5] = [
+    ("waiting", Phase::Waiting),
+    ("running", Phase::Running),
+    ("done", Phase::Done),
+    ("failed", Phase::Failed),
+    ("cancelled", Phase::Cancelled),
+];
+
+const VIDEO_STATUSES: [(&str, Status); 5] = [
+    ("uploading", Status::Uploading),
+    ("probing", Status::Probing),
+    ("rendering", Status::Rendering),
+    ("ready", Status::Ready),
+    ("failed", Status::Failed),
+];
+
+/// Updates gauges that are computed when they are read.
+async fn measure(api: &Api) {
+    metrics::ready(reasons(api).is_empty());
+    metrics::origin_up(api.edge.origin().trouble().borrow().is_none());
+    metrics::originals_damaged(api.blobs.damaged().borrow().len());
+    let (memory_bytes, disk_bytes) = api.edge.used_bytes();
+    metrics::edge_used(memory_bytes, disk_bytes);
+    let figures = api.live.look();
+    let me = api.catalog.node();
+    metrics::levels(api.catalog.level(), Level::NEWEST);
+    metrics::raft(api.catalog.is_leader(), *api.catalog.changes().borrow());
+    let nodes = super::node::all(api);
+    if let Some(node) = nodes.iter().find(|node| node.id == me) {
+        metrics::slots(node.slots, node.slots_busy);
+    }
+    if let Some(vitals) = figures.vitals.get(&me) {
+        metrics::vitals(vitals);
+    }
+    if api.catalog.knows_own_work_only() {
+        // What it could count is not the library.
+        return;
+    }
+    let originals_under_replicated = under_replicated(&api.catalog).await;
+    let counts = api.catalog.read(|catalog| metrics::Counts {
+        jobs: JOB_PHASES.map(|(label, phase)| (label, catalog.count_of_jobs(phase))),
+        videos: VIDEO_STATUSES.map(|(label, status)| (label, catalog.count_of_videos(status))),
+        uploads_open: catalog.uploads().count(),
+        originals_under_replicated,
+    });
+    metrics::counted(&counts);
+    let voters = nodes.iter().filter(|node| node.member == "voter");
+    let up = voters.clone().filter(|node| node.state == "up").count();
+    metrics::voters(up, voters.count());
+}
+
+/// Videos that are counted at once: reading the catalogue blocks its writers.
+const PER_READ: usize = 2_000;
+
+/// Number of originals with fewer copies than configured.
+async fn under_replicated(catalog: &Handle) -> u64 {
+    let mut count = 0;
+    let mut after = None;
+    loop {
+        let (found, last) = catalog.read(|catalog| under_replicated_after(catalog, after));
+        count += found;
+        if last.is_none() {
+            return count;
+        }
+        after = last;
+        tokio::task::yield_now().await;
+    }
+}
+
+/// Counts in the next [`PER_READ`] videos, and returns the last of them. A cluster with fewer nodes
+/// than copies cannot have more than one on each, and a copy on a draining node will be gone.
+fn under_replicated_after(catalog: &Catalog, after: Option<VideoId>) -> (u64, Option<VideoId>) {
+    let keeps = |node: &&Node| node.role != Role::Worker && !node.draining;
+    let keepers: BTreeSet<NodeId> = (catalog.members().filter(keeps))
+        .map(|node| node.id)
+        .collect();
+    let (mut count, mut last) = (0, None);
+    for video in catalog.videos_after(after).take(PER_READ) {
+        let held = video.copies.iter().filter(|&node| keepers.contains(node));
+        let copies = usize::try_from(catalog.copies_wanted(video)).unwrap_or(usize::MAX);
+        if video.blob.is_some() && held.count() < copies.min(keepers.len()) {
+            count += 1;
+        }
+        last = Some(video.id);
+    }
+    (count, last)
+}
+
+fn uncached(response: impl IntoResponse) -> Response {
+    let mut response = response.into_response();
+    response
+        .headers_mut()
+        .insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    response
+}
+
+#[cfg(test)]
+mod tests {
+    use catalog::access::caller::Caller;
+    use node_core::blob::fixture;
+    use protocol::id::BlobHash;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_second_node_makes_a_second_copy_necessary() {
+        let first = NodeId(1);
+        let catalog = Handle::in_memory(first);
+        let (_, uploaded) = fixture::upload(1, BlobHash::of(b"a"), 1, first);
+        for command in [fixture::announce(first, "")].into_iter().chain(uploaded) {
+            catalog
+                .propose(Caller::Node, command)
+                .await
+                .expect("accepted");
+        }
+        assert_eq!(under_replicated(&catalog).await, 0);
+        let second = fixture::announce(NodeId(2), "");
+        catalog
+            .propose(Caller::Node, second)
+            .await
+            .expect("accepted");
+        assert_eq!(under_replicated(&catalog).await, 1);
+    }
+}

@@ -1,0 +1,336 @@
+//! Cluster membership: `/api/v1/tokens`, `/api/v1/cluster/apply` and changes to nodes.
+//!
+//! These control who can join the cluster, so only the local machine may call them.
+
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use catalog::access::caller::Caller;
+use catalog::cluster::membership::{
+    self, ClusterCommand, Difference, DrainNode, PlaceNode, Wanted, differences,
+};
+use catalog::cluster::node::Role;
+use catalog::{Command, Rejection};
+use coordinator::raft::{self, Change, Handle};
+use node_base::authority;
+use node_core::cluster::settings;
+use protocol::cluster::join::Token;
+use protocol::http::cluster::node::Node;
+use protocol::http::cluster::{Applied, Apply, CreateToken, Drain, JoinToken};
+use protocol::http::problem::Problem;
+use protocol::id::{BlobHash, NodeId};
+use protocol::time::Span;
+
+use crate::access::permissions::Access;
+use crate::error::Error;
+use crate::server::extract::Json;
+use crate::server::local_client::Local;
+use crate::state::Api;
+
+/// Longest lifetime of a join token in seconds.
+const TOKEN_MAX: u64 = 7 * 24 * 3600;
+/// Most nodes in one configuration file.
+const MACHINES_MAX: usize = 1000;
+
+/// How this node admits machines to the cluster.
+#[derive(Debug, Clone)]
+pub struct Membership {
+    /// Hash of the authority's certificate.
+    pub authority: BlobHash,
+    /// Whether this node has the authority's key and can admit machines.
+    pub admits: bool,
+}
+
+/// Create a join token
+#[utoipa::path(post, path = "/api/v1/tokens", tag = "nodes",
+    request_body = CreateToken,
+    responses((status = 200, body = JoinToken), (status = 403, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn create_token(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    Json(wanted): Json<CreateToken>,
+) -> Result<axum::Json<JoinToken>, Error> {
+    let role = role(&wanted.role)?;
+    if !(1..=TOKEN_MAX).contains(&wanted.valid_for_s) {
+        return Err(Error::bad_request(
+            "bad_span",
+            format!("A token is valid for 1 to {TOKEN_MAX} seconds."),
+        ));
+    }
+    let membership = api.membership.as_ref().ok_or_else(Error::no_cluster)?;
+    let addresses = addresses(&api);
+    if addresses.is_empty() {
+        return Err(Error::conflict(
+            "no_address",
+            "No node has announced an address; write `peer` for each [[node]] in cluster.toml and restart it.",
+        ));
+    }
+    let secret =
+        authority::random_secret().map_err(|error| Error::internal("make a token", &error))?;
+    let valid_for = Span::from_secs(wanted.valid_for_s);
+    let token = Token {
+        authority: membership.authority,
+        secret,
+        // The joining machine compares this with its own clock.
+        expires_at: api.catalog.time_of_day() + valid_for,
+        addresses,
+    };
+    let create = ClusterCommand::CreateToken(membership::CreateToken {
+        token: token.hash(),
+        role,
+        expires_at: api.catalog.now() + valid_for,
+    });
+    api.catalog
+        .propose(caller, Command::Cluster(create))
+        .await?;
+    Ok(axum::Json(JoinToken {
+        token: token.to_string(),
+        role: role.as_str().to_owned(),
+        expires_at: token.expires_at,
+    }))
+}
+
+/// Addresses of the voters, this node first: only voters have the authority's key.
+fn addresses(api: &Api) -> Vec<String> {
+    let me = api.catalog.node();
+    let admits = api.membership.as_ref().is_some_and(|m| m.admits);
+    // The first node may not have announced itself yet.
+    let members = api.catalog.members();
+    let own = members.iter().find(|member| member.node == me);
+    let own = own.map(|member| member.address.clone());
+    let found: Vec<String> = api.catalog.read(|catalog| {
+        let mut voters: Vec<_> = catalog
+            .members()
+            .filter(|node| !node.address.is_empty())
+            .filter(|node| node.role == Role::Voter && (node.id != me || admits))
+            .collect();
+        voters.sort_by_key(|node| (node.id != me, node.id));
+        voters
+            .iter()
+            .take(5)
+            .map(|node| node.address.clone())
+            .collect()
+    });
+    if found.is_empty() && admits {
+        return own.filter(|own| !own.is_empty()).into_iter().collect();
+    }
+    found
+}
+
+/// Apply a cluster configuration file
+#[utoipa::path(post, path = "/api/v1/cluster/apply", tag = "nodes",
+    request_body = Apply,
+    responses((status = 200, body = Applied), (status = 403, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn apply_file(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    Json(file): Json<Apply>,
+) -> Result<axum::Json<Applied>, Error> {
+    if file.nodes.len() > MACHINES_MAX {
+        return Err(Error::bad_request(
+            "too_many_nodes",
+            format!("A file has at most {MACHINES_MAX} nodes."),
+        ));
+    }
+    let mut sentences = match &file.settings {
+        Some(wanted) => settings::apply(&api.catalog, caller, wanted).await?,
+        None => Vec::new(),
+    };
+    let wanted = file
+        .nodes
+        .into_iter()
+        .map(|machine| {
+            Ok(Wanted {
+                name: machine.name,
+                site: machine.site,
+                role: role(&machine.role)?,
+                address: machine.address,
+            })
+        })
+        .collect::<Result<Vec<_>, Error>>()?;
+    sentences.extend(apply(&api.catalog, caller, &wanted).await?);
+    Ok(axum::Json(Applied {
+        sentences,
+        compared_settings: true,
+    }))
+}
+
+impl From<settings::Error> for Error {
+    fn from(error: settings::Error) -> Self {
+        match error {
+            settings::Error::File(error) => Self::bad_request("bad_setting", format!("{error}.")),
+            settings::Error::Catalog(error) => error.into(),
+        }
+    }
+}
+
+/// Assigns roles and addresses as in `wanted`, promoting new voters before demoting old ones. The
+/// leader then changes the membership. Returns, as sentences, what was changed and what the
+/// operator has to do.
+///
+/// # Errors
+/// The catalogue rejects a change, or the cluster has no leader.
+pub async fn apply(
+    catalog: &Handle,
+    caller: Caller,
+    wanted: &[Wanted],
+) -> Result<Vec<String>, raft::Error> {
+    catalog.linearize().await?;
+    let mut found = catalog.read(|catalog| differences(catalog, wanted));
+    found.sort_by_key(|difference| {
+        !matches!(difference, Difference::Place { wanted, .. } if wanted.role == Role::Voter)
+    });
+    let mut sentences = Vec::new();
+    for difference in found {
+        sentences.push(match difference {
+            Difference::NotJoined { name } => format!(
+                "Node {name} has not joined: make a token with `reelmesh token create`, and start that machine with it in REELMESH_JOIN_TOKEN."
+            ),
+            Difference::NotInFile { name } => format!(
+                "Node {name} is in the cluster and not in the file: it stays until `reelmesh nodes remove {name}`."
+            ),
+            Difference::Place {
+                name,
+                node,
+                wanted,
+                before,
+            } => {
+                let role = wanted.role;
+                let address = wanted.address.clone();
+                let place = ClusterCommand::PlaceNode(PlaceNode {
+                    node,
+                    site: wanted.site,
+                    role,
+                    address: wanted.address,
+                });
+                catalog.propose(caller, Command::Cluster(place)).await?;
+                if before == role {
+                    format!("Node {name} is now placed as the file says, at {address}.")
+                } else {
+                    format!(
+                        "Node {name} becomes a {}; it was a {}.",
+                        role.as_str(),
+                        before.as_str()
+                    )
+                }
+            }
+        });
+    }
+    Ok(sentences)
+}
+
+/// Drain a node, or give it work again
+#[utoipa::path(post, path = "/api/v1/nodes/{name}/drain", tag = "nodes",
+    params(("name" = String, Path)), request_body = Drain,
+    responses((status = 200, body = Node), (status = 403, body = Problem), (status = 404, body = Problem)))]
+pub(crate) async fn drain(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    access: Access,
+    Path(name): Path<String>,
+    Json(wanted): Json<Drain>,
+) -> Result<axum::Json<Node>, Error> {
+    let node = find(&api, &name)?;
+    let draining = wanted.draining;
+    let drain = ClusterCommand::DrainNode(DrainNode { node, draining });
+    api.catalog.propose(caller, Command::Cluster(drain)).await?;
+    super::node::shown(&api, &access, &name).map(axum::Json)
+}
+
+/// Restart a node with the program that is installed
+///
+/// All other nodes must be up. The cluster does this by itself after an upgrade.
+#[utoipa::path(post, path = "/api/v1/nodes/{name}/restart", tag = "nodes",
+    params(("name" = String, Path)),
+    responses((status = 202), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn restart(
+    State(api): State<Api>,
+    _: Local,
+    Path(name): Path<String>,
+) -> Result<StatusCode, Error> {
+    let node = find(&api, &name)?;
+    api.catalog.restart(node).await?;
+    Ok(StatusCode::ACCEPTED)
+}
+
+/// Remove a node permanently
+#[utoipa::path(delete, path = "/api/v1/nodes/{name}", tag = "nodes",
+    params(("name" = String, Path)),
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn remove(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    Path(name): Path<String>,
+) -> Result<StatusCode, Error> {
+    let node = find(&api, &name)?;
+    let sole = api.catalog.read(|catalog| catalog.sole_copies(node));
+    if sole > 0 {
+        return Err(Rejection::WrongState {
+            what: format!("node {name}"),
+            state: format!(
+                "the only one that holds the originals of {sole} videos (drain it and wait until they are copied)"
+            ),
+        }
+        .into());
+    }
+    // The node stops voting first, so that the remaining voters keep a majority at every moment.
+    let members = api.catalog.members();
+    if members.iter().any(|member| member.node == node) {
+        let before = place(&api, caller, node, Role::Learner).await?;
+        if let Err(error) = api.catalog.change(Change::Demote { node }).await {
+            if let Some(before) = before {
+                place(&api, caller, node, before).await?;
+            }
+            return Err(error.into());
+        }
+    }
+    let remove = ClusterCommand::RemoveNode { node };
+    api.catalog
+        .propose(caller, Command::Cluster(remove))
+        .await?;
+    api.catalog.change(Change::Remove { node }).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Assigns another role to the node, unless it is a worker already; returns the previous role.
+async fn place(api: &Api, caller: Caller, id: NodeId, role: Role) -> Result<Option<Role>, Error> {
+    let found = api
+        .catalog
+        .read(|catalog| catalog.node(id).map(|node| (**node).clone()));
+    let Some(node) = found.filter(|node| node.role != role && node.role != Role::Worker) else {
+        return Ok(None);
+    };
+    let place = ClusterCommand::PlaceNode(PlaceNode {
+        node: id,
+        site: node.site,
+        role,
+        address: node.address,
+    });
+    api.catalog.propose(caller, Command::Cluster(place)).await?;
+    Ok(Some(node.role))
+}
+
+fn find(api: &Api, name: &str) -> Result<NodeId, Error> {
+    api.catalog.read(|catalog| {
+        let mut members = catalog.members();
+        members
+            .find(|node| node.name == name)
+            .map(|node| node.id)
+            .ok_or_else(|| Error::node_not_found(name))
+    })
+}
+
+fn role(text: &str) -> Result<Role, Error> {
+    match text {
+        "voter" => Ok(Role::Voter),
+        "learner" => Ok(Role::Learner),
+        "worker" => Ok(Role::Worker),
+        _ => Err(Error::bad_request(
+            "bad_role",
+            "A role is voter, learner or worker.",
+        )),
+    }
+}

@@ -1,0 +1,9 @@
+//! Nodes, membership and cluster-wide settings.
+
+pub(crate) mod backup;
+pub(crate) mod format_level;
+pub(crate) mod health;
+pub mod membership;
+pub(crate) mod node;
+pub(crate) mod node_urls;
+pub mod origin_sweep;

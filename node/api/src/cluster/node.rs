@@ -1,0 +1,113 @@
+//! Serves `/api/v1/nodes`: the nodes of the cluster.
+
+use axum::extract::{Path, State};
+use catalog::access::users::Rights;
+use node_base::runtime::now;
+use protocol::http::Page;
+use protocol::http::cluster::node::Node;
+use protocol::http::problem::Problem;
+use protocol::id::{NodeId, ProjectId};
+
+use crate::access::permissions::Access;
+use crate::error::Error;
+use crate::state::Api;
+use crate::view::{self, Observer};
+
+/// List all nodes
+#[utoipa::path(get, path = "/api/v1/nodes", tag = "nodes",
+    responses((status = 200, body = Page<Node>)))]
+pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<Node>> {
+    let names = FileNames::of(&api);
+    let items: Vec<Node> = all(&api)
+        .into_iter()
+        .map(|node| names.shown(node, &access.0))
+        .collect();
+    axum::Json(Page {
+        total: items.len() as u64,
+        items,
+        next_cursor: None,
+    })
+}
+
+/// Get a node
+#[utoipa::path(get, path = "/api/v1/nodes/{name}", tag = "nodes",
+    params(("name" = String, Path)),
+    responses((status = 200, body = Node), (status = 404, body = Problem)))]
+pub(crate) async fn one(
+    State(api): State<Api>,
+    access: Access,
+    Path(name): Path<String>,
+) -> Result<axum::Json<Node>, Error> {
+    shown(&api, &access, &name).map(axum::Json)
+}
+
+/// Names of files on this node, of which each account sees those in its projects.
+#[derive(Debug, Clone)]
+pub(crate) struct FileNames {
+    me: NodeId,
+    /// Videos whose original is damaged on this node's disk.
+    damaged: Vec<(ProjectId, String)>,
+}
+
+impl FileNames {
+    pub(crate) fn of(api: &Api) -> Self {
+        let damaged = api.blobs.damaged().borrow().clone();
+        let damaged = api.catalog.read(|catalog| {
+            let videos = damaged.iter().flat_map(|hash| catalog.videos_of_blob(hash));
+            videos
+                .map(|video| (*video.project, video.filename.clone()))
+                .collect()
+        });
+        Self {
+            me: api.catalog.node(),
+            damaged,
+        }
+    }
+
+    /// Whether accounts see different things of `node`.
+    pub(crate) fn are_in(&self, node: &Node) -> bool {
+        let has_watches = node.watches.as_ref().is_some_and(|all| !all.is_empty());
+        has_watches || node.id == self.me && !self.damaged.is_empty()
+    }
+
+    /// The node as an account with these rights sees it.
+    pub(crate) fn shown(&self, node: Node, rights: &Rights) -> Node {
+        // A watched folder may have files for any project.
+        let sees_watches = rights.is_admin || rights.sees_all();
+        let damaged = self.damaged.iter();
+        let damaged = damaged.filter(|(project, _)| node.id == self.me && rights.sees(*project));
+        Node {
+            damaged_originals: damaged.map(|(_, name)| name.clone()).collect(),
+            watches: (node.watches).map(|all| if sees_watches { all } else { Vec::new() }),
+            ..node
+        }
+    }
+}
+
+pub(crate) fn shown(api: &Api, access: &Access, name: &str) -> Result<Node, Error> {
+    let found = all(api).into_iter().find(|node| node.name == name);
+    let mut node = found.ok_or_else(|| Error::node_not_found(name))?;
+    let sole = api.catalog.read(|catalog| catalog.sole_copies(node.id));
+    node.sole_originals = Some(sole as u64);
+    Ok(FileNames::of(api).shown(node, &access.0))
+}
+
+/// All nodes, without the [`FileNames`] of damaged originals. Not paginated: a cluster has a
+/// thousand nodes at most.
+pub(crate) fn all(api: &Api) -> Vec<Node> {
+    let figures = api.live.look();
+    let observer = Observer {
+        me: api.catalog.node(),
+        leader: api.catalog.leader(),
+        now: now(),
+        due_now: api.catalog.now(),
+        members: &api.catalog.members(),
+        pages: &api.pages,
+    };
+    api.catalog.read(|catalog| {
+        catalog
+            .members()
+            .map(|node| view::node(catalog, &figures, observer, node))
+            .collect()
+    })
+}

@@ -1,0 +1,202 @@
+//! Addresses of the web interface on all nodes, so that pages and players can continue at another
+//! node.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use axum::http::HeaderValue;
+use node_base::config::WebOrigin;
+
+/// Addresses of the web interface by node name; cheap to clone.
+#[derive(Debug, Clone)]
+pub struct Pages {
+    by_node: Arc<BTreeMap<String, String>>,
+    public: Option<WebOrigin>,
+    policy: HeaderValue,
+}
+
+impl Pages {
+    /// Takes the addresses from the cluster configuration. Those that are not plain origins are
+    /// left out.
+    pub fn new(pages: impl IntoIterator<Item = (String, String)>) -> Self {
+        let is_plain = |url: &str| {
+            url.bytes()
+                .all(|b| b.is_ascii_alphanumeric() || b"-._:/[]".contains(&b))
+        };
+        let by_node: BTreeMap<String, String> =
+            pages.into_iter().filter(|(_, url)| is_plain(url)).collect();
+        let mut nodes = String::new();
+        if by_node.len() > 1 {
+            for url in by_node.values() {
+                nodes.push(' ');
+                nodes.push_str(url);
+            }
+        }
+        Self {
+            by_node: Arc::new(by_node),
+            public: None,
+            policy: HeaderValue::try_from(policy(&nodes)).expect("plain text"),
+        }
+    }
+
+    /// Adds the address of a proxy in front of the web interface.
+    #[must_use]
+    pub fn behind(self, public: Option<WebOrigin>) -> Self {
+        Self { public, ..self }
+    }
+
+    /// Where browsers reach the web interface through a proxy.
+    pub(crate) const fn public(&self) -> Option<&WebOrigin> {
+        self.public.as_ref()
+    }
+
+    /// Address of the web interface on `node`, if it is configured.
+    pub(crate) fn of(&self, node: &str) -> Option<&str> {
+        self.by_node.get(node).map(String::as_str)
+    }
+
+    /// The `Content-Security-Policy` header (CSP level 3).
+    pub(crate) const fn policy(&self) -> &HeaderValue {
+        &self.policy
+    }
+
+    /// Whether pages and players can change to another node. Behind a public address they never
+    /// do: the proxy chooses the node.
+    pub(crate) fn has_others(&self) -> bool {
+        self.public.is_none() && self.by_node.len() > 1
+    }
+
+    /// Web origins of all nodes between which pages may change.
+    pub(crate) fn origins(&self) -> Vec<String> {
+        if !self.has_others() {
+            return Vec::new();
+        }
+        let addresses = self.by_node.values().filter_map(|url| Address::of(url));
+        addresses.map(|address| address.origin()).collect()
+    }
+
+    /// Names and hosts of the nodes that differ only by host from the one at `authority`: content
+    /// steering can replace nothing else in a URL.
+    pub(crate) fn beside(&self, authority: &str) -> Vec<(&str, &str)> {
+        if !self.has_others() {
+            return Vec::new();
+        }
+        let nodes = self.by_node.iter();
+        let nodes: Vec<(&str, Address<'_>)> = nodes
+            .filter_map(|(name, url)| Some((name.as_str(), Address::of(url)?)))
+            .collect();
+        let is_here = |address: &Address<'_>| address.authority() == authority;
+        let Some((_, here)) = nodes.iter().find(|(_, address)| is_here(address)) else {
+            return Vec::new();
+        };
+        let is_beside = |other: &Address<'_>| {
+            other.host != here.host && (other.scheme, other.port) == (here.scheme, here.port)
+        };
+        let beside = nodes.iter().filter(|(_, address)| is_beside(address));
+        beside
+            .map(|(name, address)| (*name, address.host))
+            .collect()
+    }
+}
+
+/// Scripts come only from the node of the page; `nodes` answer the rest too.
+fn policy(nodes: &str) -> String {
+    format!(
+        "default-src 'self'; script-src 'self'; style-src 'self' 'unsafe-inline'; \
+         worker-src 'self' blob:; img-src 'self' data: blob:{nodes}; \
+         media-src 'self' blob:{nodes}; connect-src 'self'{nodes}; object-src 'none'; \
+         base-uri 'none'; form-action 'self'{nodes}; frame-src 'self'{nodes}; frame-ancestors 'none'"
+    )
+}
+
+/// The parts of a node's address.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Address<'a> {
+    scheme: &'a str,
+    host: &'a str,
+    port: &'a str,
+}
+
+impl<'a> Address<'a> {
+    /// Parses `http://10.0.0.1:8080`; the port is always there.
+    fn of(url: &'a str) -> Option<Self> {
+        let (scheme, authority) = url.split_once("://")?;
+        let (host, port) = authority.rsplit_once(':')?;
+        Some(Self { scheme, host, port })
+    }
+
+    /// As browsers send it, without the default port.
+    fn authority(&self) -> String {
+        let Self { scheme, host, port } = self;
+        match (*scheme, *port) {
+            ("http", "80") | ("https", "443") => (*host).to_owned(),
+            _ => format!("{host}:{port}"),
+        }
+    }
+
+    fn origin(&self) -> String {
+        format!("{}://{}", self.scheme, self.authority())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn pages(urls: &[&str]) -> Pages {
+        let pages = urls
+            .iter()
+            .map(|url| ((*url).to_owned(), (*url).to_owned()));
+        Pages::new(pages)
+    }
+
+    fn policy(urls: &[&str]) -> String {
+        let policy = pages(urls).policy().clone();
+        policy.to_str().expect("text").to_owned()
+    }
+
+    #[test]
+    fn a_page_may_connect_to_the_other_nodes_only() {
+        let one = policy(&["http://10.0.0.1:8080"]);
+        assert!(one.contains("connect-src 'self'; object-src"), "{one}");
+        let two = policy(&["http://10.0.0.1:8080", "https://[fd00::2]:8080"]);
+        let nodes = "http://10.0.0.1:8080 https://[fd00::2]:8080;";
+        for expected in [
+            "connect-src 'self'",
+            "img-src 'self' data: blob:",
+            "media-src 'self' blob:",
+        ] {
+            assert!(two.contains(&format!("{expected} {nodes}")), "{two}");
+        }
+        assert!(two.contains("script-src 'self';"), "{two}");
+        assert!(!policy(&["http://a", "http://b; script-src *"]).contains('*'));
+    }
+
+    #[test]
+    fn players_change_between_nodes_that_differ_by_host() {
+        let nodes = [
+            "http://10.0.0.1:8080",
+            "http://10.0.0.2:8080",
+            "http://10.0.0.3:8081",
+            "https://10.0.0.4:8080",
+            "http://[fd00::5]:8080",
+        ];
+        let pages = pages(&nodes);
+        let hosts = |authority| {
+            let beside = pages.beside(authority).into_iter();
+            beside.map(|(_, host)| host).collect::<Vec<_>>()
+        };
+        assert_eq!(hosts("10.0.0.1:8080"), ["10.0.0.2", "[fd00::5]"]);
+        assert_eq!(hosts("10.0.0.3:8081"), [""; 0]);
+        assert_eq!(hosts("reels.example"), [""; 0], "a proxy");
+        let public = WebOrigin::try_from("https://reels.example".to_owned()).expect("an origin");
+        let behind = pages.clone().behind(Some(public));
+        assert!(behind.beside("10.0.0.1:8080").is_empty() && behind.origins().is_empty());
+    }
+
+    #[test]
+    fn origins_have_no_default_port() {
+        let pages = pages(&["http://a:80", "https://b:443", "https://c:80"]);
+        assert_eq!(pages.origins(), ["http://a", "https://b", "https://c:80"]);
+    }
+}

@@ -1,0 +1,110 @@
+//! Serves `/api/v1/origin/sweep`: garbage collection of the origin.
+//!
+//! A sweep deletes objects, so only the local machine may start one.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use node_publish::orphans;
+use node_publish::sweep;
+use node_publish::sweep::{Ended, Options, Report, Sweeper};
+use protocol::http::cluster::origin::{BeginSweep, Orphan, Reason, Sum, Sweep, Sweeps};
+use protocol::http::problem::Problem;
+use protocol::time::Timestamp;
+
+use crate::error::Error;
+use crate::server::extract::Json;
+use crate::server::local_client::Local;
+use crate::state::Api;
+
+/// Default number of objects in the report.
+const LISTED: usize = 1000;
+
+/// The garbage collector of this node.
+#[derive(Debug, Clone)]
+pub struct Sweeping {
+    pub sweeper: Sweeper,
+    pub grace: Duration,
+}
+
+/// Start deleting unreferenced objects from the origin
+#[utoipa::path(post, path = "/api/v1/origin/sweep", tag = "nodes",
+    request_body = BeginSweep,
+    responses((status = 202, body = Sweeps), (status = 403, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn begin(
+    State(api): State<Api>,
+    _: Local,
+    Json(wanted): Json<BeginSweep>,
+) -> Result<(StatusCode, axum::Json<Sweeps>), Error> {
+    let options = Options {
+        grace: api.sweeping.grace,
+        dry_run: wanted.dry_run,
+        list_max: wanted.limit.unwrap_or(LISTED).min(sweep::LISTED_MAX),
+        every: None,
+    };
+    let sweeper = &api.sweeping.sweeper;
+    let origin = api.edge.origin().clone();
+    if !sweeper.begin(origin, api.catalog.clone(), options) {
+        return Err(Error::conflict(
+            "sweep_running",
+            "A sweep is already running. See its progress with GET, and start another one when it has finished.",
+        ));
+    }
+    Ok((StatusCode::ACCEPTED, axum::Json(shown(sweeper))))
+}
+
+/// Get the progress and results of this node's sweeps
+#[utoipa::path(get, path = "/api/v1/origin/sweep", tag = "nodes",
+    responses((status = 200, body = Sweeps), (status = 403, body = Problem)))]
+pub(crate) async fn look(State(api): State<Api>, _: Local) -> Result<axum::Json<Sweeps>, Error> {
+    Ok(axum::Json(shown(&api.sweeping.sweeper)))
+}
+
+fn shown(sweeper: &Sweeper) -> Sweeps {
+    let state = sweeper.state();
+    Sweeps {
+        running: state.running.is_some(),
+        last: state.last.map(ended),
+    }
+}
+
+fn ended(ended: Ended) -> Sweep {
+    let (report, error) = match ended.result {
+        Ok(report) => (report, None),
+        Err(error) => (Arc::new(Report::default()), Some(error)),
+    };
+    Sweep {
+        ended_at: Timestamp::from_millis(ended.at_ms),
+        dry_run: report.dry_run,
+        error,
+        needed: sum(report.needed),
+        young: sum(report.young),
+        foreign: sum(report.foreign),
+        gone: (orphans::Reason::ALL.iter())
+            .filter_map(|reason| Some((reason, report.gone.get(reason)?)))
+            .map(|(reason, sum)| Reason {
+                reason: reason.code().to_owned(),
+                text: reason.text().to_owned(),
+                objects: sum.objects,
+                bytes: sum.bytes,
+            })
+            .collect(),
+        objects: (report.listed.iter())
+            .map(|orphan| Orphan {
+                key: orphan.key.clone(),
+                size_bytes: orphan.size_bytes,
+                reason: orphan.reason.code().to_owned(),
+            })
+            .collect(),
+        remarks: report.remarks.clone(),
+    }
+}
+
+const fn sum(sum: sweep::Sum) -> Sum {
+    Sum {
+        objects: sum.objects,
+        bytes: sum.bytes,
+    }
+}

@@ -1,0 +1,172 @@
+//! Serves `/api/v1/synced-sound`: which recording is the sound of which video.
+
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use catalog::access::caller::Caller;
+use catalog::access::users::Act;
+use catalog::editing::audio_sync::{
+    self as pairs, Choice, SettleSound, SoundState, SyncedSoundCommand,
+};
+use catalog::{Catalog, Command};
+use protocol::cluster::format_level::Only;
+use protocol::http::Page;
+use protocol::http::editing::audio_sync::{FoundBy, NamedVideo, SoundChoice, SyncedSound};
+use protocol::http::problem::Problem;
+use protocol::id::VideoId;
+use serde::Deserialize;
+
+use crate::access::permissions::Access;
+use crate::error::Error;
+use crate::server::extract::{Json, Query};
+use crate::state::Api;
+
+/// Longest list.
+const LISTED_MAX: usize = 500;
+
+/// Which pairs are listed.
+#[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct Asked {
+    /// Only those of this video or recording.
+    video: Option<VideoId>,
+    /// Only those that a person has to settle, or only the others.
+    doubtful: Option<bool>,
+}
+
+/// List recordings with the videos that they are the sound of
+///
+/// The newest videos come first, and at most 500 pairs are listed. Doubts about a video that has its sound
+/// are left out, unless `video` asks for them.
+#[utoipa::path(get, path = "/api/v1/synced-sound", tag = "sound", params(Asked),
+    responses((status = 200, body = Page<SyncedSound>)))]
+pub(crate) async fn list(
+    State(api): State<Api>,
+    access: Access,
+    Query(asked): Query<Asked>,
+) -> axum::Json<Page<SyncedSound>> {
+    api.catalog.read(|catalog| {
+        let all: Box<dyn Iterator<Item = &pairs::SyncedSound>> = match asked.video {
+            Some(video) => Box::new(catalog.synced_sounds_of(video)),
+            None => Box::new(catalog.synced_sounds()),
+        };
+        let is_open = |pair: &pairs::SyncedSound| {
+            asked.video.is_some()
+                || pair.state != SoundState::Doubtful
+                || catalog.used_sound(pair.video).is_none()
+        };
+        let is_asked = |pair: &&pairs::SyncedSound| {
+            let is_doubtful = pair.state == SoundState::Doubtful;
+            asked
+                .doubtful
+                .is_none_or(|doubtful| doubtful == is_doubtful)
+                && is_open(pair)
+        };
+        let sees = |id| access.check(catalog, Act::Watch, id).is_ok();
+        let found = all.filter(is_asked);
+        let mut found: Vec<_> = found
+            .filter(|pair| sees(pair.video) && sees(pair.recording))
+            .collect();
+        found.sort_by_key(|pair| std::cmp::Reverse(pair.video));
+        let shown = found.iter().take(LISTED_MAX);
+        axum::Json(Page {
+            total: found.len() as u64,
+            items: shown.filter_map(|pair| shown_pair(catalog, pair)).collect(),
+            next_cursor: None,
+        })
+    })
+}
+
+/// Say that a recording is the sound of a video
+///
+/// The video plays with it from then on, unless `is_used` is `false`. With `start_ns` it is moved, or synced
+/// if it was not found.
+#[utoipa::path(put, path = "/api/v1/videos/{id}/synced-sound/{recording}", tag = "sound",
+    params(("id" = VideoId, Path), ("recording" = VideoId, Path)), request_body = SoundChoice,
+    responses((status = 200, body = SyncedSound), (status = 404, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn choose(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Path((video, recording)): Path<(VideoId, VideoId)>,
+    Json(choice): Json<SoundChoice>,
+) -> Result<axum::Json<SyncedSound>, Error> {
+    let is_used = choice.is_used.unwrap_or(true);
+    let choice = SettleSound {
+        video,
+        recording,
+        start_ns: choice.start_ns,
+        choice: if is_used { Choice::Use } else { Choice::Keep },
+    };
+    settle(&api, caller, &access, choice).await?;
+    let shown = api.catalog.read(|catalog| {
+        let pair = catalog.synced_sound(video, recording)?;
+        shown_pair(catalog, pair)
+    });
+    shown
+        .map(axum::Json)
+        .ok_or_else(|| Error::video_not_found(recording))
+}
+
+/// Say that a recording is not the sound of a video
+///
+/// It is not offered again.
+#[utoipa::path(delete, path = "/api/v1/videos/{id}/synced-sound/{recording}", tag = "sound",
+    params(("id" = VideoId, Path), ("recording" = VideoId, Path)),
+    responses((status = 204), (status = 404, body = Problem)))]
+pub(crate) async fn refuse(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Path((video, recording)): Path<(VideoId, VideoId)>,
+) -> Result<StatusCode, Error> {
+    let choice = SettleSound {
+        video,
+        recording,
+        start_ns: None,
+        choice: Choice::Wrong,
+    };
+    settle(&api, caller, &access, choice).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+async fn settle(
+    api: &Api,
+    caller: Caller,
+    access: &Access,
+    choice: SettleSound,
+) -> Result<(), Error> {
+    api.catalog.read(|catalog| {
+        for id in [choice.video, choice.recording] {
+            access.check(catalog, Act::Edit, id)?;
+            catalog
+                .video(id)
+                .ok_or_else(|| Error::video_not_found(id))?;
+        }
+        Ok::<_, Error>(())
+    })?;
+    let command = SyncedSoundCommand::Settle(choice);
+    api.catalog
+        .propose(caller, Command::SyncedSound(Only(command)))
+        .await?;
+    Ok(())
+}
+
+fn shown_pair(catalog: &Catalog, pair: &pairs::SyncedSound) -> Option<SyncedSound> {
+    let named = |id| {
+        let filename = catalog.video(id)?.filename.clone();
+        Some(NamedVideo { id, filename })
+    };
+    Some(SyncedSound {
+        video: named(pair.video)?,
+        recording: named(pair.recording)?,
+        start_ns: pair.start_ns,
+        found_by: match pair.found_by {
+            pairs::FoundBy::Timecode => FoundBy::Timecode,
+            pairs::FoundBy::Listening => FoundBy::Listening,
+            pairs::FoundBy::Person => FoundBy::Person,
+        },
+        is_doubtful: pair.state == SoundState::Doubtful,
+        is_used: pair.is_used,
+    })
+}

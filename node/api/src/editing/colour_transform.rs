@@ -1,0 +1,149 @@
+//! Serves the looks of log footage, and LUTs as files.
+
+use axum::extract::State;
+use axum::http::{HeaderValue, header};
+use axum::response::{IntoResponse, Response};
+use catalog::access::caller::Caller;
+use catalog::editing::colour_transform::{Look, LookOf, SetLook};
+use catalog::library::video::Video;
+use catalog::{Catalog, Command};
+use media::colour_transforms::curves;
+use media::interchange::cube;
+use node_base::runtime::blocking;
+use node_render::colour_transform;
+use protocol::cluster::format_level::Only;
+use protocol::http::editing::colour_transform::{self as body, ChosenFor, LookChange};
+use protocol::http::problem::Problem;
+use protocol::id::VideoId;
+use protocol::preset::LUT_SIZE_MAX;
+use serde::Deserialize;
+
+use crate::error::Error;
+use crate::library::original;
+use crate::server::extract::{Id, Json, Query};
+use crate::state::Api;
+
+const OFF: &str = "off";
+
+/// Choose how a video is shown
+///
+/// Log footage is shown with the look of its curve if the file names it. A choice counts for everybody: for one
+/// video before its camera, and for that before its project. Nothing is rendered again.
+#[utoipa::path(put, path = "/api/v1/videos/{id}/look", tag = "videos",
+    params(("id" = VideoId, Path)), request_body = LookChange,
+    responses((status = 200, body = Option<body::Look>), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn choose_look(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(video): Id<VideoId>,
+    Json(change): Json<LookChange>,
+) -> Result<axum::Json<Option<body::Look>>, Error> {
+    let look = change.look.as_deref().map(read).transpose()?;
+    let of = api.catalog.read(|catalog| {
+        let found = catalog.video(video);
+        let found = found.ok_or_else(|| Error::video_not_found(video))?;
+        match change.chosen_for {
+            ChosenFor::Video => Ok(LookOf::Video(video)),
+            ChosenFor::Project => Ok(LookOf::Project(*found.project)),
+            ChosenFor::Camera => LookOf::camera(found).ok_or_else(|| {
+                let detail = "The file of this video names no camera; choose a look for the video or its project.";
+                Error::bad_request("no_camera", detail)
+            }),
+        }
+    })?;
+    let command = Command::SetLook(Only(SetLook { of, look }));
+    api.catalog.propose(caller, command).await?;
+    let shown = api
+        .catalog
+        .read(|catalog| shown(catalog, catalog.video(video)?));
+    Ok(axum::Json(shown))
+}
+
+fn read(text: &str) -> Result<Look, Error> {
+    if text == OFF {
+        return Ok(Look::Off);
+    }
+    if curves::find(text).is_some() {
+        return Ok(Look::Curve(text.to_owned()));
+    }
+    text.parse().map(Look::Lut).map_err(|_| {
+        let known: Vec<&str> = curves::ALL.iter().map(|curve| curve.name).collect();
+        let detail = format!(
+            "There is no look {text:?}: it is `off`, the hash of a LUT, or one of {}.",
+            known.join(", ")
+        );
+        Error::bad_request("bad_look", detail)
+    })
+}
+
+/// How a video is shown.
+pub(crate) fn shown(catalog: &Catalog, video: &Video) -> Option<body::Look> {
+    let (look, of) = catalog.look(video)?;
+    Some(body::Look {
+        look: match look {
+            Look::Off => OFF.to_owned(),
+            Look::Curve(name) => name,
+            Look::Lut(lut) => lut.to_string(),
+        },
+        chosen_for: of.map(|of| match of {
+            LookOf::Video(_) => ChosenFor::Video,
+            LookOf::Camera(_) => ChosenFor::Camera,
+            LookOf::Project(_) => ChosenFor::Project,
+        }),
+    })
+}
+
+#[derive(Debug, Clone, Copy, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Size {
+    /// Most points on each axis, 2 to 65.
+    #[serde(default)]
+    points: Option<u8>,
+}
+
+/// Download a LUT as a `.cube` file
+///
+/// Also that of a log curve, by its name such as `s-log3`: from the colours and the curve of the camera to BT.709.
+#[utoipa::path(get, path = "/api/v1/luts/{hash}", tag = "presets",
+    params(("hash" = String, Path), Size),
+    responses((status = 200, content_type = "text/plain"), (status = 404, body = Problem)))]
+pub(crate) async fn lut(
+    State(api): State<Api>,
+    Id(name): Id<String>,
+    Query(size): Query<Size>,
+) -> Result<Response, Error> {
+    send(&api, &name, size).await
+}
+
+pub(crate) async fn send(api: &Api, name: &str, size: Size) -> Result<Response, Error> {
+    let not_found = || Error::lut_not_found(name);
+    let saved = name.parse().ok().and_then(|hash| {
+        let found = api.catalog.read(|catalog| catalog.lut(hash).cloned());
+        found.map(|lut| (*lut).clone())
+    });
+    let curve = curves::find(name).map(|curve| curve.name);
+    if saved.is_none() && curve.is_none() {
+        return Err(not_found());
+    }
+    let points = size.points.unwrap_or(LUT_SIZE_MAX).min(LUT_SIZE_MAX);
+    let written = blocking(move || {
+        let lut = saved
+            .as_ref()
+            .or_else(|| colour_transform::of_curve(curve?))?;
+        Some((format!("{}.cube", lut.name), cube::write(lut, points)))
+    });
+    let (filename, text) = written.await.ok_or_else(not_found)?;
+    let disposition = original::attachment(&filename);
+    let headers = [
+        (
+            header::CONTENT_TYPE,
+            HeaderValue::from_static("text/plain; charset=utf-8"),
+        ),
+        (
+            header::CONTENT_DISPOSITION,
+            HeaderValue::from_str(&disposition).expect("both names are visible ASCII"),
+        ),
+    ];
+    Ok((headers, text).into_response())
+}

@@ -1,0 +1,158 @@
+//! Serves `/api/v1/videos/{id}/markers/import`: puts markers from edit software onto a video.
+
+use axum::extract::State;
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::editing::bulk_add::Addition;
+use catalog::review::comment::{
+    AUTHOR_MAX_CHARS, CreateMarker, MARKERS_PER_VIDEO_MAX, TEXT_MAX_CHARS,
+};
+use media::interchange;
+use media::interchange::read::markers::{self, Video};
+use node_base::runtime::blocking;
+use protocol::cluster::format_level::{Only, Since};
+use protocol::http::editing::marker_import::{ListedMarker, MarkerList, MarkerOutcome};
+use protocol::http::problem::Problem;
+use protocol::id::{MarkerId, VideoId};
+use protocol::media::FrameRange;
+use serde::Deserialize;
+
+use super::export;
+use crate::error::Error;
+use crate::review::comment;
+use crate::server::extract::{Id, Query};
+use crate::server::idempotency::new_id;
+use crate::state::Api;
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct How {
+    /// Whether to only say what would be created.
+    #[serde(default)]
+    dry_run: bool,
+    /// Timecode of the timeline at the first frame of the video. Without it, the list decides, or the
+    /// timecode of the video, or 01:00:00:00 or 00:00:00:00 if more markers fit then.
+    #[serde(default)]
+    start: Option<String>,
+}
+
+/// Create markers from a marker list of edit software
+///
+/// The body is a marker EDL of Resolve, the text file of Media Composer, the CSV of Premiere, FCPXML,
+/// the XML of Final Cut Pro 7, or a table as `csv` exports it. What the video has already is not
+/// created again.
+#[utoipa::path(post, path = "/api/v1/videos/{id}/markers/import", tag = "review",
+    params(("id" = VideoId, Path), How),
+    request_body(content = String, content_type = "application/octet-stream"),
+    responses(
+        (status = 200, body = MarkerList),
+        (status = 404, body = Problem),
+        (status = 409, body = Problem),
+        (status = 422, body = Problem, description = "It is no marker list, or does not fit the video")))]
+pub(crate) async fn import(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(id): Id<VideoId>,
+    Query(how): Query<How>,
+    body: axum::body::Bytes,
+) -> Result<axum::Json<MarkerList>, Error> {
+    let refused = |error: markers::Error| {
+        let detail = format!("These markers cannot be read: {error}.");
+        Error::bad_request("bad_marker_list", detail)
+    };
+    let list = blocking(move || markers::parse(&body))
+        .await
+        .map_err(refused)?;
+    let (source, mut known) = api.catalog.read(|catalog| {
+        let source = export::source(catalog, id)?;
+        Ok::<_, Error>((source, export::known(catalog, id)))
+    })?;
+    let video = Video {
+        filename: &source.filename,
+        clock: source.clock,
+        has_timecode: source.timecode != interchange::TimecodeOrigin::None,
+        frames: source.frames,
+    };
+    let placed = list.on(&video, how.start.as_deref()).map_err(refused)?;
+    let length = placed.timeline_frames;
+    let length = length.filter(|length| *length > 0 && *length != source.frames);
+    let remark = length.map(|length| {
+        format!(
+            "The timeline has {length} frames and the video {}, so markers may be on wrong frames.",
+            source.frames
+        )
+    });
+    let mut commands = Vec::new();
+    let placed_markers = list.markers.into_iter().zip(placed.frames);
+    let listed = placed_markers.map(|(read, frames)| {
+        let text = comment::text(&read.text);
+        let frames = frames.map_err(|why| why.to_string()).and_then(|frames| {
+            if text.chars().count() > TEXT_MAX_CHARS {
+                return Err(format!(
+                    "its text has more than {TEXT_MAX_CHARS} characters"
+                ));
+            }
+            Ok(frames)
+        });
+        let outcome = match &frames {
+            Err(_) => MarkerOutcome::Missed,
+            Ok(frames) if known.has(frames.start, &text) => MarkerOutcome::Known,
+            Ok(_) => MarkerOutcome::New,
+        };
+        if let (MarkerOutcome::New, Ok(frames)) = (outcome, &frames) {
+            let author = read.author.trim().chars().take(AUTHOR_MAX_CHARS);
+            let new = interchange::Marker {
+                frames: *frames,
+                colour: read.colour,
+                text: text.clone(),
+                author: author.collect(),
+                resolved: false,
+            };
+            known.add(&new, &[]);
+            commands.push(create(id, new));
+        }
+        let range: Option<FrameRange> = frames.as_ref().ok().copied();
+        ListedMarker {
+            text,
+            outcome,
+            reason: frames.err(),
+            in_frame: range.map(|range| range.start),
+            out_frame: range.map(|range| range.end),
+        }
+    });
+    let listed: Vec<ListedMarker> = listed.collect();
+    // Checked here too, so that a dry run reports it.
+    let all = source.markers.len() + commands.len();
+    if all > MARKERS_PER_VIDEO_MAX {
+        let detail =
+            format!("The video would have {all} markers; {MARKERS_PER_VIDEO_MAX} are possible.");
+        return Err(Error::bad_request("bad_marker_list", detail));
+    }
+    let new_markers = commands.len() as u64;
+    if !how.dry_run {
+        api.catalog
+            .propose(caller, Command::Add(Only(commands)))
+            .await?;
+    }
+    Ok(axum::Json(MarkerList {
+        new_markers,
+        start: placed.start.map(|start| start.to_string()),
+        remarks: remark.into_iter().collect(),
+        markers: listed,
+    }))
+}
+
+fn create(video: VideoId, new: interchange::Marker) -> Addition {
+    let create = CreateMarker {
+        marker: MarkerId::from_uuid(new_id()),
+        video,
+        frames: new.frames,
+        colour: new.colour,
+        text: new.text,
+        author: new.author,
+        is_shared: Since(false),
+        carried: Since(None),
+    };
+    Addition::Marker(create, Vec::new())
+}

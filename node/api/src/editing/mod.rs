@@ -1,0 +1,12 @@
+//! Subclips, edit proxies, LUTs, audio sync and timelines for NLEs.
+
+pub(crate) mod audio_sync;
+pub(crate) mod colour_transform;
+pub(crate) mod export;
+pub(crate) mod lut;
+pub(crate) mod marker_import;
+pub(crate) mod preset;
+pub(crate) mod proxy;
+pub(crate) mod proxy_rule;
+pub(crate) mod subclip;
+pub(crate) mod timeline_import;

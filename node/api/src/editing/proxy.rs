@@ -1,0 +1,241 @@
+//! Edit proxies and their relink reports: `/api/v1/proxies` and `/api/v1/videos/{id}/proxies`.
+
+use axum::extract::State;
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::Response;
+use catalog::access::caller::Caller;
+use catalog::editing::proxy::{CreateProxy, ProxyCommand};
+use catalog::{Catalog, Command};
+use protocol::http::editing::proxy::{NewProxy, Proxies, Proxy, Report};
+use protocol::http::problem::Problem;
+use protocol::id::{GenerationId, ProjectId, ProxyId, VideoId};
+use protocol::job::Unit;
+use protocol::media::manifest;
+use protocol::media::probe::Probe;
+use protocol::preset::Preset;
+
+use crate::error::Error;
+use crate::server::extract::{Id, Json};
+use crate::server::idempotency::new_id;
+use crate::server::immutable;
+use crate::state::Api;
+use crate::view;
+use media::hls::manifest as parsed;
+use media::hls::names;
+use media::interchange::relink;
+
+/// Preset of edit proxies if neither the request nor the project names one.
+const PRESET: &str = "prores-proxy";
+
+/// Create an edit proxy
+///
+/// If one with the same version of the preset exists or is being made, it is returned instead.
+#[utoipa::path(post, path = "/api/v1/videos/{id}/proxies", tag = "proxies",
+    params(("id" = VideoId, Path)), request_body = NewProxy,
+    responses(
+        (status = 201, body = Proxy),
+        (status = 200, body = Proxy, description = "The edit proxy exists already"),
+        (status = 404, body = Problem),
+        (status = 409, body = Problem),
+        (status = 422, body = Problem, description = "The preset does not support this source")))]
+pub(crate) async fn make(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(video): Id<VideoId>,
+    Json(new): Json<NewProxy>,
+) -> Result<(StatusCode, axum::Json<Proxy>), Error> {
+    let known = api.catalog.read(|catalog| {
+        let record = catalog
+            .video(video)
+            .ok_or_else(|| Error::video_not_found(video))?;
+        let probe = record.probe.as_deref();
+        let probe = probe.ok_or_else(|| Error::video_not_probed(video))?;
+        let preset = preset(catalog, new.preset.as_deref(), Some(*record.project))?;
+        // Checked before a job is queued.
+        let lut = preset.lut.and_then(|lut| catalog.lut(lut));
+        worker::proxy::pipeline::task(probe, &preset, lut.map(AsRef::as_ref), 1).map_err(
+            |error| {
+                let detail = format!(
+                    "The preset {:?} cannot be used for this video: {error}.",
+                    preset.name
+                );
+                Error::bad_request("preset_not_offered", detail)
+            },
+        )?;
+        let mut proxies = catalog.proxies_of_video(video);
+        let same = proxies.find(|proxy| proxy.preset == preset && proxy.failure.is_none());
+        Ok::<_, Error>((same.map(|proxy| proxy.id), preset.name))
+    })?;
+    let (known, preset) = known;
+    if let Some(known) = known {
+        return shown(&api, known).map(|proxy| (StatusCode::OK, axum::Json(proxy)));
+    }
+    let id = ProxyId::from_uuid(new_id());
+    let command = Command::Proxy(ProxyCommand::Create(CreateProxy {
+        proxy: id,
+        video,
+        preset,
+    }));
+    api.catalog.propose(caller, command).await?;
+    shown(&api, id).map(|proxy| (StatusCode::CREATED, axum::Json(proxy)))
+}
+
+/// The preset called `name`; without a name that of the project, or else the default one.
+pub(crate) fn preset(
+    catalog: &Catalog,
+    name: Option<&str>,
+    project: Option<ProjectId>,
+) -> Result<Preset, Error> {
+    let project = project.and_then(|project| catalog.project(project));
+    let of_project = project.and_then(|project| project.preset.as_deref());
+    let name = name.or(of_project).unwrap_or(PRESET);
+    let preset = catalog.preset(name);
+    preset.ok_or_else(|| Error::preset_not_found(name))
+}
+
+/// List the edit proxies of a video
+#[utoipa::path(get, path = "/api/v1/videos/{id}/proxies", tag = "proxies",
+    params(("id" = VideoId, Path)),
+    responses((status = 200, body = Proxies), (status = 404, body = Problem)))]
+pub(crate) async fn list(
+    State(api): State<Api>,
+    Id(video): Id<VideoId>,
+) -> Result<axum::Json<Proxies>, Error> {
+    of_video(&api, video).map(axum::Json)
+}
+
+pub(crate) fn of_video(api: &Api, video: VideoId) -> Result<Proxies, Error> {
+    let figures = api.live.look();
+    api.catalog.read(|catalog| {
+        if catalog.video(video).is_none() {
+            return Err(Error::video_not_found(video));
+        }
+        let items: Vec<Proxy> = (catalog.proxies_of_video(video))
+            .map(|proxy| view::proxy(catalog, &figures, proxy))
+            .collect();
+        let total = items.len() as u64;
+        Ok(Proxies { items, total })
+    })
+}
+
+/// Get an edit proxy
+#[utoipa::path(get, path = "/api/v1/proxies/{id}", tag = "proxies",
+    params(("id" = ProxyId, Path)),
+    responses((status = 200, body = Proxy), (status = 404, body = Problem)))]
+pub(crate) async fn one(
+    State(api): State<Api>,
+    Id(id): Id<ProxyId>,
+) -> Result<axum::Json<Proxy>, Error> {
+    shown(&api, id).map(axum::Json)
+}
+
+/// Delete an edit proxy and its file
+#[utoipa::path(delete, path = "/api/v1/proxies/{id}", tag = "proxies",
+    params(("id" = ProxyId, Path)),
+    responses((status = 204), (status = 404, body = Problem)))]
+pub(crate) async fn remove(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(id): Id<ProxyId>,
+) -> Result<StatusCode, Error> {
+    shown(&api, id)?;
+    api.catalog
+        .propose(caller, Command::Proxy(ProxyCommand::Delete { proxy: id }))
+        .await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Download an edit proxy
+#[utoipa::path(get, path = "/api/v1/proxies/{id}/download", tag = "proxies",
+    params(("id" = ProxyId, Path), ("range" = Option<String>, Header, description = "A single byte range")),
+    responses(
+        (status = 200, content_type = "video/quicktime"),
+        (status = 206, content_type = "video/quicktime"),
+        (status = 404, body = Problem),
+        (status = 409, body = Problem),
+        (status = 416, body = Problem)))]
+pub(crate) async fn download(
+    State(api): State<Api>,
+    Id(id): Id<ProxyId>,
+    headers: HeaderMap,
+) -> Result<Response, Error> {
+    let made = Made::of(&api, id).await?;
+    let key = names::key(made.video, made.generation, &made.proxy.object.name);
+    let name = view::proxy_name(&made.filename);
+    immutable::file(&api, &headers, &key, &made.proxy.object, &name).await
+}
+
+/// Check whether edit software will relink an edit proxy to its original
+///
+/// The report compares the analysis of both files. The proxy is decoded frame by frame before it
+/// counts as finished.
+#[utoipa::path(get, path = "/api/v1/proxies/{id}/report", tag = "proxies",
+    params(("id" = ProxyId, Path)),
+    responses((status = 200, body = Report), (status = 404, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn report(
+    State(api): State<Api>,
+    Id(id): Id<ProxyId>,
+) -> Result<axum::Json<Report>, Error> {
+    let made = Made::of(&api, id).await?;
+    let name = view::proxy_name(&made.filename);
+    let rules = relink::rules(&relink::Pair {
+        original: &made.original,
+        original_name: &made.filename,
+        proxy: &made.proxy,
+        proxy_name: &name,
+    });
+    Ok(axum::Json(Report {
+        proxy_id: id,
+        editors: relink::editors(&rules),
+        rules,
+        original: made.filename,
+        proxy: name,
+    }))
+}
+
+fn shown(api: &Api, id: ProxyId) -> Result<Proxy, Error> {
+    let figures = api.live.look();
+    api.catalog.read(|catalog| {
+        let proxy = catalog
+            .proxy(id)
+            .ok_or_else(|| Error::proxy_not_found(id))?;
+        Ok(view::proxy(catalog, &figures, proxy))
+    })
+}
+
+/// An edit proxy whose file is in the origin.
+pub(crate) struct Made {
+    pub(crate) video: VideoId,
+    pub(crate) generation: GenerationId,
+    filename: String,
+    original: Box<Probe>,
+    pub(crate) proxy: manifest::Proxy,
+}
+
+impl Made {
+    pub(crate) async fn of(api: &Api, id: ProxyId) -> Result<Self, Error> {
+        let (video, generation, filename, original) = api.catalog.read(|catalog| {
+            let proxy = catalog
+                .proxy(id)
+                .ok_or_else(|| Error::proxy_not_found(id))?;
+            let generation = proxy.rendered.ok_or_else(|| Error::proxy_not_ready(id))?;
+            let video = catalog.video(proxy.video);
+            let video = video.ok_or_else(|| Error::video_not_found(proxy.video))?;
+            let probe = video.probe.clone();
+            let probe = probe.ok_or_else(|| Error::video_not_probed(proxy.video))?;
+            Ok::<_, Error>((proxy.video, generation, video.filename.clone(), probe))
+        })?;
+        let key = names::key(video, generation, &names::unit_manifest(Unit::Proxy));
+        let bytes = api.edge.get(&key).await?;
+        let manifest = parsed::parse(Unit::Proxy, &bytes)
+            .map_err(|error| Error::internal("read the edit proxy's list of files", &error))?;
+        let proxy = manifest.proxy.ok_or_else(Error::object_not_found)?;
+        Ok(Self {
+            video,
+            generation,
+            filename,
+            original,
+            proxy,
+        })
+    }
+}

@@ -1,0 +1,226 @@
+//! Serves `/api/v1/rules`: rules by which edit proxies are made.
+
+use std::collections::BTreeMap;
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use catalog::access::caller::Caller;
+use catalog::editing::proxy_rule::{Concerned, Made, PutRule, Rule, RuleCommand};
+use catalog::{Catalog, Command};
+use protocol::cluster::format_level::Only;
+use protocol::http::Page;
+use protocol::http::editing::proxy_rule::{
+    NewProxyRule, ProxyRule, ProxyRuleChange, ProxyRuleEstimate,
+};
+use protocol::http::problem::Problem;
+use protocol::id::{ProjectId, RuleId};
+use protocol::preset::Preset;
+
+use super::proxy;
+use crate::access::permissions::Access;
+use crate::error::Error;
+use crate::server::extract::{Id, Json};
+use crate::server::idempotency::new_id;
+use crate::state::Api;
+
+fn shown(catalog: &Catalog, rule: &Rule, made: &BTreeMap<RuleId, Made>) -> ProxyRule {
+    let made = made.get(&rule.id).copied().unwrap_or_default();
+    let found = catalog.count_concerned(&Concerned::from(rule));
+    ProxyRule {
+        id: rule.id,
+        name: rule.name.clone(),
+        project: rule.project,
+        filter: rule.filter.clone(),
+        preset: rule.preset.clone(),
+        is_on: rule.is_on,
+        past: rule.since.is_none(),
+        priority: rule.priority,
+        created_at: rule.created_at,
+        videos: *found.as_ref().unwrap_or(&0),
+        ready: made.ready,
+        waiting: made.waiting,
+        failed: made.failed,
+        problem: found.err().map(|error| error.to_string()),
+    }
+}
+
+/// Whether the account sees a rule of `project`; without one, it concerns all projects.
+fn sees(access: &Access, project: Option<ProjectId>) -> bool {
+    project.map_or_else(
+        || access.0.is_cluster_wide(),
+        |project| access.0.sees(project),
+    )
+}
+
+fn known(catalog: &Catalog, access: &Access, id: RuleId) -> Result<Rule, Error> {
+    let rule = catalog.rule(id).filter(|rule| sees(access, rule.project));
+    rule.cloned().ok_or_else(|| Error::rule_not_found(id))
+}
+
+fn one(api: &Api, access: &Access, id: RuleId) -> Result<axum::Json<ProxyRule>, Error> {
+    api.catalog.read(|catalog| {
+        let rule = known(catalog, access, id)?;
+        Ok(axum::Json(shown(catalog, &rule, &catalog.made_by_rules())))
+    })
+}
+
+/// The preset of a rule, which has to be one that the account may make.
+fn preset_of(catalog: &Catalog, access: &Access, new: &NewProxyRule) -> Result<Preset, Error> {
+    match new.project {
+        Some(project) if !access.0.sees(project) => return Err(Error::project_not_found(project)),
+        None if !access.0.is_cluster_wide() => return Err(Error::forbidden()),
+        _ => {}
+    }
+    proxy::preset(catalog, new.preset.as_deref(), new.project)
+}
+
+fn check_filter(catalog: &Catalog, new: &NewProxyRule) -> Result<(), Error> {
+    let rule = Concerned {
+        project: new.project,
+        filter: &new.filter,
+        since: None,
+    };
+    let found = catalog.count_concerned(&rule);
+    found.map_err(|error| Error::bad_request("bad_filter", error.to_string()))?;
+    Ok(())
+}
+
+async fn propose(api: &Api, caller: Caller, command: RuleCommand) -> Result<(), Error> {
+    api.catalog
+        .propose(caller, Command::Rule(Only(command)))
+        .await?;
+    Ok(())
+}
+
+/// List rules for edit proxies, by name
+#[utoipa::path(get, path = "/api/v1/rules", tag = "rules",
+    responses((status = 200, body = Page<ProxyRule>)))]
+pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<ProxyRule>> {
+    let mut items: Vec<ProxyRule> = api.catalog.read(|catalog| {
+        let made = catalog.made_by_rules();
+        let seen = catalog.rules().filter(|rule| sees(&access, rule.project));
+        seen.map(|rule| shown(catalog, rule, &made)).collect()
+    });
+    items.sort_by_cached_key(|rule| protocol::name::searched(&rule.name));
+    axum::Json(Page {
+        total: items.len() as u64,
+        items,
+        next_cursor: None,
+    })
+}
+
+/// Create a rule for edit proxies
+///
+/// From now on an edit proxy is made of each video that matches, as soon as the video is analysed.
+#[utoipa::path(post, path = "/api/v1/rules", tag = "rules", request_body = NewProxyRule,
+    responses((status = 201, body = ProxyRule), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn create(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Json(new): Json<NewProxyRule>,
+) -> Result<(StatusCode, axum::Json<ProxyRule>), Error> {
+    let preset = api.catalog.read(|catalog| {
+        let preset = preset_of(catalog, &access, &new)?;
+        check_filter(catalog, &new).map(|()| preset)
+    })?;
+    let rule = RuleId::from_uuid(new_id());
+    let put = PutRule {
+        rule,
+        name: new.name.trim().to_owned(),
+        project: new.project,
+        filter: new.filter,
+        preset: preset.name,
+        is_on: true,
+        is_for_past: new.past,
+        priority: new.priority,
+    };
+    propose(&api, caller, RuleCommand::Put(Box::new(put))).await?;
+    Ok((StatusCode::CREATED, one(&api, &access, rule)?))
+}
+
+/// Estimate what a rule would make of the videos that are there already
+#[utoipa::path(post, path = "/api/v1/rules/estimate", tag = "rules", request_body = NewProxyRule,
+    responses((status = 200, body = ProxyRuleEstimate), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn estimate(
+    State(api): State<Api>,
+    access: Access,
+    Json(new): Json<NewProxyRule>,
+) -> Result<axum::Json<ProxyRuleEstimate>, Error> {
+    api.catalog.read(|catalog| {
+        let preset = preset_of(catalog, &access, &new)?;
+        let rule = Concerned {
+            project: new.project,
+            filter: &new.filter,
+            since: None,
+        };
+        let all = catalog.forecast(&rule, &preset);
+        let all = all.map_err(|error| Error::bad_request("bad_filter", error.to_string()))?;
+        Ok(axum::Json(ProxyRuleEstimate {
+            proxies: all.proxies,
+            duration_ms: all.duration_ms,
+            size_bytes: all.size_bytes,
+        }))
+    })
+}
+
+/// Change a rule for edit proxies, or turn it on or off
+///
+/// Videos that came while it was off are made up for.
+#[utoipa::path(patch, path = "/api/v1/rules/{id}", tag = "rules",
+    params(("id" = RuleId, Path)), request_body = ProxyRuleChange,
+    responses((status = 200, body = ProxyRule), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn change(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Id(id): Id<RuleId>,
+    Json(change): Json<ProxyRuleChange>,
+) -> Result<axum::Json<ProxyRule>, Error> {
+    let put = api.catalog.read(|catalog| {
+        let rule = known(catalog, &access, id)?;
+        let has_new_filter = change.filter.is_some();
+        let new = NewProxyRule {
+            name: change.name.unwrap_or(rule.name),
+            project: rule.project,
+            filter: change.filter.unwrap_or(rule.filter),
+            preset: Some(change.preset.unwrap_or(rule.preset)),
+            past: change.past.unwrap_or_else(|| rule.since.is_none()),
+            priority: change.priority.unwrap_or(rule.priority),
+        };
+        let preset = preset_of(catalog, &access, &new)?;
+        // A rule whose bin was deleted can still be turned off.
+        if has_new_filter {
+            check_filter(catalog, &new)?;
+        }
+        Ok::<_, Error>(PutRule {
+            rule: id,
+            name: new.name.trim().to_owned(),
+            project: new.project,
+            filter: new.filter,
+            preset: preset.name,
+            is_on: change.is_on.unwrap_or(rule.is_on),
+            is_for_past: new.past,
+            priority: new.priority,
+        })
+    })?;
+    propose(&api, caller, RuleCommand::Put(Box::new(put))).await?;
+    one(&api, &access, id)
+}
+
+/// Delete a rule for edit proxies
+///
+/// The edit proxies that it has made stay.
+#[utoipa::path(delete, path = "/api/v1/rules/{id}", tag = "rules",
+    params(("id" = RuleId, Path)),
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
+pub(crate) async fn remove(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Id(id): Id<RuleId>,
+) -> Result<StatusCode, Error> {
+    api.catalog.read(|catalog| known(catalog, &access, id))?;
+    propose(&api, caller, RuleCommand::Delete { rule: id }).await?;
+    Ok(StatusCode::NO_CONTENT)
+}

@@ -1,0 +1,42 @@
+//! Finds the edit proxies of videos in the delivery folders of this node.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use node_base::delivery_journal::dir::Dir;
+use node_base::delivery_journal::record::Subject;
+use node_base::delivery_journal::{FOLDER, Journals};
+use protocol::id::VideoId;
+use tracing::debug;
+
+/// The paths of the proxies, where the edit software of this site finds them. Blocks on the disk.
+pub(super) fn proxies(
+    folders: &[PathBuf],
+    videos: &BTreeSet<VideoId>,
+) -> BTreeMap<VideoId, String> {
+    let mut paths = BTreeMap::new();
+    for folder in folders {
+        match journals(folder) {
+            Ok(journals) => {
+                for (path, file) in journals.delivered().files() {
+                    if let Subject::Proxy { video, .. } = &file.subject
+                        && videos.contains(video)
+                    {
+                        let path = folder.join(path).to_string_lossy().into_owned();
+                        paths.entry(*video).or_insert(path);
+                    }
+                }
+            }
+            // The files are then named alone.
+            Err(error) => debug!(folder = %folder.display(), %error, "delivery folder not read"),
+        }
+    }
+    paths
+}
+
+fn journals(folder: &Path) -> std::io::Result<Journals> {
+    let own = Dir::open(folder)?.folder(FOLDER)?;
+    let mut journals = Journals::default();
+    journals.refresh(&own)?;
+    Ok(journals)
+}

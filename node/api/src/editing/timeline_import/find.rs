@@ -1,0 +1,100 @@
+//! Collects the videos that a cut list may mean.
+
+use catalog::Catalog;
+use catalog::access::users::{Act, LIBRARY_NAME};
+use catalog::library::video::Video;
+use protocol::id::{ProjectId, VideoId};
+use protocol::subclip::Clock;
+
+use super::super::export;
+use crate::access::permissions::Access;
+use crate::error::Error;
+use media::interchange::Reel;
+use media::interchange::read::{Candidate, Cut, Library, Wanted};
+
+/// Videos with the names and reels of a list.
+pub(crate) struct Videos {
+    /// Of each candidate.
+    pub(crate) ids: Vec<(VideoId, ProjectId)>,
+    pub(crate) library: Library,
+}
+
+impl Videos {
+    /// The videos on which the account may `act` and that have a name or reel of the list, or only the
+    /// one that was chosen.
+    pub(super) fn of(
+        catalog: &Catalog,
+        access: &Access,
+        act: Act,
+        chosen: Option<VideoId>,
+        cuts: &[Cut],
+    ) -> Result<Self, Error> {
+        if let Some(id) = chosen {
+            access.check(catalog, act, id)?;
+            let video = catalog
+                .video(id)
+                .ok_or_else(|| Error::video_not_found(id))?;
+            let found = candidate(catalog, video).ok_or_else(|| Error::video_not_probed(id))?;
+            return Ok(Self {
+                ids: vec![(id, *video.project)],
+                library: Library::of_one(found),
+            });
+        }
+        let wanted = Wanted::of(cuts);
+        let videos = catalog.videos();
+        let videos = videos.filter(|video| !video.is_kept);
+        let videos = videos.filter(|video| catalog.permits(&access.0, act, *video.project));
+        let (mut ids, mut candidates, mut unprobed) = (Vec::new(), Vec::new(), Vec::new());
+        for video in videos {
+            let is_named = wanted.has_name(&video.filename);
+            if !is_named && !has_reel(catalog, &wanted, video) {
+                continue;
+            }
+            match candidate(catalog, video) {
+                Some(found) => {
+                    ids.push((video.id, *video.project));
+                    candidates.push(found);
+                }
+                None if video.probe.is_none() => unprobed.push(video.filename.clone()),
+                None => {}
+            }
+        }
+        Ok(Self {
+            ids,
+            library: Library::new(candidates, unprobed.into_iter()),
+        })
+    }
+}
+
+fn has_reel(catalog: &Catalog, wanted: &Wanted, video: &Video) -> bool {
+    let reel = video.probe.as_ref().and_then(|probe| probe.reel.clone());
+    let reel = reel.map_or_else(
+        || Reel::None {
+            filename: video.filename.clone(),
+            namesake: String::new(),
+        },
+        Reel::OfFile,
+    );
+    wanted.has_reel(&video.filename, &reel, card(catalog, video))
+}
+
+/// `None` if the video is not probed, or has a frame rate without timecodes.
+fn candidate(catalog: &Catalog, video: &Video) -> Option<Candidate> {
+    let probe = video.probe.as_deref()?;
+    let project = catalog.project(*video.project);
+    Some(Candidate {
+        filename: video.filename.clone(),
+        reel: export::reel(catalog, video, probe),
+        clock: Clock::of(probe)?,
+        frames: probe.video.frames,
+        card: card(catalog, video).map(str::to_owned),
+        project: project
+            .map_or(LIBRARY_NAME, |project| &project.name)
+            .to_owned(),
+    })
+}
+
+fn card<'a>(catalog: &'a Catalog, video: &Video) -> Option<&'a str> {
+    let card = catalog.card(video.slots.first()?.card)?;
+    Some(&card.name)
+}

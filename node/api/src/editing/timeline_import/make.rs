@@ -1,0 +1,154 @@
+//! Serves `/api/v1/imports/clips`: makes subclips and markers of confirmed cuts, each once.
+
+use axum::extract::State;
+use catalog::access::caller::Caller;
+use catalog::command::ChangeClip;
+
+use catalog::access::users::Act;
+
+use catalog::Command;
+use protocol::http::editing::timeline_import::{
+    ImportCut, ImportCuts, ImportOutcome, ImportedClip, ImportedClips,
+};
+use protocol::http::problem::Problem;
+use protocol::id::ClipId;
+use protocol::subclip::Mode;
+
+use protocol::media::FrameRange;
+
+use crate::editing::subclip::{Source, checked_name};
+use crate::error::Error;
+use crate::server::extract::Json;
+use crate::state::Api;
+
+use super::plan::Plan;
+use crate::access::permissions::Access;
+
+/// Make subclips of the confirmed cuts of a list
+///
+/// What a video has already is not made again. A cut that fails does not stop the others. With `files`
+/// the subclips are rendered; follow them at `GET /api/v1/clips/{id}`.
+#[utoipa::path(post, path = "/api/v1/imports/clips", tag = "clips", request_body = ImportCuts,
+    responses((status = 200, body = ImportedClips), (status = 422, body = Problem)))]
+pub(crate) async fn clips(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Json(wanted): Json<ImportCuts>,
+) -> Result<axum::Json<ImportedClips>, Error> {
+    let mut made = ImportedClips {
+        new_clips: 0,
+        new_markers: 0,
+        clips: Vec::with_capacity(wanted.cuts.len()),
+    };
+    for cut in &wanted.cuts {
+        let clip = match one(&api, caller, &access, &wanted, cut).await {
+            Ok((clip, new_markers)) => {
+                made.new_markers += new_markers;
+                clip
+            }
+            // The others would fail too.
+            Err(error) if error.status().is_server_error() => return Err(error),
+            Err(error) => ImportedClip {
+                clip_id: None,
+                outcome: ImportOutcome::Failed,
+                reason: Some(error.detail().to_owned()),
+            },
+        };
+        made.new_clips += u64::from(clip.outcome == ImportOutcome::New);
+        made.clips.push(clip);
+    }
+    Ok(axum::Json(made))
+}
+
+async fn one(
+    api: &Api,
+    caller: Caller,
+    access: &Access,
+    wanted: &ImportCuts,
+    cut: &ImportCut,
+) -> Result<(ImportedClip, u64), Error> {
+    let video = cut.video_id;
+    api.catalog
+        .read(|catalog| access.check(catalog, Act::Edit, video))?;
+    let source = Source::of(api, video)?;
+    let frames = with_handles(&source, cut, wanted.handles)?;
+    let mut plan = Plan::default();
+    let new_markers = plan.add_markers(api, video, &source, &cut.markers)?;
+    if cut.markers_only {
+        plan.carry_out(api, caller).await?;
+        let marker = ImportedClip {
+            clip_id: None,
+            outcome: ImportOutcome::Marker,
+            reason: None,
+        };
+        return Ok((marker, new_markers));
+    }
+    let name = cut.name.as_deref().map(checked_name).transpose()?;
+    let (clip, outcome) = plan.add_clip(api, video, &source, frames, name, wanted.mode);
+    plan.carry_out(api, caller).await?;
+    let reason = if wanted.files {
+        render(api, caller, &source, clip, wanted.mode).await?
+    } else {
+        None
+    };
+    let clip = ImportedClip {
+        clip_id: Some(clip),
+        outcome,
+        reason,
+    };
+    Ok((clip, new_markers))
+}
+
+/// The frames of a cut with `handles` more on both sides, as far as the video has them.
+pub(super) fn with_handles(
+    source: &Source,
+    cut: &ImportCut,
+    handles: u64,
+) -> Result<FrameRange, Error> {
+    let frames = source.checked(FrameRange {
+        start: cut.in_frame,
+        end: cut.out_frame,
+    })?;
+    Ok(FrameRange {
+        start: frames.start.saturating_sub(handles),
+        end: frames.end.saturating_add(handles).min(source.frames()),
+    })
+}
+
+/// Renders a subclip to a file, unless it has one. Returns why that is impossible.
+async fn render(
+    api: &Api,
+    caller: Caller,
+    source: &Source,
+    clip: ClipId,
+    mode: Mode,
+) -> Result<Option<String>, Error> {
+    if let Err(error) = source.check_mode(mode) {
+        return Ok(Some(error.detail().to_owned()));
+    }
+    let known = api.catalog.read(|catalog| {
+        let clip = catalog.clip(clip)?;
+        let has_file = clip.rendered.is_some() || clip.rendering.is_some();
+        Some((has_file, clip.mode))
+    });
+    match known {
+        Some((true, _)) => return Ok(None),
+        Some((false, own)) if own != mode => {
+            let change = ChangeClip {
+                clip,
+                name: None,
+                frames: None,
+                mode: Some(mode),
+            };
+            api.catalog
+                .propose(caller, Command::ChangeClip(change))
+                .await?;
+        }
+        _ => {}
+    }
+    api.catalog
+        .propose(caller, Command::RenderClip { clip })
+        .await?;
+    Ok(None)
+}

@@ -1,0 +1,198 @@
+//! Serves `/api/v1/imports`: shows which videos the lines of a cut list mean, before anything is made.
+
+mod delivered;
+pub(crate) mod find;
+pub(crate) mod list;
+pub(crate) mod make;
+pub(crate) mod one_step;
+pub(crate) mod plan;
+
+use axum::extract::State;
+use catalog::Catalog;
+use catalog::access::users::Act;
+use find::Videos;
+use media::interchange::read::{self, Candidate, Cut, List, Match, Note, Offer, stem};
+use node_base::runtime::blocking;
+use protocol::http::editing::timeline_import::{
+    Import, ImportCandidate, ImportLine, ImportMarker, ImportMatch,
+};
+use protocol::http::problem::Problem;
+use protocol::id::VideoId;
+use protocol::media::FrameRange;
+use serde::Deserialize;
+
+use crate::access::permissions::Access;
+use crate::error::{Error, sentence};
+use crate::server::extract::Query;
+use crate::state::Api;
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct How {
+    /// The video that the whole list is for, if it names none.
+    #[serde(default)]
+    video: Option<VideoId>,
+}
+
+/// Read a cut list, and find the videos that it means
+///
+/// The body is an EDL, an ALE, FCPXML, the XML of Final Cut Pro 7, an OTIO timeline, or a table with
+/// columns such as File, In and Out. Nothing is created: `POST /api/v1/imports/clips` makes subclips of
+/// the cuts, and `POST /api/v1/imports/list` a new list.
+#[utoipa::path(post, path = "/api/v1/imports", tag = "clips", params(How),
+    request_body(content = String, content_type = "application/octet-stream"),
+    responses(
+        (status = 200, body = Import),
+        (status = 404, body = Problem),
+        (status = 422, body = Problem, description = "It is no cut list")))]
+pub(crate) async fn read(
+    State(api): State<Api>,
+    access: Access,
+    Query(how): Query<How>,
+    body: axum::body::Bytes,
+) -> Result<axum::Json<Import>, Error> {
+    let Found {
+        list,
+        matches,
+        videos,
+    } = find(&api, &access, Act::Watch, how.video, body).await?;
+    let import = api.catalog.read(|catalog| {
+        let lines = list.cuts.iter().zip(matches).zip(1..);
+        let lines =
+            lines.map(|((cut, found), line)| self::line(catalog, &videos, line, cut, found));
+        Import {
+            format: list.kind.as_str().to_owned(),
+            title: list.title.clone(),
+            lines: lines.collect(),
+            remarks: list.remarks(),
+        }
+    });
+    Ok(axum::Json(import))
+}
+
+/// A list with what each of its cuts means.
+pub(crate) struct Found {
+    pub(crate) list: List,
+    pub(crate) matches: Vec<Match>,
+    pub(crate) videos: Videos,
+}
+
+/// Reads a list, and compares it with the videos on which the account may `act`.
+pub(crate) async fn find(
+    api: &Api,
+    access: &Access,
+    act: Act,
+    chosen: Option<VideoId>,
+    body: axum::body::Bytes,
+) -> Result<Found, Error> {
+    let lists = blocking(move || read::parse_each(&body)).await;
+    let lists = lists.map_err(|error| {
+        let detail = format!("This cut list cannot be read: {error}.");
+        Error::bad_request("bad_cut_list", detail)
+    })?;
+    let mut best: Option<(usize, Found)> = None;
+    for list in lists {
+        let videos = api
+            .catalog
+            .read(|catalog| Videos::of(catalog, access, act, chosen, &list.cuts))?;
+        let found = blocking(move || {
+            let matches = videos.library.find(&list.cuts);
+            Found {
+                list,
+                matches,
+                videos,
+            }
+        })
+        .await;
+        let matches = found.matches.iter();
+        let sure = matches.filter(|found| found.reason.is_none()).count();
+        if best.as_ref().is_none_or(|(most, _)| sure > *most) {
+            best = Some((sure, found));
+        }
+    }
+    let (_, found) = best.expect("there is at least one encoding");
+    Ok(found)
+}
+
+fn line(catalog: &Catalog, videos: &Videos, line: u32, cut: &Cut, found: Match) -> ImportLine {
+    let matched = match &found.reason {
+        _ if cut.is_marker => ImportMatch::Marker,
+        None => ImportMatch::Sure,
+        Some(_) if found.offers.is_empty() => ImportMatch::Missing,
+        Some(_) => ImportMatch::Doubtful,
+    };
+    let first = found.offers.first();
+    let name = given_name(
+        cut,
+        first.map(|offer| videos.library.candidate(offer.index)),
+    );
+    let markers = first.map(|offer| {
+        let candidate = videos.library.candidate(offer.index);
+        markers(cut, candidate, offer.frames).collect()
+    });
+    let candidates = found
+        .offers
+        .iter()
+        .map(|offer| candidate(catalog, videos, cut, offer));
+    let [start, end] = cut.range.told();
+    ImportLine {
+        line,
+        media: cut.media().to_owned(),
+        start,
+        end,
+        matched,
+        candidates: candidates.collect(),
+        markers: markers.unwrap_or_default(),
+        reason: found.reason.map(|reason| sentence(&reason)),
+        name: name.map(str::to_owned),
+    }
+}
+
+fn candidate(catalog: &Catalog, videos: &Videos, cut: &Cut, offer: &Offer) -> ImportCandidate {
+    let candidate = videos.library.candidate(offer.index);
+    let (video_id, project_id) = videos.ids[offer.index];
+    let name = given_name(cut, Some(candidate));
+    ImportCandidate {
+        video_id,
+        filename: candidate.filename.clone(),
+        card: candidate.card.clone(),
+        project_id,
+        in_frame: offer.frames.start,
+        out_frame: offer.frames.end,
+        start: candidate.clock.at(offer.frames.start).to_string(),
+        end: candidate.clock.at(offer.frames.end).to_string(),
+        reason: offer.doubt.as_ref().map(|doubt| sentence(doubt)),
+        clip_id: plan::known(catalog, video_id, offer.frames, name),
+    }
+}
+
+/// The name of a cut. Most lists name every cut after its file, which tells none apart.
+pub(crate) fn given_name<'a>(cut: &'a Cut, video: Option<&Candidate>) -> Option<&'a str> {
+    let name = cut.name.as_deref()?;
+    let own = stem(name);
+    let is_of_file = cut
+        .files
+        .first()
+        .is_some_and(|file| file != name && stem(file) == own);
+    let is_of_video = video.is_some_and(|video| stem(&video.filename) == own);
+    (!is_of_file && !is_of_video).then_some(name)
+}
+
+/// The markers of a cut on a video in which it has these frames.
+pub(crate) fn markers(
+    cut: &Cut,
+    video: &Candidate,
+    frames: FrameRange,
+) -> impl Iterator<Item = ImportMarker> {
+    cut.markers.iter().filter_map(move |marker: &Note| {
+        let frames = marker.on(&video.clock, frames.start, video.frames)?;
+        Some(ImportMarker {
+            in_frame: frames.start,
+            out_frame: frames.end,
+            colour: marker.colour,
+            text: marker.text.clone(),
+            author: marker.author.trim().to_owned(),
+        })
+    })
+}

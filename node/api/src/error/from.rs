@@ -1,0 +1,124 @@
+//! Maps the errors of other modules to responses.
+
+use axum::http::{HeaderValue, StatusCode, header};
+use catalog::Rejection;
+use coordinator::raft;
+use media::interchange;
+use node_core::auth::password;
+use node_core::edge;
+use node_core::origin;
+
+use super::{Error, sentence};
+
+impl From<raft::Error> for Error {
+    fn from(error: raft::Error) -> Self {
+        match error {
+            raft::Error::Rejected(rejection) => rejection.into(),
+            raft::Error::NotLeader { .. } => Self::unavailable("not_leader", sentence(&error)),
+            raft::Error::Timeout => {
+                let detail = "The cluster did not answer in time; it is not known whether the change was made.";
+                Self::new(StatusCode::GATEWAY_TIMEOUT, "timeout", detail)
+            }
+            raft::Error::Storage(source) => Self::internal("store the change", &source),
+            raft::Error::Closed => {
+                Self::unavailable("shutting_down", "This node is shutting down.")
+            }
+            raft::Error::Membership(refusal) => Self::new(
+                StatusCode::CONFLICT,
+                "members_unchanged",
+                sentence(&refusal),
+            ),
+            raft::Error::Quarantined(_) => Self::unavailable("quarantined", sentence(&error)),
+        }
+    }
+}
+
+impl From<Rejection> for Error {
+    fn from(rejection: Rejection) -> Self {
+        let (status, code) = match rejection {
+            Rejection::NotFound { .. } => (StatusCode::NOT_FOUND, "not_found"),
+            Rejection::Exists { .. } => (StatusCode::CONFLICT, "exists"),
+            Rejection::Stale { .. } => (StatusCode::CONFLICT, "stale"),
+            Rejection::Answered => (StatusCode::CONFLICT, "answered"),
+            Rejection::KeyReused => (StatusCode::UNPROCESSABLE_ENTITY, "idempotency_key_reused"),
+            Rejection::WrongState { .. } => (StatusCode::CONFLICT, "wrong_state"),
+            Rejection::Limit { .. } => (StatusCode::UNPROCESSABLE_ENTITY, "limit_exceeded"),
+            Rejection::Denied(_) => (StatusCode::FORBIDDEN, "forbidden"),
+        };
+        Self::new(status, code, sentence(&rejection))
+    }
+}
+
+impl From<interchange::Error> for Error {
+    fn from(error: interchange::Error) -> Self {
+        match error {
+            interchange::Error::Empty => {
+                let detail = "There is nothing to export: mark a subclip or set a marker first.";
+                Self::new(StatusCode::CONFLICT, "nothing_to_export", detail)
+            }
+            interchange::Error::Mixed { .. } => {
+                let detail = format!(
+                    "{} Export them one by one, or in another format.",
+                    sentence(&error)
+                );
+                Self::new(
+                    StatusCode::UNPROCESSABLE_ENTITY,
+                    "mixed_frame_rates",
+                    detail,
+                )
+            }
+            interchange::Error::TooMany(_) => Self::new(
+                StatusCode::UNPROCESSABLE_ENTITY,
+                "too_many_events",
+                sentence(&error),
+            ),
+            interchange::Error::TooFast { .. } => {
+                let detail = format!("{} Export it in another format.", sentence(&error));
+                Self::new(StatusCode::UNPROCESSABLE_ENTITY, "edl_frame_rate", detail)
+            }
+            interchange::Error::SeveralVideos(_) => {
+                let detail = format!("{} Export them one by one.", sentence(&error));
+                Self::new(StatusCode::UNPROCESSABLE_ENTITY, "several_videos", detail)
+            }
+        }
+    }
+}
+
+impl From<password::Error> for Error {
+    fn from(error: password::Error) -> Self {
+        match error {
+            password::Error::Busy => Self::unavailable("busy", sentence(&error)),
+            password::Error::Wait(seconds) => Self::new(
+                StatusCode::TOO_MANY_REQUESTS,
+                "too_many_tries",
+                sentence(&error),
+            )
+            .with(header::RETRY_AFTER, HeaderValue::from(seconds)),
+            password::Error::Failed => Self::internal("check the password", &error),
+        }
+    }
+}
+
+impl From<edge::Error> for Error {
+    fn from(error: edge::Error) -> Self {
+        match error {
+            edge::Error::NotFound => Self::object_not_found(),
+            error => {
+                tracing::warn!(%error, "origin failed");
+                Self::origin_failed()
+            }
+        }
+    }
+}
+
+impl From<origin::Error> for Error {
+    fn from(error: origin::Error) -> Self {
+        match error {
+            origin::Error::NotFound { .. } | origin::Error::Key { .. } => Self::object_not_found(),
+            error => {
+                tracing::warn!(%error, "origin failed");
+                Self::origin_failed()
+            }
+        }
+    }
+}

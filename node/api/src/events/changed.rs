@@ -1,0 +1,191 @@
+//! Collects what changed since the last events were sent.
+
+use std::collections::BTreeSet;
+
+use catalog::notify::mail::Notice;
+use catalog::render::job::{Job, Kind, State as JobState};
+use catalog::{Catalog, Effect};
+use node_render::preview::rendering;
+use protocol::id::{ClipId, JobId, MarkerId, ProjectId, ProxyId, VideoId};
+
+use crate::state::{Api, Figures};
+
+/// Uploads and jobs whose progress is sent in one round.
+const MOVED_MAX: usize = 150;
+
+/// Changes since the last round.
+#[expect(clippy::struct_excessive_bools, reason = "each is a kind of event")]
+#[derive(Debug, Default)]
+pub(super) struct Changed {
+    pub(super) videos: BTreeSet<VideoId>,
+    pub(super) deleted: BTreeSet<(VideoId, ProjectId)>,
+    pub(super) clips: BTreeSet<ClipId>,
+    pub(super) deleted_clips: BTreeSet<(ClipId, VideoId)>,
+    pub(super) proxies: BTreeSet<ProxyId>,
+    pub(super) deleted_proxies: BTreeSet<(ProxyId, VideoId)>,
+    pub(super) markers: BTreeSet<MarkerId>,
+    pub(super) deleted_markers: BTreeSet<(MarkerId, VideoId)>,
+    pub(super) bins: bool,
+    pub(super) shares: bool,
+    /// What concerns single people.
+    pub(super) told: Vec<Notice>,
+    pub(super) jobs: BTreeSet<JobId>,
+    pub(super) nodes: bool,
+    pub(super) access: bool,
+    pub(super) missed: bool,
+}
+
+impl Changed {
+    pub(super) fn is_empty(&self) -> bool {
+        self.videos.is_empty()
+            && self.deleted.is_empty()
+            && self.clips.is_empty()
+            && self.deleted_clips.is_empty()
+            && self.proxies.is_empty()
+            && self.deleted_proxies.is_empty()
+            && self.markers.is_empty()
+            && self.deleted_markers.is_empty()
+            && !self.bins
+            && !self.shares
+            && self.told.is_empty()
+            && self.jobs.is_empty()
+            && !self.nodes
+            && !self.access
+            && !self.missed
+    }
+
+    pub(super) fn note(&mut self, api: &Api, effect: &Effect) {
+        match *effect {
+            Effect::ClipChanged(id) => {
+                self.clips.insert(id);
+                self.videos
+                    .extend(api.catalog.read(|c| c.clip(id).map(|clip| clip.video)));
+            }
+            Effect::ClipDeleted { clip, video } => {
+                self.clips.remove(&clip);
+                self.deleted_clips.insert((clip, video));
+                self.videos.insert(video);
+            }
+            Effect::ProxyChanged(id) => {
+                self.proxies.insert(id);
+            }
+            Effect::ProxyDeleted { proxy, video } => {
+                self.proxies.remove(&proxy);
+                self.deleted_proxies.insert((proxy, video));
+            }
+            Effect::VideoChanged(id) => {
+                self.videos.insert(id);
+            }
+            Effect::VideoDeleted { video, project } => {
+                self.videos.remove(&video);
+                self.deleted.insert((video, project));
+            }
+            Effect::JobChanged(id) => {
+                self.jobs.insert(id);
+                // A finished job changes the progress of its video, subclip or edit proxy.
+                api.catalog.read(|catalog| {
+                    if let Some(job) = catalog.job(id) {
+                        self.videos.insert(job.video);
+                        self.clips.extend(clip_of(catalog, job));
+                        self.proxies.extend(proxy_of(catalog, job));
+                    }
+                });
+            }
+            Effect::GenerationChanged(id) => {
+                self.videos
+                    .extend(api.catalog.read(|c| c.generation(id).map(|g| g.video)));
+            }
+            Effect::UploadChanged(id) => {
+                self.videos.extend(
+                    api.catalog
+                        .read(|c| c.upload(id).map(|upload| upload.video)),
+                );
+            }
+            Effect::NodeChanged(_) => self.nodes = true,
+            Effect::AccessChanged => self.access = true,
+            Effect::HistoryChanged
+            | Effect::RulesChanged
+            | Effect::TrashChanged
+            | Effect::WebhooksChanged => {}
+            Effect::BinsChanged => self.bins = true,
+            Effect::SharesChanged => self.shares = true,
+            Effect::Told(ref notice) => self.told.push(Notice::clone(notice)),
+            Effect::MarkerChanged(id) => {
+                self.markers.insert(id);
+                // The video includes its number of open markers.
+                let video = api
+                    .catalog
+                    .read(|c| c.marker(id).map(|marker| marker.video));
+                self.videos.extend(video);
+            }
+            Effect::MarkerDeleted { marker, video } => {
+                self.markers.remove(&marker);
+                self.deleted_markers.insert((marker, video));
+                self.videos.insert(video);
+            }
+        }
+    }
+
+    /// Records which videos can be played since the table was `old`.
+    pub(super) fn note_begun(&mut self, api: &Api, old: &rendering::Table, new: &rendering::Table) {
+        let begun = new.keys().filter(|id| !old.contains_key(id));
+        api.catalog.read(|catalog| {
+            let generations = begun.filter_map(|id| catalog.generation(*id));
+            self.videos
+                .extend(generations.map(|generation| generation.video));
+        });
+    }
+
+    /// Records what differs between the live figures of two rounds. If more than [`MOVED_MAX`] things move,
+    /// they take turns, which `round` counts: so much progress must not make all pages load anew.
+    pub(super) fn compare(&mut self, api: &Api, old: &Figures, new: &Figures, round: usize) {
+        let turns = (new.uploads.len() + new.jobs.len())
+            .div_ceil(MOVED_MAX)
+            .max(1);
+        let has_turn = |place: usize| place % turns == round % turns;
+        api.catalog.read(|catalog| {
+            for (place, (&id, bytes)) in new.uploads.iter().enumerate() {
+                if !has_turn(place) {
+                    continue;
+                }
+                if old.uploads.get(&id) != Some(bytes) {
+                    self.videos
+                        .extend(catalog.upload(id).map(|upload| upload.video));
+                }
+            }
+            for (place, (&id, progress)) in new.jobs.iter().enumerate() {
+                if !has_turn(place)
+                    || old.jobs.get(&id).map(|old| old.permille()) == Some(progress.permille())
+                {
+                    continue;
+                }
+                if let Some(job) = catalog
+                    .job(id)
+                    .filter(|job| matches!(job.state, JobState::Running { .. }))
+                {
+                    self.jobs.insert(id);
+                    self.videos.insert(job.video);
+                    self.clips.extend(clip_of(catalog, job));
+                    self.proxies.extend(proxy_of(catalog, job));
+                }
+            }
+        });
+    }
+}
+
+/// The subclip that `job` renders, if any.
+fn clip_of(catalog: &Catalog, job: &Job) -> Option<ClipId> {
+    let Kind::Unit { generation, .. } = job.kind else {
+        return None;
+    };
+    catalog.clip_of_generation(generation).map(|clip| clip.id)
+}
+
+/// The edit proxy that `job` renders, if any.
+fn proxy_of(catalog: &Catalog, job: &Job) -> Option<ProxyId> {
+    let Kind::Unit { generation, .. } = job.kind else {
+        return None;
+    };
+    let proxy = catalog.proxy_of_generation(generation);
+    proxy.map(|proxy| proxy.id)
+}

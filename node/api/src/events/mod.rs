@@ -1,0 +1,334 @@
+//! Serves `GET /api/v1/events`: changes as server-sent events.
+//!
+//! One task collects changes for a moment and serialises each event once for all subscribers.
+//! A subscriber that falls behind or reconnects gets `reset` and has to fetch everything again.
+
+mod changed;
+mod pace;
+mod round;
+mod topic;
+
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use axum::extract::{Extension, State};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
+use axum::response::sse::{Event as Frame, KeepAlive, Sse};
+use axum::response::{IntoResponse, Response};
+use catalog::Effect;
+use catalog::access::users::Rights;
+use changed::Changed;
+use futures::Stream;
+use node_core::telemetry::metrics;
+use pace::Pauses;
+use protocol::http::event::Event;
+use protocol::http::problem::Problem;
+use round::{Audience, Text};
+use serde::Deserialize;
+use tokio::sync::broadcast::error::RecvError;
+use tokio::sync::{Semaphore, broadcast, watch};
+use tokio::time::{Instant, MissedTickBehavior};
+use tokio_util::sync::CancellationToken;
+use topic::{Subscribers, Topic};
+
+use super::error::Error;
+use super::state::Api;
+use crate::access::authenticate::Identity;
+use crate::access::permissions::Access;
+use crate::server::extract::Query;
+
+/// Shortest time between two events about the same object.
+pub(super) const PACE: Duration = Duration::from_millis(100);
+
+/// Interval of node events when nothing changes, so that clients see the current load.
+const NODES: Duration = Duration::from_secs(2);
+
+/// Interval of the comments that keep an idle connection open.
+pub(super) const HEARTBEAT: Duration = Duration::from_secs(15);
+
+/// Rounds that a subscriber may lag behind before it gets `reset`: several seconds.
+const LAG_MAX: usize = 64;
+
+/// Most open streams. A page that gets none asks for changes now and then instead.
+const STREAMS_MAX: usize = 4000;
+
+/// How much later than the one before it a stream gets an event. Thousands that are written to at once
+/// would keep everything else waiting, health checks included.
+const TURN: Duration = Duration::from_micros(60);
+/// With fewer streams than this, all of them get an event at once.
+const TURNS_FROM: usize = 200;
+
+/// Subscribes clients to events; cheap to clone.
+#[derive(Debug, Clone)]
+pub(super) struct Handle {
+    streams: Arc<Semaphore>,
+    events: broadcast::Sender<Arc<[Text]>>,
+    subscribers: Subscribers,
+    stopping: CancellationToken,
+    /// Streams that were opened so far.
+    opened: Arc<AtomicUsize>,
+}
+
+impl Handle {
+    pub(super) fn new() -> Self {
+        Self {
+            streams: Arc::new(Semaphore::new(STREAMS_MAX)),
+            events: broadcast::channel(LAG_MAX).0,
+            subscribers: Subscribers::default(),
+            stopping: CancellationToken::new(),
+            opened: Arc::default(),
+        }
+    }
+
+    /// How long the stream that was opened as number `place` waits with an event.
+    fn turn(&self, place: usize) -> Duration {
+        let streams = self.events.receiver_count();
+        if streams < TURNS_FROM {
+            return Duration::ZERO;
+        }
+        TURN * u32::try_from(place % streams).unwrap_or(0)
+    }
+
+    /// Ends all streams. Browsers reconnect by themselves, here or to another node.
+    pub(super) fn stop(&self) {
+        self.stopping.cancel();
+    }
+
+    /// Returns when all streams have to end.
+    pub(super) async fn stopped(&self) {
+        self.stopping.cancelled().await;
+    }
+
+    pub(super) fn is_stopping(&self) -> bool {
+        self.stopping.is_cancelled()
+    }
+
+    /// Sends the events about `changed`, and returns the pauses that their size calls for.
+    fn send(&self, api: &Api, changed: &Changed) -> Pauses {
+        let streams = self.events.receiver_count() as u64;
+        if streams == 0 {
+            return Pauses::after(0, 0);
+        }
+        let round = round::events(api, changed, &self.subscribers);
+        let (mut of_one, mut of_all) = (0, 0);
+        for text in &round {
+            let readers = text.topic.map(|topic| self.subscribers.of(topic));
+            of_all += text.data.len() as u64 * readers.unwrap_or(streams);
+            // Figures of nodes come at their own pace, which no pause changes.
+            if text.topic != Some(Topic::Nodes) {
+                of_one += text.data.len() as u64;
+            }
+        }
+        if !round.is_empty() {
+            // Fails only when there are no subscribers.
+            drop(self.events.send(round.into()));
+        }
+        Pauses::after(of_one, of_all)
+    }
+}
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Follow {
+    /// The `at` of the data that the client shows. If anything changed since, the first event is
+    /// `reset`.
+    #[serde(default)]
+    since: Option<u64>,
+    /// Some of `library`, `jobs` and `nodes`, with commas; all if it is missing. The node that answers
+    /// always reports itself.
+    #[serde(default)]
+    about: Option<String>,
+}
+
+/// Subscribe to changes as server-sent events
+#[utoipa::path(get, path = "/api/v1/events", tag = "events",
+    params(Follow),
+    responses(
+        (status = 200, content_type = "text/event-stream", body = Event,
+            description = "The `event` field is the name, `data` the body of the same name."),
+        (status = 503, body = Problem, description = "The node has as many streams as it can have")))]
+pub(super) async fn follow(
+    State(api): State<Api>,
+    access: Access,
+    identity: Option<Extension<Identity>>,
+    Query(follow): Query<Follow>,
+    headers: HeaderMap,
+) -> Result<Response, Error> {
+    let seat = Arc::clone(&api.events.streams).try_acquire_owned();
+    let seat = seat.map_err(|_| Error::too_many_connections())?;
+    let Access(mut rights) = access;
+    let identity = identity.map_or_else(Identity::default, |Extension(identity)| identity);
+    let catalog = api.catalog.clone();
+    let handle = api.events.clone();
+    let topics = Topic::named(follow.about.as_deref());
+    let subscription = handle.subscribers.add(topics);
+    let mut events = handle.events.subscribe();
+    let place = handle.opened.fetch_add(1, Ordering::Relaxed);
+    let stopping = handle.stopping.clone();
+    // Compared after subscribing, so that no change is missed between the two.
+    let at = *api.catalog.changes().borrow();
+    let missed = follow.since.is_some_and(|since| since != at);
+    // Events are not stored, so a client that reconnects has to fetch everything again.
+    let again = headers.contains_key(HeaderName::from_static("last-event-id"));
+    let stream = async_stream::stream! {
+        let _open = (Open::new(), seat);
+        let mut number = 0_u64;
+        let mut frame = move |text: &Text| {
+            number += 1;
+            Frame::default().id(number.to_string()).event(&text.name).data(&text.data)
+        };
+        // The id makes a client that loses the stream before the first event send `Last-Event-ID`
+        // when it reconnects, and so get `reset`.
+        let hello = Frame::default().id("0").comment("reelmesh");
+        yield Ok(hello.retry(Duration::from_secs(2)));
+        if again || missed {
+            yield Ok(frame(&Text::of(&Event::Reset {})));
+        }
+        'stream: loop {
+            let is_first = events.is_empty();
+            let round = tokio::select! {
+                round = events.recv() => round,
+                () = stopping.cancelled() => break,
+            };
+            if is_first {
+                // What has arrived by then is written together with it.
+                tokio::time::sleep(handle.turn(place)).await;
+            }
+            let round = match round {
+                Ok(round) => round,
+                Err(RecvError::Lagged(_)) => {
+                    events = events.resubscribe();
+                    yield Ok(frame(&Text::of(&Event::Reset {})));
+                    continue;
+                }
+                Err(RecvError::Closed) => break,
+            };
+            for text in round.iter().filter(|text| subscription.wants(text.topic)) {
+                match &text.audience {
+                    Audience::Everybody => yield Ok(frame(text)),
+                    Audience::Named(node, names) => {
+                        let node = names.shown((**node).clone(), &rights);
+                        yield Ok(frame(&Text::of(&Event::Node(Box::new(node)))));
+                    }
+                    Audience::Project(project) if rights.sees(*project) => yield Ok(frame(text)),
+                    Audience::Person(person) if rights.person == Some(*person) => {
+                        yield Ok(frame(text));
+                    }
+                    Audience::Project(_) | Audience::Person(_) => {}
+                    Audience::Nobody => {
+                        let now = catalog.now();
+                        let new = catalog.read(|catalog| identity.rights(catalog, now));
+                        if new == Rights::NONE {
+                            // The browser connects again, and learns that it has to sign in.
+                            break 'stream;
+                        }
+                        if new != *rights {
+                            rights = Arc::new(new);
+                            yield Ok(frame(&Text::of(&Event::Reset {})));
+                        }
+                    }
+                }
+            }
+        }
+    };
+    Ok(response(stream))
+}
+
+/// The response with a stream of events.
+pub(super) fn response(
+    stream: impl Stream<Item = Result<Frame, Infallible>> + Send + 'static,
+) -> Response {
+    let keep_alive = KeepAlive::new().interval(HEARTBEAT).text("alive");
+    let mut response = Sse::new(stream).keep_alive(keep_alive).into_response();
+    let headers = response.headers_mut();
+    headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    // Tells proxies such as nginx not to buffer events.
+    headers.insert(
+        HeaderName::from_static("x-accel-buffering"),
+        HeaderValue::from_static("no"),
+    );
+    response
+}
+
+/// Counts an open event stream in the metrics.
+struct Open;
+
+impl Open {
+    fn new() -> Self {
+        metrics::event_streams(1);
+        Self
+    }
+}
+
+impl Drop for Open {
+    fn drop(&mut self) {
+        metrics::event_streams(-1);
+    }
+}
+
+/// Sends events until `shutdown`, starting with changes after this call.
+pub(super) fn run(api: Api, shutdown: CancellationToken) -> impl Future<Output = ()> + Send {
+    let effects = api.catalog.effects();
+    write(api, effects, shutdown)
+}
+
+async fn write(api: Api, mut effects: broadcast::Receiver<Effect>, shutdown: CancellationToken) {
+    let (mut uploads, mut jobs) = (api.live.uploads.clone(), api.live.jobs.clone());
+    let mut so_far = api.live.so_far.changes();
+    let mut figures = api.live.look();
+    let mut changed = Changed::default();
+    let mut nodes = tokio::time::interval(NODES);
+    nodes.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut due = Instant::now();
+    let mut progress_due = due;
+    let mut moved = false;
+    let mut rounds = 0;
+    loop {
+        let waiting = moved || !changed.is_empty();
+        let next = if changed.is_empty() {
+            progress_due
+        } else {
+            due
+        };
+        tokio::select! {
+            () = shutdown.cancelled() => break,
+            effect = effects.recv() => match effect {
+                Ok(effect) => changed.note(&api, &effect),
+                Err(RecvError::Lagged(_)) => changed.missed = true,
+                Err(RecvError::Closed) => break,
+            },
+            () = any(&mut uploads) => moved = true,
+            () = any(&mut jobs) => moved = true,
+            () = any(&mut so_far) => {
+                let begun = Arc::clone(&so_far.borrow_and_update());
+                changed.note_begun(&api, &figures.so_far, &begun);
+                figures.so_far = begun;
+            }
+            _ = nodes.tick() => changed.nodes = true,
+            () = tokio::time::sleep_until(next), if waiting => {
+                if moved && progress_due <= Instant::now() {
+                    moved = false;
+                    let new = api.live.look();
+                    changed.compare(&api, &figures, &new, rounds);
+                    rounds = rounds.wrapping_add(1);
+                    figures = new;
+                }
+                let pauses = api.events.send(&api, &std::mem::take(&mut changed));
+                let now = Instant::now();
+                due = now + pauses.changes;
+                progress_due = progress_due.max(now + pauses.progress);
+            }
+        }
+    }
+    api.events.stop();
+}
+
+/// Waits for a new value; never returns once the sender is gone.
+async fn any<T>(receiver: &mut watch::Receiver<T>) {
+    if receiver.changed().await.is_err() {
+        std::future::pending::<()>().await;
+    }
+}

@@ -1,0 +1,217 @@
+//! Turns what has changed into the events of one round, each serialised once for all streams.
+
+use std::sync::Arc;
+
+use catalog::Catalog;
+use catalog::notify::mail::{Notice, Remark};
+use node_base::runtime::now;
+use protocol::http::cluster::node::Node;
+use protocol::http::event::{Event, Told};
+use protocol::id::{PersonId, ProjectId, VideoId};
+
+use super::changed::Changed;
+use super::topic::{Subscribers, Topic};
+use crate::cluster::node::{self, FileNames};
+use crate::state::{Api, Figures};
+use crate::view::{self, Reasons};
+
+/// More changes of a topic than this are sent as one `reset`.
+const CHANGES_MAX: usize = 500;
+
+/// A serialised event, shared by all subscribers.
+#[derive(Debug)]
+pub(super) struct Text {
+    pub(super) name: String,
+    pub(super) data: String,
+    /// `None` for all streams.
+    pub(super) topic: Option<Topic>,
+    pub(super) audience: Audience,
+}
+
+/// Who may see an event.
+#[derive(Debug)]
+pub(super) enum Audience {
+    Everybody,
+    /// Everybody, but with different names of files.
+    Named(Box<Node>, Arc<FileNames>),
+    /// Those who see the project.
+    Project(ProjectId),
+    Person(PersonId),
+    /// Nobody: rights have changed, so each stream looks up what its client may see now.
+    Nobody,
+}
+
+impl Text {
+    /// Splits an event into the `event` and `data` fields of the stream.
+    pub(super) fn of(event: &Event) -> Self {
+        let mut value = serde_json::to_value(event).expect("an event is always JSON");
+        Self {
+            name: value["event"].as_str().unwrap_or_default().to_owned(),
+            data: value["data"].take().to_string(),
+            topic: None,
+            audience: Audience::Everybody,
+        }
+    }
+
+    fn to(event: &Event, topic: Option<Topic>, audience: Audience) -> Self {
+        Self {
+            topic,
+            audience,
+            ..Self::of(event)
+        }
+    }
+}
+
+/// The events of a round, in the order in which they are sent, but for topics without `subscribers`.
+pub(super) fn events(api: &Api, changed: &Changed, subscribers: &Subscribers) -> Vec<Text> {
+    let mut round = Vec::new();
+    if changed.access {
+        round.push(Text::to(&Event::Reset {}, None, Audience::Nobody));
+    }
+    if changed.missed {
+        round.push(Text::of(&Event::Reset {}));
+        return round;
+    }
+    let figures = api.live.look();
+    let mut add = |topic, changes: usize, events: &dyn Fn() -> Vec<(Event, Audience)>| {
+        let events = match (subscribers.of(topic), changes) {
+            (0, _) => Vec::new(),
+            (_, ..=CHANGES_MAX) => events(),
+            _ => vec![(Event::Reset {}, Audience::Everybody)],
+        };
+        let events = events.into_iter();
+        round.extend(events.map(|(event, audience)| Text::to(&event, Some(topic), audience)));
+    };
+    let of_library = [
+        changed.proxies.len(),
+        changed.videos.len(),
+        changed.clips.len(),
+        changed.markers.len(),
+    ];
+    add(Topic::Library, of_library.iter().sum(), &|| {
+        (api.catalog).read(|catalog| library(catalog, &figures, changed))
+    });
+    add(Topic::Jobs, changed.jobs.len(), &|| {
+        jobs(api, &figures, changed)
+    });
+    if changed.nodes {
+        round.extend(nodes(api, subscribers.of(Topic::Nodes) > 0));
+    }
+    round
+}
+
+fn library(catalog: &Catalog, figures: &Figures, changed: &Changed) -> Vec<(Event, Audience)> {
+    let of = |video| audience(catalog, changed, video);
+    let mut events = Vec::new();
+    for &(id, project) in &changed.deleted {
+        events.push((Event::VideoDeleted { id }, Audience::Project(project)));
+    }
+    for &(id, video_id) in &changed.deleted_clips {
+        events.push((Event::ClipDeleted { id, video_id }, of(video_id)));
+    }
+    for &(id, video_id) in &changed.deleted_proxies {
+        events.push((Event::ProxyDeleted { id, video_id }, of(video_id)));
+    }
+    for &(id, video_id) in &changed.deleted_markers {
+        events.push((Event::MarkerDeleted { id, video_id }, of(video_id)));
+    }
+    if changed.bins {
+        events.push((Event::Bins {}, Audience::Everybody));
+    }
+    if changed.shares {
+        events.push((Event::Shares {}, Audience::Everybody));
+    }
+    let told = changed.told.iter();
+    events.extend(told.filter_map(|notice| {
+        Some((
+            told_event(catalog, notice)?,
+            Audience::Person(notice.person),
+        ))
+    }));
+    for marker in changed.markers.iter().filter_map(|id| catalog.marker(*id)) {
+        let shown = Event::Marker(Box::new(view::marker(catalog, marker)));
+        events.push((shown, of(marker.video)));
+    }
+    for video in changed.videos.iter().filter_map(|id| catalog.video(*id)) {
+        let shown = Event::Video(Box::new(view::video(catalog, figures, video)));
+        events.push((shown, of(video.id)));
+    }
+    for clip in changed.clips.iter().filter_map(|id| catalog.clip(*id)) {
+        let shown = Event::Clip(Box::new(view::clip(catalog, figures, clip)));
+        events.push((shown, of(clip.video)));
+    }
+    for proxy in changed.proxies.iter().filter_map(|id| catalog.proxy(*id)) {
+        let shown = Event::Proxy(Box::new(view::proxy(catalog, figures, proxy)));
+        events.push((shown, of(proxy.video)));
+    }
+    events
+}
+
+fn jobs(api: &Api, figures: &Figures, changed: &Changed) -> Vec<(Event, Audience)> {
+    let (jobs, reasons) = api.catalog.read(|catalog| {
+        let found = || changed.jobs.iter().filter_map(|id| catalog.job(*id));
+        let shown = found().map(|job| {
+            let audience = audience(catalog, changed, job.video);
+            (view::job(catalog, figures, job), audience)
+        });
+        let reasons = Reasons::of(catalog, figures, now(), found().map(Arc::as_ref));
+        (shown.collect::<Vec<_>>(), reasons)
+    });
+    let event = |(mut job, audience)| {
+        reasons.fill(&mut job);
+        (Event::Job(Box::new(job)), audience)
+    };
+    jobs.into_iter().map(event).collect()
+}
+
+/// Every stream hears of this node, which tells its client that events arrive.
+fn nodes(api: &Api, are_others_wanted: bool) -> Vec<Text> {
+    let (me, names) = (api.catalog.node(), Arc::new(FileNames::of(api)));
+    let nodes = node::all(api).into_iter();
+    let nodes = nodes.filter(|node| are_others_wanted || node.id == me);
+    let text = |node: Node| {
+        let topic = (node.id != me).then_some(Topic::Nodes);
+        let audience = if names.are_in(&node) {
+            Audience::Named(Box::new(node.clone()), Arc::clone(&names))
+        } else {
+            Audience::Everybody
+        };
+        Text::to(&Event::Node(Box::new(node)), topic, audience)
+    };
+    nodes.map(text).collect()
+}
+
+fn audience(catalog: &Catalog, changed: &Changed, video: VideoId) -> Audience {
+    let gone = changed.deleted.iter().find(|(id, _)| *id == video);
+    let project = gone.map(|(_, project)| *project);
+    let project = project.or_else(|| Some(*catalog.original(video)?.project));
+    project.map_or(Audience::Everybody, Audience::Project)
+}
+
+fn told_event(catalog: &Catalog, notice: &Notice) -> Option<Event> {
+    Some(Event::Told(Box::new(Told {
+        reason: notice.reason,
+        author: notice.author.clone(),
+        video_id: notice.video,
+        filename: catalog.video(notice.video)?.filename.clone(),
+        marker_id: catalog.marker_of(notice.remark),
+        verdict: match notice.remark {
+            Remark::Verdict(decision) => Some(decision),
+            Remark::Note(_) | Remark::Reply(_) | Remark::Asked => None,
+        },
+    })))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_event_is_split_into_name_and_data() {
+        let id = VideoId::from_uuid(uuid::Uuid::from_u128(1));
+        let deleted = Text::of(&Event::VideoDeleted { id });
+        assert_eq!(deleted.name, "video_deleted");
+        assert_eq!(deleted.data, format!(r#"{{"id":"{id}"}}"#));
+        assert_eq!(Text::of(&Event::Reset {}).data, "{}");
+    }
+}

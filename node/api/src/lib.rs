@@ -1,0 +1,36 @@
+//! The HTTP API, one module per resource.
+//!
+//! `server` listens and combines the routes; `api` holds the state that handlers share; `view`
+//! converts catalogue records into the bodies of `protocol::http`; `error` defines all error
+//! responses.
+
+mod access;
+pub mod cluster;
+mod editing;
+mod error;
+mod events;
+mod library;
+mod notify;
+mod openapi;
+pub mod playback;
+mod prerender;
+mod render;
+mod review;
+mod route;
+mod routes;
+pub mod server;
+mod state;
+mod ui;
+pub mod upload;
+mod view;
+
+pub use cluster::node_urls::Pages;
+pub use error::Error;
+pub use server::acceptor::Acceptor;
+pub use server::{Server, Tls, router};
+pub use state::{Api, Live};
+
+#[cfg(test)]
+mod fuzz;
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,332 @@
+//! Tags, bins, search facets and the order of subclips (`/api/v1/labels`, `/bins`, `/facets`).
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use catalog::access::caller::Caller;
+use catalog::library::bins::{CreateBin, MoveBin, RenameBin};
+use catalog::library::tags::SetLabels;
+use catalog::review::{OrderClips, ReviewCommand};
+use catalog::{Command, Rejection};
+use coordinator::raft::{self};
+use protocol::cluster::format_level::{Only, Since};
+use protocol::http::Page;
+use protocol::http::editing::subclip::Clip;
+use protocol::http::problem::Problem;
+use protocol::http::review::{
+    Bin, BinName, BinParent, BitDepthCount, CardCount, ClipOrder, Facets, Labelling, NameCount,
+    RateCount, SiteCount, Tag,
+};
+use protocol::id::{BinId, ProjectId, VideoId};
+use protocol::name::folded;
+
+use crate::access::permissions::Access;
+use crate::error::Error;
+use crate::server::extract::{Id, Json};
+use crate::server::idempotency::new_id;
+use crate::state::Api;
+use crate::view;
+
+/// Most cards in the library's filter.
+const CARDS_MAX: usize = 200;
+/// Most cameras and most reels there.
+const NAMES_MAX: usize = 200;
+
+/// List the values that the library can be filtered by
+#[utoipa::path(get, path = "/api/v1/facets", tag = "review",
+    responses((status = 200, body = Facets)))]
+pub(crate) async fn facets(State(api): State<Api>, access: Access) -> axum::Json<Facets> {
+    axum::Json(api.catalog.read(|catalog| {
+        let scope = catalog.scope(catalog.visible(&access.0).as_ref());
+        let tags = (catalog.tags(&scope).into_iter()).map(|(name, videos)| Tag {
+            name: name.to_owned(),
+            videos,
+        });
+        let sites = (catalog.sites(&scope).into_iter()).map(|(name, videos)| SiteCount {
+            name: name.to_owned(),
+            videos,
+        });
+        let bins = catalog.bins().filter(|bin| access.0.sees(*bin.project));
+        let counts = catalog.counts_of_bins();
+        let count = |bin: BinId| counts.get(&bin).copied().unwrap_or(0);
+        let mut bins: Vec<Bin> = bins.map(|bin| view::bin(bin, count(bin.id))).collect();
+        bins.sort_by_cached_key(|bin| folded(&bin.name));
+        let [hdr, sdr] = catalog.dynamic_ranges(&scope);
+        Facets {
+            tags: tags.collect(),
+            bins,
+            rates: (catalog.rates(&scope))
+                .map(|(frame_rate, videos)| RateCount { frame_rate, videos })
+                .collect(),
+            sites: sites.collect(),
+            cards: (catalog.newest_cards(CARDS_MAX).into_iter())
+                .map(|card| CardCount {
+                    id: card.id,
+                    name: card.name.clone(),
+                    videos: catalog.count_on_card(card.id, &scope),
+                })
+                .filter(|card| card.videos > 0)
+                .collect(),
+            cameras: counted(catalog.cameras(&scope)),
+            reels: counted(catalog.reels(&scope)),
+            hdr,
+            sdr,
+            bit_depths: (catalog.bit_depths(&scope).into_iter())
+                .map(|(bits, videos)| BitDepthCount { bits, videos })
+                .collect(),
+            searches: view::searches(catalog, &access.0),
+        }
+    }))
+}
+
+fn counted(names: Vec<(&str, u64)>) -> Vec<NameCount> {
+    let names = names.into_iter().take(NAMES_MAX);
+    let counted = names.map(|(name, videos)| NameCount {
+        name: name.to_owned(),
+        videos,
+    });
+    counted.collect()
+}
+
+/// Change the tags and bins of several videos at once
+#[utoipa::path(post, path = "/api/v1/labels", tag = "review", request_body = Labelling,
+    responses((status = 204), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn label(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Json(mut wanted): Json<Labelling>,
+) -> Result<StatusCode, Error> {
+    // Like videos that no longer exist.
+    api.catalog.read(|catalog| {
+        let sees = |id: &VideoId| {
+            let video = catalog.video(*id);
+            video.is_some_and(|video| access.0.sees(*video.project))
+        };
+        wanted.videos.retain(sees);
+    });
+    let (add_tags, remove_tags) = api.catalog.read(|catalog| {
+        let scope = catalog.scope(catalog.visible(&access.0).as_ref());
+        let known = |tag: &String| catalog.spelling_in(tag.trim(), &scope).map(str::to_owned);
+        let add = wanted.add_tags.iter();
+        let add = add.map(|tag| known(tag).unwrap_or_else(|| tag.clone()));
+        let remove = wanted.remove_tags.iter();
+        let remove = remove.flat_map(|tag| catalog.spellings(tag.trim()));
+        let remove = remove.map(str::to_owned);
+        (add.collect(), remove.collect())
+    });
+    let command = ReviewCommand::Label(SetLabels {
+        videos: wanted.videos,
+        add_tags,
+        remove_tags,
+        add_bins: wanted.add_bins,
+        remove_bins: wanted.remove_bins,
+    });
+    propose(&api, caller, command).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// List bins
+#[utoipa::path(get, path = "/api/v1/bins", tag = "review",
+    responses((status = 200, body = Page<Bin>)))]
+pub(crate) async fn bins(State(api): State<Api>, access: Access) -> axum::Json<Page<Bin>> {
+    let axum::Json(facets) = facets(State(api), access).await;
+    axum::Json(Page {
+        total: facets.bins.len() as u64,
+        items: facets.bins,
+        next_cursor: None,
+    })
+}
+
+/// Create a bin
+#[utoipa::path(post, path = "/api/v1/bins", tag = "review", request_body = BinName,
+    responses((status = 201, body = Bin), (status = 409, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn create_bin(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Json(wanted): Json<BinName>,
+) -> Result<(StatusCode, axum::Json<Bin>), Error> {
+    let bin = BinId::from_uuid(new_id());
+    let name = wanted.name.trim().to_owned();
+    let project = match wanted.parent {
+        Some(parent) => outer(&api, &access, parent)?.project,
+        None => access.project(&api.catalog, wanted.project)?,
+    };
+    let place = Place {
+        project,
+        parent: wanted.parent,
+    };
+    check_bin_name(&api, &name, None, place)?;
+    let create = ReviewCommand::CreateBin(CreateBin {
+        bin,
+        name,
+        parent: Since(wanted.parent),
+    });
+    propose(&api, caller.in_project(api.catalog.node(), project), create).await?;
+    shown(&api, bin).map(|bin| (StatusCode::CREATED, axum::Json(bin)))
+}
+
+/// Rename a bin
+#[utoipa::path(patch, path = "/api/v1/bins/{id}", tag = "review",
+    params(("id" = BinId, Path)), request_body = BinName,
+    responses((status = 200, body = Bin), (status = 404, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn rename_bin(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(bin): Id<BinId>,
+    Json(wanted): Json<BinName>,
+) -> Result<axum::Json<Bin>, Error> {
+    let known = shown(&api, bin)?;
+    let name = wanted.name.trim().to_owned();
+    check_bin_name(&api, &name, Some(bin), Place::of(&known))?;
+    propose(
+        &api,
+        caller,
+        ReviewCommand::RenameBin(RenameBin { bin, name }),
+    )
+    .await?;
+    shown(&api, bin).map(axum::Json)
+}
+
+/// Move a bin into another one
+///
+/// What is in it moves with it.
+#[utoipa::path(put, path = "/api/v1/bins/{id}/parent", tag = "review",
+    params(("id" = BinId, Path)), request_body = BinParent,
+    responses((status = 200, body = Bin), (status = 404, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn move_bin(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Id(bin): Id<BinId>,
+    Json(BinParent { parent }): Json<BinParent>,
+) -> Result<axum::Json<Bin>, Error> {
+    let known = shown(&api, bin)?;
+    if let Some(parent) = parent {
+        outer(&api, &access, parent)?;
+    }
+    let place = Place {
+        parent,
+        ..Place::of(&known)
+    };
+    check_bin_name(&api, &known.name, Some(bin), place)?;
+    let moved = MoveBin { bin, parent };
+    propose(&api, caller, ReviewCommand::MoveBin(Only(moved))).await?;
+    shown(&api, bin).map(axum::Json)
+}
+
+/// Delete a bin
+///
+/// The bins inside it are deleted too; all videos are kept.
+#[utoipa::path(delete, path = "/api/v1/bins/{id}", tag = "review",
+    params(("id" = BinId, Path)),
+    responses((status = 204), (status = 404, body = Problem)))]
+pub(crate) async fn delete_bin(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(bin): Id<BinId>,
+) -> Result<StatusCode, Error> {
+    shown(&api, bin)?;
+    propose(&api, caller, ReviewCommand::DeleteBin { bin }).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Set the order of a video's subclips
+#[utoipa::path(put, path = "/api/v1/videos/{id}/clip-order", tag = "review",
+    params(("id" = VideoId, Path)), request_body = ClipOrder,
+    responses((status = 200, body = Page<Clip>), (status = 404, body = Problem)))]
+pub(crate) async fn order_clips(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(video): Id<VideoId>,
+    Json(wanted): Json<ClipOrder>,
+) -> Result<axum::Json<Page<Clip>>, Error> {
+    let known = api.catalog.read(|catalog| catalog.video(video).is_some());
+    if !known {
+        return Err(Error::video_not_found(video));
+    }
+    let clips = wanted.clips;
+    propose(
+        &api,
+        caller,
+        ReviewCommand::OrderClips(OrderClips { video, clips }),
+    )
+    .await?;
+    let figures = api.live.look();
+    let items: Vec<Clip> = api.catalog.read(|catalog| {
+        (catalog.clips_of_video(video))
+            .map(|clip| view::clip(catalog, &figures, clip))
+            .collect()
+    });
+    Ok(axum::Json(Page {
+        total: items.len() as u64,
+        items,
+        next_cursor: None,
+    }))
+}
+
+/// Where a bin is: names are unique there.
+#[derive(Debug, Clone, Copy)]
+struct Place {
+    project: ProjectId,
+    parent: Option<BinId>,
+}
+
+impl Place {
+    const fn of(bin: &Bin) -> Self {
+        Self {
+            project: bin.project,
+            parent: bin.parent,
+        }
+    }
+}
+
+/// Refuses the name of another bin with its letters composed in another way. The catalogue refuses
+/// equal names itself.
+fn check_bin_name(
+    api: &Api,
+    name: &str,
+    own: Option<BinId>,
+    Place { project, parent }: Place,
+) -> Result<(), Error> {
+    api.catalog.read(|catalog| {
+        let other = catalog
+            .bin_called(name, project, parent)
+            .filter(|bin| Some(bin.id) != own && bin.name.to_lowercase() != name.to_lowercase());
+        match other {
+            Some(other) => Err(raft::Error::Rejected(Rejection::Exists {
+                what: format!("a bin called {:?}", other.name),
+            })
+            .into()),
+            None => Ok(()),
+        }
+    })
+}
+
+fn shown(api: &Api, id: BinId) -> Result<Bin, Error> {
+    api.catalog.read(|catalog| {
+        let bin = catalog.bin(id).ok_or_else(|| Error::bin_not_found(id))?;
+        Ok(view::bin(bin, catalog.count_within_bin(bin.id)))
+    })
+}
+
+/// The bin around another one. One that the account does not see does not exist for it.
+fn outer(api: &Api, access: &Access, id: BinId) -> Result<Bin, Error> {
+    let bin = shown(api, id)?;
+    if access.0.sees(bin.project) {
+        Ok(bin)
+    } else {
+        Err(Error::bin_not_found(id))
+    }
+}
+
+pub(crate) async fn propose(
+    api: &Api,
+    caller: Caller,
+    command: ReviewCommand,
+) -> Result<(), Error> {
+    api.catalog
+        .propose(caller, Command::Review(command))
+        .await?;
+    Ok(())
+}

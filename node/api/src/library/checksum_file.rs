@@ -1,0 +1,70 @@
+//! Serves `/api/v1/videos/{id}/original.mhl`: a media hash list for checking a downloaded original.
+
+use axum::extract::State;
+use axum::http::{HeaderValue, header};
+use axum::response::{IntoResponse, Response};
+use media::checksum::mhl::{self, Written, WrittenFile};
+use node_base::runtime::now;
+use protocol::http::problem::Problem;
+use protocol::id::VideoId;
+use protocol::name::fitted;
+use serde::Deserialize;
+
+use super::original;
+use crate::error::Error;
+use crate::server::extract::{Id, Query};
+use crate::state::Api;
+
+/// Query parameters.
+#[derive(Debug, Deserialize)]
+pub(crate) struct Asked {
+    /// Name of the algorithm as in ASC MHL.
+    hash: Option<String>,
+}
+
+/// Get a hash list of the original (ASC MHL 2.0)
+///
+/// The answer takes a while, because the whole original is read to compute the hash.
+#[utoipa::path(get, path = "/api/v1/videos/{id}/original.mhl", tag = "videos",
+    params(("id" = VideoId, Path), ("hash" = Option<String>, Query, description = "xxh128 (the default), xxh3, xxh64, md5, sha1 or c4")),
+    responses((status = 200, content_type = "application/xml"), (status = 400, body = Problem), (status = 404, body = Problem)))]
+pub(crate) async fn hash_list(
+    State(api): State<Api>,
+    Id(id): Id<VideoId>,
+    Query(asked): Query<Asked>,
+) -> Result<Response, Error> {
+    let name = asked.hash.as_deref().unwrap_or("xxh128");
+    let algorithm = mhl::standard(name).ok_or_else(|| {
+        Error::bad_query(format!(
+            "Hash lists do not support {:?}; use xxh128, xxh3, xxh64, md5, sha1 or c4.",
+            name.chars().take(40).collect::<String>()
+        ))
+    })?;
+    let found = original::find(&api, id).await?;
+    let hash = found.digest(algorithm).await?;
+    let node = api.catalog.node();
+    let host = api.catalog.read(|catalog| {
+        let node = catalog.node(node);
+        node.map_or_else(String::new, |node| node.name.clone())
+    });
+    let text = mhl::write(&Written {
+        files: &[WrittenFile {
+            path: found.filename.clone(),
+            size_bytes: found.size_bytes,
+            hashes: vec![(algorithm, hash)],
+        }],
+        known: &[],
+        hashed_at: &now().to_string(),
+        host: &host,
+        version: env!("CARGO_PKG_VERSION"),
+    });
+    let kind = HeaderValue::from_static("application/xml");
+    let mut response = ([(header::CONTENT_TYPE, kind)], text).into_response();
+    let name = fitted(&found.filename, ".mhl");
+    if let Ok(name) = HeaderValue::try_from(original::attachment(&name)) {
+        response
+            .headers_mut()
+            .insert(header::CONTENT_DISPOSITION, name);
+    }
+    Ok(response)
+}

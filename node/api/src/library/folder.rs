@@ -1,0 +1,54 @@
+//! Lists the folders of a studio's storage (`/api/v1/folders`).
+
+use axum::extract::State;
+use protocol::http::library::folder::{FolderCount, Folders};
+use serde::Deserialize;
+
+use crate::access::permissions::Access;
+use crate::server::extract::Query;
+use crate::state::Api;
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Place {
+    /// A folder such as `san/Day 4`; left out: the storages.
+    within: Option<String>,
+}
+
+/// List the folders of a storage
+///
+/// Folders that contain videos which stay on a studio's storage.
+#[utoipa::path(get, path = "/api/v1/folders", tag = "videos", params(Place),
+    responses((status = 200, body = Folders)))]
+pub(crate) async fn folders(
+    State(api): State<Api>,
+    access: Access,
+    Query(place): Query<Place>,
+) -> axum::Json<Folders> {
+    let within = place.within.filter(|within| !within.is_empty());
+    let items = api.catalog.read(|catalog| {
+        let projects = catalog.visible(&access.0);
+        let found = catalog.folders_in(within.as_deref(), projects.as_ref());
+        let folder = |(name, videos): (String, u64)| {
+            let path = match &within {
+                None => name.clone(),
+                Some(within) => format!("{}/{name}", within.trim_end_matches('/')),
+            };
+            let mut storages = catalog.folders();
+            let is_away = storages.any(|storage| {
+                let rest = path.strip_prefix(&storage.name);
+                storage.nodes.is_empty()
+                    && rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+            });
+            FolderCount {
+                name,
+                path,
+                videos,
+                is_away,
+            }
+        };
+        found.into_iter().map(folder).collect()
+    });
+    axum::Json(Folders { items })
+}

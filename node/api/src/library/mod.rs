@@ -1,0 +1,13 @@
+//! Videos, and how they are found, organised and deleted.
+
+pub(crate) mod bins_and_tags;
+pub(crate) mod checksum_file;
+pub(crate) mod folder;
+pub(crate) mod original;
+pub(crate) mod probe;
+pub(crate) mod saved_search;
+pub(crate) mod thumbnail;
+pub(crate) mod trash;
+pub(crate) mod trash_comments;
+pub(crate) mod video;
+pub(crate) mod zip_download;

@@ -1,0 +1,171 @@
+//! Serves `/api/v1/videos/{id}/original`: the unchanged original, with byte ranges.
+
+use std::fmt::Write as _;
+use std::io;
+use std::ops::Range;
+
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::{HeaderMap, HeaderValue, header};
+use axum::response::Response;
+use bytes::Bytes;
+use catalog::access::audit_log::Note;
+use catalog::access::caller::{Caller, Who};
+use futures::stream::BoxStream;
+use media::checksum::Algorithm;
+use node_core::blob;
+use protocol::http::problem::Problem;
+use protocol::id::{BlobHash, VideoId};
+
+use crate::access::audit_log;
+use crate::error::Error;
+use crate::server::extract::{Id, text};
+use crate::server::immutable::{self, Answer, Meta};
+use crate::state::Api;
+
+/// Download the original
+#[utoipa::path(get, path = "/api/v1/videos/{id}/original", tag = "videos",
+    params(("id" = VideoId, Path), ("range" = Option<String>, Header, description = "One range of bytes")),
+    responses(
+        (status = 200, content_type = "application/octet-stream"),
+        (status = 206, content_type = "application/octet-stream"),
+        (status = 404, body = Problem),
+        (status = 416, body = Problem)))]
+pub(crate) async fn original(
+    State(api): State<Api>,
+    caller: Caller,
+
+    Id(id): Id<VideoId>,
+    headers: HeaderMap,
+) -> Result<Response, Error> {
+    if caller
+        .by()
+        .is_some_and(|by| needs_entry(&api, by.who, id, &headers))
+    {
+        find(&api, id).await?;
+        audit_log::record(&api, caller, Note::Original { video: id }).await?;
+    }
+    send(&api, id, &headers).await
+}
+
+/// Whether a request begins a download, which gets one entry in the audit log however many ranges it
+/// fetches.
+pub(crate) fn needs_entry(api: &Api, who: Who, video: VideoId, headers: &HeaderMap) -> bool {
+    let range = text(headers, &header::RANGE);
+    range.is_none_or(|range| range.starts_with("bytes=0-"))
+        || !audit_log::has_download(api, who, video)
+}
+
+/// The original, or the range of it that `headers` ask for.
+pub(crate) async fn send(api: &Api, id: VideoId, headers: &HeaderMap) -> Result<Response, Error> {
+    let found = find(api, id).await?;
+    let etag = format!("\"{}\"", found.hash);
+    let meta = Meta {
+        size_bytes: found.size_bytes,
+        // Never a type that a browser would execute or display: the content is untrusted.
+        content_type: "application/octet-stream",
+        // The file name changes with a rename, and a deletion must take effect at once.
+        cache_control: "private, no-cache",
+        etag: &etag,
+    };
+    let mut response = match immutable::answer(headers, &meta) {
+        Answer::Ready(response) => return Ok(response),
+        Answer::Body(mut response, range) => {
+            *response.body_mut() = Body::from_stream(found.bytes(range).await?);
+            response
+        }
+    };
+    let disposition =
+        HeaderValue::from_str(&attachment(&found.filename)).expect("both names are visible ASCII");
+    response
+        .headers_mut()
+        .insert(header::CONTENT_DISPOSITION, disposition);
+    Ok(response)
+}
+
+/// An original on this node or another one.
+#[derive(Debug)]
+pub(crate) struct Found {
+    pub(crate) filename: String,
+    pub(crate) hash: BlobHash,
+    pub(crate) size_bytes: u64,
+    original: blob::Original,
+}
+
+/// Finds the original of a video, and checks that a node can supply it.
+pub(crate) async fn find(api: &Api, id: VideoId) -> Result<Found, Error> {
+    let (filename, hash, size_bytes) = api.catalog.read(|catalog| {
+        let video = catalog
+            .video(id)
+            .ok_or_else(|| Error::video_not_found(id))?;
+        let hash = video.blob.ok_or_else(|| Error::original_not_found(id))?;
+        Ok::<_, Error>((video.filename.clone(), hash, video.size_bytes))
+    })?;
+    let original = api.originals.open(hash, size_bytes).await;
+    Ok(Found {
+        original: original.map_err(|error| Error::original(&filename, &error))?,
+        filename,
+        hash,
+        size_bytes,
+    })
+}
+
+impl Found {
+    /// Streams `range`, reading only as fast as the client takes it. The stream ends with an error
+    /// at data that cannot be verified.
+    pub(crate) async fn bytes(
+        &self,
+        range: Range<u64>,
+    ) -> Result<BoxStream<'static, io::Result<Bytes>>, Error> {
+        let bytes = self.original.bytes(range).await;
+        bytes.map_err(|error| Error::original(&self.filename, &error))
+    }
+
+    /// Reads the whole original for a hash of it.
+    pub(crate) async fn digest(&self, algorithm: Algorithm) -> Result<String, Error> {
+        let hash = self.original.digest(algorithm).await;
+        hash.map_err(|error| Error::original(&self.filename, &error))
+    }
+}
+
+/// `Content-Disposition` (RFC 6266) with an ASCII name for old clients and the full name as in RFC
+/// 8187.
+pub(crate) fn attachment(filename: &str) -> String {
+    let plain: String = filename
+        .chars()
+        .map(|c| {
+            if c == ' ' || (c.is_ascii_graphic() && !matches!(c, '"' | '\\' | '/' | '%')) {
+                c
+            } else {
+                '_'
+            }
+        })
+        .collect();
+    let mut text = format!("attachment; filename=\"{plain}\"; filename*=UTF-8''");
+    for byte in filename.bytes() {
+        // `attr-char` of RFC 8187, 3.2.1.
+        if byte.is_ascii_alphanumeric() || b"!#$&+-.^_`|~".contains(&byte) {
+            text.push(char::from(byte));
+        } else {
+            let _ = write!(text, "%{byte:02X}");
+        }
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_are_quoted_for_old_and_new_clients() {
+        assert_eq!(
+            attachment("a b.mov"),
+            "attachment; filename=\"a b.mov\"; filename*=UTF-8''a%20b.mov"
+        );
+        assert_eq!(
+            attachment("été\"\r\n/..%2e"),
+            "attachment; filename=\"_t_____.._2e\"; filename*=UTF-8''%C3%A9t%C3%A9%22%0D%0A%2F..%252e"
+        );
+    }
+}

@@ -1,0 +1,127 @@
+//! Serves `/api/v1/videos/{id}/probe`: the analysis of an original, interpreted and raw.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::response::Response;
+use catalog::library::video::Video;
+use futures::stream::{self, StreamExt as _, TryStreamExt as _};
+use protocol::http::library::video::FrameMap;
+use protocol::http::problem::Problem;
+use protocol::id::{GenerationId, VideoId};
+use protocol::job::Unit;
+use protocol::media::manifest::Manifest;
+use protocol::media::probe::Probe;
+use protocol::name::fitted;
+
+use crate::error::Error;
+use crate::server::extract::Id;
+use crate::server::immutable;
+use crate::state::Api;
+use media::hls::{manifest, names};
+
+/// Lists of files that are read at the same time.
+const AT_ONCE: usize = 16;
+
+/// Get the analysis of an original
+///
+/// Tracks, frame rate, colour, keyframes, and timecode and reel name with the place in the file
+/// that each was read from.
+#[utoipa::path(get, path = "/api/v1/videos/{id}/probe", tag = "videos",
+    params(("id" = VideoId, Path)),
+    responses(
+        (status = 200, body = Probe),
+        (status = 404, body = Problem),
+        (status = 409, body = Problem, description = "The video has not been analysed yet")))]
+pub(crate) async fn facts(
+    State(api): State<Api>,
+    Id(id): Id<VideoId>,
+) -> Result<axum::Json<Probe>, Error> {
+    api.catalog.read(|catalog| {
+        let video = catalog.video(id);
+        let video = video.ok_or_else(|| Error::video_not_found(id))?;
+        let probe = video.probe.as_deref();
+        let probe = probe.ok_or_else(|| Error::video_not_probed(id))?;
+        Ok(axum::Json(probe.clone()))
+    })
+}
+
+/// Get the raw output of the analysis tools
+///
+/// For checking the interpreted facts. Its structure may change between versions.
+#[utoipa::path(get, path = "/api/v1/videos/{id}/probe/raw", tag = "videos",
+    params(("id" = VideoId, Path)),
+    responses(
+        (status = 200, content_type = "application/json"),
+        (status = 404, body = Problem),
+        (status = 409, body = Problem, description = "The output has not been stored yet")))]
+pub(crate) async fn raw(
+    State(api): State<Api>,
+    Id(id): Id<VideoId>,
+    headers: HeaderMap,
+) -> Result<Response, Error> {
+    let (generation, video) = generation(&api, id)?;
+    let manifest = listed(&api, id, generation, Unit::Stills).await?;
+    let file = manifest.raw_probe.ok_or_else(Error::object_not_found)?;
+    let key = names::key(id, generation, &file.name);
+    let name = fitted(&video.filename, ".probe.json");
+    immutable::file(&api, &headers, &key, &file, &name).await
+}
+
+/// Get the source frame of each output frame
+///
+/// Only for a rendered video with a variable frame rate, which is converted to a constant one.
+#[utoipa::path(get, path = "/api/v1/videos/{id}/probe/frames", tag = "videos",
+    params(("id" = VideoId, Path)),
+    responses(
+        (status = 200, body = FrameMap),
+        (status = 404, body = Problem, description = "The frame rate is constant, so the frames are the same"),
+        (status = 409, body = Problem, description = "The video has not been rendered yet")))]
+pub(crate) async fn frames(
+    State(api): State<Api>,
+    Id(id): Id<VideoId>,
+) -> Result<axum::Json<FrameMap>, Error> {
+    let (generation, video) = generation(&api, id)?;
+    let probe = video.probe.as_deref();
+    let video = &probe.ok_or_else(|| Error::video_not_probed(id))?.video;
+    if !video.variable_frame_rate {
+        return Err(Error::object_not_found());
+    }
+    let pieces = api.catalog.read(|catalog| {
+        let generation = catalog.generation(generation);
+        generation.map_or(0, |generation| generation.pieces.len())
+    });
+    let pieces = (0..).take(pieces).map(Unit::Piece);
+    let manifests = stream::iter(pieces).map(|piece| listed(&api, id, generation, piece));
+    let manifests: Vec<Manifest> = manifests.buffered(AT_ONCE).try_collect().await?;
+    let maps = manifests.into_iter().filter_map(|found| found.frame_map);
+    Ok(axum::Json(FrameMap {
+        frame_rate: video.frame_rate,
+        pictures: maps.flatten().collect(),
+    }))
+}
+
+/// The published generation, or else the one that is being rendered.
+fn generation(api: &Api, id: VideoId) -> Result<(GenerationId, Arc<Video>), Error> {
+    api.catalog.read(|catalog| {
+        let video = catalog.video(id);
+        let video = video.ok_or_else(|| Error::video_not_found(id))?;
+        let generation = video.published.or(video.building);
+        let generation = generation.ok_or_else(|| Error::video_not_probed(id))?;
+        Ok((generation, Arc::clone(video)))
+    })
+}
+
+/// Files of `unit`; an error while it is still being rendered.
+async fn listed(
+    api: &Api,
+    id: VideoId,
+    generation: GenerationId,
+    unit: Unit,
+) -> Result<Manifest, Error> {
+    let key = names::key(id, generation, &names::unit_manifest(unit));
+    let bytes = api.edge.get(&key).await;
+    let bytes = bytes.map_err(|_| Error::video_not_probed(id))?;
+    manifest::parse(unit, &bytes).map_err(|error| Error::internal("read a list of files", &error))
+}

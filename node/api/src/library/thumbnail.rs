@@ -1,0 +1,136 @@
+//! Serves `/api/v1/videos/{id}/thumbnail`: poster images, immutable under versioned URLs.
+
+use axum::extract::State;
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use protocol::http::problem::Problem;
+use protocol::id::{GenerationId, VideoId};
+use protocol::job::Unit;
+use serde::Deserialize;
+
+use crate::error::Error;
+use crate::playback::hls;
+use crate::server::extract::{Id, Query};
+use crate::state::Api;
+use crate::view;
+use crate::view::Format;
+use media::hls::{manifest, names};
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Wanted {
+    /// `320w`, `640w` (default) or `1280w`.
+    size: Option<String>,
+    /// `jpeg` or `webp`. By default a versioned URL returns JPEG, and any other redirects to the
+    /// format that the `Accept` header prefers.
+    format: Option<String>,
+    /// Version from the video's `thumbnails`. Without it, the answer redirects to the newest one.
+    #[param(value_type = Option<String>)]
+    generation: Option<GenerationId>,
+}
+
+/// Get a poster image
+#[utoipa::path(get, path = "/api/v1/videos/{id}/thumbnail", tag = "videos",
+    params(("id" = VideoId, Path), Wanted),
+    responses(
+        (status = 200, content(("image/jpeg"), ("image/webp"))),
+        (status = 302, description = "Redirects to the versioned URL"),
+        (status = 404, body = Problem)))]
+pub(crate) async fn thumbnail(
+    State(api): State<Api>,
+    Id(id): Id<VideoId>,
+    Query(wanted): Query<Wanted>,
+    headers: HeaderMap,
+) -> Result<Response, Error> {
+    send(&api, id, &wanted, &headers, "/api/v1").await
+}
+
+/// The poster; `below` is the path under which the client asked for it.
+pub(crate) async fn send(
+    api: &Api,
+    id: VideoId,
+    wanted: &Wanted,
+    headers: &HeaderMap,
+    below: &str,
+) -> Result<Response, Error> {
+    let class = class(wanted.size.as_deref())?;
+    let format = format(wanted.format.as_deref())?;
+    let newest = api.catalog.read(|catalog| {
+        let video = catalog
+            .video(id)
+            .ok_or_else(|| Error::video_not_found(id))?;
+        Ok::<_, Error>(view::stills(catalog, video))
+    })?;
+    let newest = newest.ok_or_else(|| Error::thumbnail_not_found(id))?;
+    if wanted.generation != Some(newest) {
+        // Only the redirect depends on `Accept`: a CDN stores one image for each URL.
+        let format = format.unwrap_or_else(|| accepted(headers));
+        let url = view::thumbnail_url(id, class, format, newest);
+        return Ok(redirect(&url.replacen("/api/v1", below, 1)));
+    }
+    let format = format.unwrap_or(Format::Jpeg);
+    let (ending, content_type) = match format {
+        Format::Jpeg => (".jpg", "image/jpeg"),
+        Format::WebP => (".webp", "image/webp"),
+    };
+    let key = names::key(id, newest, &names::unit_manifest(Unit::Stills));
+    let bytes = api.edge.get(&key).await?;
+    let manifest = manifest::parse(Unit::Stills, &bytes)
+        .map_err(|error| Error::internal("read the list of posters", &error))?;
+    let still = manifest
+        .stills
+        .iter()
+        .find(|still| still.width_class == class && still.object.name.ends_with(ending))
+        .ok_or_else(|| Error::thumbnail_not_found(id))?;
+    let name = &still.object.name;
+    let etag = format!("\"{}\"", still.object.blake3.short());
+    let key = names::key(id, newest, name);
+    hls::immutable(api, &key, &etag, content_type, headers).await
+}
+
+fn class(size: Option<&str>) -> Result<u32, Error> {
+    let size = size.unwrap_or("640w");
+    let known = view::WIDTH_CLASSES
+        .into_iter()
+        .find(|class| size == format!("{class}w"));
+    known.ok_or_else(|| Error::bad_query("size must be 320w, 640w or 1280w."))
+}
+
+fn format(format: Option<&str>) -> Result<Option<Format>, Error> {
+    match format {
+        None => Ok(None),
+        Some("jpeg") => Ok(Some(Format::Jpeg)),
+        Some("webp") => Ok(Some(Format::WebP)),
+        Some(_) => Err(Error::bad_query("format must be jpeg or webp.")),
+    }
+}
+
+/// WebP if the client names it explicitly: every client sends `*/*`.
+fn accepted(headers: &HeaderMap) -> Format {
+    let named = headers
+        .get_all(header::ACCEPT)
+        .iter()
+        .filter_map(|value| value.to_str().ok())
+        .flat_map(|value| value.split(','))
+        .any(|range| {
+            let (kind, parameters) = range.split_once(';').unwrap_or((range, ""));
+            let refused = parameters.replace(' ', "");
+            kind.trim().eq_ignore_ascii_case("image/webp")
+                && !matches!(refused.as_str(), "q=0" | "q=0.0" | "q=0.00" | "q=0.000")
+        });
+    if named { Format::WebP } else { Format::Jpeg }
+}
+
+fn redirect(url: &str) -> Response {
+    let mut response = StatusCode::FOUND.into_response();
+    let url = HeaderValue::from_str(url).expect("ids and digits are a valid header value");
+    response.headers_mut().insert(header::LOCATION, url);
+    response
+        .headers_mut()
+        .insert(header::CACHE_CONTROL, HeaderValue::from_static("no-cache"));
+    response
+        .headers_mut()
+        .insert(header::VARY, HeaderValue::from_static("Accept"));
+    response
+}

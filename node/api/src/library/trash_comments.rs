@@ -1,0 +1,111 @@
+//! Serves `/api/v1/trash/comments`: deleted comment threads, which can be restored.
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use catalog::access::caller::Caller;
+use catalog::library::trash::{TrashCommand, TrashedThread};
+use catalog::{Catalog, Command};
+use protocol::cluster::format_level::Only;
+use protocol::http::Page;
+use protocol::http::library::trash::TrashedComment;
+use protocol::http::problem::Problem;
+use protocol::http::review::Marker;
+use protocol::id::{MarkerId, VideoId};
+
+use crate::access::audit_log;
+use crate::access::permissions::Access;
+use crate::error::Error;
+use crate::review::comment;
+use crate::server::extract::Id;
+use crate::state::Api;
+
+/// List deleted comments that can be restored, newest first
+///
+/// Managers see all of their projects' comments, other users their own.
+#[utoipa::path(get, path = "/api/v1/trash/comments", tag = "trash",
+    responses((status = 200, body = Page<TrashedComment>)))]
+pub(crate) async fn list_comments(
+    State(api): State<Api>,
+    access: Access,
+) -> axum::Json<Page<TrashedComment>> {
+    let mut items: Vec<TrashedComment> = api.catalog.read(|catalog| {
+        let threads = catalog.trashed_threads();
+        threads
+            .filter_map(|thread| shown(catalog, &access, thread))
+            .collect()
+    });
+    items.sort_by_key(|comment| std::cmp::Reverse((comment.deleted_at, comment.id)));
+    axum::Json(Page {
+        total: items.len() as u64,
+        items,
+        next_cursor: None,
+    })
+}
+
+/// Restore a deleted comment with its replies and drawings
+#[utoipa::path(post, path = "/api/v1/trash/comments/{id}/restore", tag = "trash",
+    params(("id" = MarkerId, Path)),
+    responses((status = 200, body = Marker), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn restore_comment(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Id(id): Id<MarkerId>,
+) -> Result<axum::Json<Marker>, Error> {
+    let restore = TrashCommand::RestoreThread(Only((video_of(&api, &access, id)?, id)));
+    api.catalog
+        .propose(caller, Command::Trash(Only(restore)))
+        .await?;
+    comment::shown(&api, id).map(axum::Json)
+}
+
+/// Permanently delete a comment in the trash
+#[utoipa::path(delete, path = "/api/v1/trash/comments/{id}", tag = "trash",
+    params(("id" = MarkerId, Path)),
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn remove_comment(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Id(id): Id<MarkerId>,
+) -> Result<StatusCode, Error> {
+    let delete = TrashCommand::DeleteThread(Only((video_of(&api, &access, id)?, id)));
+    api.catalog
+        .propose(caller, Command::Trash(Only(delete)))
+        .await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+fn video_of(api: &Api, access: &Access, id: MarkerId) -> Result<VideoId, Error> {
+    let found = api.catalog.read(|catalog| {
+        let mut threads = catalog
+            .trashed_threads()
+            .filter(|thread| thread.marker.id == id);
+        threads.find_map(|thread| shown(catalog, access, thread))
+    });
+    let found = found.ok_or_else(|| Error::marker_not_found(id))?;
+    Ok(found.video_id)
+}
+
+/// `None` unless the account can restore the thread. Those of a deleted video come back with it.
+fn shown(catalog: &Catalog, access: &Access, thread: &TrashedThread) -> Option<TrashedComment> {
+    let marker = &thread.marker;
+    let video = catalog.video(marker.video)?;
+    let can_restore = catalog.may_edit_note(&access.0, *video.project, *marker.by);
+    can_restore.then(|| TrashedComment {
+        id: marker.id,
+        video_id: video.id,
+        filename: video.filename.clone(),
+        project: *video.project,
+        text: marker.text.clone(),
+        author: marker.author.clone(),
+        replies: thread.replies.len() as u64,
+        deleted_at: thread.deleted_at,
+        deleted_by: thread
+            .deleted_by
+            .map(|who| audit_log::name_of(catalog, &who)),
+        kept_until: thread
+            .kept_until
+            .max(catalog.locked_until(video).unwrap_or_default()),
+    })
+}

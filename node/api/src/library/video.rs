@@ -1,0 +1,493 @@
+//! Serves `/api/v1/videos`: the library.
+
+#![expect(
+    clippy::large_stack_arrays,
+    reason = "the description of the filters, which is made once"
+)]
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use bincode::{Decode, Encode};
+use catalog::access::caller::Caller;
+use catalog::command::RenameVideo;
+use catalog::library::query::{VideoCursor, VideoOrder, VideoQuery};
+use catalog::library::tags::TAGS_PER_VIDEO_MAX;
+use catalog::library::video::Status;
+use catalog::review::pending_approval::WaitsFor;
+use catalog::{Catalog, Command};
+use protocol::codec;
+use protocol::http::Page;
+use protocol::http::library::video::{Video, VideoChange, VideoStatus};
+use protocol::http::problem::Problem;
+use protocol::id::{BinId, BlobHash, CardId, ProjectId, VideoId};
+use protocol::media::FrameRate;
+use protocol::review_link::ReviewState;
+use protocol::time::Timestamp;
+use protocol::upload;
+use serde::Deserialize;
+
+use crate::access::permissions::Access;
+use crate::error::Error;
+use crate::server::extract::{Id, Json, Query};
+use crate::state::Api;
+use crate::view;
+
+/// Default page size.
+const LIMIT_DEFAULT: usize = 50;
+
+/// Largest page size.
+pub(crate) const LIMIT_MAX: usize = 200;
+
+/// Longest search text in characters: that of a file name.
+const TEXT_MAX: usize = upload::NAME_BYTES_MAX;
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct List {
+    /// Only videos in this state.
+    status: Option<VideoStatus>,
+    /// Words in any order, ignoring case and accents. Each has to be in the file name, or in a tag, bin,
+    /// card, camera, reel, subclip, marker or comment of the video, or be the day of its recording, such
+    /// as `2026-12-20`.
+    q: Option<String>,
+    /// Tags, separated by commas: only videos that have all of them.
+    tags: Option<String>,
+    /// Only videos in this bin.
+    #[param(value_type = Option<String>)]
+    bin: Option<BinId>,
+    /// Only videos from this card.
+    #[param(value_type = Option<String>)]
+    card: Option<CardId>,
+    /// Only videos whose originals lie in this folder of a storage, such as `san/Day 4`, or inside it.
+    folder: Option<String>,
+    /// Frame rate: `25`, `30000/1001` or `29.97`.
+    rate: Option<String>,
+    /// Only videos with this content: the BLAKE3 hash of the original.
+    blake3: Option<String>,
+    /// Only videos whose original is stored at this site.
+    site: Option<String>,
+    /// Only videos of this camera, by maker and model as in `facets`.
+    camera: Option<String>,
+    /// Only videos of this reel.
+    reel: Option<String>,
+    /// Only videos that were recorded on this day, such as `2026-12-20`.
+    shot: Option<String>,
+    /// Only HDR videos, or only others.
+    hdr: Option<bool>,
+    /// Only videos with so many bits of each colour.
+    bits: Option<u8>,
+    /// Only videos whose verdicts come to this.
+    #[param(value_type = Option<String>)]
+    review: Option<ReviewState>,
+    /// Only films that wait for the verdict of this person, by id or name, or `me`; for guests also the
+    /// title of their link.
+    waits_for: Option<String>,
+    /// `newest` leaves out videos that have a newer version; `all` is the default.
+    versions: Option<Versions>,
+    /// Only videos that were added at or after this time (RFC 3339).
+    #[param(value_type = Option<String>)]
+    from: Option<Timestamp>,
+    /// Only videos that were added before this time (RFC 3339).
+    #[param(value_type = Option<String>)]
+    to: Option<Timestamp>,
+    /// Only videos of this project.
+    #[param(value_type = Option<String>)]
+    project: Option<ProjectId>,
+    /// `created_at`, `-created_at` (default), `filename`, `-filename`, `duration` or `-duration`.
+    sort: Option<String>,
+    /// Page size, 1 to 200; the default is 50.
+    limit: Option<usize>,
+    /// `next_cursor` of the previous page.
+    cursor: Option<String>,
+    /// Number of videos to skip, to open a list in its middle.
+    offset: Option<usize>,
+}
+
+/// Which versions of a film are listed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "snake_case")]
+enum Versions {
+    All,
+    Newest,
+}
+
+/// List videos
+#[utoipa::path(get, path = "/api/v1/videos", tag = "videos", params(List),
+    responses((status = 200, body = Page<Video>), (status = 400, body = Problem)))]
+pub(crate) async fn list(
+    State(api): State<Api>,
+    access: Access,
+    Query(list): Query<List>,
+) -> Result<axum::Json<Page<Video>>, Error> {
+    if let Some(hash) = &list.blake3 {
+        return twins(&api, &access, hash).map(axum::Json);
+    }
+    let order = order(list.sort.as_deref())?;
+    let limit = limit(list.limit)?;
+    let text = list.q.filter(|text| !text.is_empty());
+    if text
+        .as_ref()
+        .is_some_and(|text| text.chars().count() > TEXT_MAX)
+    {
+        return Err(Error::bad_query(format!(
+            "q is longer than {TEXT_MAX} characters."
+        )));
+    }
+    let query = VideoQuery {
+        status: list.status.map(status),
+        text,
+        tags: tags(list.tags.as_deref())?,
+        bin: list.bin,
+        card: list.card,
+        folder: list.folder,
+        rate: list.rate.as_deref().map(rate).transpose()?,
+        site: list.site,
+        camera: list.camera,
+        reel: list.reel,
+        shot: list.shot,
+        hdr: list.hdr,
+        bits: list.bits,
+        from: list.from,
+        to: list.to,
+        review: list.review,
+        waits_for: list
+            .waits_for
+            .as_deref()
+            .map(|who| waits_for(&access, who))
+            .transpose()?,
+        is_newest: list.versions == Some(Versions::Newest),
+        projects: api
+            .catalog
+            .read(|catalog| seen(catalog, &access, list.project)),
+        order,
+        after: list
+            .cursor
+            .as_deref()
+            .map(|text| Cursor::read(text, order))
+            .transpose()?,
+        offset: list.offset.unwrap_or_default(),
+        limit,
+    };
+    Ok(axum::Json(page(&api, &query)))
+}
+
+/// Videos with identical content. There are never many, so the list is not paginated.
+fn twins(api: &Api, access: &Access, hash: &str) -> Result<Page<Video>, Error> {
+    let hash: BlobHash = hash.parse().map_err(|_| {
+        Error::bad_query(
+            "blake3 must have 64 hexadecimal digits: the BLAKE3 hash of a file.".to_owned(),
+        )
+    })?;
+    let figures = api.live.look();
+    Ok(api.catalog.read(|catalog| {
+        let videos = catalog.videos_of_blob(&hash);
+        let is_shown = |video: &&Arc<catalog::library::video::Video>| {
+            !video.is_kept && access.0.sees(*video.project)
+        };
+        let videos: Vec<_> = videos.filter(is_shown).collect();
+        let shown = videos.iter().take(LIMIT_MAX);
+        Page {
+            items: shown
+                .map(|video| view::video(catalog, &figures, video))
+                .collect(),
+            next_cursor: None,
+            total: videos.len() as u64,
+        }
+    }))
+}
+
+/// The projects whose videos are listed: the wanted one, or all that the account sees.
+pub(crate) fn seen(
+    catalog: &Catalog,
+    access: &Access,
+    wanted: Option<ProjectId>,
+) -> Option<BTreeSet<ProjectId>> {
+    match wanted {
+        Some(wanted) => Some(
+            [wanted]
+                .into_iter()
+                .filter(|id| access.0.sees(*id))
+                .collect(),
+        ),
+        None => catalog.visible(&access.0),
+    }
+}
+
+/// Whose verdict is meant.
+fn waits_for(access: &Access, who: &str) -> Result<WaitsFor, Error> {
+    if who == "me" {
+        let person = access.0.person.ok_or_else(|| {
+            Error::bad_query("waits_for=me needs somebody who has signed in; write a name.")
+        })?;
+        return Ok(WaitsFor::Person(person));
+    }
+    let named = || WaitsFor::Name(who.to_owned());
+    Ok(who.parse().map_or_else(|_| named(), WaitsFor::Person))
+}
+
+/// The first page of the library in its default order, with the newest version of each film.
+pub(crate) fn newest(api: &Api, access: &Access, limit: usize) -> Page<Video> {
+    let query = VideoQuery {
+        projects: api.catalog.read(|catalog| catalog.visible(&access.0)),
+        limit,
+        is_newest: true,
+        ..VideoQuery::default()
+    };
+    page(api, &query)
+}
+
+fn page(api: &Api, query: &VideoQuery) -> Page<Video> {
+    let figures = api.live.look();
+    api.catalog.read(|catalog| {
+        let page = catalog.page_of_videos(query);
+        Page {
+            items: page
+                .items
+                .iter()
+                .map(|video| view::video(catalog, &figures, video))
+                .collect(),
+            next_cursor: page.next.map(|after| Cursor::write(after, query.order)),
+            total: page.total,
+        }
+    })
+}
+
+/// Get a video
+#[utoipa::path(get, path = "/api/v1/videos/{id}", tag = "videos",
+    params(("id" = VideoId, Path)),
+    responses((status = 200, body = Video), (status = 404, body = Problem)))]
+pub(crate) async fn one(
+    State(api): State<Api>,
+    Id(id): Id<VideoId>,
+) -> Result<axum::Json<Video>, Error> {
+    shown(&api, id).map(axum::Json)
+}
+
+/// Rename a video
+#[utoipa::path(patch, path = "/api/v1/videos/{id}", tag = "videos",
+    params(("id" = VideoId, Path)), request_body = VideoChange,
+    responses((status = 200, body = Video), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn change(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(id): Id<VideoId>,
+    Json(change): Json<VideoChange>,
+) -> Result<axum::Json<Video>, Error> {
+    if let Some(filename) = change.filename {
+        let max = api
+            .catalog
+            .read(|catalog| catalog.settings().filename_max_chars);
+        let filename = checked_filename(&filename, max)?;
+        // Checked first, since a missing video has its own error code.
+        shown(&api, id)?;
+        api.catalog
+            .propose(
+                caller,
+                Command::RenameVideo(RenameVideo {
+                    video: id,
+                    filename,
+                }),
+            )
+            .await?;
+    }
+    shown(&api, id).map(axum::Json)
+}
+
+/// Delete a video and everything made from it
+///
+/// It can be restored from the trash for some time.
+#[utoipa::path(delete, path = "/api/v1/videos/{id}", tag = "videos",
+    params(("id" = VideoId, Path)),
+    responses((status = 204), (status = 404, body = Problem)))]
+pub(crate) async fn remove(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(id): Id<VideoId>,
+) -> Result<StatusCode, Error> {
+    shown(&api, id)?;
+    api.catalog
+        .propose(caller, api.catalog.read(|catalog| catalog.deletion(id)))
+        .await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+pub(crate) fn shown(api: &Api, id: VideoId) -> Result<Video, Error> {
+    let figures = api.live.look();
+    api.catalog.read(|catalog| {
+        let video = catalog
+            .video(id)
+            .ok_or_else(|| Error::video_not_found(id))?;
+        Ok(view::video(catalog, &figures, video))
+    })
+}
+
+/// Validates a file name: one line, not empty, not too long.
+fn checked_filename(text: &str, max_chars: u32) -> Result<String, Error> {
+    let text = text.trim();
+    if text.is_empty() {
+        return Err(Error::bad_filename("The file name is empty."));
+    }
+    if text.chars().any(char::is_control) {
+        return Err(Error::bad_filename(
+            "The file name contains a control character.",
+        ));
+    }
+    if text.chars().count() > usize::try_from(max_chars).unwrap_or(usize::MAX) {
+        return Err(Error::bad_filename(format!(
+            "The file name is longer than {max_chars} characters."
+        )));
+    }
+    Ok(text.to_owned())
+}
+
+const fn status(status: VideoStatus) -> Status {
+    match status {
+        VideoStatus::Uploading => Status::Uploading,
+        VideoStatus::Probing => Status::Probing,
+        VideoStatus::Rendering => Status::Rendering,
+        VideoStatus::Ready => Status::Ready,
+        VideoStatus::Failed => Status::Failed,
+        VideoStatus::Kept => Status::Kept,
+    }
+}
+
+fn order(sort: Option<&str>) -> Result<VideoOrder, Error> {
+    match sort {
+        None | Some("-created_at") => Ok(VideoOrder::CreatedAtDescending),
+        Some("created_at") => Ok(VideoOrder::CreatedAt),
+        Some("filename") => Ok(VideoOrder::Filename),
+        Some("-filename") => Ok(VideoOrder::FilenameDescending),
+        Some("duration") => Ok(VideoOrder::Length),
+        Some("-duration") => Ok(VideoOrder::LengthDescending),
+        Some(_) => Err(Error::bad_query(
+            "sort must be created_at, -created_at, filename, -filename, duration or -duration.",
+        )),
+    }
+}
+
+/// Parses the tags of a query, which are separated by commas.
+fn tags(text: Option<&str>) -> Result<Vec<String>, Error> {
+    let tags: Vec<String> = (text.unwrap_or_default().split(','))
+        .map(|tag| tag.trim().to_owned())
+        .filter(|tag| !tag.is_empty())
+        .collect();
+    if tags.len() > TAGS_PER_VIDEO_MAX || tags.iter().any(|tag| tag.len() > TEXT_MAX) {
+        return Err(Error::bad_query(format!(
+            "tags must have at most {TAGS_PER_VIDEO_MAX} tags, and none that is too long."
+        )));
+    }
+    Ok(tags)
+}
+
+/// Parses a frame rate: a fraction, a whole number, or the usual decimals for rates over 1001.
+fn rate(text: &str) -> Result<FrameRate, Error> {
+    FrameRate::parse(text).ok_or_else(|| {
+        Error::bad_query("rate must be a frame rate, such as 25, 30000/1001 or 29.97.")
+    })
+}
+
+pub(crate) fn limit(limit: Option<usize>) -> Result<usize, Error> {
+    match limit {
+        None => Ok(LIMIT_DEFAULT),
+        Some(limit @ 1..=LIMIT_MAX) => Ok(limit),
+        Some(_) => Err(Error::bad_query(format!(
+            "limit must be between 1 and {LIMIT_MAX}."
+        ))),
+    }
+}
+
+/// A position in a list, opaque to clients and valid for one order only.
+#[derive(Debug, Encode, Decode)]
+struct Cursor {
+    order: u8,
+    after: VideoCursor,
+}
+
+impl Cursor {
+    fn write(after: VideoCursor, order: VideoOrder) -> String {
+        let cursor = Self {
+            order: order as u8,
+            after,
+        };
+        // A key is a file name or a time: far below the codec's limit.
+        URL_SAFE_NO_PAD.encode(codec::encode(&cursor).expect("a cursor is small"))
+    }
+
+    fn read(text: &str, order: VideoOrder) -> Result<VideoCursor, Error> {
+        let bytes = URL_SAFE_NO_PAD
+            .decode(text)
+            .map_err(|_| Error::bad_cursor())?;
+        let cursor: Self = codec::decode(&bytes).map_err(|_| Error::bad_cursor())?;
+        if cursor.order != order as u8 {
+            return Err(Error::bad_cursor());
+        }
+        Ok(cursor.after)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cursors_are_bound_to_their_order() {
+        let after = VideoCursor {
+            key: "clip.mov".to_owned(),
+            id: VideoId::from_uuid(uuid::Uuid::from_u128(7)),
+        };
+        let text = Cursor::write(after.clone(), VideoOrder::Filename);
+        assert_eq!(Cursor::read(&text, VideoOrder::Filename).unwrap(), after);
+        assert!(Cursor::read(&text, VideoOrder::CreatedAt).is_err());
+        for bad in [
+            "",
+            "AQ",
+            "!!",
+            "AQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA",
+            &text[1..],
+        ] {
+            assert_eq!(
+                Cursor::read(bad, VideoOrder::Filename).unwrap_err().code(),
+                "bad_cursor"
+            );
+        }
+    }
+
+    #[test]
+    fn common_notations_of_frame_rates_are_parsed() {
+        let check = |text: &str, num, den| {
+            assert_eq!(
+                rate(text).unwrap(),
+                FrameRate::new(num, den).unwrap(),
+                "{text}"
+            );
+        };
+        check("25", 25, 1);
+        check("25.00", 25, 1);
+        check("30000/1001", 30000, 1001);
+        check("29.97", 30000, 1001);
+        check("23.976", 24000, 1001);
+        check("23.98", 24000, 1001);
+        check("59.94", 60000, 1001);
+        for bad in ["", "x", "0", "1/0", "29.", "4294967295.9", "29.97.1", "-1"] {
+            assert_eq!(rate(bad).unwrap_err().code(), "bad_query", "{bad:?}");
+        }
+    }
+
+    #[test]
+    fn filenames_are_one_line_of_text() {
+        assert_eq!(checked_filename(" été 名.mov ", 20).unwrap(), "été 名.mov");
+        for bad in ["", "  ", "a\nb", "a\0b", "123456"] {
+            assert_eq!(
+                checked_filename(bad, 5).unwrap_err().code(),
+                "bad_filename",
+                "{bad:?}"
+            );
+        }
+    }
+}

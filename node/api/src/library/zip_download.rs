@@ -1,0 +1,315 @@
+//! Serves `/api/v1/archive` and `/api/v1/cards/{id}/archive`: many files as one ZIP archive, written
+//! while it is downloaded.
+
+use std::io;
+
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::{HeaderValue, header};
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use catalog::access::audit_log::Note;
+use catalog::access::caller::Caller;
+use catalog::access::users::Act;
+use futures::stream::{self, BoxStream, Stream, StreamExt as _, TryStreamExt as _};
+use media::archive::paths::{Wanted, paths, portable_name};
+use media::archive::zip::{self, Entry};
+use media::hls::names;
+use protocol::http::library::video::ArchiveSummary;
+use protocol::http::problem::Problem;
+use protocol::id::{CardId, VideoId};
+use protocol::time::Timestamp;
+use serde::Deserialize;
+
+use super::original;
+use crate::access::audit_log;
+use crate::access::permissions::Access;
+use crate::editing::export::{MediaFiles, newest_proxy};
+use crate::editing::proxy;
+use crate::error::Error;
+use crate::server::extract::{Form, Id};
+use crate::state::Api;
+use crate::view;
+
+/// Largest list of videos in bytes: some 200 000 ids.
+pub(crate) const LIST_MAX_BYTES: usize = 8 << 20;
+
+/// Files that are looked up, or noted in the history, at the same time.
+const PARALLEL: usize = 32;
+
+/// Top-level folder of edit proxies. A proxy can have the same name as its original, which it would
+/// replace when the archive is extracted beside the card. `Proxy` folders beside the originals are no
+/// safer, because cameras record their own proxies there.
+const PROXIES: &str = "Proxies";
+
+#[derive(Debug, Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct WantedArchive {
+    /// Video ids, separated by commas.
+    videos: String,
+    /// Files to include: `originals` (the default) or `proxies`, the newest one of each video.
+    #[serde(default)]
+    #[schema(value_type = String)]
+    media: MediaFiles,
+    /// Name of the archive without its ending.
+    #[serde(default)]
+    name: Option<String>,
+    /// Only return the number and size of the files.
+    #[serde(default)]
+    summary: bool,
+}
+
+/// Download the files of several videos as a ZIP archive
+///
+/// Files of a card lie in a folder with its name, under their original paths. Videos without such a
+/// file, such as those that are still being uploaded, are left out.
+#[utoipa::path(post, path = "/api/v1/archive", tag = "videos",
+    request_body(content = WantedArchive, content_type = "application/x-www-form-urlencoded"),
+    responses(
+        (status = 200, body = ArchiveSummary, description = "With `summary`; otherwise the archive (`application/zip`)"),
+        (status = 404, body = Problem),
+        (status = 409, body = Problem, description = "None of the videos has such a file"),
+        (status = 422, body = Problem)))]
+pub(crate) async fn of_videos(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Form(wanted): Form<WantedArchive>,
+) -> Result<Response, Error> {
+    let parse = |text: &str| {
+        text.parse::<VideoId>()
+            .map_err(|error| Error::bad_query(format!("In videos, {error}.")))
+    };
+    let ids: Vec<VideoId> = (wanted.videos.split(','))
+        .map(parse)
+        .collect::<Result<_, _>>()?;
+    let act = match wanted.media {
+        MediaFiles::Originals => Act::DownloadOriginal,
+        MediaFiles::Proxies => Act::DownloadFile,
+    };
+    api.catalog.read(|catalog| {
+        let mut ids = ids.iter();
+        ids.try_for_each(|id| access.check(catalog, act, *id))
+    })?;
+    let files = stream::iter(ids).map(|id| File::of_video(&api, id, wanted.media));
+    let files: Vec<Option<File>> = files.buffered(PARALLEL).try_collect().await?;
+    let files: Vec<File> = files.into_iter().flatten().collect();
+    if files.is_empty() {
+        return Err(Error::no_files(match wanted.media {
+            MediaFiles::Originals => "None of these videos has been uploaded completely.",
+            MediaFiles::Proxies => "None of these videos has a finished edit proxy.",
+        }));
+    }
+    if wanted.summary {
+        return Ok(axum::Json(ArchiveSummary {
+            files: files.len() as u64,
+            size_bytes: files.iter().map(|file| file.size_bytes).sum(),
+        })
+        .into_response());
+    }
+    let name = wanted.name.as_deref().unwrap_or("videos");
+    answer(&api, caller, name, files).await
+}
+
+/// Download all files of a card as a ZIP archive
+///
+/// They lie in a folder with the name of the card, under their original paths.
+#[utoipa::path(get, path = "/api/v1/cards/{id}/archive", tag = "cards",
+    params(("id" = CardId, Path)),
+    responses((status = 200, content_type = "application/zip"), (status = 404, body = Problem)))]
+pub(crate) async fn of_card(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(id): Id<CardId>,
+) -> Result<Response, Error> {
+    let (name, files) = api.catalog.read(|catalog| {
+        let card = catalog.card(id).ok_or_else(|| Error::card_not_found(id))?;
+        let on_card = |path: &str, content| File {
+            card: Some((id, card.name.clone())),
+            path: path.to_owned(),
+            size_bytes: 0,
+            modified_at: card.created_at,
+            content,
+        };
+        let kept = catalog.files_of_card(id);
+        let mut files: Vec<_> = kept
+            .map(|(path, video)| {
+                let content = Content::Original(video.id);
+                (Some(video.id), on_card(path, content))
+            })
+            .collect();
+        files.extend((card.empty.iter()).map(|path| (None, on_card(path, Content::Empty))));
+        Ok::<_, Error>((card.name.clone(), files))
+    })?;
+    let files = stream::iter(files).map(|(video, file)| sized(&api, video, file));
+    let mut files: Vec<File> = files.buffered(PARALLEL).try_collect().await?;
+    files.sort_by(|one, other| one.path.cmp(&other.path));
+    answer(&api, caller, &name, files).await
+}
+
+/// Adds the size of a file of a card, after checking that it can be read.
+async fn sized(api: &Api, video: Option<VideoId>, file: File) -> Result<File, Error> {
+    let size_bytes = match video {
+        Some(video) => original::find(api, video).await?.size_bytes,
+        None => 0,
+    };
+    Ok(File { size_bytes, ..file })
+}
+
+/// A file for an archive.
+#[derive(Debug)]
+struct File {
+    /// The card that it is on, with its name.
+    card: Option<(CardId, String)>,
+    /// On the card, or its name.
+    path: String,
+    size_bytes: u64,
+    modified_at: Timestamp,
+    content: Content,
+}
+
+#[derive(Debug, Clone)]
+enum Content {
+    Empty,
+    Original(VideoId),
+    /// Key of an edit proxy in the origin.
+    Proxy(String),
+}
+
+impl File {
+    /// Finds the file of a video, if there is one, and checks that it can be read.
+    async fn of_video(api: &Api, id: VideoId, media: MediaFiles) -> Result<Option<Self>, Error> {
+        let (mut file, is_whole, proxy) = api.catalog.read(|catalog| {
+            let video = catalog
+                .video(id)
+                .ok_or_else(|| Error::video_not_found(id))?;
+            let place = video.slots.first();
+            let card = place.and_then(|place| catalog.card(place.card));
+            let path = match place {
+                Some(place) if card.is_some() => place.path.as_str(),
+                _ => &video.filename,
+            };
+            let file = Self {
+                card: card.map(|card| (card.id, card.name.clone())),
+                path: path.to_owned(),
+                size_bytes: video.size_bytes,
+                modified_at: video.created_at,
+                content: Content::Original(id),
+            };
+            let proxy = newest_proxy(catalog, id).map(|proxy| proxy.id);
+            Ok::<_, Error>((file, video.blob.is_some(), proxy))
+        })?;
+        match media {
+            MediaFiles::Originals if is_whole => {
+                original::find(api, id).await?;
+            }
+            MediaFiles::Originals => return Ok(None),
+            MediaFiles::Proxies => {
+                let Some(proxy) = proxy else { return Ok(None) };
+                let made = proxy::Made::of(api, proxy).await?;
+                file.size_bytes = made.proxy.object.size_bytes;
+                file.path = view::proxy_name(&file.path);
+                let key = names::key(made.video, made.generation, &made.proxy.object.name);
+                file.content = Content::Proxy(key);
+            }
+        }
+        Ok(Some(file))
+    }
+}
+
+impl Content {
+    async fn open(
+        &self,
+        api: &Api,
+        size_bytes: u64,
+    ) -> Result<BoxStream<'static, io::Result<Bytes>>, Error> {
+        match self {
+            Self::Empty => Ok(stream::empty().boxed()),
+            Self::Original(id) => original::find(api, *id).await?.bytes(0..size_bytes).await,
+            Self::Proxy(key) => {
+                let reading = api.edge.origin().open_object(key, None).await?;
+                Ok(reading.stream.map_err(io::Error::other).boxed())
+            }
+        }
+    }
+}
+
+async fn answer(
+    api: &Api,
+    caller: Caller,
+    name: &str,
+    files: Vec<File>,
+) -> Result<Response, Error> {
+    if caller.by().is_some() {
+        let originals = files.iter().filter_map(|file| match file.content {
+            Content::Original(video) => Some(Note::Original { video }),
+            Content::Empty | Content::Proxy(_) => None,
+        });
+        let originals: Vec<Note> = originals.collect();
+        let noted = stream::iter(originals).map(|note| audit_log::record(api, caller, note));
+        let noted = noted.buffer_unordered(PARALLEL);
+        noted.try_collect::<()>().await?;
+    }
+    let paths = paths(files.iter().map(|file| Wanted {
+        card: (file.card.as_ref()).map(|(id, name)| (*id, name.as_str())),
+        path: &file.path,
+    }));
+    let (entries, contents): (Vec<Entry>, Vec<Content>) = (files.into_iter().zip(paths))
+        .map(|(file, path)| {
+            let path = match file.content {
+                Content::Proxy(_) => format!("{PROXIES}/{path}"),
+                Content::Empty | Content::Original(_) => path,
+            };
+            let entry = Entry {
+                path,
+                size_bytes: file.size_bytes,
+                modified_at: file.modified_at,
+            };
+            (entry, file.content)
+        })
+        .unzip();
+    let disposition = original::attachment(&format!("{}.zip", portable_name(name)));
+    let disposition = HeaderValue::from_str(&disposition).expect("both names are visible ASCII");
+    let headers = [
+        (
+            header::CONTENT_TYPE,
+            HeaderValue::from_static("application/zip"),
+        ),
+        (header::CONTENT_DISPOSITION, disposition),
+        (
+            header::CONTENT_LENGTH,
+            HeaderValue::from(zip::size_bytes(&entries)),
+        ),
+        (
+            header::CACHE_CONTROL,
+            HeaderValue::from_static("private, no-store"),
+        ),
+    ];
+    let body = Body::from_stream(written(api.clone(), entries, contents));
+    Ok((headers, body).into_response())
+}
+
+/// Writes the archive, reading only as fast as the client takes it.
+fn written(
+    api: Api,
+    entries: Vec<Entry>,
+    contents: Vec<Content>,
+) -> impl Stream<Item = io::Result<Bytes>> {
+    async_stream::try_stream! {
+        let mut checksums = Vec::with_capacity(entries.len());
+        for (entry, content) in entries.iter().zip(contents) {
+            yield Bytes::from(entry.header());
+            let mut bytes = content.open(&api, entry.size_bytes).await.map_err(|error| io::Error::other(format!("{error:?}")))?;
+            let mut checksum = crc32fast::Hasher::new();
+            while let Some(part) = bytes.next().await {
+                let part = part?;
+                checksum.update(&part);
+                yield part;
+            }
+            let checksum = checksum.finalize();
+            yield Bytes::from(entry.trailer(checksum));
+            checksums.push(checksum);
+        }
+        yield Bytes::from(zip::directory(&entries, &checksums));
+    }
+}

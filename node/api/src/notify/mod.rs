@@ -1,0 +1,4 @@
+//! Webhooks and email.
+
+pub(crate) mod unsubscribe;
+pub(crate) mod webhook;

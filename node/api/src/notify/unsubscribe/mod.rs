@@ -1,0 +1,74 @@
+//! Stops somebody's mail by the link in each of them (`/api/v1/mail/stop`), without signing in.
+
+use axum::extract::{Query, State};
+use axum::http::StatusCode;
+use axum::response::{Html, IntoResponse, Response};
+use catalog::Command;
+use catalog::notify::NotifyCommand;
+use node_notify::unsubscribe;
+use protocol::cluster::format_level::Only;
+use protocol::id::PersonId;
+use protocol::role::MailChoice;
+use serde::Deserialize;
+
+use crate::error::Error;
+use crate::prerender::escaped;
+use crate::state::Api;
+
+/// The signed name of a person, in the link.
+#[derive(Deserialize)]
+pub(crate) struct Link {
+    #[serde(default)]
+    code: String,
+}
+
+/// Asks first, since mail programs open every address that they see.
+pub(crate) async fn ask(State(api): State<Api>, Query(link): Query<Link>) -> Response {
+    let Some(name) = person(&api, &link.code).map(|(_, name)| name) else {
+        return unknown();
+    };
+    let text = format!(
+        "<p><strong>{}</strong> gets mail about comments.</p>\n  <form method=\"post\"><button>Stop this mail</button></form>",
+        escaped(&name)
+    );
+    page("Stop mail from Reelmesh?", &text).into_response()
+}
+
+/// The button of the page, or that of a mail program (RFC 8058): what the body says does not matter.
+pub(crate) async fn stop(
+    State(api): State<Api>,
+    Query(link): Query<Link>,
+) -> Result<Response, Error> {
+    let Some((person, _)) = person(&api, &link.code) else {
+        return Ok(unknown());
+    };
+    let choice = MailChoice::Never;
+    let choose = NotifyCommand::ChooseMail { person, choice };
+    api.catalog
+        .propose(
+            catalog::access::caller::Caller::Node,
+            Command::Notify(Only(choose)),
+        )
+        .await?;
+    let text = "<p>If you want it back, choose so in <a href=\"/account\">your account</a>.</p>";
+    Ok(page("You get no more mail about comments", text).into_response())
+}
+
+fn person(api: &Api, code: &str) -> Option<(PersonId, String)> {
+    api.catalog.read(|catalog| {
+        let id = unsubscribe::person(catalog, code)?;
+        Some((id, catalog.person(id)?.name.clone()))
+    })
+}
+
+fn unknown() -> Response {
+    let text =
+        "<p>Copy it again from the mail, or choose in <a href=\"/account\">your account</a>.</p>";
+    let page = page("This link is not complete", text);
+    (StatusCode::NOT_FOUND, page).into_response()
+}
+
+fn page(title: &str, text: &str) -> Html<String> {
+    let page = include_str!("stop.html");
+    Html(page.replace("{title}", title).replace("{text}", text))
+}

@@ -1,0 +1,122 @@
+//! Serves the API description at `/api/v1/openapi.json`, and a page to explore it at `/docs`.
+
+mod derived;
+
+use axum::http::{HeaderValue, header};
+use axum::response::{Html, IntoResponse, Response};
+use serde_json::{Value, json};
+use utoipa::OpenApi;
+
+use super::routes;
+
+/// The description without its paths, which come from [`routes`].
+#[derive(Debug, OpenApi)]
+#[openapi(
+    info(title = "Reelmesh", description = "Video proxies and subclips. Errors are problem documents (RFC 9457) with a stable `code`."),
+    // Bodies that are only referenced by URLs in a video.
+    components(schemas(protocol::http::playback::scrub::Sprites, protocol::http::playback::scrub::Outlines)),
+    tags(
+        (name = "videos", description = "The library"),
+        (name = "uploads", description = "Resumable uploads (tus 1.0.0)"),
+        (name = "cards", description = "Camera cards, uploaded as a folder with all of their files"),
+        (name = "clips", description = "Subclips"),
+        (name = "proxies", description = "Edit proxies"),
+        (name = "presets", description = "Presets of edit proxies and their LUTs"),
+        (name = "rules", description = "Rules by which edit proxies are made"),
+        (name = "review", description = "Tags, bins, markers and comments"),
+        (name = "versions", description = "Versions of a film, and verdicts on them"),
+        (name = "sound", description = "Recordings that are the sound of videos"),
+        (name = "shares", description = "Links for people without an account"),
+        (name = "guests", description = "What is behind such a link"),
+        (name = "jobs", description = "Work"),
+        (name = "nodes", description = "The cluster"),
+        (name = "access", description = "Signing in, and API tokens"),
+        (name = "people", description = "People and groups"),
+        (name = "projects", description = "Videos with the people who may use them"),
+        (name = "trash", description = "Deleted videos, which can be restored"),
+        (name = "history", description = "Who changed what"),
+        (name = "webhooks", description = "Addresses that are told what happens"),
+        (name = "events", description = "Changes as server-sent events"),
+    )
+)]
+struct Description;
+
+/// The whole description, from the annotations of the handlers and the declarations of the routes.
+fn whole() -> Value {
+    let mut whole = json!(Description::openapi());
+    for route in routes::all() {
+        let Some(operation) = derived::operation(&route) else {
+            continue;
+        };
+        whole["paths"][&route.path][route.method.as_str().to_lowercase()] = operation;
+        for (name, schema) in route.schemas {
+            whole["components"]["schemas"][name] = json!(schema);
+        }
+    }
+    derived::add_shared(&mut whole);
+    name_events(&mut whole["components"]["schemas"]);
+    bound_tuples(&mut whole);
+    whole
+}
+
+/// Moves each variant of `Event` into a schema of its own, such as `VideoDeletedEvent`.
+/// `openapi-python-client` drops the variants if they are inline.
+fn name_events(schemas: &mut Value) {
+    let mut variants = schemas["Event"]["oneOf"].take();
+    for variant in variants.as_array_mut().into_iter().flatten() {
+        let event = variant["properties"]["event"]["enum"][0].as_str();
+        let words = event.expect("every event has a name").split('_');
+        let name: String = words
+            .chain(["event"])
+            .map(|word| word[..1].to_uppercase() + &word[1..])
+            .collect();
+        let reference = json!({ "$ref": format!("#/components/schemas/{name}") });
+        schemas[name] = std::mem::replace(variant, reference);
+    }
+    schemas["Event"]["oneOf"] = variants;
+}
+
+/// Replaces `"items": false` in tuples with their length, because client generators reject it.
+fn bound_tuples(value: &mut Value) {
+    match value {
+        Value::Object(object) => {
+            let length = object
+                .get("prefixItems")
+                .and_then(Value::as_array)
+                .map(Vec::len);
+            if let Some(length) = length {
+                object.remove("items");
+                object.insert("minItems".to_owned(), length.into());
+                object.insert("maxItems".to_owned(), length.into());
+            }
+            object.values_mut().for_each(bound_tuples);
+        }
+        Value::Array(items) => items.iter_mut().for_each(bound_tuples),
+        _ => {}
+    }
+}
+
+/// The API description as JSON.
+pub(super) fn json() -> String {
+    format!("{:#}", whole())
+}
+
+pub(super) async fn description() -> Response {
+    (
+        [(
+            header::CONTENT_TYPE,
+            HeaderValue::from_static("application/json"),
+        )],
+        json(),
+    )
+        .into_response()
+}
+
+pub(super) async fn page() -> Html<&'static str> {
+    Html(include_str!("docs.html"))
+}
+
+pub(super) async fn script() -> Response {
+    let kind = HeaderValue::from_static("text/javascript; charset=utf-8");
+    ([(header::CONTENT_TYPE, kind)], include_str!("docs.js")).into_response()
+}

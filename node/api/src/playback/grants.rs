@@ -1,0 +1,362 @@
+//! Playback: signed grants, their keys, and the frames that viewers wait for.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use catalog::access::audit_log::Note;
+use catalog::access::caller::Caller;
+use catalog::playback::{AddKey, DeliveryCommand, Secret, WantUnit};
+use catalog::render::generation::{Generation, Stage, UnitState};
+use catalog::{Catalog, Command};
+use coordinator::raft::{self};
+use node_base::authority;
+use node_core::auth::grant::{self, Key};
+pub use node_core::auth::rotation::{Announced, Options};
+use protocol::http::playback::{Grant, SigningKey, Want};
+use protocol::http::problem::Problem;
+use protocol::id::{GenerationId, VideoId};
+use protocol::job::Unit;
+use protocol::time::{Span, Timestamp};
+use serde::Deserialize;
+use tracing::warn;
+
+use super::hls_audio_sync;
+use crate::access::audit_log;
+use crate::error::Error;
+use crate::server::extract::{Id, Json, Query};
+use crate::server::local_client::Local;
+use crate::state::Api;
+use crate::view;
+
+/// Shortest time between two priority hints for the same video; its viewers wait for about the same
+/// frames.
+const WISH_EVERY: Duration = Duration::from_secs(5);
+
+/// Number of videos whose last hint is remembered.
+const WISHES_MAX: usize = 256;
+
+/// Path prefix of a grant: `/hls/s/{grant}/{video}/…`.
+fn prefix(catalog: &Catalog, grant: &str) -> String {
+    let base = &catalog.settings().delivery_base_url;
+    format!("{base}/hls/s/{grant}/")
+}
+
+fn keys(catalog: &Catalog) -> impl DoubleEndedIterator<Item = Key<'_>> {
+    let keys = catalog.signing_keys().iter();
+    keys.map(|key| Key {
+        id: key.id,
+        secret: &key.secret.0,
+    })
+}
+
+/// How long a guest's grant is valid: a link that was ended stops playing within ten minutes.
+const GUEST_LIFE: Span = Span::from_secs(8 * 60);
+
+/// A playback grant for a guest.
+pub(crate) struct Granted {
+    prefix: String,
+    pub(crate) renew_at: Timestamp,
+}
+
+impl Granted {
+    /// `url`, which begins with `/hls/`, under the grant.
+    pub(crate) fn url(&self, url: &str) -> String {
+        let name = url.strip_prefix("/hls/").unwrap_or(url);
+        format!("{}{name}", self.prefix)
+    }
+}
+
+/// A grant that ends with the link; `None` while playback needs none.
+pub(crate) fn for_guests(
+    api: &Api,
+    catalog: &Catalog,
+    video: VideoId,
+    now: Timestamp,
+    ends_at: Option<Timestamp>,
+) -> Option<Granted> {
+    if !catalog.is_playback_private() {
+        return None;
+    }
+    let key = keys(catalog).next_back()?;
+    let expires = grant::expiry(now, GUEST_LIFE);
+    let expires = ends_at.map_or(expires, |end| end.min(expires));
+    let left = expires.since(now).as_millis();
+    let grant = grant::sign(api.delivery.scheme, key, video, expires);
+    Some(Granted {
+        prefix: prefix(catalog, &grant),
+        renew_at: now + Span::from_millis(left / 2),
+    })
+}
+
+/// Verifies that `grant` is valid for `video` now; returns the time that it has left.
+pub(crate) fn check(api: &Api, grant: &str, video: VideoId) -> Result<Span, Error> {
+    let now = api.catalog.time_of_day();
+    let checked = api.catalog.read(|catalog| {
+        // The node that signed it may have the next key in its catalogue before this one does.
+        let announced = api.delivery.announced(catalog);
+        let keys = keys(catalog).chain(announced.as_ref().map(Announced::key));
+        grant::verify(api.delivery.scheme, keys, grant, video, now)
+    });
+    match checked {
+        Ok(expires) => Ok(expires.since(now)),
+        Err(refusal) => Err(Error::grant_refused(refusal)),
+    }
+}
+
+/// Issue a playback grant for a video
+///
+/// One grant covers everything of the video: playlists, segments, stills and subclips. Request a
+/// new one after `renew_at`, and continue with the new prefix.
+#[utoipa::path(post, path = "/api/v1/videos/{id}/grant", tag = "videos",
+    params(("id" = VideoId, Path)),
+    responses((status = 200, body = Grant), (status = 404, body = Problem), (status = 409, body = Problem), (status = 503, body = Problem)))]
+pub(crate) async fn give(
+    State(api): State<Api>,
+    Id(id): Id<VideoId>,
+) -> Result<axum::Json<Grant>, Error> {
+    let now = api.catalog.time_of_day();
+    let Options { scheme, life, .. } = api.delivery;
+    api.catalog.read(|catalog| {
+        let video = catalog
+            .video(id)
+            .ok_or_else(|| Error::video_not_found(id))?;
+        if !catalog.is_playback_private() {
+            return Err(Error::playback_public());
+        }
+        let key = keys(catalog)
+            .next_back()
+            .ok_or_else(Error::no_signing_key)?;
+        let expires_at = grant::expiry(now, life);
+        let prefix = prefix(catalog, &grant::sign(scheme, key, id, expires_at));
+        let plays = view::plays(catalog, video);
+        let left = expires_at.since(now).as_millis();
+        Ok(axum::Json(Grant {
+            hls_url: plays.map(|generation| {
+                let url = hls_audio_sync::master_url(catalog, id, generation);
+                format!("{prefix}{}", url.strip_prefix("/hls/").unwrap_or(&url))
+            }),
+            prefix,
+            expires_at,
+            renew_at: now + Span::from_millis(left / 2),
+        }))
+    })
+}
+
+fn listed(catalog: &Catalog, options: Options) -> Vec<SigningKey> {
+    let keys = catalog.signing_keys();
+    let newest = keys.last().map(|key| key.id);
+    let added = keys.iter().map(|key| SigningKey {
+        id: key.id,
+        secret: grant::secret_text(&key.secret.0),
+        added_at: key.added_at,
+        signs: Some(key.id) == newest,
+        announced: false,
+    });
+    let announced = options.announced(catalog).map(|key| SigningKey {
+        id: key.id,
+        secret: grant::secret_text(&key.secret.0),
+        added_at: key.signs_from,
+        signs: false,
+        announced: true,
+    });
+    added.chain(announced).collect()
+}
+
+/// List the signing keys of playback grants
+///
+/// The answer contains their secrets, for a CDN that verifies grants, so only the local machine may
+/// call this. The last key is announced in advance: it signs from `added_at` on. Only voters know
+/// it.
+#[utoipa::path(get, path = "/api/v1/delivery/keys", tag = "nodes",
+    responses((status = 200, body = Vec<SigningKey>), (status = 403, body = Problem)))]
+pub(crate) async fn list_keys(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+) -> Result<axum::Json<Vec<SigningKey>>, Error> {
+    // A CDN gets its keys also while the cluster cannot store anything.
+    let asked = api.clone();
+    tokio::spawn(async move {
+        if let Err(error) = audit_log::record(&asked, caller, Note::Keys).await {
+            warn!(
+                error = error.detail(),
+                "the history lacks that the keys of private playback were read"
+            );
+        }
+    });
+    let keys = api.catalog.read(|catalog| listed(catalog, api.delivery));
+    Ok(axum::Json(keys))
+}
+
+/// Which key signs next.
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct Rotate {
+    /// Use the announced key, which a CDN may have already, instead of a new random one.
+    #[serde(default)]
+    announced: bool,
+}
+
+/// Add a signing key that is used from now on
+///
+/// The previous key still verifies grants, the one before it does not. Two calls therefore revoke
+/// all grants.
+#[utoipa::path(post, path = "/api/v1/delivery/keys", tag = "nodes", params(Rotate),
+    responses((status = 200, body = Vec<SigningKey>), (status = 403, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn add_key(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    Query(Rotate { announced }): Query<Rotate>,
+) -> Result<axum::Json<Vec<SigningKey>>, Error> {
+    let newest = |catalog: &Catalog| catalog.signing_keys().last().map_or(0, |key| key.id);
+    let (after, next) = api
+        .catalog
+        .read(|catalog| (newest(catalog), api.delivery.announced(catalog)));
+    let secret = if announced {
+        next.ok_or_else(Error::no_announced_key)?.secret
+    } else {
+        let secret = authority::random_secret();
+        Secret(secret.map_err(|error| Error::internal("make a key", &error))?)
+    };
+    let command = DeliveryCommand::AddKey(AddKey { after, secret });
+    api.catalog
+        .propose(caller, Command::Delivery(command))
+        .await?;
+    let keys = api.catalog.read(|catalog| listed(catalog, api.delivery));
+    Ok(axum::Json(keys))
+}
+
+/// Report which frame a viewer waits for while a video is rendered
+///
+/// The piece with that frame is rendered before others for one minute. This is a hint: it may be
+/// ignored, and repeating it is harmless.
+#[utoipa::path(post, path = "/api/v1/videos/{id}/want", tag = "videos",
+    params(("id" = VideoId, Path)), request_body = Want,
+    responses((status = 202), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn want(
+    State(api): State<Api>,
+    Id(id): Id<VideoId>,
+    Json(Want { frame }): Json<Want>,
+) -> Result<StatusCode, Error> {
+    let building = api.catalog.read(|catalog| {
+        let video = catalog
+            .video(id)
+            .ok_or_else(|| Error::video_not_found(id))?;
+        let building = video.building.and_then(|id| catalog.generation(id));
+        Ok::<_, Error>(building.map(Arc::clone))
+    })?;
+    if let Some(generation) = building {
+        wish(&api, &generation, |pieces| {
+            pieces.position(|piece| piece.end > frame)
+        });
+    }
+    Ok(StatusCode::ACCEPTED)
+}
+
+/// Requests the next missing piece when a viewer plays close to the end of what is rendered.
+pub(crate) fn watching(api: &Api, generation: &Generation) {
+    wish(api, generation, |_| None);
+}
+
+/// Raises the priority of the piece that `find` selects, or else of the first missing one. Runs in
+/// the background, so that no viewer waits for the catalogue.
+fn wish<'a>(
+    api: &Api,
+    generation: &'a Generation,
+    find: impl FnOnce(&mut std::slice::Iter<'a, protocol::media::FrameRange>) -> Option<usize>,
+) {
+    let asked = find(&mut generation.pieces.iter());
+    let first = asked.unwrap_or(0);
+    let count = generation.pieces.len();
+    // The piece itself, or the next one that is not rendered.
+    let waiting = (first..count).find_map(|number| {
+        let unit = Unit::Piece(u32::try_from(number).ok()?);
+        (generation.units.get(&unit) == Some(&UnitState::Pending)).then_some(unit)
+    });
+    let Some(unit) = waiting.filter(|_| generation.stage == Stage::Building) else {
+        return;
+    };
+    if !api.wishes.may(generation.id, asked.is_some()) {
+        return;
+    }
+    let (catalog, id) = (api.catalog.clone(), generation.id);
+    tokio::spawn(async move {
+        let command = DeliveryCommand::WantUnit(WantUnit {
+            generation: id,
+            unit,
+        });
+        match catalog
+            .propose(Caller::Node, Command::Delivery(command))
+            .await
+        {
+            Ok(_) | Err(raft::Error::Rejected(catalog::Rejection::WrongState { .. })) => {}
+            Err(error) => {
+                tracing::debug!(generation = %id, %error, "a priority hint was not stored");
+            }
+        }
+    });
+}
+
+/// When a hint was last passed on for each video.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct HintTimes(Arc<Mutex<BTreeMap<(GenerationId, bool), Instant>>>);
+
+impl HintTimes {
+    /// Whether another hint may be passed on now. Seeks and playback are counted separately.
+    fn may(&self, generation: GenerationId, seek: bool) -> bool {
+        let now = Instant::now();
+        let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        last.retain(|_, at| now.duration_since(*at) < WISH_EVERY);
+        if last.len() >= WISHES_MAX || last.contains_key(&(generation, seek)) {
+            return false;
+        }
+        last.insert((generation, seek), now);
+        true
+    }
+}
+
+/// Shortens `life_s` seconds of caching to the `left` time of the grant that an answer was
+/// requested with.
+pub(crate) fn shortened(cache_control: &str, left: Span) -> String {
+    let left_s = left.as_millis() / 1000;
+    let directives = cache_control.split(',').map(str::trim);
+    let life_s = directives
+        .clone()
+        .find_map(|one| one.strip_prefix("max-age=")?.parse().ok());
+    let life_s: u64 = life_s.unwrap_or(0);
+    if life_s <= left_s && !cache_control.contains("stale-") {
+        return cache_control.to_owned();
+    }
+    // No `stale-*` directives: they would allow caches to outlive the grant.
+    format!("public, max-age={}", life_s.min(left_s))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn caching_ends_with_the_grant() {
+        let check = |text, left_s| shortened(text, Span::from_secs(left_s));
+        let year = "public, max-age=31536000, immutable";
+        assert_eq!(check(year, 3600), "public, max-age=3600");
+        assert_eq!(check(year, 40_000_000), year);
+        let list = "public, max-age=3600, stale-while-revalidate=86400";
+        assert_eq!(check(list, 7200), "public, max-age=3600");
+        assert_eq!(check(list, 60), "public, max-age=60");
+        assert_eq!(check("public, max-age=1", 60), "public, max-age=1");
+        assert_eq!(check("max-age=1", 0), "public, max-age=0");
+    }
+
+    #[tokio::test]
+    async fn hints_are_rate_limited_by_kind() {
+        let wishes = HintTimes::default();
+        let id = GenerationId::derived(Timestamp::from_millis(1), 1, 1);
+        assert!(wishes.may(id, false) && wishes.may(id, true));
+        assert!(!wishes.may(id, false) && !wishes.may(id, true));
+    }
+}

@@ -1,0 +1,429 @@
+//! Serves `/hls/{video}/{generation}/...` to players and CDNs.
+//!
+//! All of it is public, so every response has the same CORS headers. Objects whose names contain
+//! their hash may be cached for a year.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use axum::body::Body;
+use axum::extract::{Path, State};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use catalog::Catalog;
+use catalog::render::generation::{Generation, Stage};
+use media::hls;
+use media::hls::audio_sync;
+use media::hls::names::{self, Kind};
+use media::hls::subclip::{self, Asked, List};
+use node_core::edge;
+use node_core::playlists::{self, Building};
+use protocol::id::{BlobHash, GenerationId, VideoId};
+use protocol::job::Unit;
+use protocol::media::manifest::Manifest;
+
+use super::grants;
+use super::hls_audio_sync;
+use super::preview_rendering;
+use super::preview_uploading;
+use super::steering;
+use crate::error::Error;
+use crate::server::extract::text;
+use crate::server::immutable::{self, Answer, Meta};
+use crate::state::Api;
+
+/// A finished playlist never changes under its URL, but a shorter lifetime lets a deletion reach
+/// viewers.
+const PLAYLIST_CACHE: &str =
+    "public, max-age=3600, stale-while-revalidate=86400, stale-if-error=604800";
+
+/// Players reload a growing playlist every few seconds and must not get an older one.
+const GROWING_CACHE: &str = "public, max-age=1";
+
+/// How long a request waits for the first segment of a rendition: less than players do.
+const AWAITED_FOR: Duration = Duration::from_secs(8);
+const AWAITED_PAUSE: Duration = Duration::from_millis(100);
+
+/// Largest playlist in bytes.
+pub(crate) const PLAYLIST_MAX_BYTES: u64 = 16 << 20;
+
+pub(crate) async fn object(
+    State(api): State<Api>,
+    path: Result<Path<(String, String, String)>, axum::extract::rejection::PathRejection>,
+    headers: HeaderMap,
+) -> Response {
+    let found = match path {
+        Ok(_) if api.catalog.read(Catalog::is_playback_private) => Err(Error::grant_missing()),
+        Ok(Path((video, generation, name))) => {
+            find(&api, &video, &generation, &name, &headers).await
+        }
+        Err(_) => Err(Error::object_not_found()),
+    };
+    let mut response = found.unwrap_or_else(IntoResponse::into_response);
+    allow_all(response.headers_mut());
+    response
+}
+
+/// The same objects under a grant, a part of the path that relative URLs in playlists inherit.
+pub(crate) async fn granted(
+    State(api): State<Api>,
+    path: Result<Path<(String, String, String, String)>, axum::extract::rejection::PathRejection>,
+    headers: HeaderMap,
+) -> Response {
+    let found = async {
+        let Path((grant, video, generation, name)) = path.map_err(|_| Error::object_not_found())?;
+        let id: VideoId = video.parse().map_err(|_| Error::object_not_found())?;
+        let left = grants::check(&api, &grant, id)?;
+        let mut response = find(&api, &video, &generation, &name, &headers).await?;
+        let headers = response.headers_mut();
+        if let Some(value) = text(headers, &header::CACHE_CONTROL) {
+            let value = HeaderValue::from_str(&grants::shortened(value, left));
+            headers.insert(
+                header::CACHE_CONTROL,
+                value.expect("digits and plain words"),
+            );
+        }
+        Ok::<_, Error>(response)
+    };
+    let mut response = found.await.unwrap_or_else(IntoResponse::into_response);
+    allow_all(response.headers_mut());
+    response
+}
+
+/// Answers the CORS preflight of requests with a `Range` header.
+pub(crate) async fn preflight() -> Response {
+    let mut response = StatusCode::NO_CONTENT.into_response();
+    let headers = response.headers_mut();
+    allow_all(headers);
+    let allowed = [
+        (header::ACCESS_CONTROL_ALLOW_METHODS, "GET, HEAD, OPTIONS"),
+        (
+            header::ACCESS_CONTROL_ALLOW_HEADERS,
+            "Range, If-None-Match, If-Range",
+        ),
+        (header::ACCESS_CONTROL_MAX_AGE, "86400"),
+    ];
+    for (name, value) in allowed {
+        headers.insert(name, HeaderValue::from_static(value));
+    }
+    response
+}
+
+pub(crate) fn allow_all(headers: &mut HeaderMap) {
+    headers.insert(
+        header::ACCESS_CONTROL_ALLOW_ORIGIN,
+        HeaderValue::from_static("*"),
+    );
+    headers.insert(
+        header::ACCESS_CONTROL_EXPOSE_HEADERS,
+        HeaderValue::from_static("Content-Length, Content-Range, ETag"),
+    );
+    // Pages get a same-origin policy; media may be embedded anywhere.
+    headers.insert(
+        HeaderName::from_static("cross-origin-resource-policy"),
+        HeaderValue::from_static("cross-origin"),
+    );
+}
+
+async fn find(
+    api: &Api,
+    video: &str,
+    generation: &str,
+    name: &str,
+    headers: &HeaderMap,
+) -> Result<Response, Error> {
+    // Only the canonical form of an id is accepted, so that each object has one URL.
+    let ids = video
+        .parse::<VideoId>()
+        .ok()
+        .zip(generation.parse::<GenerationId>().ok());
+    let (video_id, generation_id) = ids
+        .filter(|(v, g)| v.to_string() == video && g.to_string() == generation)
+        .ok_or_else(Error::object_not_found)?;
+    let synced = audio_sync::Asked::parse(name);
+    let kind = Kind::of(name)
+        .filter(|kind| names::is_valid(name) && (synced.is_some() || *kind != Kind::Manifest))
+        .ok_or_else(Error::object_not_found)?;
+    let generation = api.catalog.read(|catalog| {
+        let generation = catalog.generation(generation_id);
+        generation.filter(|g| g.video == video_id).map(Arc::clone)
+    });
+    let Some(generation) = generation else {
+        return preview_uploading::object(api, video_id, generation_id, name, kind, headers).await;
+    };
+    let key = names::key(video_id, generation_id, name);
+    if let Some(asked) = Asked::parse(name) {
+        let mut response = clip_playlist(api, &generation, &asked, headers).await?;
+        tag(response.headers_mut(), video_id, generation_id);
+        return Ok(response);
+    }
+    if let Some(asked) = synced {
+        let mut response = hls_audio_sync::file(api, &generation, &asked, headers).await?;
+        tag(response.headers_mut(), video_id, generation_id);
+        return Ok(response);
+    }
+    let mut response = match (kind, names::hash_in(name)) {
+        (Kind::Playlist | Kind::Index, _) if generation.stage == Stage::Building => {
+            growing(api, generation, name, kind, headers).await?
+        }
+        (Kind::Playlist | Kind::Index, _) => {
+            // A retired generation is not served from the cache either: retiring is the first step
+            // of a deletion.
+            if generation.stage == Stage::Retired {
+                return Err(Error::object_not_found());
+            }
+            let bytes = whole(api, &key, PLAYLIST_MAX_BYTES).await?;
+            learn(api, &key, &bytes);
+            // An index may be cached for long: it is useless without the objects that it names.
+            let cache_control = if kind == Kind::Index {
+                immutable::IMMUTABLE
+            } else {
+                PLAYLIST_CACHE
+            };
+            playlist(
+                steering::steered(api, name, bytes),
+                names::content_type(name, kind),
+                cache_control,
+                headers,
+            )
+        }
+        (_, Some(_))
+            if generation.stage == Stage::Building
+                && let Some(file) =
+                    preview_rendering::file(api, &generation, name, kind, headers).await? =>
+        {
+            file
+        }
+        (_, Some(hash)) => {
+            immutable(
+                api,
+                &key,
+                &format!("\"{hash}\""),
+                names::content_type(name, kind),
+                headers,
+            )
+            .await?
+        }
+        // All published objects have a hash in their name.
+        (_, None) => return Err(Error::object_not_found()),
+    };
+    tag(response.headers_mut(), video_id, generation_id);
+    Ok(response)
+}
+
+/// Builds the playlist of a generation that is still being rendered: from the manifests of its
+/// finished units, or from what this node has rendered of the first one.
+///
+/// Waits for a rendition that has no segment yet, because a player that is told so may give up.
+async fn growing(
+    api: &Api,
+    mut generation: Arc<Generation>,
+    name: &str,
+    kind: Kind,
+    headers: &HeaderMap,
+) -> Result<Response, Error> {
+    let began = Instant::now();
+    let mut renditions = generation.renditions.iter();
+    let is_planned = renditions.any(|rung| names::media_playlist(&rung.name) == name);
+    loop {
+        if !playlists::playable(&generation).is_empty() {
+            return published(api, &generation, name, headers).await;
+        }
+        let is_awaited = match preview_rendering::playlists(api, &generation).await? {
+            Some(mut texts) => match texts.remove(name) {
+                Some(text) => {
+                    let content_type = names::content_type(name, kind);
+                    let text = Bytes::from(text);
+                    return Ok(playlist(
+                        text,
+                        content_type,
+                        preview_uploading::GROWING_CACHE,
+                        headers,
+                    ));
+                }
+                None => is_planned,
+            },
+            // The sound is missing, or the piece has reached the origin a moment ago.
+            None => api.live.so_far.table().contains_key(&generation.id),
+        };
+        if !is_awaited || began.elapsed() > AWAITED_FOR {
+            return Err(Error::object_not_found());
+        }
+        tokio::time::sleep(AWAITED_PAUSE).await;
+        let now = api
+            .catalog
+            .read(|catalog| catalog.generation(generation.id).cloned());
+        generation = now.ok_or_else(Error::object_not_found)?;
+    }
+}
+
+/// Builds the playlist from the manifests of finished units.
+async fn published(
+    api: &Api,
+    generation: &Generation,
+    name: &str,
+    headers: &HeaderMap,
+) -> Result<Response, Error> {
+    let units = playlists::playable(generation);
+    grants::watching(api, generation);
+    // The playlist is the same for all viewers until another unit is finished.
+    let step = (generation.id, units.len());
+    let written = api.growing.get_or_insert_async(&step, async {
+        let manifests = manifests(api, generation, &units).await?;
+        let building = |catalog: &Catalog| Building::of(catalog, generation);
+        let building = api.catalog.read(building);
+        let texts = playlists::growing(generation, &manifests, building)
+            .map_err(|error| Error::internal("write the playlist", &error))?;
+        let texts = texts.into_iter();
+        Ok::<_, Error>(Arc::new(
+            texts
+                .map(|(name, text)| (name, Bytes::from(text)))
+                .collect::<BTreeMap<_, _>>(),
+        ))
+    });
+    let texts = written.await?;
+    let text = texts.get(name).ok_or_else(Error::object_not_found)?;
+    let key = names::key(generation.video, generation.id, name);
+    learn(api, &key, text);
+    let kind = Kind::of(name).unwrap_or(Kind::Playlist);
+    let content_type = names::content_type(name, kind);
+    let text = steering::steered(api, name, text.clone());
+    Ok(playlist(text, content_type, GROWING_CACHE, headers))
+}
+
+/// Builds a subclip's playlist from the manifests of a published generation, which never change.
+async fn clip_playlist(
+    api: &Api,
+    generation: &Generation,
+    asked: &Asked<'_>,
+    headers: &HeaderMap,
+) -> Result<Response, Error> {
+    let plays = generation.stage == Stage::Published && !generation.is_file();
+    let frames = generation.pieces.last().map_or(0, |piece| piece.end);
+    // Rejected before any read, so that guessed URLs are cheap.
+    if !plays || !asked.frames.is_within(frames) {
+        return Err(Error::object_not_found());
+    }
+    let units = generation.units.keys().copied();
+    let units: Vec<Unit> = units
+        .filter(|unit| matches!(unit, Unit::Piece(_) | Unit::Audio(_)))
+        .collect();
+    let manifests = manifests(api, generation, &units).await?;
+    let text = subclip::playlist(&manifests, asked)
+        .map_err(|error| Error::internal("write the playlist", &error))?
+        .ok_or_else(Error::object_not_found)?;
+    let content_type = Kind::Playlist.content_type();
+    let text = match asked.list {
+        List::Multivariant => steering::steered(api, names::MASTER, Bytes::from(text)),
+        List::Media(_) | List::Iframes(_) => Bytes::from(text),
+    };
+    Ok(playlist(text, content_type, immutable::IMMUTABLE, headers))
+}
+
+/// Reads the manifests of published units. Such a unit is never rendered again, so they can be
+/// cached.
+pub(crate) async fn manifests(
+    api: &Api,
+    generation: &Generation,
+    units: &[Unit],
+) -> Result<BTreeMap<Unit, Manifest>, Error> {
+    // A day of video has megabytes of manifests, so only a few requests may hold them at once.
+    let _permit = api.manifest_readers.acquire().await;
+    let mut manifests = BTreeMap::new();
+    for &unit in units {
+        let name = names::unit_manifest(unit);
+        let key = names::key(generation.video, generation.id, &name);
+        let bytes = whole(api, &key, hls::manifest::BYTES_MAX).await?;
+        let manifest = hls::manifest::parse(unit, &bytes)
+            .map_err(|error| Error::internal("read a list of segments", &error))?;
+        manifests.insert(unit, manifest);
+    }
+    Ok(manifests)
+}
+
+/// Reads an object through the edge cache, or directly from the origin if it is too large for the
+/// cache.
+pub(crate) async fn whole(api: &Api, key: &str, max_bytes: u64) -> Result<Bytes, Error> {
+    match api.edge.get(key).await {
+        Err(edge::Error::TooLarge { .. }) => Ok(api.edge.origin().get(key, max_bytes).await?),
+        read => Ok(read?),
+    }
+}
+
+/// Passes a playlist to the edge cache, which prefetches the next segments.
+fn learn(api: &Api, key: &str, text: &Bytes) {
+    if let Some((folder, names::MEDIA)) = key.rsplit_once('/') {
+        api.edge.learn(folder, text);
+    }
+}
+
+/// Response with a playlist or an index; both are generated and compressed.
+pub(crate) fn playlist(
+    bytes: Bytes,
+    content_type: &'static str,
+    cache_control: &'static str,
+    headers: &HeaderMap,
+) -> Response {
+    let etag = format!("\"{}\"", BlobHash::of(&bytes).short());
+    let meta = Meta {
+        size_bytes: bytes.len() as u64,
+        content_type,
+        cache_control,
+        etag: &etag,
+    };
+    match immutable::answer(headers, &meta) {
+        Answer::Ready(response) => response,
+        Answer::Body(mut response, _) => {
+            *response.body_mut() = Body::from(bytes);
+            response
+        }
+    }
+}
+
+/// Response with an object whose name contains its hash: from memory, or as a stream if it is
+/// large.
+pub(crate) async fn immutable(
+    api: &Api,
+    key: &str,
+    etag: &str,
+    content_type: &'static str,
+    headers: &HeaderMap,
+) -> Result<Response, Error> {
+    let meta = |size_bytes| Meta {
+        size_bytes,
+        content_type,
+        cache_control: immutable::IMMUTABLE,
+        etag,
+    };
+    match api.edge.segment(key).await {
+        Ok(bytes) => {
+            let meta = meta(bytes.len() as u64);
+            Ok(immutable::of_bytes(&bytes, headers, &meta))
+        }
+        Err(edge::Error::TooLarge { size_bytes }) => {
+            match immutable::answer(headers, &meta(size_bytes)) {
+                Answer::Ready(response) => Ok(response),
+                Answer::Body(mut response, range) => {
+                    let reading = api.edge.origin().open_object(key, Some(range)).await?;
+                    *response.body_mut() = Body::from_stream(reading.stream);
+                    Ok(response)
+                }
+            }
+        }
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Adds the headers by which a CDN can purge a video or one generation of it.
+fn tag(headers: &mut HeaderMap, video: VideoId, generation: GenerationId) {
+    let tags = [
+        ("cache-tag", format!("v-{video},r-{generation}")),
+        ("surrogate-key", format!("v-{video} r-{generation}")),
+    ];
+    for (name, value) in tags {
+        let value = HeaderValue::from_str(&value).expect("ids are valid header values");
+        headers.insert(HeaderName::from_static(name), value);
+    }
+}

@@ -1,0 +1,238 @@
+//! Serves a video with sound that was recorded apart: `/hls/{video}/{generation}/sound/…`.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Arc;
+
+use axum::http::HeaderMap;
+use axum::response::Response;
+use bytes::Bytes;
+use catalog::Catalog;
+use catalog::editing::audio_sync::SoundState;
+use catalog::render::generation::{Generation, Stage};
+use media::hls::audio_sync::{self, Asked, File, Frames, Placed};
+use media::hls::manifest::OBJECT_MAX_BYTES;
+use media::hls::names::{self, Kind};
+use media::hls::playlist::{self as playlists, Rendition};
+use media::hls::shifted_waveform;
+use node_core::playlists::has_outline;
+use protocol::http::playback::scrub::{Outline, Outlines};
+use protocol::id::{BlobHash, GenerationId, VideoId};
+use protocol::job::Unit;
+use protocol::media::manifest::{Manifest, Peaks, Track};
+use worker::audio::shift::{self, Part};
+
+use super::hls::{PLAYLIST_MAX_BYTES, immutable, manifests, playlist, whole};
+use super::steering;
+use crate::error::Error;
+use crate::server::immutable::{self, Meta};
+use crate::state::Api;
+
+const AUDIO: &str = "audio/mp4";
+/// Begins the names of the camera's tracks in the index of waveforms.
+const CAMERA: &str = "camera";
+
+/// URL path of the playlist with which `generation` plays: with the sound of a recording if one is used.
+pub(crate) fn master_url(catalog: &Catalog, video: VideoId, generation: GenerationId) -> String {
+    used(catalog, video, generation).map_or_else(
+        || names::master_url(video, generation),
+        |placed| placed.master_url(video, generation),
+    )
+}
+
+/// URL path of the index of its waveforms; `None` if it has none yet.
+pub(crate) fn peaks_url(
+    catalog: &Catalog,
+    video: VideoId,
+    generation: GenerationId,
+) -> Option<String> {
+    if let Some(placed) = used(catalog, video, generation) {
+        return Some(placed.peaks_url(video, generation));
+    }
+    let has_outline = catalog
+        .generation(generation)
+        .is_some_and(|of| has_outline(of));
+    has_outline.then(|| names::peaks_url(video, generation))
+}
+
+/// The recording with which a generation plays.
+fn used(catalog: &Catalog, video: VideoId, generation: GenerationId) -> Option<Placed> {
+    let found = catalog.generation(generation)?;
+    let used = catalog.used_sound(video)?;
+    let recording = catalog.video(used.recording)?.published?;
+    (found.stage == Stage::Published).then(|| Placed::new(recording, used.start_ns))
+}
+
+/// The file that is asked for below `video`, the generation of a video.
+pub(crate) async fn file(
+    api: &Api,
+    video: &Generation,
+    asked: &Asked<'_>,
+    headers: &HeaderMap,
+) -> Result<Response, Error> {
+    let recording = api
+        .catalog
+        .read(|catalog| recording(catalog, video, asked.placed));
+    let recording = recording.ok_or_else(Error::object_not_found)?;
+    let key = |name: &str| names::key(recording.video, recording.id, name);
+    if let File::Init(name) = asked.file {
+        let hash = names::hash_in(name).ok_or_else(Error::object_not_found)?;
+        return immutable(api, &key(name), &format!("\"{hash}\""), AUDIO, headers).await;
+    }
+    let units = recording.units.keys().copied();
+    let units: Vec<Unit> = units
+        .filter(|unit| matches!(unit, Unit::Audio(_)))
+        .collect();
+    let manifests = manifests(api, &recording, &units).await?;
+    match asked.file {
+        File::Multivariant => {
+            let master = of_video(api, video, names::MASTER).await?;
+            let sound = playlists::sound(&manifests)
+                .into_iter()
+                .map(Rendition::join);
+            let sound: Vec<Rendition<'_>> = sound
+                .collect::<Result<_, _>>()
+                .map_err(|error| inconsistent(&error))?;
+            let text = audio_sync::multivariant(&master, &sound, recording.audio_kbps);
+            let text = steering::steered(api, names::MASTER, Bytes::from(text));
+            let content_type = Kind::Playlist.content_type();
+            Ok(playlist(text, content_type, immutable::IMMUTABLE, headers))
+        }
+        File::Media(name) => {
+            let top = video
+                .renditions
+                .first()
+                .ok_or_else(Error::object_not_found)?;
+            let pictures = of_video(api, video, &names::media_playlist(&top.name)).await?;
+            let track = track(&manifests, name).ok_or_else(Error::object_not_found)?;
+            let rendition = Rendition::join(track).map_err(|error| inconsistent(&error))?;
+            let text = audio_sync::media(&pictures, &rendition, asked.placed);
+            let text = text.ok_or_else(Error::object_not_found)?;
+            let content_type = Kind::Playlist.content_type();
+            Ok(playlist(
+                Bytes::from(text),
+                content_type,
+                immutable::IMMUTABLE,
+                headers,
+            ))
+        }
+        File::Segment(name, frames) => {
+            let track = track(&manifests, name).ok_or_else(Error::object_not_found)?;
+            let segment = segment(api, &recording, &track, asked.placed, frames).await?;
+            Ok(answer(&segment, AUDIO, headers))
+        }
+        File::Outlines => {
+            let recorded = outlines(&manifests);
+            let length = length(api, video);
+            let recorded =
+                recorded.map(|peaks| shifted_waveform::entry(peaks, asked.placed, length));
+            let mut tracks: Vec<Outline> = recorded.collect();
+            if has_outline(video) {
+                let own: Outlines =
+                    serde_json::from_str(&of_video(api, video, names::PEAKS).await?)
+                        .map_err(|error| Error::internal("read the list of waveforms", &error))?;
+                tracks.extend(own.tracks.into_iter().map(|own| Outline {
+                    track: format!("{CAMERA}/{}", own.track),
+                    url: format!("../../{}", own.url),
+                    ..own
+                }));
+            }
+            let index = serde_json::to_vec(&Outlines { tracks })
+                .map_err(|error| Error::internal("write the list of waveforms", &error))?;
+            let content_type = Kind::Index.content_type();
+            Ok(playlist(
+                Bytes::from(index),
+                content_type,
+                immutable::IMMUTABLE,
+                headers,
+            ))
+        }
+        File::Outline(name) => {
+            let peaks = outlines(&manifests).find(|peaks| peaks.track == name);
+            let peaks = peaks.ok_or_else(Error::object_not_found)?;
+            let data = whole(api, &key(&peaks.object.name), OBJECT_MAX_BYTES).await?;
+            let moved = shifted_waveform::moved(&data, peaks, asked.placed, length(api, video));
+            let moved = Bytes::from(moved.ok_or_else(Error::object_not_found)?);
+            Ok(answer(&moved, Kind::Peaks.content_type(), headers))
+        }
+        File::Init(_) => Err(Error::object_not_found()),
+    }
+}
+
+/// The generation of a recording, if it is the sound of `video` at this very place.
+fn recording(catalog: &Catalog, video: &Generation, placed: Placed) -> Option<Arc<Generation>> {
+    let recording = catalog.generation(placed.recording)?;
+    let pair = catalog.synced_sound(video.video, recording.video)?;
+    let is_offered = pair.state != SoundState::Wrong && placed.is_at(pair.start_ns);
+    let plays =
+        |generation: &Generation| generation.stage == Stage::Published && !generation.is_file();
+    (is_offered && plays(video) && plays(recording)).then(|| Arc::clone(recording))
+}
+
+/// A playlist of the video itself.
+async fn of_video(api: &Api, video: &Generation, name: &str) -> Result<String, Error> {
+    let key = names::key(video.video, video.id, name);
+    let bytes = whole(api, &key, PLAYLIST_MAX_BYTES).await?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
+}
+
+fn track<'a>(manifests: &'a BTreeMap<Unit, Manifest>, name: &str) -> Option<Vec<&'a Track>> {
+    let mut tracks = playlists::sound(manifests).into_iter();
+    tracks.find(|parts| parts.first().is_some_and(|part| part.name == name))
+}
+
+/// Waveforms are part of the last audio piece.
+fn outlines(manifests: &BTreeMap<Unit, Manifest>) -> impl Iterator<Item = &Peaks> {
+    manifests.values().flat_map(|manifest| &manifest.peaks)
+}
+
+/// Length of a video in samples of its sound.
+fn length(api: &Api, video: &Generation) -> u64 {
+    let duration_ns = api.catalog.read(|catalog| {
+        let probe = catalog.video(video.video)?.probe.as_deref()?;
+        Some(probe.video.frame_rate.frame_to_ns(probe.video.frames))
+    });
+    worker::audio::pipeline::samples(duration_ns.unwrap_or(0))
+}
+
+async fn segment(
+    api: &Api,
+    recording: &Generation,
+    track: &[&Track],
+    placed: Placed,
+    frames: Frames,
+) -> Result<Bytes, Error> {
+    let at = placed
+        .tick_of(frames.first)
+        .ok_or_else(Error::object_not_found)?;
+    let source = frames.of(track);
+    let mut parts: Vec<(Bytes, Range<usize>)> = Vec::new();
+    for (name, frames) in source.parts {
+        let key = names::key(recording.video, recording.id, name);
+        parts.push((whole(api, &key, OBJECT_MAX_BYTES).await?, frames));
+    }
+    let parts = parts.iter().map(|(segment, frames)| Part {
+        segment,
+        frames: frames.clone(),
+    });
+    let parts: Vec<Part<'_>> = parts.collect();
+    let count = usize::try_from(frames.count).unwrap_or(0);
+    let moved = shift::segment(&parts, source.before, count, at);
+    let moved = moved.map_err(|error| Error::internal("move the sound of a recording", &error))?;
+    Ok(Bytes::from(moved))
+}
+
+fn answer(bytes: &Bytes, content_type: &'static str, headers: &HeaderMap) -> Response {
+    let etag = format!("\"{}\"", BlobHash::of(bytes).short());
+    let meta = Meta {
+        size_bytes: bytes.len() as u64,
+        content_type,
+        cache_control: immutable::IMMUTABLE,
+        etag: &etag,
+    };
+    immutable::of_bytes(bytes, headers, &meta)
+}
+
+fn inconsistent(error: &playlists::Error) -> Error {
+    Error::internal("write the playlist", error)
+}

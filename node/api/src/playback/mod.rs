@@ -1,0 +1,8 @@
+//! HLS playback and its access control.
+
+pub mod grants;
+pub(crate) mod hls;
+pub(crate) mod hls_audio_sync;
+pub(crate) mod preview_rendering;
+pub(crate) mod preview_uploading;
+pub(crate) mod steering;

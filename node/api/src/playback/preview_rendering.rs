@@ -1,0 +1,68 @@
+//! Serves the first piece of a video while this node renders it, or while it lacks a part of its sound.
+
+use std::collections::BTreeMap;
+
+use axum::http::HeaderMap;
+use axum::response::Response;
+use catalog::render::generation::Generation;
+use media::hls::names::Kind;
+use node_base::runtime::blocking;
+use node_core::playlists::{self, Building, is_published, sound_so_far};
+use node_render::preview::rendering;
+use protocol::job::Unit;
+
+use super::hls;
+use super::preview_uploading;
+use crate::error::Error;
+use crate::state::Api;
+
+const FIRST: Unit = Unit::Piece(0);
+
+/// The playlists by name, as far as there are segments with sound; `None` if there is none.
+pub(crate) async fn playlists(
+    api: &Api,
+    generation: &Generation,
+) -> Result<Option<BTreeMap<String, String>>, Error> {
+    let broken = |error: &dyn std::error::Error| Error::internal("write the playlist", &error);
+    let folders = api.live.so_far.table().get(&generation.id).cloned();
+    let (sound, heard) = sound_so_far(generation);
+    let Some(folders) = folders.filter(|_| heard > 0) else {
+        return Ok(None);
+    };
+    let piece = if is_published(generation, FIRST) {
+        let mut manifests = hls::manifests(api, generation, &[FIRST]).await?;
+        manifests.remove(&FIRST)
+    } else {
+        let piece = blocking(move || folders.manifest()).await;
+        piece.map_err(|error| broken(&error))?
+    };
+    let Some(piece) = piece.and_then(|piece| rendering::until(piece, heard)) else {
+        return Ok(None);
+    };
+    let mut manifests = hls::manifests(api, generation, &sound).await?;
+    manifests.insert(FIRST, piece);
+    let building = api
+        .catalog
+        .read(|catalog| Building::of(catalog, generation));
+    let texts = playlists::growing(generation, &manifests, building);
+    let texts = texts.map_err(|error| broken(&error))?;
+    Ok(Some(texts.into_iter().collect()))
+}
+
+/// A segment of the piece; `None` if only the origin can have it.
+pub(crate) async fn file(
+    api: &Api,
+    generation: &Generation,
+    name: &str,
+    kind: Kind,
+    headers: &HeaderMap,
+) -> Result<Option<Response>, Error> {
+    let folders = api.live.so_far.table().get(&generation.id).cloned();
+    let Some(folders) = folders.filter(|_| !is_published(generation, FIRST)) else {
+        return Ok(None);
+    };
+    let wanted = name.to_owned();
+    let bytes = blocking(move || folders.read(&wanted)).await;
+    let response = bytes.map(|bytes| preview_uploading::file(bytes, name, kind, headers));
+    response.transpose()
+}

@@ -1,0 +1,96 @@
+//! Serves what can be watched of a video during its upload.
+//!
+//! The files are on the node that renders them, and nowhere else.
+
+use std::sync::Arc;
+
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use catalog::Catalog;
+use media::hls::names::{self, Kind};
+use node_base::runtime::blocking;
+use node_render::preview::uploading::Early;
+use protocol::id::{GenerationId, VideoId};
+
+use super::hls;
+use crate::error::Error;
+use crate::server::immutable::{self, Meta};
+use crate::state::Api;
+use crate::view;
+
+/// Players reload a growing playlist every few seconds and must not get an older one.
+pub(crate) const GROWING_CACHE: &str = "no-store";
+
+pub(crate) async fn object(
+    api: &Api,
+    video: VideoId,
+    generation: GenerationId,
+    name: &str,
+    kind: Kind,
+    headers: &HeaderMap,
+) -> Result<Response, Error> {
+    let early = api.live.early.table().get(&video).cloned();
+    let early = early.filter(|early| early.generation.id == generation && early.plays());
+    let early = early.ok_or_else(Error::object_not_found)?;
+    let content_type = names::content_type(name, kind);
+    if matches!(kind, Kind::Playlist | Kind::Index) {
+        if let Some(plays) = api.catalog.read(|catalog| overtaken_by(catalog, &early)) {
+            return Ok(moved(plays, name));
+        }
+        let texts = blocking(move || early.playlists()).await;
+        let mut texts = texts.map_err(|error| Error::internal("write the playlist", &error))?;
+        let text = texts.remove(name).ok_or_else(Error::object_not_found)?;
+        return Ok(hls::playlist(
+            Bytes::from(text),
+            content_type,
+            GROWING_CACHE,
+            headers,
+        ));
+    }
+    let (wanted, found) = (name.to_owned(), Arc::clone(&early));
+    if let Some(bytes) = blocking(move || std::fs::read(found.file(&wanted)?).ok()).await {
+        return file(bytes, name, kind, headers);
+    }
+    // A list that was led on may be read as if it were still that of the early generation, and names
+    // files that were rendered later.
+    let plays = api.catalog.read(|catalog| overtaken_by(catalog, &early));
+    plays
+        .map(|plays| moved(plays, name))
+        .ok_or_else(Error::object_not_found)
+}
+
+/// A response with a file of this node, whose name contains its hash.
+pub(crate) fn file(
+    bytes: Vec<u8>,
+    name: &str,
+    kind: Kind,
+    headers: &HeaderMap,
+) -> Result<Response, Error> {
+    let hash = names::hash_in(name).ok_or_else(Error::object_not_found)?;
+    let meta = Meta {
+        size_bytes: bytes.len() as u64,
+        content_type: names::content_type(name, kind),
+        cache_control: immutable::IMMUTABLE,
+        etag: &format!("\"{hash}\""),
+    };
+    Ok(immutable::of_bytes(&Bytes::from(bytes), headers, &meta))
+}
+
+/// The generation that plays the video by now, once it is as long as what was rendered early.
+fn overtaken_by(catalog: &Catalog, early: &Arc<Early>) -> Option<GenerationId> {
+    let video = catalog.video(early.generation.video)?;
+    let plays = view::plays(catalog, video)?;
+    early.is_overtaken(catalog).then_some(plays)
+}
+
+/// Sends a player to the same file of another generation; relative, so that a grant in the path stays.
+fn moved(to: GenerationId, name: &str) -> Response {
+    let up = "../".repeat(name.matches('/').count() + 1);
+    let mut response = StatusCode::TEMPORARY_REDIRECT.into_response();
+    let headers = response.headers_mut();
+    let location = HeaderValue::from_str(&format!("{up}{to}/{name}"));
+    headers.insert(header::LOCATION, location.expect("checked names"));
+    headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    response
+}

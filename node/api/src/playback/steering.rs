@@ -1,0 +1,68 @@
+//! Serves `/hls/steering.json`, from which players learn the other nodes, and adds its address to
+//! multivariant playlists.
+//!
+//! Only where players ask the nodes themselves. Behind a CDN or a proxy, that chooses the node.
+
+use axum::extract::{Request, State};
+use axum::http::{HeaderValue, header};
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use catalog::cluster::node::Role;
+use media::hls::{names, steering};
+
+use super::hls;
+use crate::server::middleware;
+use crate::state::Api;
+
+/// The answer differs by host, which is a part of the URL.
+const CACHE: &str = "public, max-age=60";
+
+/// The text of the playlist `name`, with content steering if it is a multivariant playlist.
+pub(crate) fn steered(api: &Api, name: &str, playlist: Bytes) -> Bytes {
+    let is_multivariant = name.rsplit('/').next() == Some(names::MASTER);
+    if !is_multivariant || !api.pages.has_others() || has_cdn(api) {
+        return playlist;
+    }
+    match std::str::from_utf8(&playlist) {
+        Ok(text) => Bytes::from(steering::steered(text)),
+        Err(_) => playlist,
+    }
+}
+
+pub(crate) async fn manifest(State(api): State<Api>, request: Request) -> Response {
+    let host = middleware::authority(&request).unwrap_or_default();
+    let others: Vec<steering::Other> = if has_cdn(&api) {
+        Vec::new()
+    } else {
+        let beside = api.pages.beside(host);
+        api.catalog.read(|catalog| {
+            let serving = catalog
+                .members()
+                .filter(|node| node.role != Role::Worker && !node.draining);
+            serving
+                .filter_map(|node| {
+                    let (name, host) = beside.iter().find(|(name, _)| *name == node.name)?;
+                    Some(steering::Other {
+                        name: (*name).to_owned(),
+                        host: (*host).to_owned(),
+                    })
+                })
+                .collect()
+        })
+    };
+    let mut response = steering::manifest(&others).into_response();
+    let headers = response.headers_mut();
+    hls::allow_all(headers);
+    for (name, value) in [
+        (header::CONTENT_TYPE, "application/json"),
+        (header::CACHE_CONTROL, CACHE),
+    ] {
+        headers.insert(name, HeaderValue::from_static(value));
+    }
+    response
+}
+
+fn has_cdn(api: &Api) -> bool {
+    api.catalog
+        .read(|catalog| !catalog.settings().delivery_base_url.is_empty())
+}

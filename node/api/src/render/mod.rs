@@ -1,0 +1,4 @@
+//! Render jobs.
+
+pub(crate) mod job;
+pub(crate) mod rerender;

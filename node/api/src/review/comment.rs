@@ -1,0 +1,279 @@
+//! Markers and comments on videos (`/api/v1/markers`, `/api/v1/comments`).
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use catalog::Catalog;
+use catalog::access::caller::Caller;
+use catalog::review::ReviewCommand;
+use catalog::review::comment::{ChangeComment, ChangeMarker, CreateComment, CreateMarker};
+use protocol::cluster::format_level::Since;
+use protocol::http::Page;
+use protocol::http::problem::Problem;
+use protocol::http::review::{CommentChange, Marker, MarkerChange, NewComment, NewMarker};
+use protocol::id::{CommentId, MarkerId, VideoId};
+use protocol::media::FrameRange;
+
+use super::drawing;
+use crate::access::permissions::Access;
+use crate::editing::subclip::{Point, Source};
+use crate::error::Error;
+use crate::library::bins_and_tags::propose;
+use crate::server::extract::{Id, Json};
+use crate::server::idempotency::new_id;
+use crate::state::Api;
+use crate::view;
+
+/// List the markers of a video in frame order
+#[utoipa::path(get, path = "/api/v1/videos/{id}/markers", tag = "review",
+    params(("id" = VideoId, Path)),
+    responses((status = 200, body = Page<Marker>), (status = 404, body = Problem)))]
+pub(crate) async fn list(
+    State(api): State<Api>,
+    Id(video): Id<VideoId>,
+) -> Result<axum::Json<Page<Marker>>, Error> {
+    of_video(&api, video).map(axum::Json)
+}
+
+pub(crate) fn of_video(api: &Api, video: VideoId) -> Result<Page<Marker>, Error> {
+    let items = api.catalog.read(|catalog| {
+        catalog
+            .video(video)
+            .ok_or_else(|| Error::video_not_found(video))?;
+        let markers = catalog.markers_of_video(video);
+        Ok::<Vec<Marker>, Error>(
+            markers
+                .map(|marker| view::marker(catalog, marker))
+                .collect(),
+        )
+    })?;
+    Ok(Page {
+        total: items.len() as u64,
+        items,
+        next_cursor: None,
+    })
+}
+
+/// Add a marker to a frame or a range
+#[utoipa::path(post, path = "/api/v1/videos/{id}/markers", tag = "review",
+    params(("id" = VideoId, Path)), request_body = NewMarker,
+    responses(
+        (status = 201, body = Marker),
+        (status = 404, body = Problem),
+        (status = 409, body = Problem),
+        (status = 422, body = Problem)))]
+pub(crate) async fn pin(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Id(video): Id<VideoId>,
+    Json(new): Json<NewMarker>,
+) -> Result<(StatusCode, axum::Json<Marker>), Error> {
+    let source = Source::of(&api, video)?;
+    let start = source.point(Point::In, new.in_frame, new.in_timecode.as_deref())?;
+    let start = start.ok_or_else(|| {
+        let detail = "A marker needs an in point, as a frame or as a timecode.";
+        Error::bad_request("marker_point_missing", detail)
+    })?;
+    let end = source.point(Point::Out, new.out_frame, new.out_timecode.as_deref())?;
+    let frames = source.checked(FrameRange {
+        start,
+        end: end.unwrap_or_else(|| start.saturating_add(1)),
+    })?;
+    let marker = MarkerId::from_uuid(new_id());
+    let create = CreateMarker {
+        marker,
+        video,
+        frames,
+        colour: new.colour,
+        text: text(&new.text),
+        author: author(&api, &access, &new.author),
+        is_shared: Since(new.shared),
+        carried: Since(None),
+    };
+    let command = drawing::with_drawings(create, new.strokes);
+    api.catalog.propose(caller, command).await?;
+    shown(&api, marker).map(|marker| (StatusCode::CREATED, axum::Json(marker)))
+}
+
+/// Get a marker with its comments
+#[utoipa::path(get, path = "/api/v1/markers/{id}", tag = "review",
+    params(("id" = MarkerId, Path)),
+    responses((status = 200, body = Marker), (status = 404, body = Problem)))]
+pub(crate) async fn one(
+    State(api): State<Api>,
+    Id(id): Id<MarkerId>,
+) -> Result<axum::Json<Marker>, Error> {
+    shown(&api, id).map(axum::Json)
+}
+
+/// Move, edit or resolve a marker
+#[utoipa::path(patch, path = "/api/v1/markers/{id}", tag = "review",
+    params(("id" = MarkerId, Path)), request_body = MarkerChange,
+    responses((status = 200, body = Marker), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn change(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Id(id): Id<MarkerId>,
+    Json(change): Json<MarkerChange>,
+) -> Result<axum::Json<Marker>, Error> {
+    let old = shown(&api, id)?;
+    let source = Source::of(&api, old.video_id)?;
+    let start = source.point(Point::In, change.in_frame, change.in_timecode.as_deref())?;
+    let end = source.point(Point::Out, change.out_frame, change.out_timecode.as_deref())?;
+    let frames = match (start, end) {
+        (None, None) => None,
+        // Moving only the in point keeps the marker's length.
+        (Some(start), None) => Some(FrameRange {
+            start,
+            end: start.saturating_add(old.out_frame - old.in_frame),
+        }),
+        (start, Some(end)) => Some(FrameRange {
+            start: start.unwrap_or(old.in_frame),
+            end,
+        }),
+    };
+    let command = ReviewCommand::ChangeMarker(ChangeMarker {
+        marker: id,
+        frames: frames.map(|frames| source.checked(frames)).transpose()?,
+        colour: change.colour,
+        text: change.text.as_deref().map(text),
+        resolved: change.resolved,
+        by: author(&api, &access, &change.by),
+        previous: Since(change.previous_text.clone()),
+        is_shared: Since(change.shared),
+    });
+    let changed = propose(&api, caller, command).await;
+    let current = shown(&api, id)?;
+    check_previous(changed, change.previous_text.as_deref(), &current.text)?;
+    Ok(axum::Json(current))
+}
+
+/// Delete a marker and its comments
+///
+/// They go to the trash. If its author deletes a marker that others have replied to, and is not a
+/// manager, the thread stays and the marker's text becomes `[deleted]`.
+#[utoipa::path(delete, path = "/api/v1/markers/{id}", tag = "review",
+    params(("id" = MarkerId, Path)),
+    responses((status = 204), (status = 404, body = Problem)))]
+pub(crate) async fn remove(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(marker): Id<MarkerId>,
+) -> Result<StatusCode, Error> {
+    shown(&api, marker)?;
+    propose(&api, caller, ReviewCommand::DeleteMarker { marker }).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Reply to a marker
+#[utoipa::path(post, path = "/api/v1/markers/{id}/comments", tag = "review",
+    params(("id" = MarkerId, Path)), request_body = NewComment,
+    responses((status = 201, body = Marker), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn comment(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Id(marker): Id<MarkerId>,
+    Json(new): Json<NewComment>,
+) -> Result<(StatusCode, axum::Json<Marker>), Error> {
+    shown(&api, marker)?;
+    let command = ReviewCommand::CreateComment(CreateComment {
+        comment: CommentId::from_uuid(new_id()),
+        marker,
+        text: text(&new.text),
+        author: author(&api, &access, &new.author),
+        is_shared: Since(new.shared),
+    });
+    propose(&api, caller, command).await?;
+    shown(&api, marker).map(|marker| (StatusCode::CREATED, axum::Json(marker)))
+}
+
+/// Edit a comment
+#[utoipa::path(patch, path = "/api/v1/comments/{id}", tag = "review",
+    params(("id" = CommentId, Path)), request_body = CommentChange,
+    responses((status = 200, body = Marker), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn reword(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(comment): Id<CommentId>,
+    Json(change): Json<CommentChange>,
+) -> Result<axum::Json<Marker>, Error> {
+    let (marker, old) = reply(&api, comment)?;
+    let command = ReviewCommand::ChangeComment(ChangeComment {
+        comment,
+        text: change.text.as_deref().map_or(old, text),
+        is_shared: Since(change.shared),
+        previous: Since(change.previous_text.clone()),
+    });
+    let changed = propose(&api, caller, command).await;
+    let marker = shown(&api, marker)?;
+    let current = marker.comments.iter().find(|known| known.id == comment);
+    let current = current.map_or("", |known| known.text.as_str());
+    check_previous(changed, change.previous_text.as_deref(), current)?;
+    Ok(axum::Json(marker))
+}
+
+/// Explains a refusal by the text that somebody else has written meanwhile.
+fn check_previous<T>(
+    changed: Result<T, Error>,
+    previous: Option<&str>,
+    current: &str,
+) -> Result<(), Error> {
+    match changed {
+        Err(_) if previous.is_some_and(|previous| previous != current) => {
+            Err(Error::changed_meanwhile(current))
+        }
+        changed => changed.map(drop),
+    }
+}
+
+/// Delete a comment
+#[utoipa::path(delete, path = "/api/v1/comments/{id}", tag = "review",
+    params(("id" = CommentId, Path)),
+    responses((status = 204), (status = 404, body = Problem)))]
+pub(crate) async fn retract(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(comment): Id<CommentId>,
+) -> Result<StatusCode, Error> {
+    reply(&api, comment)?;
+    propose(&api, caller, ReviewCommand::DeleteComment { comment }).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// The marker and the text of a reply.
+fn reply(api: &Api, id: CommentId) -> Result<(MarkerId, String), Error> {
+    let found = api.catalog.read(|catalog| {
+        catalog
+            .comment(id)
+            .map(|comment| (comment.marker, comment.text.clone()))
+    });
+    found.ok_or_else(|| Error::comment_not_found(id))
+}
+
+pub(crate) fn shown(api: &Api, id: MarkerId) -> Result<Marker, Error> {
+    api.catalog.read(|catalog| {
+        let marker = catalog
+            .marker(id)
+            .ok_or_else(|| Error::marker_not_found(id))?;
+        Ok(view::marker(catalog, marker))
+    })
+}
+
+/// The name of who has signed in, or else the one that was typed.
+pub(crate) fn author(api: &Api, access: &Access, typed: &str) -> String {
+    let known = access.person().and_then(|id| {
+        let name = |catalog: &Catalog| catalog.person(id).map(|person| person.shown().to_owned());
+        api.catalog.read(name)
+    });
+    known.unwrap_or_else(|| typed.trim().to_owned())
+}
+
+/// Normalises line endings, which differ between browsers' systems.
+pub(crate) fn text(text: &str) -> String {
+    text.replace("\r\n", "\n")
+        .replace(['\r', '\t'], " ")
+        .trim()
+        .to_owned()
+}

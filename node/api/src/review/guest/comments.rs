@@ -1,0 +1,201 @@
+//! Notes, replies and drawings of guests.
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use catalog::Command;
+use catalog::review::ReviewCommand;
+use catalog::review::comment::{ChangeComment, ChangeMarker, CreateComment, CreateMarker};
+use protocol::cluster::format_level::{Only, Since};
+use protocol::http::problem::Problem;
+use protocol::http::review::review_link::{NewNote, NewReply, NewStroke, NoteChange, ReviewNote};
+use protocol::id::{CommentId, MarkerId, StrokeId, VideoId};
+use protocol::marker::Colour;
+use protocol::media::FrameRange;
+
+use super::link::Guest;
+use super::view;
+use crate::editing::subclip::Source;
+use crate::error::Error;
+use crate::review::comment::text;
+use crate::review::drawing;
+use crate::server::extract::Json;
+use crate::server::idempotency::new_id;
+use crate::state::Api;
+
+/// Add a note to a frame or a range
+#[utoipa::path(post, path = "/r/{link}/videos/{video}/notes", tag = "guests",
+    params(("link" = String, Path), ("video" = VideoId, Path)), request_body = NewNote,
+    responses((status = 201, body = ReviewNote), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(super) async fn create(
+    State(api): State<Api>,
+    guest: Guest,
+    Json(new): Json<NewNote>,
+) -> Result<(StatusCode, axum::Json<ReviewNote>), Error> {
+    let video = guest.video(&api)?;
+    let frames = Source::of(&api, video)?.checked(FrameRange {
+        start: new.in_frame,
+        end: new
+            .out_frame
+            .unwrap_or_else(|| new.in_frame.saturating_add(1)),
+    })?;
+    if new.text.trim().is_empty() && new.strokes.is_empty() {
+        let detail = "A note needs a text or a drawing.";
+        return Err(Error::bad_request("note_is_empty", detail));
+    }
+    let marker = MarkerId::from_uuid(new_id());
+    let create = CreateMarker {
+        marker,
+        video,
+        frames,
+        colour: Colour::default(),
+        text: text(&new.text),
+        author: guest.called(&api, &new.name)?,
+        is_shared: Since(true),
+        carried: Since(None),
+    };
+    guest
+        .propose(&api, drawing::with_drawings(create, new.strokes))
+        .await?;
+    shown(&api, &guest, marker).map(|note| (StatusCode::CREATED, axum::Json(note)))
+}
+
+/// Change the text of one's own note
+#[utoipa::path(patch, path = "/r/{link}/notes/{note}", tag = "guests",
+    params(("link" = String, Path), ("note" = MarkerId, Path)), request_body = NoteChange,
+    responses((status = 200, body = ReviewNote), (status = 403, body = Problem), (status = 404, body = Problem)))]
+pub(super) async fn change(
+    State(api): State<Api>,
+    guest: Guest,
+    Json(change): Json<NoteChange>,
+) -> Result<axum::Json<ReviewNote>, Error> {
+    let marker = note(&api, &guest)?;
+    let change = ReviewCommand::ChangeMarker(ChangeMarker {
+        marker,
+        frames: None,
+        colour: None,
+        text: Some(text(&change.text)),
+        resolved: None,
+        by: String::new(),
+        previous: Since(None),
+        is_shared: Since(None),
+    });
+    guest.propose(&api, Command::Review(change)).await?;
+    shown(&api, &guest, marker).map(axum::Json)
+}
+
+/// Delete one's own note
+#[utoipa::path(delete, path = "/r/{link}/notes/{note}", tag = "guests",
+    params(("link" = String, Path), ("note" = MarkerId, Path)),
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
+pub(super) async fn remove(State(api): State<Api>, guest: Guest) -> Result<StatusCode, Error> {
+    let marker = note(&api, &guest)?;
+    let delete = ReviewCommand::DeleteMarker { marker };
+    guest.propose(&api, Command::Review(delete)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Reply to a note
+#[utoipa::path(post, path = "/r/{link}/notes/{note}/comments", tag = "guests",
+    params(("link" = String, Path), ("note" = MarkerId, Path)), request_body = NewReply,
+    responses((status = 201, body = ReviewNote), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(super) async fn reply(
+    State(api): State<Api>,
+    guest: Guest,
+    Json(new): Json<NewReply>,
+) -> Result<(StatusCode, axum::Json<ReviewNote>), Error> {
+    let marker = note(&api, &guest)?;
+    let create = ReviewCommand::CreateComment(CreateComment {
+        comment: CommentId::from_uuid(new_id()),
+        marker,
+        text: text(&new.text),
+        author: guest.called(&api, &new.name)?,
+        is_shared: Since(true),
+    });
+    guest.propose(&api, Command::Review(create)).await?;
+    shown(&api, &guest, marker).map(|note| (StatusCode::CREATED, axum::Json(note)))
+}
+
+/// Change one's own reply
+#[utoipa::path(patch, path = "/r/{link}/comments/{comment}", tag = "guests",
+    params(("link" = String, Path), ("comment" = CommentId, Path)), request_body = NoteChange,
+    responses((status = 200, body = ReviewNote), (status = 403, body = Problem), (status = 404, body = Problem)))]
+pub(super) async fn reword(
+    State(api): State<Api>,
+    guest: Guest,
+    Json(change): Json<NoteChange>,
+) -> Result<axum::Json<ReviewNote>, Error> {
+    let (marker, comment) = comment(&api, &guest)?;
+    let change = ReviewCommand::ChangeComment(ChangeComment {
+        comment,
+        text: text(&change.text),
+        is_shared: Since(None),
+        previous: Since(None),
+    });
+    guest.propose(&api, Command::Review(change)).await?;
+    shown(&api, &guest, marker).map(axum::Json)
+}
+
+/// Delete one's own reply
+#[utoipa::path(delete, path = "/r/{link}/comments/{comment}", tag = "guests",
+    params(("link" = String, Path), ("comment" = CommentId, Path)),
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
+pub(super) async fn retract(State(api): State<Api>, guest: Guest) -> Result<StatusCode, Error> {
+    let (_, comment) = comment(&api, &guest)?;
+    let delete = ReviewCommand::DeleteComment { comment };
+    guest.propose(&api, Command::Review(delete)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Draw on the frames of a note
+#[utoipa::path(post, path = "/r/{link}/notes/{note}/strokes", tag = "guests",
+    params(("link" = String, Path), ("note" = MarkerId, Path)), request_body = NewStroke,
+    responses((status = 201, body = ReviewNote), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(super) async fn draw(
+    State(api): State<Api>,
+    guest: Guest,
+    Json(new): Json<NewStroke>,
+) -> Result<(StatusCode, axum::Json<ReviewNote>), Error> {
+    let marker = note(&api, &guest)?;
+    let draw = Command::Review(drawing::command(marker, new));
+    guest.propose(&api, draw).await?;
+    shown(&api, &guest, marker).map(|note| (StatusCode::CREATED, axum::Json(note)))
+}
+
+/// Remove one's own drawing
+#[utoipa::path(delete, path = "/r/{link}/notes/{note}/strokes/{stroke}", tag = "guests",
+    params(("link" = String, Path), ("note" = MarkerId, Path), ("stroke" = StrokeId, Path)),
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
+pub(super) async fn erase(State(api): State<Api>, guest: Guest) -> Result<StatusCode, Error> {
+    let stroke: StrokeId = guest.named("stroke")?;
+    let stroke = Only((note(&api, &guest)?, stroke));
+    let delete = ReviewCommand::DeleteStroke { stroke };
+    guest.propose(&api, Command::Review(delete)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// The note that the path names, if guests see it.
+fn note(api: &Api, guest: &Guest) -> Result<MarkerId, Error> {
+    let id = guest.named("note")?;
+    shown(api, guest, id).map(|_| id)
+}
+
+/// The reply that the path names, and its note, if guests see both.
+fn comment(api: &Api, guest: &Guest) -> Result<(MarkerId, CommentId), Error> {
+    let id: CommentId = guest.named("comment")?;
+    let marker = api.catalog.read(|catalog| {
+        let comment = catalog.comment(id).filter(|comment| *comment.is_shared);
+        comment.map(|comment| comment.marker)
+    });
+    let marker = marker.ok_or_else(|| Error::comment_not_found(id))?;
+    shown(api, guest, marker)?;
+    Ok((marker, id))
+}
+
+fn shown(api: &Api, guest: &Guest, id: MarkerId) -> Result<ReviewNote, Error> {
+    let found = api.catalog.read(|catalog| {
+        let marker = catalog.marker(id).filter(|marker| *marker.is_shared)?;
+        let shows = catalog.shares_video(&guest.share, marker.video);
+        shows.then(|| view::note(catalog, guest, marker))
+    });
+    found.ok_or_else(|| Error::marker_not_found(id))
+}

@@ -1,0 +1,97 @@
+//! Tells guests when something behind their link changes.
+//!
+//! The stream compares what the guest would see, and so cannot tell about anything else.
+
+use std::time::Duration;
+
+use axum::extract::State;
+use axum::response::Response;
+use axum::response::sse::Event as Frame;
+use protocol::http::problem::Problem;
+use protocol::http::review::review_link::Review;
+use protocol::id::BlobHash;
+
+use super::link::Guest;
+use super::view;
+use crate::events::{self, HEARTBEAT, PACE};
+use crate::state::Api;
+
+/// Subscribe to changes behind a link as server-sent events
+///
+/// `changed`: ask for the review again. `leading`: the frame that everybody sees, or `null`. `ended`:
+/// the link is closed.
+#[utoipa::path(get, path = "/r/{link}/events", tag = "guests",
+    params(("link" = String, Path)),
+    responses((status = 200, content_type = "text/event-stream", body = String), (status = 404, body = Problem)))]
+pub(super) async fn follow(State(api): State<Api>, guest: Guest) -> Response {
+    api.visits.opened(&guest, api.catalog.now());
+    let mut changes = api.catalog.changes();
+    let stream = async_stream::stream! {
+        let mut guest = guest;
+        let mut seen = Seen::of(&api, &guest);
+        yield Ok(Frame::default().comment("reelmesh").retry(Duration::from_secs(2)));
+        // A guest who comes late lands where the others are.
+        if let Some(leading) = seen.leading.as_ref() {
+            yield Ok(Frame::default().event("leading").data(leading));
+        }
+        loop {
+            let ends_in = guest.share.ends_at.map(|end| end.since(api.catalog.now()));
+            let ends_in = ends_in.map_or(Duration::MAX, |left| {
+                Duration::from_millis(left.as_millis().saturating_add(1))
+            });
+            tokio::select! {
+                changed = changes.changed() => if changed.is_err() { break },
+                // The end of a link is no change of the catalogue.
+                () = tokio::time::sleep(ends_in.min(HEARTBEAT)) => {}
+                () = api.events.stopped() => break,
+            }
+            tokio::time::sleep(PACE).await;
+            changes.borrow_and_update();
+            let now = api.catalog.now();
+            let share = api.catalog.read(|catalog| catalog.open_share(guest.share.id, now).cloned());
+            let Some(share) = share.filter(|share| share.passphrase == guest.share.passphrase) else {
+                yield Ok(Frame::default().event("ended").data("{}"));
+                break;
+            };
+            guest.share = share;
+            let new = Seen::of(&api, &guest);
+            if new.leading_at != seen.leading_at {
+                let leading = new.leading.as_deref().unwrap_or("null");
+                yield Ok(Frame::default().event("leading").data(leading));
+            }
+            if new.review != seen.review {
+                yield Ok(Frame::default().event("changed").data("{}"));
+            }
+            seen = new;
+        }
+    };
+    events::response(stream)
+}
+
+/// What a guest has seen.
+struct Seen {
+    /// Hash of everything but the playback grants, which change with the time.
+    review: BlobHash,
+    leading: Option<String>,
+    leading_at: Option<(protocol::time::Timestamp, bool)>,
+}
+
+impl Seen {
+    fn of(api: &Api, guest: &Guest) -> Self {
+        let mut review: Review = view::review(api, guest);
+        let leading = review.leading.take();
+        for video in &mut review.videos {
+            let is_playable = video.hls_url.is_some();
+            video.hls_url = is_playable.then(String::new);
+            video.sprites_url = None;
+            video.renew_at = None;
+            video.peaks_url = video.peaks_url.as_ref().map(|_| String::new());
+        }
+        let text = serde_json::to_string(&review).unwrap_or_default();
+        Self {
+            review: BlobHash::of(text.as_bytes()),
+            leading_at: leading.as_ref().map(|leading| (leading.at, leading.is_me)),
+            leading: leading.and_then(|leading| serde_json::to_string(&leading).ok()),
+        }
+    }
+}

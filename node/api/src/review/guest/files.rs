@@ -1,0 +1,118 @@
+//! Files that guests may download, and posters.
+
+use axum::extract::{Query, State};
+use axum::http::HeaderMap;
+use axum::response::Response;
+use catalog::Command;
+use catalog::access::audit_log::Note;
+use protocol::cluster::format_level::Only;
+use protocol::http::problem::Problem;
+use protocol::id::{ClipId, ProxyId, VideoId};
+use protocol::review_link::Download;
+
+use super::link::Guest;
+use crate::editing::{colour_transform, proxy, subclip};
+use crate::error::Error;
+use crate::library::{original, thumbnail};
+use crate::server::extract::Id;
+use crate::state::Api;
+
+/// Get a poster image
+#[utoipa::path(get, path = "/r/{link}/videos/{video}/thumbnail", tag = "guests",
+    params(("link" = String, Path), ("video" = VideoId, Path)),
+    responses((status = 200, content(("image/jpeg"), ("image/webp"))), (status = 302, description = "Redirects to the versioned URL"), (status = 404, body = Problem)))]
+pub(super) async fn thumbnail(
+    State(api): State<Api>,
+    guest: Guest,
+    Query(wanted): Query<thumbnail::Wanted>,
+    headers: HeaderMap,
+) -> Result<Response, Error> {
+    let video = guest.video(&api)?;
+    thumbnail::send(&api, video, &wanted, &headers, &guest.path).await
+}
+
+/// Get the LUT that is the look of a video
+#[utoipa::path(get, path = "/r/{link}/videos/{video}/lut", tag = "guests",
+    params(("link" = String, Path), ("video" = VideoId, Path), colour_transform::Size),
+    responses((status = 200, content_type = "text/plain"), (status = 404, body = Problem)))]
+pub(super) async fn lut(
+    State(api): State<Api>,
+    guest: Guest,
+    Query(size): Query<colour_transform::Size>,
+) -> Result<Response, Error> {
+    let video = guest.video(&api)?;
+    let shown = api
+        .catalog
+        .read(|catalog| colour_transform::shown(catalog, catalog.video(video)?));
+    let shown = shown.map_or_else(String::new, |shown| shown.look);
+    colour_transform::send(&api, &shown, size).await
+}
+
+/// Download an original
+#[utoipa::path(get, path = "/r/{link}/files/original/{video}", tag = "guests",
+    params(("link" = String, Path), ("video" = VideoId, Path)),
+    responses((status = 200, content_type = "application/octet-stream"), (status = 404, body = Problem)))]
+pub(super) async fn original(
+    State(api): State<Api>,
+    guest: Guest,
+    headers: HeaderMap,
+) -> Result<Response, Error> {
+    let video = guest.video(&api)?;
+    guest.check_download(&api, Download::Original, video)?;
+    if original::needs_entry(&api, guest.who(), video, &headers) {
+        let note = Command::Note(Only(Note::Original { video }));
+        guest.propose(&api, note).await?;
+    }
+    original::send(&api, video, &headers).await
+}
+
+/// Download an edit proxy
+#[utoipa::path(get, path = "/r/{link}/files/proxy/{proxy}", tag = "guests",
+    params(("link" = String, Path), ("proxy" = ProxyId, Path)),
+    responses((status = 200, content_type = "video/quicktime"), (status = 404, body = Problem)))]
+pub(super) async fn proxy(
+    State(api): State<Api>,
+    guest: Guest,
+    headers: HeaderMap,
+) -> Result<Response, Error> {
+    let id: ProxyId = guest.named("proxy")?;
+    let video = api
+        .catalog
+        .read(|catalog| catalog.proxy(id).map(|proxy| proxy.video));
+    let video = video.ok_or_else(|| Error::proxy_not_found(id))?;
+    guest.check_download(&api, Download::Proxy, video)?;
+    proxy::download(State(api), Id(id), headers).await
+}
+
+/// Download a subclip
+#[utoipa::path(get, path = "/r/{link}/files/subclip/{clip}", tag = "guests",
+    params(("link" = String, Path), ("clip" = ClipId, Path)),
+    responses((status = 200, content_type = "video/mp4"), (status = 404, body = Problem)))]
+pub(super) async fn subclip(
+    State(api): State<Api>,
+    guest: Guest,
+    headers: HeaderMap,
+) -> Result<Response, Error> {
+    let id: ClipId = guest.named("clip")?;
+    let is_shared = api.catalog.read(|catalog| {
+        let mut shared = catalog.shared(&guest.share).into_iter();
+        shared.any(|(_, clip)| clip == Some(id))
+    });
+    if !is_shared || !guest.share.downloads.contains(&Download::Subclip) {
+        return Err(Error::clip_not_found(id));
+    }
+    subclip::download(State(api), Id(id), headers).await
+}
+
+impl Guest {
+    /// Checks that the link allows such files of the whole video.
+    fn check_download(&self, api: &Api, kind: Download, video: VideoId) -> Result<(), Error> {
+        let is_whole = api.catalog.read(|catalog| {
+            let mut shared = catalog.shared(&self.share).into_iter();
+            shared.any(|(id, clip)| id == video && clip.is_none())
+        });
+        let may = is_whole && self.share.downloads.contains(&kind);
+        may.then_some(())
+            .ok_or_else(|| Error::video_not_found(video))
+    }
+}

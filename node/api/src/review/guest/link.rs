@@ -1,0 +1,339 @@
+//! Checks the link of each request, and recognises guests.
+//!
+//! A link has the id and the secret of its record, as 64 digits. A cookie below the address of the
+//! link recognises the browser, and says whether it has shown the passphrase.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use axum::extract::{Extension, FromRequestParts, RawPathParams, Request, State};
+use axum::http::request::Parts;
+use axum::http::{Extensions, HeaderMap, StatusCode};
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
+use catalog::Command;
+use catalog::access::caller::{By, Caller, Who};
+use catalog::review::review_link::{PassphraseHash, Share, ShareSecret};
+use node_base::authority;
+use protocol::http::problem::Problem;
+use protocol::http::review::review_link::Passphrase;
+use protocol::id::{BlobHash, GuestId, ShareId, VideoId};
+use subtle::ConstantTimeEq as _;
+use uuid::Uuid;
+
+use crate::access::sign_in::is_tls;
+use crate::error::Error;
+use crate::server::cookie::{self, Cookie};
+use crate::server::extract::Json;
+use crate::server::local_client::Caller as Peer;
+use crate::state::Api;
+
+const COOKIE: &str = "reelmesh_guest";
+/// How long a browser is recognised, in seconds.
+const COOKIE_LIFE_S: u32 = 180 * 86_400;
+
+/// Digits of an id, of a secret, and of a proof.
+const DIGITS: usize = 32;
+
+/// Changes that the guests of a link can make at once, and the time after which there is one more.
+const CHANGES_AT_ONCE: u32 = 120;
+const ONE_MORE_AFTER: Duration = Duration::from_millis(500);
+
+/// Somebody behind an open link, who has shown its passphrase if there is one.
+#[derive(Debug, Clone)]
+pub(crate) struct Guest {
+    pub(super) share: Share,
+    pub(super) id: GuestId,
+    /// The address of the link, `/r/…`.
+    pub(super) path: String,
+    named: BTreeMap<String, String>,
+}
+
+/// What the cookie says about a browser. Without a cookie, a new secret.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Browser {
+    secret: String,
+    /// Shown passphrase: a hash that only the node can make.
+    proof: String,
+}
+
+impl Browser {
+    fn of(headers: &HeaderMap) -> Option<Self> {
+        let value = cookie::value(headers, COOKIE)?;
+        let (secret, proof) = value.split_once('.')?;
+        let is_secret = secret.len() == DIGITS && secret.bytes().all(|b| b.is_ascii_hexdigit());
+        is_secret.then(|| Self {
+            secret: secret.to_owned(),
+            proof: proof.to_owned(),
+        })
+    }
+
+    fn new() -> Option<Self> {
+        let random = authority::random_secret().ok()?;
+        Some(Self {
+            secret: digits(&random[..DIGITS / 2]),
+            proof: String::new(),
+        })
+    }
+
+    /// The id does not tell the secret, so nobody who reads it can act as this guest.
+    fn id(&self) -> GuestId {
+        let hash = BlobHash::of(format!("reelmesh guest {}", self.secret).as_bytes());
+        let mut bytes = [0; 16];
+        bytes.copy_from_slice(&hash.as_bytes()[..16]);
+        GuestId::from_uuid(Uuid::from_bytes(bytes))
+    }
+
+    /// What the cookie contains once this browser has shown the passphrase. It ends when the link gets
+    /// another one.
+    fn proof_of(&self, PassphraseHash(hash): &PassphraseHash) -> String {
+        let proof = BlobHash::of(format!("reelmesh passphrase {} {hash}", self.secret).as_bytes());
+        digits(&proof.as_bytes()[..DIGITS / 2])
+    }
+
+    fn has_shown(&self, hash: &PassphraseHash) -> bool {
+        let expected = self.proof_of(hash);
+        bool::from(expected.as_bytes().ct_eq(self.proof.as_bytes()))
+    }
+
+    fn set(&self, response: &mut Response, path: &str, is_tls: bool) {
+        let value = format!("{}.{}", self.secret, self.proof);
+        let cookie = Cookie {
+            name: COOKIE,
+            value: &value,
+            path,
+            life_s: COOKIE_LIFE_S,
+            is_tls,
+        };
+        cookie.set(response);
+    }
+}
+
+/// The address of a link, without the host.
+pub(crate) fn path(share: &Share) -> String {
+    let ShareSecret(secret) = &share.secret;
+    let id = digits(share.id.as_uuid().as_bytes());
+    format!("/r/{id}{}", digits(secret))
+}
+
+fn digits(bytes: &[u8]) -> String {
+    let mut text = String::with_capacity(bytes.len() * 2);
+    for byte in bytes {
+        // Writing to a string cannot fail.
+        let _ = write!(text, "{byte:02x}");
+    }
+    text
+}
+
+/// The link with this address, if guests may use it now.
+pub(super) fn find(api: &Api, link: &str) -> Result<Share, Error> {
+    let (id, secret) = link.split_at_checked(DIGITS).unwrap_or_default();
+    let id = Uuid::try_parse(id).map(ShareId::from_uuid);
+    let id = id.map_err(|_| Error::link_not_found())?;
+    let now = api.catalog.now();
+    let share = api
+        .catalog
+        .read(|catalog| catalog.open_share(id, now).cloned());
+    let share = share.filter(|share| {
+        let ShareSecret(own) = &share.secret;
+        bool::from(digits(own).as_bytes().ct_eq(secret.as_bytes()))
+    });
+    share.ok_or_else(Error::link_not_found)
+}
+
+impl FromRequestParts<Api> for Guest {
+    type Rejection = Error;
+
+    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, Error> {
+        let params = RawPathParams::from_request_parts(parts, api)
+            .await
+            .map_err(|_| Error::link_not_found())?;
+        let named: BTreeMap<String, String> = params
+            .iter()
+            .map(|(name, value)| (name.to_owned(), value.to_owned()))
+            .collect();
+        let share = find(api, named.get("link").map_or("", String::as_str))?;
+        let browser = parts.extensions.get::<Browser>().cloned();
+        let browser = browser.unwrap_or_default();
+        if let Some(hash) = &share.passphrase
+            && !browser.has_shown(hash)
+        {
+            return Err(Error::passphrase_needed());
+        }
+        Ok(Self {
+            path: path(&share),
+            id: browser.id(),
+            share,
+            named,
+        })
+    }
+}
+
+impl Guest {
+    /// A part of the path, such as `note`.
+    pub(super) fn named<T: std::str::FromStr>(&self, name: &str) -> Result<T, Error> {
+        let value = self.named.get(name).and_then(|value| value.parse().ok());
+        value.ok_or_else(Error::link_not_found)
+    }
+
+    /// The video that the path names. One that the link does not show is answered like one that does
+    /// not exist.
+    pub(super) fn video(&self, api: &Api) -> Result<VideoId, Error> {
+        let id = self.named("video")?;
+        self.check(api, id).map(|()| id)
+    }
+
+    pub(super) fn check(&self, api: &Api, id: VideoId) -> Result<(), Error> {
+        let shows = api
+            .catalog
+            .read(|catalog| catalog.shares_video(&self.share, id));
+        shows
+            .then_some(())
+            .ok_or_else(|| Error::video_not_found(id))
+    }
+
+    pub(super) const fn who(&self) -> Who {
+        Who::Guest {
+            share: self.share.id,
+            guest: self.id,
+        }
+    }
+
+    /// Changes something on behalf of the guest: the catalogue checks the link again.
+    pub(super) async fn propose(&self, api: &Api, command: Command) -> Result<(), Error> {
+        api.guest_changes.check(self)?;
+        let by = By {
+            who: self.who(),
+            project: self.share.project,
+        };
+        api.catalog.propose(Caller::Client(by), command).await?;
+        Ok(())
+    }
+
+    /// The name to write beside a note or verdict, which is then remembered.
+    pub(super) fn called(&self, api: &Api, name: &str) -> Result<String, Error> {
+        let name = name.trim();
+        if name.is_empty() {
+            let detail = "Write your name, so that the others know whose note it is.";
+            return Err(Error::bad_request("name_missing", detail));
+        }
+        api.visits.named(self, name, api.catalog.now());
+        Ok(name.to_owned())
+    }
+}
+
+/// Middleware: recognises the browser by its cookie, or gives it one.
+pub(super) async fn remember(mut request: Request, next: Next) -> Response {
+    let known = Browser::of(request.headers());
+    let is_new = known.is_none();
+    let Some(browser) = known.or_else(Browser::new) else {
+        return next.run(request).await;
+    };
+    let mut segments = request.uri().path().split('/');
+    let link = segments.nth(2).unwrap_or_default().to_owned();
+    let is_tls = is_tls(request.headers());
+    request.extensions_mut().insert(browser.clone());
+    let mut response = next.run(request).await;
+    let is_set = response
+        .headers()
+        .contains_key(axum::http::header::SET_COOKIE);
+    if is_new && !is_set && response.status().is_success() {
+        browser.set(&mut response, &format!("/r/{link}"), is_tls);
+    }
+    response
+}
+
+/// Show the passphrase of a link
+#[utoipa::path(post, path = "/r/{link}/passphrase", tag = "guests",
+    params(("link" = String, Path)), request_body = Passphrase,
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 429, body = Problem)))]
+pub(super) async fn unlock(
+    State(api): State<Api>,
+    axum::extract::Path(link): axum::extract::Path<String>,
+    Extension(browser): Extension<Browser>,
+    headers: HeaderMap,
+    extensions: Extensions,
+    Json(Passphrase { passphrase }): Json<Passphrase>,
+) -> Result<Response, Error> {
+    let share = find(&api, &link)?;
+    let mut response = StatusCode::NO_CONTENT.into_response();
+    let Some(hash) = &share.passphrase else {
+        return Ok(response);
+    };
+    let address = match extensions.get::<Peer>() {
+        Some(Peer::Network(address)) => address.ip().to_canonical().to_string(),
+        Some(Peer::Socket) | None => String::new(),
+    };
+    let PassphraseHash(stored) = hash;
+    let name = format!("link {}", share.id);
+    let is_right = api
+        .passwords
+        .verify(
+            &name,
+            &address,
+            passphrase.trim().to_owned(),
+            Some(stored.clone()),
+        )
+        .await?;
+    if !is_right {
+        return Err(Error::passphrase_wrong());
+    }
+    let proof = browser.proof_of(hash);
+    let browser = Browser { proof, ..browser };
+    browser.set(&mut response, &path(&share), is_tls(&headers));
+    Ok(response)
+}
+
+/// When each link may change something again, by the generic cell rate algorithm.
+#[derive(Debug, Default)]
+pub(super) struct Pace(Mutex<BTreeMap<ShareId, Instant>>);
+
+impl Pace {
+    pub(super) fn may(&self, share: ShareId, now: Instant) -> bool {
+        let mut free_at = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        free_at.retain(|_, at| *at > now);
+        let at = free_at.get(&share).copied().unwrap_or(now);
+        let may = at < now + ONE_MORE_AFTER * CHANGES_AT_ONCE;
+        if may {
+            free_at.insert(share, at + ONE_MORE_AFTER);
+        }
+        may
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn guests_cannot_flood_the_log() {
+        let pace = Pace::default();
+        let (share, start) = (ShareId::LEAST, Instant::now());
+        let count = (0..1_000).filter(|_| pace.may(share, start)).count();
+        assert_eq!(count, 120);
+        let later = start + ONE_MORE_AFTER * 3;
+        let count = (0..1_000).filter(|_| pace.may(share, later)).count();
+        assert_eq!(count, 3);
+    }
+
+    #[test]
+    fn a_new_passphrase_ends_what_the_old_one_opened() {
+        let browser = Browser {
+            secret: "a".repeat(DIGITS),
+            proof: String::new(),
+        };
+        let [old, new] = ["$old", "$new"].map(|hash| PassphraseHash(hash.to_owned()));
+        assert!(!browser.has_shown(&old));
+        let proof = browser.proof_of(&old);
+        let shown = Browser { proof, ..browser };
+        assert!(shown.has_shown(&old) && !shown.has_shown(&new));
+        // The cookie of another browser does not help.
+        let other = Browser {
+            secret: "b".repeat(DIGITS),
+            ..shown
+        };
+        assert!(!other.has_shown(&old));
+    }
+}

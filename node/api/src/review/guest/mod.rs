@@ -1,0 +1,160 @@
+//! Serves everything behind a link (`/r/{link}`) to people without an account.
+//!
+//! These routes are apart from those of the API: a guest reaches nothing else, and a [`Guest`] exists
+//! only after the link was checked. It then gives out the videos that the link shows, and no others.
+
+mod comments;
+mod events;
+mod files;
+pub(crate) mod link;
+mod page;
+mod view;
+mod visits;
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::middleware::from_fn;
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::review::ReviewCommand;
+use catalog::review::approval::SetVerdict;
+use catalog::review::review_link::{Lead, ShareCommand};
+use protocol::cluster::format_level::Only;
+use protocol::http::problem::Problem;
+use protocol::http::review::review_link::{
+    self as body, NewVerdict, Progress, Review, ReviewVerdict,
+};
+use protocol::id::VideoId;
+
+use crate::error::Error;
+use crate::route::Idempotency::{Keyed, Safe};
+use crate::route::Permission::ReviewLink;
+use crate::route::{self, Route, route};
+use crate::server::extract::Json;
+use crate::server::middleware;
+use crate::state::Api;
+use link::Guest;
+
+pub(crate) use visits::Visits;
+pub(crate) use visits::run as write_visits;
+
+/// Everything below it is for guests.
+pub(crate) const PREFIX: &str = "/r/{link}";
+
+/// The routes for guests; each is below [`PREFIX`].
+pub(crate) fn routes() -> Vec<Route> {
+    vec![
+        route!(GET PREFIX, page::page, ReviewLink, Safe),
+        route!(review, ReviewLink, Safe),
+        route!(link::unlock, ReviewLink, Keyed),
+        route!(events::follow, ReviewLink, Safe),
+        route!(comments::create, ReviewLink, Keyed),
+        route!(comments::change, ReviewLink, Keyed),
+        route!(comments::remove, ReviewLink, Keyed),
+        route!(comments::reply, ReviewLink, Keyed),
+        route!(comments::reword, ReviewLink, Keyed),
+        route!(comments::retract, ReviewLink, Keyed),
+        route!(comments::draw, ReviewLink, Keyed),
+        route!(comments::erase, ReviewLink, Keyed),
+        route!(decide, ReviewLink, Keyed),
+        route!(progress, ReviewLink, Keyed),
+        route!(lead, ReviewLink, Keyed),
+        route!(files::thumbnail, ReviewLink, Safe),
+        route!(files::lut, ReviewLink, Safe),
+        route!(files::original, ReviewLink, Safe),
+        route!(files::proxy, ReviewLink, Safe),
+        route!(files::subclip, ReviewLink, Safe),
+    ]
+}
+
+pub(crate) fn router() -> Router<Api> {
+    route::router(routes(), "")
+        .layer(from_fn(link::remember))
+        .layer(from_fn(middleware::fresh))
+}
+
+/// Get what is behind a link
+#[utoipa::path(get, path = "/r/{link}/review", tag = "guests",
+    params(("link" = String, Path)),
+    responses((status = 200, body = Review), (status = 401, body = Problem), (status = 404, body = Problem)))]
+async fn review(State(api): State<Api>, guest: Guest) -> Result<axum::Json<Review>, Error> {
+    api.visits.opened(&guest, api.catalog.now());
+    Ok(axum::Json(view::review(&api, &guest)))
+}
+
+/// Approve a video, ask for changes, or take that back
+#[utoipa::path(put, path = "/r/{link}/videos/{video}/verdict", tag = "guests",
+    params(("link" = String, Path), ("video" = VideoId, Path)), request_body = NewVerdict,
+    responses((status = 200, body = Vec<ReviewVerdict>), (status = 403, body = Problem), (status = 404, body = Problem)))]
+async fn decide(
+    State(api): State<Api>,
+    guest: Guest,
+    Json(new): Json<NewVerdict>,
+) -> Result<axum::Json<Vec<ReviewVerdict>>, Error> {
+    let video = guest.video(&api)?;
+    let set = SetVerdict {
+        video,
+        name: guest.called(&api, &new.name)?,
+        decision: new.decision,
+    };
+    let set = Command::Review(ReviewCommand::SetVerdict(Only(set)));
+    guest.propose(&api, set).await?;
+    let verdicts = api
+        .catalog
+        .read(|catalog| view::verdicts(catalog, &guest, video));
+    Ok(axum::Json(verdicts))
+}
+
+/// Report how much of a video was played
+#[utoipa::path(put, path = "/r/{link}/videos/{video}/progress", tag = "guests",
+    params(("link" = String, Path), ("video" = VideoId, Path)), request_body = Progress,
+    responses((status = 204), (status = 404, body = Problem)))]
+async fn progress(
+    State(api): State<Api>,
+    guest: Guest,
+    Json(Progress { permille }): Json<Progress>,
+) -> Result<StatusCode, Error> {
+    let video = guest.video(&api)?;
+    let now = api.catalog.now();
+    api.visits.watched(&guest, video, permille.min(1000), now);
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Show everybody with the link the same frame, or stop that
+#[utoipa::path(put, path = "/r/{link}/leading", tag = "guests",
+    params(("link" = String, Path)), request_body = body::Lead,
+    responses((status = 204), (status = 404, body = Problem), (status = 429, body = Problem)))]
+async fn lead(
+    State(api): State<Api>,
+    guest: Guest,
+    Json(new): Json<body::Lead>,
+) -> Result<StatusCode, Error> {
+    let lead = ShareCommand::Lead(Lead {
+        share: guest.share.id,
+        guest: guest.id,
+        name: new.name.trim().to_owned(),
+        video: new.video,
+        frame: new.frame,
+        is_playing: new.is_playing,
+    });
+    api.guest_changes.check(&guest)?;
+    // The link was checked, and the catalogue checks the video again.
+    api.catalog
+        .propose(Caller::Node, Command::Share(Only(lead)))
+        .await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Limits how many changes the guests of one link make, since each is written on all nodes.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Changes(Arc<link::Pace>);
+
+impl Changes {
+    pub(crate) fn check(&self, guest: &Guest) -> Result<(), Error> {
+        let may = self.0.may(guest.share.id, std::time::Instant::now());
+        may.then_some(()).ok_or_else(Error::too_many_changes)
+    }
+}

@@ -1,0 +1,267 @@
+//! What a guest is told: no hash, path, machine, tag, e-mail address, or comment of the team.
+
+use catalog::Catalog;
+use catalog::access::caller::Writer;
+use catalog::library::video::Video;
+use catalog::review::approval::Reviewer;
+use catalog::review::comment::Marker;
+use catalog::review::review_link::Leading;
+use media::hls::names;
+use node_core::playlists::has_outline;
+use protocol::http::library::video::Thumbnail;
+use protocol::http::review::review_link as body;
+use protocol::id::{ClipId, GenerationId, VideoId};
+use protocol::review_link::Download;
+use protocol::subclip::Clock;
+use protocol::time::Timestamp;
+
+use super::link::Guest;
+use crate::editing::colour_transform;
+use crate::playback::grants::{self, Granted};
+use crate::playback::hls_audio_sync::{master_url, peaks_url};
+use crate::state::Api;
+use crate::view;
+
+/// What is behind the link at this moment.
+pub(super) fn review(api: &Api, guest: &Guest) -> body::Review {
+    let now = api.catalog.time_of_day();
+    api.catalog.read(|catalog| {
+        let share = &guest.share;
+        let visit = catalog.visit(share.id, guest.id);
+        let videos = catalog.shared(share).into_iter();
+        let videos = videos.filter_map(|(id, clip)| {
+            let grant = grants::for_guests(api, catalog, id, now, share.ends_at);
+            video(catalog, guest, id, clip, grant.as_ref())
+        });
+        body::Review {
+            title: share.title.clone(),
+            welcome: share.welcome.clone(),
+            comments: share.comments,
+            verdicts: share.verdicts,
+            download: share.downloads.iter().copied().collect(),
+            ends_at: share.ends_at,
+            name: visit.map_or_else(String::new, |visit| visit.name.clone()),
+            videos: videos.collect(),
+            leading: (catalog.leading(share.id)).map(|leading| self::leading(guest, leading, now)),
+        }
+    })
+}
+
+pub(super) fn leading(guest: &Guest, leading: &Leading, now: Timestamp) -> body::Leading {
+    body::Leading {
+        name: leading.name.clone(),
+        is_me: leading.guest == guest.id,
+        video: leading.video,
+        frame: leading.frame,
+        is_playing: leading.is_playing,
+        at: leading.at,
+        now,
+    }
+}
+
+fn video(
+    catalog: &Catalog,
+    guest: &Guest,
+    id: VideoId,
+    clip: Option<ClipId>,
+    grant: Option<&Granted>,
+) -> Option<body::ReviewVideo> {
+    let video = catalog.video(id)?;
+    let clip = clip.and_then(|clip| catalog.clip(clip));
+    let probe = video.probe.as_deref();
+    let plays = view::plays(catalog, video);
+    let url = |url: String| match grant {
+        Some(grant) => grant.url(&url),
+        None => format!("{}{url}", catalog.settings().delivery_base_url),
+    };
+    let hls = |generation| match clip.filter(|_| video.published.is_some()) {
+        Some(clip) => names::clip_master_url(id, generation, clip.frames),
+        None => master_url(catalog, id, generation),
+    };
+    let versions = catalog.versions(id);
+    let version = versions.iter().position(|version| *version == id);
+    // Whoever sees a part of a film gets no notes on the rest.
+    let is_within = |marker: &&Marker| {
+        clip.is_none_or(|clip| {
+            marker.frames.start < clip.frames.end && clip.frames.start < marker.frames.end
+        })
+    };
+    let notes = catalog
+        .markers_of_video(id)
+        .filter(|marker| *marker.is_shared)
+        .filter(is_within);
+    let peaks = |generation| match &clip {
+        Some(_) => has_sound(catalog, generation).then(|| names::peaks_url(id, generation)),
+        None => peaks_url(catalog, id, generation),
+    };
+    Some(body::ReviewVideo {
+        id,
+        filename: video.filename.clone(),
+        status: view::status(video.status),
+        duration_frames: probe.map(|probe| probe.video.frames),
+        frame_rate: probe.map(|probe| probe.video.frame_rate),
+        start_timecode: probe.and_then(|probe| Some(probe.timecode.as_ref()?.text.clone())),
+        width: probe.map(|probe| probe.video.display.width),
+        height: probe.map(|probe| probe.video.display.height),
+        log: (probe.filter(|probe| !probe.video.hdr))
+            .and_then(|probe| probe.found.recording.log.clone()),
+        look: colour_transform::shown(catalog, video),
+        hls_url: plays.map(hls).map(url),
+        sprites_url: plays.map(|generation| url(names::sprites_url(id, generation))),
+        peaks_url: plays.and_then(peaks).map(url),
+        renew_at: grant.map(|grant| grant.renew_at),
+        thumbnails: thumbnails(catalog, guest, video),
+        clip: clip.map(|clip| body::ReviewClip {
+            id: clip.id,
+            name: clip.name.clone(),
+            in_frame: clip.frames.start,
+            out_frame: clip.frames.end,
+        }),
+        version: version.map_or(1, |version| version as u64 + 1),
+        versions: versions.len() as u64,
+        notes: notes.map(|marker| note(catalog, guest, marker)).collect(),
+        verdicts: verdicts(catalog, guest, id),
+        files: files(catalog, guest, video, clip.map(|clip| clip.id)),
+    })
+}
+
+fn has_sound(catalog: &Catalog, id: GenerationId) -> bool {
+    catalog.generation(id).is_some_and(|of| has_outline(of))
+}
+
+/// The posters, at addresses below the link.
+fn thumbnails(catalog: &Catalog, guest: &Guest, video: &Video) -> Vec<Thumbnail> {
+    let below = |url: String| url.replacen("/api/v1", &guest.path, 1);
+    let thumbnails = view::thumbnails(catalog, video).into_iter();
+    thumbnails
+        .map(|thumbnail| Thumbnail {
+            url: below(thumbnail.url),
+            webp_url: below(thumbnail.webp_url),
+            ..thumbnail
+        })
+        .collect()
+}
+
+pub(super) fn note(catalog: &Catalog, guest: &Guest, marker: &Marker) -> body::ReviewNote {
+    let video = catalog.video(marker.video);
+    let clock = video.and_then(|video| Clock::of(video.probe.as_deref()?));
+    let timecode = |frame| clock.map(|clock| clock.at(frame).to_string());
+    let is_guest = |by: Option<Writer>| matches!(by, Some(Writer::Guest(_)));
+    let is_mine = |by: Option<Writer>| by == Some(Writer::Guest(guest.id));
+    let comments = catalog
+        .comments_of_marker(marker.id)
+        .filter(|comment| *comment.is_shared);
+    body::ReviewNote {
+        id: marker.id,
+        in_frame: marker.frames.start,
+        out_frame: marker.frames.end,
+        in_timecode: timecode(marker.frames.start),
+        out_timecode: timecode(marker.frames.end),
+        colour: marker.colour,
+        text: public_text(catalog, &marker.text),
+        author: public_name(&marker.author, is_guest(*marker.by)),
+        is_guest: is_guest(*marker.by),
+        is_mine: is_mine(*marker.by),
+        created_at: marker.created_at,
+        edited_at: marker.edited_at,
+        resolved_at: marker.resolved.as_ref().map(|resolved| resolved.at),
+        strokes: view::strokes(catalog, marker.id),
+        comments: comments
+            .map(|comment| body::ReviewComment {
+                id: comment.id,
+                text: public_text(catalog, &comment.text),
+                author: public_name(&comment.author, is_guest(*comment.by)),
+                is_guest: is_guest(*comment.by),
+                is_mine: is_mine(*comment.by),
+                created_at: comment.created_at,
+                edited_at: comment.edited_at,
+            })
+            .collect(),
+    }
+}
+
+pub(super) fn verdicts(
+    catalog: &Catalog,
+    guest: &Guest,
+    video: VideoId,
+) -> Vec<body::ReviewVerdict> {
+    let verdicts = catalog.verdicts(video).into_iter();
+    verdicts
+        .map(|verdict| body::ReviewVerdict {
+            name: public_name(
+                &verdict.name,
+                matches!(verdict.reviewer, Reviewer::Guest(_)),
+            ),
+            decision: verdict.decision,
+            at: verdict.at,
+            is_mine: verdict.reviewer == Reviewer::Guest(guest.id),
+        })
+        .collect()
+}
+
+/// A user without a full name is shown by their sign-in name, which is usually an email address.
+/// Guests get only the part before the `@`.
+fn public_name(name: &str, is_guest: bool) -> String {
+    let local_part = name.split_once('@').filter(|_| !is_guest);
+    local_part.map_or(name, |(local, _)| local).to_owned()
+}
+
+/// Shortens mentions such as `@ana@studio.example` in the same way.
+fn public_text(catalog: &Catalog, text: &str) -> String {
+    let mut text = text.to_owned();
+    if text.matches('@').count() > 1 {
+        for user in catalog.people().filter(|user| user.name.contains('@')) {
+            let mention = format!("@{}", user.name);
+            if text.contains(&mention) {
+                text = text.replace(&mention, &format!("@{}", public_name(&user.name, false)));
+            }
+        }
+    }
+    text
+}
+
+/// The files that the link allows to download, and that are there.
+fn files(
+    catalog: &Catalog,
+    guest: &Guest,
+    video: &Video,
+    clip: Option<ClipId>,
+) -> Vec<body::ReviewFile> {
+    let allows = |kind| guest.share.downloads.contains(&kind);
+    let file = |kind: Download, id: String, name: String, size_bytes| body::ReviewFile {
+        kind,
+        name,
+        size_bytes,
+        url: format!("{}/files/{}/{id}", guest.path, kind.as_str()),
+    };
+    let mut files = Vec::new();
+    if let Some(clip) = clip.and_then(|clip| catalog.clip(clip)) {
+        // Whoever gets a part of a film does not get the whole one.
+        let rendered = clip.rendered.and_then(|id| catalog.generation(id));
+        if let Some(rendered) = rendered.filter(|_| allows(Download::Subclip)) {
+            let size_bytes = view::size_bytes(rendered);
+            let (id, name) = (clip.id.to_string(), clip.name.clone());
+            files.push(file(Download::Subclip, id, name, size_bytes));
+        }
+        return files;
+    }
+    if allows(Download::Proxy) {
+        let proxies = catalog.proxies_of_video(video.id);
+        files.extend(proxies.filter_map(|proxy| {
+            let rendered = catalog.generation(proxy.rendered?)?;
+            let size_bytes = view::size_bytes(rendered);
+            let name = view::proxy_name(&video.filename);
+            Some(file(
+                Download::Proxy,
+                proxy.id.to_string(),
+                name,
+                size_bytes,
+            ))
+        }));
+    }
+    if allows(Download::Original) && video.blob.is_some() {
+        let (id, name) = (video.id.to_string(), video.filename.clone());
+        files.push(file(Download::Original, id, name, video.size_bytes));
+    }
+    files
+}

@@ -1,0 +1,352 @@
+//! Serves `/api/v1/shares`: links for people without an account, as the team sees them.
+
+use axum::extract::State;
+use axum::http::{HeaderMap, StatusCode, header};
+use catalog::access::caller::Caller;
+use catalog::review::review_link::{
+    self, ChangeShare, CreateShare, PassphraseHash, ShareCommand, ShareItem, ShareSecret,
+};
+use catalog::{Catalog, Command};
+use protocol::cluster::format_level::Only;
+use protocol::http::Page;
+use protocol::http::problem::Problem;
+use protocol::http::review::review_link::{self as body, NewShare, Share, ShareChange};
+use protocol::id::{ProjectId, ShareId};
+use protocol::time::Timestamp;
+
+use super::guest::link;
+use crate::access::permissions::Access;
+use crate::access::session::new_secret;
+use crate::access::sign_in::is_tls;
+use crate::error::Error;
+use crate::server::extract::{Id, Json, text};
+use crate::server::idempotency::new_id;
+use crate::state::Api;
+
+/// Shortest passphrase in characters.
+const PASSPHRASE_MIN_CHARS: usize = 4;
+const PASSPHRASE_MAX_CHARS: usize = 200;
+
+/// List links, the newest first
+#[utoipa::path(get, path = "/api/v1/shares", tag = "shares",
+    responses((status = 200, body = Page<Share>)))]
+pub(crate) async fn list(
+    State(api): State<Api>,
+    access: Access,
+    headers: HeaderMap,
+) -> axum::Json<Page<Share>> {
+    let site = Site::of(&api, &access, &headers);
+    let mut items: Vec<Share> = api.catalog.read(|catalog| {
+        let shares = catalog.shares();
+        let own = shares.filter(|share| {
+            catalog.permits(&access.0, catalog::access::users::Act::Share, share.project)
+        });
+        own.map(|share| site.shown(catalog, share)).collect()
+    });
+    items.reverse();
+    axum::Json(Page {
+        total: items.len() as u64,
+        items,
+        next_cursor: None,
+    })
+}
+
+/// Make a link
+///
+/// Whoever has its address can watch, without an account.
+#[utoipa::path(post, path = "/api/v1/shares", tag = "shares", request_body = NewShare,
+    responses((status = 201, body = Share), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn create(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    headers: HeaderMap,
+    Json(new): Json<NewShare>,
+) -> Result<(StatusCode, axum::Json<Share>), Error> {
+    let items = items(&new.items)?;
+    let (project, name) = api
+        .catalog
+        .read(|catalog| place(catalog, &access, &items))?;
+    let id = ShareId::from_uuid(new_id());
+    let title = match new.title.trim() {
+        "" => name,
+        title => title.to_owned(),
+    };
+    let create = ShareCommand::Create(Box::new(CreateShare {
+        share: id,
+        secret: secret()?,
+        title,
+        welcome: super::comment::text(&new.welcome),
+        items,
+        passphrase: hashed(&api, new.passphrase).await?,
+        ends_at: new.ends_at,
+        comments: new.comments,
+        verdicts: new.verdicts,
+        downloads: new.download.into_iter().collect(),
+    }));
+    let caller = caller.in_project(api.catalog.node(), project);
+    api.catalog
+        .propose(caller, Command::Share(Only(create)))
+        .await?;
+    let site = Site::of(&api, &access, &headers);
+    site.find(&api, id)
+        .map(|share| (StatusCode::CREATED, axum::Json(share)))
+}
+
+/// Get a link, and who used it
+#[utoipa::path(get, path = "/api/v1/shares/{id}", tag = "shares",
+    params(("id" = ShareId, Path)),
+    responses((status = 200, body = Share), (status = 404, body = Problem)))]
+pub(crate) async fn one(
+    State(api): State<Api>,
+    access: Access,
+    Id(id): Id<ShareId>,
+    headers: HeaderMap,
+) -> Result<axum::Json<Share>, Error> {
+    Site::of(&api, &access, &headers)
+        .find(&api, id)
+        .map(axum::Json)
+}
+
+/// Change, end or reopen a link
+#[utoipa::path(patch, path = "/api/v1/shares/{id}", tag = "shares",
+    params(("id" = ShareId, Path)), request_body = ShareChange,
+    responses((status = 200, body = Share), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn change(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Id(id): Id<ShareId>,
+    headers: HeaderMap,
+    Json(change): Json<ShareChange>,
+) -> Result<axum::Json<Share>, Error> {
+    let site = Site::of(&api, &access, &headers);
+    site.find(&api, id)?;
+    let items = change.items.as_deref().map(items).transpose()?;
+    if let Some(items) = &items {
+        api.catalog.read(|catalog| place(catalog, &access, items))?;
+    }
+    let passphrase = match change.passphrase {
+        None => None,
+        Some(passphrase) => Some(hashed(&api, passphrase).await?),
+    };
+    let change = ShareCommand::Change(Box::new(ChangeShare {
+        share: id,
+        title: change.title.map(|title| title.trim().to_owned()),
+        welcome: change.welcome.as_deref().map(super::comment::text),
+        items,
+        passphrase,
+        ends_at: change.ends_at,
+        is_ended: change.ended,
+        comments: change.comments,
+        verdicts: change.verdicts,
+        downloads: change.download.map(|kinds| kinds.into_iter().collect()),
+    }));
+    api.catalog
+        .propose(caller, Command::Share(Only(change)))
+        .await?;
+    site.find(&api, id).map(axum::Json)
+}
+
+/// Delete a link, and what is known about its guests
+///
+/// What they wrote stays. `PATCH` with `ended` ends a link without deleting it.
+#[utoipa::path(delete, path = "/api/v1/shares/{id}", tag = "shares",
+    params(("id" = ShareId, Path)),
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
+pub(crate) async fn remove(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(share): Id<ShareId>,
+) -> Result<StatusCode, Error> {
+    if api.catalog.read(|catalog| catalog.share(share).is_none()) {
+        return Err(Error::share_not_found(share));
+    }
+    let delete = ShareCommand::Delete { share };
+    api.catalog
+        .propose(caller, Command::Share(Only(delete)))
+        .await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+fn items(items: &[body::ShareItem]) -> Result<Vec<ShareItem>, Error> {
+    let one = |item: &body::ShareItem| {
+        let fields = [
+            item.video.map(ShareItem::Video),
+            item.clip.map(ShareItem::Clip),
+            item.bin.map(ShareItem::Bin),
+            item.newest_of.map(ShareItem::NewestOf),
+        ];
+        let mut there = fields.into_iter().flatten();
+        match (there.next(), there.next()) {
+            (Some(item), None) => Ok(item),
+            _ => Err(Error::bad_request(
+                "bad_share_item",
+                "Each item needs one of video, clip, bin and newest_of.",
+            )),
+        }
+    };
+    items.iter().map(one).collect()
+}
+
+/// The project of what a new link shows, and the name of the first item. What the account does not see
+/// is answered like something that does not exist.
+fn place(
+    catalog: &Catalog,
+    access: &Access,
+    items: &[ShareItem],
+) -> Result<(ProjectId, String), Error> {
+    let missing = |item: &ShareItem| match item {
+        ShareItem::Video(id) | ShareItem::NewestOf(id) => Error::video_not_found(*id),
+        ShareItem::Clip(id) => Error::clip_not_found(*id),
+        ShareItem::Bin(id) => Error::bin_not_found(*id),
+    };
+    for item in items {
+        let project = catalog.project_of_item(*item);
+        if !project.is_some_and(|project| access.0.sees(project)) {
+            return Err(missing(item));
+        }
+    }
+    let first = items.first().ok_or_else(|| {
+        Error::bad_request(
+            "share_is_empty",
+            "A link needs at least one video, subclip or bin.",
+        )
+    })?;
+    let project = catalog.project_of_item(*first);
+    if items
+        .iter()
+        .any(|item| catalog.project_of_item(*item) != project)
+    {
+        let detail = "A link shows videos of one project; make one link for each.";
+        return Err(Error::bad_request("several_projects", detail));
+    }
+    let name = match first {
+        ShareItem::Video(id) | ShareItem::NewestOf(id) => {
+            catalog.video(*id).map(|video| video.filename.clone())
+        }
+        ShareItem::Clip(id) => catalog.clip(*id).map(|clip| clip.name.clone()),
+        ShareItem::Bin(id) => catalog.bin(*id).map(|bin| bin.name.clone()),
+    };
+    Ok((project.unwrap_or_default(), name.unwrap_or_default()))
+}
+
+/// The hash of a passphrase. An empty one is refused: a link that was to have one must not lack it.
+async fn hashed(api: &Api, passphrase: Option<String>) -> Result<Option<PassphraseHash>, Error> {
+    let Some(passphrase) = passphrase else {
+        return Ok(None);
+    };
+    let length = passphrase.trim().chars().count();
+    if !(PASSPHRASE_MIN_CHARS..=PASSPHRASE_MAX_CHARS).contains(&length) {
+        let detail = format!(
+            "A passphrase has {PASSPHRASE_MIN_CHARS} to {PASSPHRASE_MAX_CHARS} characters; leave it out for a link without one."
+        );
+        return Err(Error::bad_request("bad_passphrase", detail));
+    }
+    let hash = api.passwords.hash(passphrase.trim().to_owned()).await?;
+    Ok(Some(PassphraseHash(hash)))
+}
+
+fn secret() -> Result<ShareSecret, Error> {
+    let hash = new_secret()?.hash();
+    let mut secret = [0; 16];
+    secret.copy_from_slice(&hash.as_bytes()[..16]);
+    Ok(ShareSecret(secret))
+}
+
+/// Where people reach the page, for the addresses of links.
+struct Site {
+    access: Access,
+    origin: String,
+    now: Timestamp,
+}
+
+impl Site {
+    /// The public address, or else the one under which the node was asked.
+    fn of(api: &Api, access: &Access, headers: &HeaderMap) -> Self {
+        let asked = || {
+            let host = text(headers, &header::HOST)?;
+            let scheme = if is_tls(headers) { "https" } else { "http" };
+            Some(format!("{scheme}://{host}"))
+        };
+        let public = api.pages.public().map(ToString::to_string);
+        Self {
+            access: access.clone(),
+            origin: public.or_else(asked).unwrap_or_default(),
+            now: api.catalog.now(),
+        }
+    }
+
+    fn find(&self, api: &Api, id: ShareId) -> Result<Share, Error> {
+        let found = api
+            .catalog
+            .read(|catalog| catalog.share(id).map(|share| self.shown(catalog, share)));
+        found.ok_or_else(|| Error::share_not_found(id))
+    }
+
+    fn shown(&self, catalog: &Catalog, share: &review_link::Share) -> Share {
+        let mut visits: Vec<body::Visit> = catalog
+            .visits(share.id)
+            .map(|visit| visit_of(catalog, visit))
+            .collect();
+        visits.sort_by_key(|visit| std::cmp::Reverse(visit.last_at));
+        let created_by = share.created_by.and_then(|id| catalog.person(id));
+        // With the address, an editor could put any video into a shared bin and download its original.
+        let can_use = !share
+            .downloads
+            .contains(&protocol::review_link::Download::Original)
+            || catalog.permits(
+                &self.access.0,
+                catalog::access::users::Act::DownloadOriginal,
+                share.project,
+            );
+        let url = can_use.then(|| format!("{}{}", self.origin, link::path(share)));
+        Share {
+            id: share.id,
+            url: url.unwrap_or_default(),
+            title: share.title.clone(),
+            welcome: share.welcome.clone(),
+            project: share.project,
+            items: share.items.iter().map(item).collect(),
+            videos: catalog.shared(share).len() as u64,
+            has_passphrase: share.passphrase.is_some(),
+            ends_at: share.ends_at,
+            ended_at: share.ended_at,
+            is_open: catalog.open_share(share.id, self.now).is_some(),
+            comments: share.comments,
+            verdicts: share.verdicts,
+            download: share.downloads.iter().copied().collect(),
+            created_at: share.created_at,
+            created_by: created_by.map(|person| person.shown().to_owned()),
+            visits,
+        }
+    }
+}
+
+fn item(item: &ShareItem) -> body::ShareItem {
+    let mut shown = body::ShareItem::default();
+    match *item {
+        ShareItem::Video(id) => shown.video = Some(id),
+        ShareItem::Clip(id) => shown.clip = Some(id),
+        ShareItem::Bin(id) => shown.bin = Some(id),
+        ShareItem::NewestOf(id) => shown.newest_of = Some(id),
+    }
+    shown
+}
+
+fn visit_of(catalog: &Catalog, visit: &review_link::Visit) -> body::Visit {
+    let watched = visit.watched.iter().filter_map(|(id, permille)| {
+        Some(body::Watched {
+            video: *id,
+            filename: catalog.video(*id)?.filename.clone(),
+            permille: *permille,
+        })
+    });
+    body::Visit {
+        guest: visit.guest,
+        name: visit.name.clone(),
+        first_at: visit.first_at,
+        last_at: visit.last_at,
+        watched: watched.collect(),
+    }
+}

@@ -1,0 +1,224 @@
+//! Serves versions of a film (`/api/v1/videos/{id}/versions`), and verdicts on them.
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use catalog::Catalog;
+use catalog::access::caller::Caller;
+use catalog::access::users::Act;
+use catalog::review::ReviewCommand;
+use catalog::review::approval::SetVerdict;
+use catalog::review::pending_approval::AskForVerdict;
+use catalog::review::version::AddVersion;
+use protocol::cluster::format_level::Only;
+use protocol::http::Page;
+use protocol::http::problem::Problem;
+use protocol::http::review::review_link::{
+    Awaited, NewReviewer, NewVerdict, NewVersion, Reviewer, Verdict, Version, Versions,
+};
+use protocol::id::{MarkerId, StackId, VideoId};
+use protocol::name::folded;
+
+use super::comment::author;
+use crate::access::permissions::Access;
+use crate::error::Error;
+use crate::library::bins_and_tags::propose;
+use crate::server::extract::{Id, Json};
+use crate::server::idempotency::new_id;
+use crate::state::Api;
+use crate::view;
+
+/// List the versions of a film
+///
+/// `candidates` are the films whose next version this video seems to be, by its name.
+#[utoipa::path(get, path = "/api/v1/videos/{id}/versions", tag = "versions",
+    params(("id" = VideoId, Path)),
+    responses((status = 200, body = Versions), (status = 404, body = Problem)))]
+pub(crate) async fn list(
+    State(api): State<Api>,
+    Id(video): Id<VideoId>,
+) -> Result<axum::Json<Versions>, Error> {
+    shown(&api, video).map(axum::Json)
+}
+
+/// Make another video the next version after this one
+///
+/// If it has versions itself, they come along.
+#[utoipa::path(post, path = "/api/v1/videos/{id}/versions", tag = "versions",
+    params(("id" = VideoId, Path)), request_body = NewVersion,
+    responses((status = 200, body = Versions), (status = 404, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn add(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Id(onto): Id<VideoId>,
+    Json(NewVersion { video }): Json<NewVersion>,
+) -> Result<axum::Json<Versions>, Error> {
+    api.catalog.read(|catalog| {
+        access.check(catalog, Act::Edit, video)?;
+        let is_there = catalog.video(video).is_some();
+        is_there
+            .then_some(())
+            .ok_or_else(|| Error::video_not_found(video))
+    })?;
+    let add = ReviewCommand::AddVersion(Only(AddVersion {
+        video,
+        onto,
+        stack: StackId::from_uuid(new_id()),
+    }));
+    propose(&api, caller, add).await?;
+    shown(&api, onto).map(axum::Json)
+}
+
+/// Make a video a film of its own again
+#[utoipa::path(delete, path = "/api/v1/videos/{id}/versions", tag = "versions",
+    params(("id" = VideoId, Path)),
+    responses((status = 204), (status = 404, body = Problem)))]
+pub(crate) async fn remove(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(video): Id<VideoId>,
+) -> Result<StatusCode, Error> {
+    shown(&api, video)?;
+    let remove = ReviewCommand::RemoveVersion { video: Only(video) };
+    propose(&api, caller, remove).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// List the verdicts on a version, oldest first
+#[utoipa::path(get, path = "/api/v1/videos/{id}/verdicts", tag = "versions",
+    params(("id" = VideoId, Path)),
+    responses((status = 200, body = Page<Verdict>), (status = 404, body = Problem)))]
+pub(crate) async fn verdicts(
+    State(api): State<Api>,
+    Id(video): Id<VideoId>,
+) -> Result<axum::Json<Page<Verdict>>, Error> {
+    let items = api.catalog.read(|catalog| {
+        let video = catalog
+            .video(video)
+            .ok_or_else(|| Error::video_not_found(video))?;
+        Ok::<_, Error>(view::verdicts(catalog, video.id))
+    })?;
+    Ok(axum::Json(Page {
+        total: items.len() as u64,
+        items,
+        next_cursor: None,
+    }))
+}
+
+/// Approve a version, ask for changes, or take that back
+#[utoipa::path(put, path = "/api/v1/videos/{id}/verdicts", tag = "versions",
+    params(("id" = VideoId, Path)), request_body = NewVerdict,
+    responses((status = 200, body = Page<Verdict>), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn decide(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Id(video): Id<VideoId>,
+    Json(new): Json<NewVerdict>,
+) -> Result<axum::Json<Page<Verdict>>, Error> {
+    shown(&api, video)?;
+    let set = ReviewCommand::SetVerdict(Only(SetVerdict {
+        video,
+        name: author(&api, &access, &new.name),
+        decision: new.decision,
+    }));
+    propose(&api, caller, set).await?;
+    verdicts(State(api), Id(video)).await
+}
+
+/// List the people who can be asked for a verdict on a video, by name
+#[utoipa::path(get, path = "/api/v1/videos/{id}/reviewers", tag = "versions",
+    params(("id" = VideoId, Path)),
+    responses((status = 200, body = Page<Reviewer>), (status = 404, body = Problem)))]
+pub(crate) async fn reviewers(
+    State(api): State<Api>,
+    Id(video): Id<VideoId>,
+) -> Result<axum::Json<Page<Reviewer>>, Error> {
+    let mut items: Vec<Reviewer> = api.catalog.read(|catalog| {
+        let video = catalog
+            .video(video)
+            .ok_or_else(|| Error::video_not_found(video))?;
+        let people = catalog.reviewers(*video.project);
+        let reviewers = people.map(|person| Reviewer {
+            person: person.id,
+            name: person.shown().to_owned(),
+        });
+        Ok::<_, Error>(reviewers.collect())
+    })?;
+    items.sort_by_cached_key(|reviewer| folded(&reviewer.name));
+    Ok(axum::Json(Page {
+        total: items.len() as u64,
+        items,
+        next_cursor: None,
+    }))
+}
+
+/// Ask somebody for a verdict on a film, or no longer
+#[utoipa::path(put, path = "/api/v1/videos/{id}/reviewers", tag = "versions",
+    params(("id" = VideoId, Path)), request_body = NewReviewer,
+    responses((status = 200, body = Page<Awaited>), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn ask(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(video): Id<VideoId>,
+    Json(new): Json<NewReviewer>,
+) -> Result<axum::Json<Page<Awaited>>, Error> {
+    shown(&api, video)?;
+    let reviewer = match new.person {
+        Some(person) => catalog::review::approval::Reviewer::Person(person),
+        None => catalog::review::approval::Reviewer::Named(folded(new.name.trim())),
+    };
+    let ask = ReviewCommand::AskForVerdict(Only(AskForVerdict {
+        video,
+        reviewer,
+        name: new.name.trim().to_owned(),
+        is_asked: new.asked,
+    }));
+    propose(&api, caller, ask).await?;
+    let items = api.catalog.read(|catalog| view::awaited(catalog, video));
+    Ok(axum::Json(Page {
+        total: items.len() as u64,
+        items,
+        next_cursor: None,
+    }))
+}
+
+fn shown(api: &Api, id: VideoId) -> Result<Versions, Error> {
+    api.catalog.read(|catalog| {
+        catalog
+            .video(id)
+            .ok_or_else(|| Error::video_not_found(id))?;
+        let all = |ids: Vec<VideoId>| {
+            let found = ids.into_iter().filter_map(|id| version(catalog, id));
+            found.collect()
+        };
+        Ok(Versions {
+            versions: all(catalog.versions(id)),
+            candidates: all(catalog.version_candidates(id)),
+        })
+    })
+}
+
+fn version(catalog: &Catalog, id: VideoId) -> Option<Version> {
+    let video = catalog.video(id)?;
+    let probe = video.probe.as_deref();
+    let carry = catalog.carry(id);
+    let is_open = |id: &MarkerId| {
+        let marker = catalog.marker(*id);
+        marker.is_some_and(|marker| marker.resolved.is_none())
+    };
+    Some(Version {
+        awaits_notes: carry.is_some_and(|carry| carry.carried_at.is_none()),
+        gone_notes: carry.map_or_else(Vec::new, |carry| {
+            carry.gone.iter().copied().filter(is_open).collect()
+        }),
+        video: id,
+        filename: video.filename.clone(),
+        status: view::status(video.status),
+        created_at: video.created_at,
+        duration_frames: probe.map(|probe| probe.video.frames),
+        frame_rate: probe.map(|probe| probe.video.frame_rate),
+        open_markers: catalog.count_of_open_markers(id),
+        verdicts: view::verdicts(catalog, id),
+    })
+}

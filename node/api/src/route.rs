@@ -1,0 +1,253 @@
+//! Defines a route: a handler together with its permission and its idempotency.
+
+use std::collections::BTreeMap;
+
+use axum::Router;
+use axum::extract::DefaultBodyLimit;
+use axum::handler::Handler;
+use axum::http::Method;
+use axum::middleware::from_fn;
+use axum::routing::{MethodFilter, MethodRouter, on};
+use catalog::access::users::Act;
+use utoipa::openapi::path::Operation;
+use utoipa::openapi::{RefOr, Schema};
+use utoipa_axum::router::UtoipaMethodRouter;
+
+use super::error::Error;
+use super::state::Api;
+use crate::access::permissions::Object;
+use crate::server::idempotency;
+
+/// Largest request body in bytes, unless the route sets another limit.
+const BODY_MAX_BYTES: usize = 64 << 10;
+
+/// Who can call a route. `access::admit` checks it before the handler runs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Permission {
+    /// Any client, for the given reason.
+    Public(&'static str),
+    /// Any client with a review link. The handler's `Guest` extractor verifies the link.
+    ReviewLink,
+    /// Any user or API token.
+    Account,
+    /// Any user or API token. The handler filters its response, and checks the ids in the request.
+    CheckedByHandler,
+    /// A permission in the project of the object that `{id}` in the path names.
+    On(Object, Act),
+    /// An administrator, once the cluster has users.
+    Admin,
+    /// A client on the node's own machine.
+    Machine,
+}
+
+impl Permission {
+    /// Whether the route is served without a token or session.
+    pub(super) const fn is_public(self) -> bool {
+        matches!(self, Self::Public(_) | Self::ReviewLink)
+    }
+}
+
+/// How a route treats an `Idempotency-Key`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Idempotency {
+    /// The request changes nothing.
+    Safe,
+    /// A request with a key takes effect once. The handler must take new ids from
+    /// [`idempotency::new_id`].
+    Keyed,
+    /// The key is ignored, for the given reason.
+    Ignored(&'static str),
+}
+
+/// Declares a route.
+///
+/// `route!(handler, permission, idempotency)` takes the method and path from the handler's
+/// `utoipa::path` annotation. `route!(GET "/path", handler, permission, idempotency)` declares a
+/// route that is not part of the API description.
+macro_rules! route {
+    ($($handler:ident)::+, $permission:expr, $idempotency:expr) => {
+        $crate::route::Route::described(
+            utoipa_axum::routes!($($handler)::+),
+            $permission,
+            $idempotency,
+        )
+    };
+    ($method:ident $path:expr, $handler:expr, $permission:expr, $idempotency:expr) => {
+        $crate::route::Route::undescribed(
+            axum::http::Method::$method,
+            $path,
+            $handler,
+            $permission,
+            $idempotency,
+        )
+    };
+}
+pub(super) use route;
+
+/// Everything about a route except its handler.
+pub(super) struct Declaration {
+    pub(super) method: Method,
+    /// The whole path, with parameters in braces.
+    pub(super) path: String,
+    pub(super) permission: Permission,
+    pub(super) idempotency: Idempotency,
+    /// The handler's annotation, if the route is part of the API description.
+    pub(super) operation: Option<Operation>,
+    /// The schemas that `operation` refers to.
+    pub(super) schemas: Vec<(String, RefOr<Schema>)>,
+}
+
+/// One method of one path, with a handler whose state is `S`.
+pub(super) struct Route<S = Api> {
+    declaration: Declaration,
+    handler: MethodRouter<S>,
+    body_max_bytes: usize,
+}
+
+impl<S: Clone + Send + Sync + 'static> Route<S> {
+    pub(super) fn described(
+        (schemas, paths, handler): UtoipaMethodRouter<S>,
+        permission: Permission,
+        idempotency: Idempotency,
+    ) -> Self {
+        let (path, item) = paths
+            .paths
+            .into_iter()
+            .next()
+            .expect("an annotation has a path");
+        let operations = [
+            (Method::GET, item.get),
+            (Method::HEAD, item.head),
+            (Method::OPTIONS, item.options),
+            (Method::POST, item.post),
+            (Method::PUT, item.put),
+            (Method::PATCH, item.patch),
+            (Method::DELETE, item.delete),
+        ];
+        let (method, operation) = operations
+            .into_iter()
+            .find(|(_, operation)| operation.is_some())
+            .expect("an annotation has a method");
+        Self {
+            declaration: Declaration {
+                method,
+                path,
+                permission,
+                idempotency,
+                operation,
+                schemas,
+            },
+            handler,
+            body_max_bytes: BODY_MAX_BYTES,
+        }
+    }
+
+    pub(super) fn undescribed<T: 'static>(
+        method: Method,
+        path: &str,
+        handler: impl Handler<T, S>,
+        permission: Permission,
+        idempotency: Idempotency,
+    ) -> Self {
+        let filter = MethodFilter::try_from(method.clone()).expect("routes use standard methods");
+        Self {
+            declaration: Declaration {
+                method,
+                path: path.to_owned(),
+                permission,
+                idempotency,
+                operation: None,
+                schemas: Vec::new(),
+            },
+            handler: on(filter, handler),
+            body_max_bytes: BODY_MAX_BYTES,
+        }
+    }
+
+    /// Sets the size of the largest request body.
+    pub(super) fn body_limit(mut self, max_bytes: usize) -> Self {
+        self.body_max_bytes = max_bytes;
+        self
+    }
+
+    pub(super) fn into_declaration(self) -> Declaration {
+        self.declaration
+    }
+}
+
+/// Builds a router that is to be nested at `prefix`. Keyed routes need the catalogue's handle as a
+/// request extension.
+pub(super) fn router<S: Clone + Send + Sync + 'static>(
+    routes: impl IntoIterator<Item = Route<S>>,
+    prefix: &str,
+) -> Router<S> {
+    let mut paths = BTreeMap::<String, MethodRouter<S>>::new();
+    for route in routes {
+        let mut handler = route.handler;
+        if route.declaration.idempotency == Idempotency::Keyed {
+            handler = handler.route_layer(from_fn(idempotency::once));
+        }
+        if route.declaration.idempotency != Idempotency::Safe {
+            handler = handler.route_layer(from_fn(idempotency::own_write));
+        }
+        let handler = handler.route_layer(DefaultBodyLimit::max(route.body_max_bytes));
+        let methods = paths.entry(route.declaration.path).or_default();
+        *methods = std::mem::take(methods).merge(handler);
+    }
+    paths
+        .into_iter()
+        .fold(Router::new(), |router, (path, methods)| {
+            let path = path
+                .strip_prefix(prefix)
+                .expect("the route is below the prefix");
+            // axum adds the `Allow` header.
+            let refuse = |method: Method| async move { Error::method_not_allowed(&method) };
+            router.route(path, methods.fallback(refuse))
+        })
+}
+
+/// The permissions of routes, by path and method.
+#[derive(Debug)]
+pub(super) struct Permissions(BTreeMap<String, Vec<(Method, Permission)>>);
+
+impl Permissions {
+    pub(super) fn new(routes: Vec<Declaration>) -> Self {
+        let mut paths = BTreeMap::<String, Vec<_>>::new();
+        for route in routes {
+            paths
+                .entry(route.path)
+                .or_default()
+                .push((route.method, route.permission));
+        }
+        Self(paths)
+    }
+
+    /// The permission for a request that matched `path`; `None` if the path was never declared.
+    pub(super) fn find(&self, method: &Method, path: &str) -> Option<Permission> {
+        let methods = self.0.get(path)?;
+        let of = |wanted: &Method| {
+            let found = methods.iter().find(|(method, _)| method == wanted);
+            found.map(|(_, permission)| *permission)
+        };
+        let declared = of(method).or_else(|| of(&Method::GET).filter(|_| method == Method::HEAD));
+        // Other methods only reach the 405 response.
+        declared.or_else(|| {
+            let is_public = methods.iter().all(|(_, permission)| permission.is_public());
+            Some(if is_public {
+                Permission::Public("the method is not allowed")
+            } else {
+                Permission::Account
+            })
+        })
+    }
+
+    /// The paths whose methods are all public, and the other paths.
+    pub(super) fn public_and_closed(&self) -> (Vec<&str>, Vec<&str>) {
+        let paths = self.0.keys().map(String::as_str);
+        paths.partition(|path| {
+            self.0[*path]
+                .iter()
+                .all(|(_, permission)| permission.is_public())
+        })
+    }
+}

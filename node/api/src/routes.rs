@@ -1,0 +1,372 @@
+//! Lists every route with its permission and idempotency.
+//!
+//! The router, the permission check and the API description are all built from these lists. Guests,
+//! uploads and QUIC have theirs in their own modules.
+
+use std::sync::LazyLock;
+
+use axum::middleware::{from_fn, from_fn_with_state};
+use axum::{Extension, Router};
+use catalog::access::users::Act;
+
+use super::route::Idempotency::{self, Ignored, Keyed, Safe};
+use super::route::Permission::{Account, Admin, CheckedByHandler, Machine, On, Public};
+use super::route::{self, Declaration, Permission, Permissions, Route, route};
+use super::state::Api;
+use super::{events, openapi, ui};
+use crate::access::permissions::Object::{
+    Bin, Card, Clip, Comment, Job, Marker, Proxy, Search, Share, Video,
+};
+use crate::access::{api_token, audit_log, device_login, project, session, sign_in, sso, users};
+use crate::cluster::{backup, format_level, health, membership, node, origin_sweep};
+use crate::editing::timeline_import::one_step;
+use crate::editing::{
+    audio_sync, colour_transform, export, marker_import, preset, proxy, proxy_rule, subclip,
+    timeline_import,
+};
+use crate::library::{
+    bins_and_tags, checksum_file, folder, original, probe, saved_search, thumbnail, trash,
+    trash_comments, video, zip_download,
+};
+use crate::notify::{unsubscribe, webhook};
+use crate::playback::{grants, hls, steering};
+use crate::render::{job, rerender};
+use crate::review::{comment, drawing, guest, review_link, version};
+use crate::server::{idempotency, middleware};
+use crate::upload::{card, card_match, quic, tus};
+
+/// The path of the API. The annotations of its handlers include it.
+const PREFIX: &str = "/api/v1";
+
+const NEW_SECRET: Idempotency =
+    Ignored("the response has a secret that the cluster does not store");
+/// The fingerprint of a keyed request is stored, and is a fast hash of its body.
+const PASSWORD: Idempotency = Ignored("the request can contain a password");
+const REPEATABLE: Idempotency = Ignored("repeating the request has no further effect");
+const IMPORT: Idempotency = Ignored("an import only creates the items that are missing");
+const FORM: Idempotency = Ignored("browsers and identity providers send no key");
+
+/// The permission for paths without a route. Pages of the web UI need an account instead.
+pub(super) const UI_FILES: Permission = Public("the web UI gets its data through the API");
+
+/// The permissions of all routes.
+pub(super) static PERMISSIONS: LazyLock<Permissions> = LazyLock::new(|| Permissions::new(all()));
+
+/// The declarations of all routes that a node serves.
+pub(super) fn all() -> Vec<Declaration> {
+    let routes = [api(), guest::routes(), playback(), pages(), health()];
+    let routes = routes.into_iter().flatten().map(Route::into_declaration);
+    routes
+        .chain(tus::routes().into_iter().map(Route::into_declaration))
+        .chain(quic::routes().into_iter().map(Route::into_declaration))
+        .collect()
+}
+
+/// Serves everything but uploads and QUIC, which have their own state.
+pub(super) fn router(state: &Api) -> Router<Api> {
+    // Nested, because the fingerprints of idempotency keys contain the path without the prefix.
+    let api = route::router(api(), PREFIX)
+        .layer(from_fn_with_state(
+            state.catalog.clone(),
+            idempotency::consistent,
+        ))
+        .layer(from_fn(middleware::fresh));
+    let others = [playback(), pages(), health()].into_iter().flatten();
+    Router::new()
+        .nest(PREFIX, api)
+        .merge(guest::router())
+        .layer(Extension(state.catalog.clone()))
+        .merge(route::router(others, ""))
+        .fallback(ui::fallback)
+}
+
+/// The routes below [`PREFIX`].
+fn api() -> Vec<Route> {
+    let groups = [
+        videos(),
+        imports(),
+        proxies(),
+        reviews(),
+        projects(),
+        accounts(),
+        webhooks(),
+        operations(),
+        api_pages(),
+    ];
+    groups.into_iter().flatten().collect()
+}
+
+/// Videos, subclips and camera cards.
+#[rustfmt::skip]
+fn videos() -> Vec<Route> {
+    vec![
+        route!(video::list, CheckedByHandler, Safe),
+        route!(video::one, On(Video, Act::Watch), Safe),
+        route!(video::change, On(Video, Act::Edit), Keyed),
+        route!(video::remove, On(Video, Act::Edit), Keyed),
+        route!(users::of_video, On(Video, Act::Watch), Safe),
+        route!(original::original, On(Video, Act::DownloadOriginal), Safe),
+        route!(checksum_file::hash_list, On(Video, Act::DownloadOriginal), Safe),
+        route!(probe::facts, On(Video, Act::Watch), Safe),
+        route!(probe::raw, On(Video, Act::Edit), Safe),
+        route!(probe::frames, On(Video, Act::Watch), Safe),
+        route!(thumbnail::thumbnail, On(Video, Act::Watch), Safe),
+        route!(subclip::mark, On(Video, Act::Edit), Keyed),
+        route!(subclip::one, On(Clip, Act::Watch), Safe),
+        route!(subclip::change, On(Clip, Act::Edit), Keyed),
+        route!(subclip::remove, On(Clip, Act::Edit), Keyed),
+        route!(subclip::render, On(Clip, Act::Edit), Keyed),
+        route!(subclip::download, On(Clip, Act::DownloadFile), Safe),
+        route!(card::list, CheckedByHandler, Safe),
+        route!(card::file, CheckedByHandler, Keyed),
+        route!(card_match::match_card, CheckedByHandler, Safe).body_limit(card_match::MANIFEST_MAX_BYTES),
+        route!(card::one, On(Card, Act::Watch), Safe),
+        route!(card::remove, On(Card, Act::Edit), Keyed),
+        route!(zip_download::of_card, On(Card, Act::DownloadOriginal), Safe),
+        route!(rerender::again, On(Video, Act::Edit), Keyed),
+        route!(colour_transform::choose_look, On(Video, Act::Edit), Keyed),
+        route!(grants::give, On(Video, Act::Watch), Keyed),
+        route!(grants::want, On(Video, Act::Watch), Keyed),
+        route!(grants::list_keys, Machine, Safe),
+        route!(grants::add_key, Machine, Keyed),
+        route!(export::of_one, On(Video, Act::Watch), Safe),
+        route!(export::of_many, CheckedByHandler, Safe),
+        route!(zip_download::of_videos, CheckedByHandler, Safe).body_limit(zip_download::LIST_MAX_BYTES),
+        route!(events::follow, CheckedByHandler, Safe),
+    ]
+}
+
+/// Timeline and marker imports.
+#[rustfmt::skip]
+fn imports() -> Vec<Route> {
+    vec![
+        route!(one_step::import, CheckedByHandler, IMPORT).body_limit(one_step::LIST_MAX_BYTES),
+        route!(marker_import::import, On(Video, Act::Comment), IMPORT).body_limit(one_step::LIST_MAX_BYTES),
+        route!(timeline_import::read, CheckedByHandler, Safe).body_limit(one_step::LIST_MAX_BYTES),
+        route!(timeline_import::make::clips, CheckedByHandler, IMPORT).body_limit(one_step::LIST_MAX_BYTES),
+        route!(timeline_import::list::write, CheckedByHandler, Safe).body_limit(one_step::LIST_MAX_BYTES),
+    ]
+}
+
+/// Edit proxies, presets, LUTs and rules.
+#[rustfmt::skip]
+fn proxies() -> Vec<Route> {
+    vec![
+        route!(preset::luts, Account, Safe),
+        route!(preset::add_lut, Admin, Keyed).body_limit(preset::CUBE_MAX_BYTES),
+        route!(proxy::list, On(Video, Act::Watch), Safe),
+        route!(proxy::make, On(Video, Act::Edit), Keyed),
+        route!(proxy::one, On(Proxy, Act::Watch), Safe),
+        route!(proxy::remove, On(Proxy, Act::Edit), Keyed),
+        route!(proxy::download, On(Proxy, Act::DownloadFile), Safe),
+        route!(proxy::report, On(Proxy, Act::Watch), Safe),
+        route!(preset::list, Account, Safe),
+        route!(preset::save, Admin, Keyed),
+        route!(preset::remove, Admin, Keyed),
+        route!(colour_transform::lut, Account, Safe),
+        route!(preset::remove_lut, Admin, Keyed),
+        route!(proxy_rule::list, CheckedByHandler, Safe),
+        route!(proxy_rule::create, CheckedByHandler, Keyed),
+        route!(proxy_rule::estimate, CheckedByHandler, Safe),
+        route!(proxy_rule::change, CheckedByHandler, Keyed),
+        route!(proxy_rule::remove, CheckedByHandler, Keyed),
+    ]
+}
+
+/// Tags, bins, comments, versions and review links.
+#[rustfmt::skip]
+fn reviews() -> Vec<Route> {
+    vec![
+        route!(bins_and_tags::facets, CheckedByHandler, Safe),
+        route!(folder::folders, CheckedByHandler, Safe),
+        route!(bins_and_tags::label, CheckedByHandler, Keyed),
+        route!(bins_and_tags::bins, CheckedByHandler, Safe),
+        route!(bins_and_tags::create_bin, CheckedByHandler, Keyed),
+        route!(bins_and_tags::rename_bin, On(Bin, Act::Edit), Keyed),
+        route!(bins_and_tags::delete_bin, On(Bin, Act::Edit), Keyed),
+        route!(bins_and_tags::move_bin, On(Bin, Act::Edit), Keyed),
+        route!(saved_search::searches, CheckedByHandler, Safe),
+        route!(saved_search::save_search, CheckedByHandler, Keyed),
+        route!(saved_search::delete_search, On(Search, Act::Edit), Keyed),
+        route!(bins_and_tags::order_clips, On(Video, Act::Edit), Keyed),
+        route!(comment::list, On(Video, Act::Watch), Safe),
+        route!(comment::pin, On(Video, Act::Comment), Keyed),
+        route!(comment::one, On(Marker, Act::Watch), Safe),
+        route!(comment::change, On(Marker, Act::Comment), Keyed),
+        route!(comment::remove, On(Marker, Act::Comment), Keyed),
+        route!(comment::comment, On(Marker, Act::Comment), Keyed),
+        route!(comment::reword, On(Comment, Act::Comment), Keyed),
+        route!(comment::retract, On(Comment, Act::Comment), Keyed),
+        route!(drawing::draw, On(Marker, Act::Comment), Keyed),
+        route!(drawing::erase, On(Marker, Act::Comment), Keyed),
+        route!(version::list, On(Video, Act::Watch), Safe),
+        route!(version::add, On(Video, Act::Edit), Keyed),
+        route!(version::remove, On(Video, Act::Edit), Keyed),
+        route!(version::verdicts, On(Video, Act::Watch), Safe),
+        route!(version::decide, On(Video, Act::Comment), Keyed),
+        route!(version::reviewers, On(Video, Act::Watch), Safe),
+        route!(version::ask, On(Video, Act::Edit), Keyed),
+        route!(audio_sync::list, CheckedByHandler, Safe),
+        route!(audio_sync::choose, On(Video, Act::Edit), Keyed),
+        route!(audio_sync::refuse, On(Video, Act::Edit), Keyed),
+        route!(review_link::list, CheckedByHandler, Safe),
+        route!(review_link::create, CheckedByHandler, Keyed),
+        route!(review_link::one, On(Share, Act::Share), Safe),
+        route!(review_link::change, On(Share, Act::Share), Keyed),
+        route!(review_link::remove, On(Share, Act::Share), Keyed),
+    ]
+}
+
+/// Projects, the trash and the audit log.
+#[rustfmt::skip]
+fn projects() -> Vec<Route> {
+    vec![
+        route!(project::list, CheckedByHandler, Safe),
+        route!(project::create, Admin, Keyed),
+        route!(project::one, CheckedByHandler, Safe),
+        route!(project::change, CheckedByHandler, Keyed),
+        route!(project::remove, CheckedByHandler, Keyed),
+        route!(project::add_member, CheckedByHandler, Keyed),
+        route!(project::remove_member, CheckedByHandler, Keyed),
+        route!(project::take_videos, CheckedByHandler, Keyed),
+        route!(project::preview_move, CheckedByHandler, Safe),
+        route!(trash::list, CheckedByHandler, Safe),
+        route!(trash::remove, CheckedByHandler, Keyed),
+        route!(trash::restore, CheckedByHandler, Keyed),
+        route!(trash_comments::list_comments, CheckedByHandler, Safe),
+        route!(trash_comments::restore_comment, CheckedByHandler, Keyed),
+        route!(trash_comments::remove_comment, CheckedByHandler, Keyed),
+        route!(audit_log::list, CheckedByHandler, Safe),
+    ]
+}
+
+/// Sessions, users, groups and API tokens.
+#[rustfmt::skip]
+fn accounts() -> Vec<Route> {
+    vec![
+        route!(api_token::list, Admin, Safe),
+        route!(api_token::create, Admin, NEW_SECRET),
+        route!(api_token::change, Admin, Keyed),
+        route!(api_token::revoke, Admin, Keyed),
+        route!(api_token::replace_secret, Admin, NEW_SECRET),
+        route!(api_token::limit, Admin, Keyed),
+        route!(session::sign_in, Public("the password is checked"), NEW_SECRET),
+        route!(session::sign_out, Public("an expired session can sign out too"), REPEATABLE),
+        route!(session::me, Account, Safe),
+        route!(session::change_me, Account, PASSWORD),
+        route!(session::sessions, Account, Safe),
+        route!(session::end_session, Account, Keyed),
+        route!(users::list, Account, Safe),
+        route!(users::create, Admin, NEW_SECRET),
+        route!(users::change, Admin, Keyed),
+        route!(users::remove, Admin, Keyed),
+        route!(users::invite, Admin, NEW_SECRET),
+        route!(users::groups, Account, Safe),
+        route!(users::create_group, Admin, Keyed),
+        route!(users::change_group, Admin, Keyed),
+        route!(users::remove_group, Admin, Keyed),
+    ]
+}
+
+/// Webhooks and their deliveries.
+#[rustfmt::skip]
+fn webhooks() -> Vec<Route> {
+    vec![
+        route!(webhook::list, CheckedByHandler, Safe),
+        route!(webhook::create, CheckedByHandler, Keyed),
+        route!(webhook::change, CheckedByHandler, Keyed),
+        route!(webhook::remove, CheckedByHandler, Keyed),
+        route!(webhook::replace_secret, CheckedByHandler, Keyed),
+        route!(webhook::test, CheckedByHandler, Keyed),
+        route!(webhook::deliveries, CheckedByHandler, Safe),
+        route!(webhook::send_again, CheckedByHandler, Keyed),
+    ]
+}
+
+/// Jobs, nodes and the cluster.
+#[rustfmt::skip]
+fn operations() -> Vec<Route> {
+    vec![
+        route!(job::list, CheckedByHandler, Safe),
+        route!(job::one, On(Job, Act::Watch), Safe),
+        route!(job::retry, On(Job, Act::Edit), Keyed),
+        route!(job::cancel, On(Job, Act::Edit), Keyed),
+        route!(job::prioritise, On(Job, Act::Edit), Keyed),
+        route!(job::log, On(Job, Act::Edit), Safe),
+        route!(node::list, Account, Safe),
+        route!(node::one, Account, Safe),
+        route!(membership::remove, Admin, Keyed),
+        route!(membership::drain, Admin, Keyed),
+        route!(membership::create_token, Machine, NEW_SECRET),
+        route!(membership::apply_file, Machine, REPEATABLE),
+        route!(format_level::level, Account, Safe),
+        route!(format_level::raise_level, Machine, REPEATABLE),
+        route!(membership::restart, Admin, Ignored("each request restarts the node")),
+        route!(backup::backup, Machine, Safe),
+        route!(origin_sweep::look, Machine, Safe),
+        route!(origin_sweep::begin, Machine, Ignored("each request starts a sweep")),
+    ]
+}
+
+/// Pages for browsers below [`PREFIX`], and the API description.
+#[rustfmt::skip]
+fn api_pages() -> Vec<Route> {
+    const SIGN_IN: Permission = Public("browsers sign in here");
+    const PROVIDER: Permission = Public("the identity provider's token is verified");
+    const LINK: Permission = Public("the code in the link is verified");
+    vec![
+        route!(GET "/api/v1/sign-in", sign_in::ask, SIGN_IN, Safe),
+        route!(POST "/api/v1/sign-in", sign_in::sign_in, SIGN_IN, FORM),
+        route!(GET "/api/v1/sign-in/oidc", sso::begin, SIGN_IN, Safe),
+        route!(POST "/api/v1/sign-in/oidc", sso::join, SIGN_IN, FORM),
+        route!(GET "/api/v1/sign-in/oidc/callback", sso::finish, PROVIDER, FORM),
+        route!(POST "/api/v1/sign-in/oidc/logout", sso::signed_out, PROVIDER, FORM),
+        route!(GET "/api/v1/invitation", session::invitation_page, LINK, Safe),
+        route!(POST "/api/v1/invitation", session::choose_password, LINK, FORM),
+        route!(GET "/api/v1/mail/stop", unsubscribe::ask, LINK, Safe),
+        route!(POST "/api/v1/mail/stop", unsubscribe::stop, LINK, FORM),
+        route!(GET "/api/v1/openapi.json", openapi::description, DESCRIPTION, Safe),
+        route!(GET "/api/v1/docs", openapi::page, DESCRIPTION, Safe),
+        route!(GET "/api/v1/docs.js", openapi::script, DESCRIPTION, Safe),
+    ]
+}
+
+const DESCRIPTION: Permission = Public("the API description is the same everywhere");
+
+/// Pages for browsers outside the API.
+#[rustfmt::skip]
+fn pages() -> Vec<Route> {
+    vec![
+        route!(GET "/terminal", device_login::ask, Account, Safe),
+        route!(POST "/terminal", device_login::allow, Account, FORM),
+        route!(GET "/docs", openapi::page, DESCRIPTION, Safe),
+    ]
+}
+
+/// HLS.
+#[rustfmt::skip]
+fn playback() -> Vec<Route> {
+    const OBJECT: &str = "/hls/{video}/{generation}/{*name}";
+    const GRANTED: &str = "/hls/s/{grant}/{video}/{generation}/{*name}";
+    const STEERING: &str = media::hls::steering::URL;
+    const PLAYERS: Permission = Public("players send no token; private playback needs a grant");
+    vec![
+        route!(GET OBJECT, hls::object, PLAYERS, Safe),
+        route!(OPTIONS OBJECT, hls::preflight, PLAYERS, Safe),
+        route!(GET GRANTED, hls::granted, Public("the grant in the path is verified"), Safe),
+        route!(OPTIONS GRANTED, hls::preflight, PLAYERS, Safe),
+        route!(GET STEERING, steering::manifest, Public("it lists only node addresses"), Safe),
+        route!(OPTIONS STEERING, hls::preflight, PLAYERS, Safe),
+    ]
+}
+
+/// Health checks and metrics, which workers without a catalogue serve too.
+#[rustfmt::skip]
+pub(super) fn health() -> Vec<Route> {
+    const PROBE: Permission = Public("load balancers and supervisors send no token");
+    vec![
+        route!(GET "/healthz", health::healthz, PROBE, Safe),
+        route!(GET "/readyz", health::readyz, PROBE, Safe),
+        route!(GET "/metrics", health::prometheus, Public("metrics name no videos"), Safe),
+    ]
+}

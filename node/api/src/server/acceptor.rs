@@ -1,0 +1,317 @@
+//! Accepts connections on a thread of its own, which also answers health checks: however busy the
+//! node is, and also while it reads its catalogue, a supervisor hears at once that it is alive.
+
+use std::convert::Infallible;
+use std::io;
+use std::net::{self, SocketAddr};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use axum::Router;
+use axum::extract::Request;
+use axum::response::{IntoResponse as _, Response};
+use hyper::body::Incoming;
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper_util::rt::{TokioIo, TokioTimer};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::runtime;
+use tokio::sync::{Semaphore, mpsc, oneshot};
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::{CancellationToken, DropGuard};
+use tower::ServiceExt as _;
+use tracing::{debug, error, warn};
+
+use super::local_client::Caller;
+use crate::cluster::health;
+
+/// The beginnings of requests that are answered on this thread.
+const CHECKS: [&[u8]; 2] = [b"GET /healthz ", b"GET /readyz "];
+/// Length of the longest of them.
+const HEAD: usize = 13;
+/// Most connections from which no request has come yet: browsers open some in advance.
+const SILENT_MAX: usize = 8192;
+/// Time limit for a client to send the head of its request.
+pub(crate) const HEAD_TIMEOUT: Duration = Duration::from_secs(30);
+/// Most connections that wait for the server.
+const WAITING_MAX: usize = 1024;
+/// Time between two looks at a connection that has sent only a few bytes.
+const LOOK_EVERY: Duration = Duration::from_millis(20);
+/// Pause after a failed attempt to accept a connection.
+const PAUSE: Duration = Duration::from_millis(100);
+/// Interval in which the other threads of the node are given a task.
+const ASK_EVERY: Duration = Duration::from_secs(1);
+/// Time after which such a task should have been done, however much there is to do.
+const STUCK_AFTER: Duration = Duration::from_secs(30);
+
+/// Accepts connections until it is dropped.
+#[derive(Debug)]
+pub struct Acceptor {
+    address: SocketAddr,
+    connections: mpsc::Receiver<(net::TcpStream, SocketAddr)>,
+    routes: Arc<OnceLock<Router>>,
+    stop: DropGuard,
+    ended: oneshot::Receiver<()>,
+}
+
+impl Acceptor {
+    /// Starts the thread. Connections wait until [`Self::next`] takes them.
+    ///
+    /// # Errors
+    /// The system cannot start a thread, or the listener has no address.
+    pub fn start(listener: TcpListener) -> io::Result<Self> {
+        let address = listener.local_addr()?;
+        let listener = listener.into_std()?;
+        let (sender, connections) = mpsc::channel(WAITING_MAX);
+        let (closed, ended) = oneshot::channel();
+        let routes = Arc::<OnceLock<Router>>::default();
+        let checks = Checks {
+            routes: Arc::clone(&routes),
+            is_stuck: Arc::default(),
+        };
+        let (stop, node) = (CancellationToken::new(), runtime::Handle::current());
+        let stopping = stop.clone();
+        let accept = move || {
+            if let Err(error) = run(listener, &sender, &checks, &node, &stopping) {
+                error!(%error, "cannot accept connections");
+            }
+            // The other end is gone if the acceptor was dropped.
+            let _ = closed.send(());
+        };
+        std::thread::Builder::new()
+            .name("accept".to_owned())
+            .spawn(accept)?;
+        Ok(Self {
+            address,
+            connections,
+            routes,
+            stop: stop.drop_guard(),
+            ended,
+        })
+    }
+
+    pub fn address(&self) -> SocketAddr {
+        self.address
+    }
+
+    /// Answers `/readyz` from now on.
+    pub(crate) fn check_with(&self, routes: Router) {
+        // Set once, when the server starts.
+        drop(self.routes.set(routes));
+    }
+
+    /// The next connection that is no health check; `None` if there will be none.
+    pub(crate) async fn next(&mut self) -> Option<(TcpStream, SocketAddr)> {
+        loop {
+            let (stream, address) = self.connections.recv().await?;
+            match TcpStream::from_std(stream) {
+                Ok(stream) => return Some((stream, address)),
+                Err(error) => warn!(%error, "cannot take over a connection"),
+            }
+        }
+    }
+
+    /// Returns when nothing listens any more.
+    pub(crate) async fn close(self) {
+        let Self { stop, ended, .. } = self;
+        drop(stop);
+        drop(ended.await);
+    }
+}
+
+/// Accepts until `stop`.
+fn run(
+    listener: net::TcpListener,
+    connections: &mpsc::Sender<(net::TcpStream, SocketAddr)>,
+    checks: &Checks,
+    node: &runtime::Handle,
+    stop: &CancellationToken,
+) -> io::Result<()> {
+    let runtime = runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    runtime.block_on(async {
+        let listener = TcpListener::from_std(listener)?;
+        tokio::select! {
+            () = accept(&listener, connections, checks) => {}
+            () = checks.watch(node) => {}
+            () = stop.cancelled() => {}
+        }
+        Ok(())
+    })
+}
+
+async fn accept(
+    listener: &TcpListener,
+    connections: &mpsc::Sender<(net::TcpStream, SocketAddr)>,
+    checks: &Checks,
+) {
+    let silent = Arc::new(Semaphore::new(SILENT_MAX));
+    loop {
+        let Ok(seat) = Arc::clone(&silent).acquire_owned().await else {
+            return;
+        };
+        match listener.accept().await {
+            Ok((stream, address)) => {
+                let (connections, checks) = (connections.clone(), checks.clone());
+                tokio::spawn(async move {
+                    match timeout(HEAD_TIMEOUT, begins_check(&stream)).await {
+                        Ok(Ok(Some(true))) => checks.answer(stream, address).await,
+                        Ok(Ok(Some(false))) => {
+                            drop(seat);
+                            if let Ok(stream) = stream.into_std() {
+                                // The server is gone if this fails.
+                                drop(connections.send((stream, address)).await);
+                            }
+                        }
+                        // It was closed, or nothing came.
+                        Ok(Ok(None) | Err(_)) | Err(_) => {}
+                    }
+                });
+            }
+            Err(error) => {
+                // Usually the process is out of file descriptors: wait until other connections have
+                // closed.
+                warn!(%error, "cannot accept a connection");
+                sleep(PAUSE).await;
+            }
+        }
+    }
+}
+
+/// Whether the connection begins with a health check; `None` if it was closed. What has arrived stays
+/// in it.
+async fn begins_check(stream: &TcpStream) -> io::Result<Option<bool>> {
+    let mut head = [0; HEAD];
+    loop {
+        let count = stream.peek(&mut head).await?;
+        if count == 0 {
+            return Ok(None);
+        }
+        if let Some(is_check) = is_check(&head[..count]) {
+            return Ok(Some(is_check));
+        }
+        // There are a few bytes, for which `peek` does not wait again.
+        sleep(LOOK_EVERY).await;
+    }
+}
+
+/// Whether `head` is the beginning of a health check; `None` if that depends on what follows.
+fn is_check(head: &[u8]) -> Option<bool> {
+    if CHECKS.iter().any(|check| head.starts_with(check)) {
+        return Some(true);
+    }
+    let is_open = CHECKS.iter().any(|check| check.starts_with(head));
+    (!is_open).then_some(false)
+}
+
+/// What health checks need.
+#[derive(Debug, Clone)]
+struct Checks {
+    /// Missing while the node starts.
+    routes: Arc<OnceLock<Router>>,
+    /// Whether the other threads of the node do nothing any more.
+    is_stuck: Arc<AtomicBool>,
+}
+
+impl Checks {
+    /// Gives the threads of `node` something to do now and then, and notes whether they do it.
+    async fn watch(&self, node: &runtime::Handle) {
+        loop {
+            let done = timeout(STUCK_AFTER, node.spawn(async {})).await;
+            self.is_stuck.store(done.is_err(), Ordering::Relaxed);
+            sleep(ASK_EVERY).await;
+        }
+    }
+
+    /// Answers one request. The next one may be for something else, so it needs another connection.
+    async fn answer(&self, stream: TcpStream, address: SocketAddr) {
+        let service = service_fn(move |mut request: Request<Incoming>| {
+            request.extensions_mut().insert(Caller::Network(address));
+            async move { Ok::<_, Infallible>(self.response(request).await) }
+        });
+        let served = http1::Builder::new()
+            .timer(TokioTimer::new())
+            .header_read_timeout(HEAD_TIMEOUT)
+            .keep_alive(false)
+            .serve_connection(TokioIo::new(stream), service)
+            .await;
+        if let Err(error) = served {
+            debug!(%error, "a health check failed");
+        }
+    }
+
+    async fn response(&self, request: Request<Incoming>) -> Response {
+        if self.is_stuck.load(Ordering::Relaxed) {
+            let reason = "The node has done nothing for half a minute.";
+            return crate::Error::unavailable("stuck", reason).into_response();
+        }
+        match self.routes.get().cloned() {
+            Some(routes) => {
+                let Ok(response) = routes.oneshot(request).await;
+                response
+            }
+            None if request.uri().path() == "/healthz" => health::healthz().await,
+            None => health::starting(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{Read as _, Write as _};
+
+    use tokio::io::AsyncReadExt as _;
+
+    use super::*;
+
+    #[test]
+    fn health_checks_are_recognised_by_their_first_bytes() {
+        for (head, expected) in [
+            ("GET /healthz HT", Some(true)),
+            ("GET /readyz H", Some(true)),
+            ("GET /health", None),
+            ("G", None),
+            ("GET /healthz?a", Some(false)),
+            ("GET / HTTP/1.1", Some(false)),
+            ("\u{16}\u{3}", Some(false)),
+        ] {
+            assert_eq!(is_check(head.as_bytes()), expected, "{head}");
+        }
+        assert_eq!(CHECKS.map(<[u8]>::len).into_iter().max(), Some(HEAD));
+    }
+
+    /// The answer to a request that is sent in two parts, without the help of this runtime.
+    fn ask(address: SocketAddr, path: &str) -> String {
+        let mut stream = net::TcpStream::connect(address).unwrap();
+        let (first, second) = path.split_at(4);
+        write!(stream, "GET {first}").unwrap();
+        std::thread::sleep(2 * LOOK_EVERY);
+        write!(stream, "{second} HTTP/1.1\r\nhost: node\r\n\r\n").unwrap();
+        let mut answer = String::new();
+        stream.read_to_string(&mut answer).unwrap();
+        answer
+    }
+
+    #[tokio::test]
+    async fn health_checks_are_answered_while_the_node_is_busy() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let mut acceptor = Acceptor::start(listener).unwrap();
+        let address = acceptor.address();
+        let mut other = net::TcpStream::connect(address).unwrap();
+        other.write_all(b"GET / HTTP/1.1\r\n").unwrap();
+        // This thread is the only one of the node, and waits for the answers.
+        let answer = ask(address, "/healthz");
+        assert!(answer.starts_with("HTTP/1.1 200 ") && answer.ends_with("{\"ok\":true}"));
+        let answer = ask(address, "/readyz");
+        assert!(answer.starts_with("HTTP/1.1 503 ") && answer.contains("\"ready\":false"));
+        // What it has sent is still there for the server.
+        let (mut stream, _) = acceptor.next().await.expect("the other one");
+        let mut head = [0; 5];
+        stream.read_exact(&mut head).await.unwrap();
+        assert_eq!(&head, b"GET /");
+        acceptor.close().await;
+        assert!(net::TcpStream::connect(address).is_err());
+    }
+}

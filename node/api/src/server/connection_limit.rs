@@ -1,0 +1,114 @@
+//! What happens when all connections of the node are in use: health checks are answered, and others
+//! come back later.
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::extract::{Request, State};
+use axum::http::{HeaderValue, header};
+use axum::response::{IntoResponse, Response};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tower::ServiceExt as _;
+
+use crate::error::Error;
+
+/// Most concurrent connections. Each open page has one, and a few more while it loads.
+const CONNECTIONS_MAX: usize = 8192;
+/// Connections beyond those, to say that there are too many; further ones wait.
+const RESERVED: usize = 64;
+
+/// The connections that the server can have.
+#[derive(Debug)]
+pub(crate) struct Seats {
+    all: Arc<Semaphore>,
+    reserved: Arc<Semaphore>,
+}
+
+/// The right to have a connection.
+#[derive(Debug)]
+pub(crate) struct Seat {
+    _permit: OwnedSemaphorePermit,
+    /// Whether there is no other left, so that only health checks are answered.
+    pub(crate) is_reserved: bool,
+}
+
+impl Seats {
+    pub(crate) fn new() -> Self {
+        Self::with(CONNECTIONS_MAX, RESERVED)
+    }
+
+    fn with(all: usize, reserved: usize) -> Self {
+        Self {
+            all: Arc::new(Semaphore::new(all)),
+            reserved: Arc::new(Semaphore::new(reserved)),
+        }
+    }
+
+    /// Waits until there is a seat for a connection.
+    pub(crate) async fn take(&self) -> Seat {
+        let (permit, is_reserved) = tokio::select! {
+            biased;
+            permit = Arc::clone(&self.all).acquire_owned() => (permit, false),
+            permit = Arc::clone(&self.reserved).acquire_owned() => (permit, true),
+        };
+        Seat {
+            _permit: permit.expect("a semaphore that is never closed"),
+            is_reserved,
+        }
+    }
+}
+
+/// Only answers supervisors and monitoring.
+pub(crate) fn routes(all: Router) -> Router {
+    Router::new().fallback(answer).with_state(all)
+}
+
+async fn answer(State(all): State<Router>, request: Request) -> Response {
+    if matches!(request.uri().path(), "/healthz" | "/readyz" | "/metrics") {
+        let Ok(response) = all.oneshot(request).await;
+        return response;
+    }
+    let mut response = Error::too_many_connections().into_response();
+    let close = HeaderValue::from_static("close");
+    response.headers_mut().insert(header::CONNECTION, close);
+    response
+}
+
+#[cfg(test)]
+mod tests {
+    use axum::body::Body;
+    use axum::http::StatusCode;
+    use axum::routing::get;
+    use futures::FutureExt as _;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn the_last_connections_are_reserved() {
+        let seats = Seats::with(2, 1);
+        let taken = [seats.take().await, seats.take().await, seats.take().await];
+        let reserved = taken.each_ref().map(|seat| seat.is_reserved);
+        assert_eq!(reserved, [false, false, true]);
+        assert!(seats.take().now_or_never().is_none(), "it waits");
+        drop(taken);
+        assert!(!seats.take().await.is_reserved);
+    }
+
+    #[tokio::test]
+    async fn only_health_checks_are_answered() {
+        let all = Router::new()
+            .route("/healthz", get(async || "fine"))
+            .route("/", get(async || "a page"));
+        let routes = routes(all);
+        for (path, status) in [
+            ("/healthz", StatusCode::OK),
+            ("/", StatusCode::SERVICE_UNAVAILABLE),
+        ] {
+            let request = Request::builder().uri(path).body(Body::empty()).unwrap();
+            let response = routes.clone().oneshot(request).await.unwrap();
+            assert_eq!(response.status(), status, "{path}");
+            let is_closed = response.headers().contains_key(header::CONNECTION);
+            assert_eq!(is_closed, status != StatusCode::OK);
+        }
+    }
+}

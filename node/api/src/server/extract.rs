@@ -1,0 +1,117 @@
+//! Extractors that answer with a problem document when a part of the request is invalid.
+
+use axum::extract::{
+    FromRequest, FromRequestParts, Request, rejection::FormRejection, rejection::JsonRejection,
+};
+use axum::http::{HeaderMap, HeaderName, request};
+use serde::de::DeserializeOwned;
+
+use crate::error::Error;
+
+/// One path parameter, parsed.
+#[derive(Debug)]
+pub(crate) struct Id<T>(pub T);
+
+impl<S, T> FromRequestParts<S> for Id<T>
+where
+    S: Send + Sync,
+    T: std::str::FromStr,
+    T::Err: std::fmt::Display,
+{
+    type Rejection = Error;
+
+    async fn from_request_parts(parts: &mut request::Parts, state: &S) -> Result<Self, Error> {
+        let axum::extract::Path(text) =
+            axum::extract::Path::<String>::from_request_parts(parts, state)
+                .await
+                .map_err(|error| Error::bad_id(error.body_text()))?;
+        text.parse().map(Self).map_err(|error: T::Err| {
+            let mut detail = error.to_string();
+            detail.push('.');
+            Error::bad_id(detail)
+        })
+    }
+}
+
+/// The query string.
+#[derive(Debug)]
+pub(crate) struct Query<T>(pub T);
+
+impl<S, T> FromRequestParts<S> for Query<T>
+where
+    S: Send + Sync,
+    T: DeserializeOwned,
+{
+    type Rejection = Error;
+
+    async fn from_request_parts(parts: &mut request::Parts, _: &S) -> Result<Self, Error> {
+        axum::extract::Query::try_from_uri(&parts.uri)
+            .map(|axum::extract::Query(value)| Self(value))
+            .map_err(|error| {
+                let text = error.body_text();
+                // Behind what failed: the parameter, and what it may be.
+                let (_, cause) = text.split_once(": ").unwrap_or(("", &text));
+                Error::bad_query(format!("The query is wrong: {cause}"))
+            })
+    }
+}
+
+/// A JSON body.
+#[derive(Debug)]
+pub(crate) struct Json<T>(pub T);
+
+impl<S, T> FromRequest<S> for Json<T>
+where
+    S: Send + Sync,
+    T: DeserializeOwned,
+{
+    type Rejection = Error;
+
+    async fn from_request(request: Request, state: &S) -> Result<Self, Error> {
+        axum::Json::from_request(request, state)
+            .await
+            .map(|axum::Json(value)| Self(value))
+            .map_err(|rejection: JsonRejection| {
+                Error::bad_body(rejection.status(), rejection.body_text())
+            })
+    }
+}
+
+/// A body as a page sends it with a form.
+#[derive(Debug)]
+pub(crate) struct Form<T>(pub T);
+
+impl<S, T> FromRequest<S> for Form<T>
+where
+    S: Send + Sync,
+    T: DeserializeOwned,
+{
+    type Rejection = Error;
+
+    async fn from_request(request: Request, state: &S) -> Result<Self, Error> {
+        axum::Form::from_request(request, state)
+            .await
+            .map(|axum::Form(value)| Self(value))
+            .map_err(|rejection: FormRejection| {
+                Error::bad_body(rejection.status(), rejection.body_text())
+            })
+    }
+}
+
+/// A header's value, if it is there and visible ASCII.
+pub(crate) fn text<'h>(headers: &'h HeaderMap, name: &HeaderName) -> Option<&'h str> {
+    headers.get(name)?.to_str().ok()
+}
+
+/// The caller that authentication found. A request that skipped authentication has none, and is
+/// refused.
+impl FromRequestParts<crate::state::Api> for catalog::access::caller::Caller {
+    type Rejection = Error;
+
+    async fn from_request_parts(
+        parts: &mut request::Parts,
+        _: &crate::state::Api,
+    ) -> Result<Self, Error> {
+        parts.extensions.get().copied().ok_or_else(Error::forbidden)
+    }
+}

@@ -1,0 +1,170 @@
+//! Implements the headers `Idempotency-Key` and `Reelmesh-Consistency`.
+//!
+//! The first makes a repeated change take effect once, on whichever nodes it is sent to; the second
+//! sets how recent the data of a read must be.
+
+use std::time::Duration;
+
+use axum::Extension;
+use axum::body::{Body, Bytes, HttpBody as _, to_bytes};
+use axum::extract::{FromRequest as _, Request, State};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
+use coordinator::raft::{Handle, idempotency};
+use protocol::id::BlobHash;
+use uuid::Uuid;
+
+use crate::access::authenticate::Owner;
+use crate::error::Error;
+
+const KEY: &str = "idempotency-key";
+const CONSISTENCY: &str = "reelmesh-consistency";
+/// Longest key in bytes.
+const KEY_MAX: usize = 255;
+
+/// Middleware: carries out a change with an `Idempotency-Key` at most once.
+pub(crate) async fn once(
+    Extension(catalog): Extension<Handle>,
+    request: Request,
+    next: Next,
+) -> Response {
+    if !request.headers().contains_key(KEY) {
+        return next.run(request).await;
+    }
+    match serve(catalog, request, next).await {
+        Ok(response) => response,
+        Err(error) => error.into_response(),
+    }
+}
+
+async fn serve(catalog: Handle, request: Request, next: Next) -> Result<Response, Error> {
+    let given = key(request.headers())?;
+    let owner = request.extensions().get::<Owner>();
+    let mut hasher = blake3::Hasher::new_derive_key("reelmesh 2026 idempotency key v1");
+    if let Some(Owner(token)) = owner {
+        hasher.update(token.as_bytes());
+    }
+    hasher.update(given.as_bytes());
+    let key = BlobHash::from(hasher.finalize());
+
+    let (parts, body) = request.into_parts();
+    // The extractor applies the body limit of the route.
+    let body = Bytes::from_request(Request::from_parts(parts.clone(), body), &())
+        .await
+        .map_err(|rejection| Error::bad_body(rejection.status(), rejection.body_text()))?;
+    // Without the host, which HTTP/2 puts there: the request may be repeated at another node.
+    let target = parts.uri.path_and_query();
+    let target = target.map_or("", |target| target.as_str());
+    let mut hasher = blake3::Hasher::new();
+    for part in [parts.method.as_str().as_bytes(), target.as_bytes(), &body] {
+        hasher.update(&(part.len() as u64).to_be_bytes());
+        hasher.update(part);
+    }
+    let fingerprint = BlobHash::from(hasher.finalize());
+    let removes = parts.method == Method::DELETE;
+    let request = Request::from_parts(parts, Body::from(body));
+    let response = idempotency::served(key, fingerprint, next.run(request)).await;
+    // A repeated DELETE finds nothing, but its first attempt succeeded.
+    if removes && response.status() == StatusCode::NOT_FOUND {
+        let was_done = catalog.read(|catalog| {
+            let asked = catalog.asked(&key);
+            asked.is_some_and(|asked| asked.request == fingerprint)
+        });
+        if was_done {
+            return Ok(StatusCode::NO_CONTENT.into_response());
+        }
+    }
+    Ok(response)
+}
+
+fn key(headers: &HeaderMap) -> Result<&str, Error> {
+    let mut values = headers.get_all(KEY).iter();
+    let value = values.next().and_then(|value| value.to_str().ok());
+    match (value, values.next()) {
+        (Some(value), None) if (1..=KEY_MAX).contains(&value.len()) => Ok(value),
+        _ => Err(Error::bad_request(
+            "bad_idempotency_key",
+            format!("An Idempotency-Key is one header of 1 to {KEY_MAX} printable characters."),
+        )),
+    }
+}
+
+/// Middleware: if the client asks for it, waits until this node's copy of the catalogue has every
+/// change that was acknowledged before. Otherwise the data may be slightly stale, but what exists is
+/// always found.
+pub(crate) async fn consistent(
+    State(catalog): State<Handle>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let wanted = request.headers().get(CONSISTENCY);
+    match wanted.map(HeaderValue::as_bytes) {
+        None | Some(b"local") => found(&catalog, request, next).await,
+        Some(b"linearizable") => match catalog.linearize().await {
+            Ok(()) => next.run(request).await,
+            Err(error) => Error::from(error).into_response(),
+        },
+        Some(_) => {
+            let detail = "Reelmesh-Consistency is \"linearizable\" or \"local\".";
+            Error::bad_request("bad_consistency", detail).into_response()
+        }
+    }
+}
+
+/// Middleware: a request whose change was committed never answers 404, which would say that nothing
+/// happened.
+pub(crate) async fn own_write(request: Request, next: Next) -> Response {
+    let (response, has_committed) = idempotency::noting_commits(next.run(request)).await;
+    if has_committed && response.status() == StatusCode::NOT_FOUND {
+        return Error::gone().into_response();
+    }
+    response
+}
+
+/// Largest body of a request that is kept for another try.
+const KEPT_MAX_BYTES: u64 = 64 << 10;
+/// Time to catch up before another try.
+const CATCH_UP_WITHIN: Duration = Duration::from_secs(2);
+
+/// Answers a request. If something is not found, it may have been created through another node a
+/// moment ago, so the answer is repeated with everything that was acknowledged before.
+async fn found(catalog: &Handle, request: Request, next: Next) -> Response {
+    if request
+        .body()
+        .size_hint()
+        .upper()
+        .is_none_or(|size| size > KEPT_MAX_BYTES)
+    {
+        return next.run(request).await;
+    }
+    let (parts, body) = request.into_parts();
+    let Ok(body) = to_bytes(body, usize::MAX).await else {
+        let detail = "The request ended before its body was complete.";
+        return Error::bad_request("bad_body", detail).into_response();
+    };
+    let request = || Request::from_parts(parts.clone(), body.clone().into());
+    let before = *catalog.changes().borrow();
+    let response = next.clone().run(request()).await;
+    if response.status() != StatusCode::NOT_FOUND {
+        return response;
+    }
+    let caught_up = tokio::time::timeout(CATCH_UP_WITHIN, catalog.linearize()).await;
+    match caught_up {
+        Ok(Ok(())) if *catalog.changes().borrow() == before => response,
+        Ok(Ok(())) => next.run(request()).await,
+        _ if catalog.has_caught_up() => response,
+        _ => Error::unavailable(
+            "starting",
+            "This node has just started and does not know everything yet. Try again, or ask another node.",
+        )
+        .into_response(),
+    }
+}
+
+/// Id of a new object: the same when a request is repeated under its idempotency key.
+pub(crate) fn new_id() -> Uuid {
+    idempotency::id_bytes().map_or_else(Uuid::now_v7, |bytes| {
+        uuid::Builder::from_custom_bytes(bytes).into_uuid()
+    })
+}

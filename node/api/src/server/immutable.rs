@@ -1,0 +1,217 @@
+//! Responses for immutable bytes: validators, single ranges and conditional requests.
+
+use std::ops::Range;
+
+use axum::body::Body;
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+
+use bytes::Bytes;
+use protocol::media::manifest::Object;
+
+use super::extract::text;
+use super::range::{self, Asked};
+use crate::error::Error;
+use crate::library::original;
+use crate::state::Api;
+use media::hls::names::Kind;
+
+/// For content that never changes under its URL.
+pub(crate) const IMMUTABLE: &str = "public, max-age=31536000, immutable";
+
+/// Metadata of the object to serve.
+#[derive(Debug)]
+pub(crate) struct Meta<'a> {
+    pub(crate) size_bytes: u64,
+    pub(crate) content_type: &'static str,
+    pub(crate) cache_control: &'static str,
+    /// Including the quotes.
+    pub(crate) etag: &'a str,
+}
+
+/// How to answer a request.
+#[derive(Debug)]
+pub(crate) enum Answer {
+    /// Without an object: 304 or 416.
+    Ready(Response),
+    /// A response whose headers are set; the caller adds this range of bytes as its body.
+    Body(Response, Range<u64>),
+}
+
+/// Decides between 200, 206, 304 and 416. Text is compressed later, so it gets a weak tag and no
+/// ranges.
+pub(crate) fn answer(headers: &HeaderMap, meta: &Meta<'_>) -> Answer {
+    let is_text = is_text(meta.content_type);
+    if range::none_match(text(headers, &header::IF_NONE_MATCH), meta.etag) {
+        let mut response = StatusCode::NOT_MODIFIED.into_response();
+        validators(response.headers_mut(), meta);
+        return Answer::Ready(response);
+    }
+    let asked = range::asked(
+        text(headers, &header::RANGE).filter(|_| !is_text),
+        text(headers, &header::IF_RANGE),
+        meta.etag,
+        meta.size_bytes,
+    );
+    let (status, range) = match asked {
+        Asked::Whole => (StatusCode::OK, 0..meta.size_bytes),
+        Asked::Part(range) => (StatusCode::PARTIAL_CONTENT, range),
+        Asked::Beyond => {
+            return Answer::Ready(Error::range_not_satisfiable(meta.size_bytes).into_response());
+        }
+    };
+    let mut response = (status, Body::empty()).into_response();
+    let headers = response.headers_mut();
+    validators(headers, meta);
+    headers.insert(
+        header::CONTENT_TYPE,
+        HeaderValue::from_static(meta.content_type),
+    );
+    if !is_text {
+        headers.insert(header::ACCEPT_RANGES, HeaderValue::from_static("bytes"));
+    }
+    headers.insert(
+        header::CONTENT_LENGTH,
+        HeaderValue::from(range.end - range.start),
+    );
+    if status == StatusCode::PARTIAL_CONTENT {
+        let value = format!(
+            "bytes {}-{}/{}",
+            range.start,
+            range.end - 1,
+            meta.size_bytes
+        );
+        let value = HeaderValue::from_str(&value).expect("digits are a valid header value");
+        headers.insert(header::CONTENT_RANGE, value);
+    }
+    Answer::Body(response, range)
+}
+
+/// Answers with `bytes`, or with the part of them that is asked for.
+pub(crate) fn of_bytes(bytes: &Bytes, headers: &HeaderMap, meta: &Meta<'_>) -> Response {
+    match answer(headers, meta) {
+        Answer::Ready(response) => response,
+        Answer::Body(mut response, range) => {
+            let range = usize::try_from(range.start).unwrap_or(0)
+                ..usize::try_from(range.end).unwrap_or(bytes.len());
+            *response.body_mut() = Body::from(bytes.slice(range));
+            response
+        }
+    }
+}
+
+/// Serves the object `key` of the origin as a download named `filename`.
+pub(crate) async fn file(
+    api: &Api,
+    headers: &HeaderMap,
+    key: &str,
+    file: &Object,
+    filename: &str,
+) -> Result<Response, Error> {
+    let kind = Kind::of(&file.name).unwrap_or(Kind::Init).content_type();
+    let etag = format!("\"{}\"", file.blake3.short());
+    let meta = Meta {
+        size_bytes: file.size_bytes,
+        content_type: kind,
+        // The same URL may lead to another file later.
+        cache_control: "private, no-cache",
+        etag: &etag,
+    };
+    let mut response = match answer(headers, &meta) {
+        Answer::Ready(response) => return Ok(response),
+        Answer::Body(mut response, range) => {
+            let reading = api.edge.origin().open_object(key, Some(range)).await?;
+            *response.body_mut() = Body::from_stream(reading.stream);
+            response
+        }
+    };
+    let disposition = original::attachment(filename);
+    let disposition = HeaderValue::from_str(&disposition).expect("both names are visible ASCII");
+    response
+        .headers_mut()
+        .insert(header::CONTENT_DISPOSITION, disposition);
+    Ok(response)
+}
+
+/// Whether responses of this media type are compressed. Event streams are not: the compressor would
+/// buffer them.
+pub(crate) fn is_text(kind: &str) -> bool {
+    let kind = kind.split(';').next().unwrap_or_default().trim();
+    let is_text = kind.starts_with("text/") || kind.ends_with("json") || kind.ends_with("xml");
+    is_text && kind != "text/event-stream" || kind == "application/vnd.apple.mpegurl"
+}
+
+fn validators(headers: &mut HeaderMap, meta: &Meta<'_>) {
+    headers.insert(
+        header::CACHE_CONTROL,
+        HeaderValue::from_static(meta.cache_control),
+    );
+    let weak;
+    let mut etag = meta.etag;
+    if is_text(meta.content_type) {
+        weak = format!("W/{etag}");
+        etag = &weak;
+        headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
+    }
+    if let Ok(etag) = HeaderValue::from_str(etag) {
+        headers.insert(header::ETAG, etag);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The status, `ETag`, `Vary` and `Accept-Ranges` of an object of `content_type`.
+    fn told(content_type: &'static str, asked: &[(header::HeaderName, &str)]) -> [String; 4] {
+        let mut headers = HeaderMap::new();
+        for (name, value) in asked {
+            headers.insert(name.clone(), HeaderValue::from_str(value).unwrap());
+        }
+        let meta = Meta {
+            size_bytes: 100,
+            content_type,
+            cache_control: IMMUTABLE,
+            etag: "\"e\"",
+        };
+        let (Answer::Ready(response) | Answer::Body(response, _)) = answer(&headers, &meta);
+        let value = |name| {
+            text(response.headers(), &name)
+                .unwrap_or_default()
+                .to_owned()
+        };
+        let status = response.status().as_u16().to_string();
+        [
+            status,
+            value(header::ETAG),
+            value(header::VARY),
+            value(header::ACCEPT_RANGES),
+        ]
+    }
+
+    #[test]
+    fn a_304_for_text_has_a_vary_header() {
+        let [none_match, range] = [
+            (header::IF_NONE_MATCH, "W/\"e\""),
+            (header::RANGE, "bytes=0-9"),
+        ];
+        let encoding = "accept-encoding";
+        for kind in [
+            "text/vtt",
+            "application/vnd.apple.mpegurl",
+            "application/json",
+        ] {
+            assert_eq!(told(kind, &[]), ["200", "W/\"e\"", encoding, ""]);
+            assert_eq!(
+                told(kind, std::slice::from_ref(&none_match)),
+                ["304", "W/\"e\"", encoding, ""]
+            );
+            assert_eq!(
+                told(kind, std::slice::from_ref(&range)),
+                ["200", "W/\"e\"", encoding, ""]
+            );
+        }
+        assert_eq!(told("video/mp4", &[range]), ["206", "\"e\"", "", "bytes"]);
+        assert_eq!(told("video/mp4", &[none_match]), ["304", "\"e\"", "", ""]);
+    }
+}

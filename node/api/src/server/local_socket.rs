@@ -1,0 +1,47 @@
+//! Serves the API to commands on the local machine over the node's Unix socket.
+
+use std::time::Duration;
+
+use axum::Router;
+use hyper_util::server::graceful::GracefulShutdown;
+use node_base::local_socket::Socket;
+use tokio_util::sync::CancellationToken;
+use tracing::{debug, info, warn};
+
+use super::local_client::Caller;
+use super::{STOP_TIMEOUT, speak};
+
+/// Serves until `shutdown`, then gives requests under way some time to finish.
+///
+/// Has its own connection limit, so that an operator can connect while the network's is exhausted.
+pub(crate) async fn serve(socket: Socket, routes: Router, shutdown: CancellationToken) {
+    info!(path = %socket.path().display(), "the socket for commands on this machine is open");
+    let graceful = GracefulShutdown::new();
+    loop {
+        let accepted = tokio::select! {
+            accepted = socket.accept() => accepted,
+            () = shutdown.cancelled() => break,
+        };
+        let stream = match accepted {
+            Ok(stream) => stream,
+            Err(error) => {
+                warn!(%error, "cannot accept a connection on the socket");
+                tokio::time::sleep(Duration::from_millis(100)).await;
+                continue;
+            }
+        };
+        let (routes, watcher) = (routes.clone(), graceful.watcher());
+        tokio::spawn(async move {
+            if let Err(error) = speak(stream, Caller::Socket, routes, None, watcher).await {
+                debug!(error, "a connection failed");
+            }
+        });
+    }
+    drop(socket);
+    if tokio::time::timeout(STOP_TIMEOUT, graceful.shutdown())
+        .await
+        .is_err()
+    {
+        warn!("some requests on the socket did not end in time");
+    }
+}

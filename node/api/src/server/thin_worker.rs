@@ -1,0 +1,36 @@
+//! HTTP on a worker without a copy of the catalogue: health checks and metrics. Everything else is at
+//! other nodes.
+
+use axum::Router;
+use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::middleware::from_fn;
+use axum::response::{IntoResponse as _, Redirect, Response};
+use catalog::cluster::node::Role;
+
+use super::middleware;
+use crate::access::sign_in::accepts_pages;
+use crate::error::Error;
+use crate::state::Api;
+use crate::{route, routes};
+
+/// Builds the router.
+pub fn router(api: Api) -> Router {
+    route::router(routes::health(), "")
+        .fallback(elsewhere)
+        .with_state(api)
+        .layer(from_fn(middleware::observe))
+}
+
+/// Names a node that has a page and an API, and leads browsers there.
+async fn elsewhere(State(api): State<Api>, headers: HeaderMap) -> Response {
+    let voters: Vec<String> = api.catalog.read(|catalog| {
+        let voters = catalog.members().filter(|node| node.role == Role::Voter);
+        voters.map(|node| node.name.clone()).collect()
+    });
+    let url = voters.iter().find_map(|name| api.pages.of(name));
+    if let Some(url) = url.filter(|_| accepts_pages(&headers)) {
+        return Redirect::temporary(url).into_response();
+    }
+    Error::only_renders(url.or_else(|| voters.first().map(String::as_str))).into_response()
+}

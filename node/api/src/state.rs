@@ -1,0 +1,223 @@
+//! State that all handlers share: service handles, and live figures outside the catalogue.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use coordinator::raft::Handle;
+use metrics_exporter_prometheus::PrometheusHandle;
+use node_base::config::shared::Shared;
+use node_base::runtime::Reading;
+use node_core::auth::oidc::Provider;
+use node_core::auth::password::Passwords;
+use node_core::blob;
+use node_core::edge::Edge;
+use node_ingest::watch_folder::Status;
+use node_notify::Mailer;
+use node_publish::sweep::Sweeper;
+use node_render::job_log;
+use node_render::preview::{rendering, uploading};
+use protocol::cluster::node_status::Vitals;
+use protocol::id::{GenerationId, JobId, NodeId, UploadId};
+use protocol::job::Progress;
+use protocol::time::Span;
+use quick_cache::sync::Cache;
+use tokio::sync::{Semaphore, watch};
+
+use super::events;
+use crate::cluster::membership::Membership;
+use crate::cluster::node_urls::Pages;
+use crate::cluster::origin_sweep::Sweeping;
+use crate::playback::grants;
+use crate::review::guest;
+
+/// Limits concurrent playlist builds from manifests, each of which may read megabytes.
+const MANIFEST_READERS_MAX: usize = 4;
+
+/// Cached playlists of videos that are still being rendered: about as many as are rendered and
+/// watched at the same time.
+const GROWING_MAX: usize = 64;
+
+/// Figures that change too fast for the catalogue. A service without figures supplies a closed
+/// channel.
+#[derive(Debug, Clone)]
+pub struct Live {
+    /// Bytes on disk of each open upload whose spool is on this node.
+    pub uploads: watch::Receiver<Arc<BTreeMap<UploadId, u64>>>,
+    /// Progress of the attempts that run on this node.
+    pub jobs: watch::Receiver<Arc<BTreeMap<JobId, Progress>>>,
+    /// The newest report of each node.
+    pub vitals: watch::Receiver<Arc<BTreeMap<NodeId, Vitals>>>,
+    /// State of this node's watched folders.
+    pub watches: Vec<watch::Receiver<Status>>,
+    /// What this node renders while videos are uploaded to it.
+    pub early: uploading::Handle,
+    /// Videos that play while this node renders them.
+    pub so_far: rendering::Handle,
+}
+
+impl Live {
+    /// No figures at all.
+    pub fn none() -> Self {
+        Self {
+            uploads: watch::channel(Arc::default()).1,
+            jobs: watch::channel(Arc::default()).1,
+            vitals: watch::channel(Arc::default()).1,
+            watches: Vec::new(),
+            early: uploading::Handle::none(),
+            so_far: rendering::Handle::default(),
+        }
+    }
+
+    pub(super) fn look(&self) -> Figures {
+        Figures {
+            uploads: Arc::clone(&self.uploads.borrow()),
+            jobs: Arc::clone(&self.jobs.borrow()),
+            vitals: Arc::clone(&self.vitals.borrow()),
+            watches: self.watches.iter().map(|w| w.borrow().clone()).collect(),
+            early: self.early.table(),
+            so_far: self.so_far.table(),
+        }
+    }
+}
+
+/// Snapshot of [`Live`].
+#[derive(Debug, Clone, Default)]
+pub(super) struct Figures {
+    pub(super) uploads: Arc<BTreeMap<UploadId, u64>>,
+    pub(super) jobs: Arc<BTreeMap<JobId, Progress>>,
+    pub(super) vitals: Arc<BTreeMap<NodeId, Vitals>>,
+    pub(super) watches: Vec<Status>,
+    pub(super) early: uploading::Table,
+    pub(super) so_far: rendering::Table,
+}
+
+/// Playlists by file name.
+pub(super) type Texts = BTreeMap<String, Bytes>;
+
+/// Shared state of all handlers; cheap to clone.
+#[derive(Clone)]
+pub struct Api {
+    pub catalog: Handle,
+    pub edge: Edge,
+    pub blobs: blob::Store,
+    pub live: Live,
+    /// Renders the Prometheus metrics; `None` in tests.
+    pub metrics: Option<PrometheusHandle>,
+    pub data_dir: PathBuf,
+    /// Folders of this machine into which finished files are delivered.
+    pub delivery_folders: Vec<PathBuf>,
+    /// The node reports not ready when its data disk has less free space than this.
+    pub disk_floor_bytes: u64,
+    /// Admits machines to the cluster; `None` in tests.
+    pub membership: Option<Membership>,
+    /// Fetches originals that are stored on other nodes.
+    pub originals: blob::Fetcher,
+    /// Addresses of the web interface on all nodes.
+    pub pages: Pages,
+    /// See `cluster.raise_level_after` in the configuration.
+    pub raise_level_after: Option<Span>,
+    /// Whether the API requires a token.
+    pub require_token: bool,
+    /// The company's directory, by which people sign in.
+    pub oidc: Option<Provider>,
+    /// Sends invitations; `None`: no mail.
+    pub mailer: Option<Mailer>,
+    /// How long this node answers people after it has lost the other nodes.
+    pub stale_for: Duration,
+    /// How long no majority of the nodes has confirmed what this one knows.
+    pub out_of_contact: Reading<Duration>,
+    /// Why the cluster rejects this node, if it does.
+    pub trouble: watch::Receiver<Option<String>>,
+    /// Cluster-wide settings from this node's configuration file; `None` without a file.
+    pub file: watch::Receiver<Option<Shared>>,
+    /// Why the cluster rejects what this node announces about itself, if it does.
+    pub unannounced: watch::Receiver<Option<String>>,
+    /// Nodes that appear to publish to a different origin than this one.
+    pub strangers: watch::Receiver<Vec<NodeId>>,
+    /// Warnings of services that need an operator although the node serves, as whole sentences.
+    pub warnings: Vec<watch::Receiver<Vec<String>>>,
+    /// Reads the logs of job attempts from any node.
+    pub logs: job_log::Reader,
+    /// Garbage collection of the origin.
+    pub sweeping: Sweeping,
+    pub(super) events: events::Handle,
+    pub(super) visits: guest::Visits,
+    pub(super) guest_changes: guest::Changes,
+    pub passwords: Passwords,
+    /// Limits concurrent playlist builds from manifests.
+    pub(super) manifest_readers: Arc<Semaphore>,
+    /// How playback grants are signed.
+    pub delivery: grants::Options,
+    pub(super) wishes: grants::HintTimes,
+    /// Playlists of videos that are still being rendered, by the number of their finished units.
+    pub(super) growing: Arc<Cache<(GenerationId, usize), Arc<Texts>>>,
+}
+
+impl std::fmt::Debug for Api {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Api")
+            .field("data_dir", &self.data_dir)
+            .finish_non_exhaustive()
+    }
+}
+
+impl Api {
+    pub fn new(
+        catalog: Handle,
+        edge: Edge,
+        blobs: blob::Store,
+        live: Live,
+        data_dir: PathBuf,
+        require_token: bool,
+    ) -> Self {
+        let originals = blob::Fetcher::alone(blobs.clone(), catalog.clone());
+        let logs = job_log::Reader {
+            logs: job_log::Logs::default(),
+            catalog: catalog.clone(),
+            peers: None,
+        };
+        Self {
+            logs,
+            membership: None,
+            pages: Pages::new([]),
+            raise_level_after: None,
+            require_token,
+            oidc: None,
+            mailer: None,
+            stale_for: Duration::from_hours(1),
+            out_of_contact: {
+                let catalog = catalog.clone();
+                Reading::new(move || catalog.out_of_contact_for())
+            },
+            originals,
+            trouble: watch::channel(None).1,
+            catalog,
+            edge,
+            blobs,
+            live,
+            metrics: None,
+            data_dir,
+            delivery_folders: Vec::new(),
+            disk_floor_bytes: 1 << 30,
+            file: watch::channel(None).1,
+            unannounced: watch::channel(None).1,
+            strangers: watch::channel(Vec::new()).1,
+            warnings: Vec::new(),
+            sweeping: Sweeping {
+                sweeper: Sweeper::default(),
+                grace: Duration::from_hours(48),
+            },
+            events: events::Handle::new(),
+            visits: guest::Visits::default(),
+            guest_changes: guest::Changes::default(),
+            passwords: Passwords::default(),
+            manifest_readers: Arc::new(Semaphore::new(MANIFEST_READERS_MAX)),
+            delivery: grants::Options::default(),
+            wishes: grants::HintTimes::default(),
+            growing: Arc::new(Cache::new(GROWING_MAX)),
+        }
+    }
+}

@@ -1,0 +1,8 @@
+//! Tests of authentication, users, projects, permissions and the audit log.
+
+pub(crate) mod audit_log;
+pub(crate) mod safety;
+pub(crate) mod sso;
+pub(crate) mod sso_callback;
+pub(crate) mod users;
+pub(crate) mod walk;

@@ -1,0 +1,248 @@
+//! Regression tests for handlers that revealed too much, or did half of a request.
+
+use catalog::access::users::{ChangePerson, PeopleCommand};
+use serde_json::{Value, json};
+
+use super::users::{film, person, secret};
+use crate::tests::*;
+
+impl Node {
+    async fn exchange(&self, role: &str, method: &str, path: &str, body: Value) -> (u16, Value) {
+        let body = if body.is_null() {
+            String::new()
+        } else {
+            body.to_string()
+        };
+        let answer = self
+            .by(role, method, &format!("/api/v1{path}"), &body)
+            .await;
+        (
+            answer.status.as_u16(),
+            serde_json::from_slice(&answer.body).unwrap_or_default(),
+        )
+    }
+
+    async fn set_film(&self, role: &str, change: Value) -> u16 {
+        self.exchange(role, "PATCH", &format!("/projects/{}", film()), change)
+            .await
+            .0
+    }
+}
+
+#[tokio::test]
+async fn a_link_with_originals_is_of_no_use_to_an_editor_who_cannot_download_them() {
+    let (node, video) = Node::studio().await;
+    assert_eq!(
+        node.set_film("manager", json!({ "editors_download_originals": false }))
+            .await,
+        200
+    );
+    let new = json!({ "items": [{ "video": video }], "download": ["original"] });
+    let (_, link) = node.exchange("manager", "POST", "/shares", new).await;
+    let path = format!("/shares/{}", link["id"].as_str().unwrap());
+    assert_eq!(
+        node.exchange("editor", "GET", &path, Value::Null).await.1["url"],
+        ""
+    );
+    assert_eq!(
+        node.exchange("editor", "PATCH", &path, json!({ "title": "Mine" }))
+            .await
+            .0,
+        403
+    );
+    assert_eq!(
+        node.exchange("editor", "DELETE", &path, Value::Null)
+            .await
+            .0,
+        204
+    );
+}
+
+#[tokio::test]
+async fn guests_see_no_email_address() {
+    let (node, video) = Node::studio().await;
+    let name = Some("eve@studio.example".to_owned());
+    node.people(PeopleCommand::ChangePerson(ChangePerson {
+        person: person("editor"),
+        name,
+        full_name: None,
+        is_admin: None,
+        is_disabled: None,
+    }))
+    .await;
+    let comment = json!({ "in_frame": 0, "text": "Ask @eve@studio.example", "shared": true });
+    node.exchange(
+        "editor",
+        "POST",
+        &format!("/videos/{video}/markers"),
+        comment,
+    )
+    .await;
+    let approval = json!({ "decision": "approved" });
+    assert_eq!(
+        node.exchange(
+            "editor",
+            "PUT",
+            &format!("/videos/{video}/verdicts"),
+            approval
+        )
+        .await
+        .0,
+        200
+    );
+    let (_, link) = node
+        .exchange(
+            "editor",
+            "POST",
+            "/shares",
+            json!({ "items": [{ "video": video }] }),
+        )
+        .await;
+    let (_, link) = link["url"].as_str().unwrap().split_once("/r/").unwrap();
+    let seen = node.get(&format!("/r/{link}/review")).await;
+    let seen = String::from_utf8_lossy(&seen.body);
+    assert!(
+        seen.contains("Ask @eve") && !seen.contains("studio.example"),
+        "{seen}"
+    );
+}
+
+#[tokio::test]
+async fn a_download_in_ranges_has_one_entry_and_total_counts_only_visible_entries() {
+    let (node, video) = Node::studio().await;
+    let token = format!("Bearer {}", secret("editor"));
+    for range in ["bytes=-10", "bytes=5-"] {
+        let headers = [("authorization", token.as_str()), ("range", range)];
+        let answer = node
+            .get_with(&format!("/api/v1/videos/{video}/original"), &headers)
+            .await;
+        assert_eq!(answer.status, StatusCode::PARTIAL_CONTENT);
+    }
+    let (_, log) = node.exchange("manager", "GET", "/trail", Value::Null).await;
+    assert_eq!(log["total"], 1);
+    assert_eq!(
+        log["items"][0]["text"],
+        "editor downloaded the original of Reel é.mov"
+    );
+    assert_eq!(
+        node.exchange("viewer", "GET", "/trail", Value::Null)
+            .await
+            .1["total"],
+        0
+    );
+}
+
+#[tokio::test]
+async fn a_closed_project_can_be_reopened_and_hides_no_rule_for_all_projects() {
+    let (node, _) = Node::studio().await;
+    assert_eq!(
+        node.set_film("manager", json!({ "is_closed": true })).await,
+        200
+    );
+    assert_eq!(
+        node.exchange("admin", "POST", "/rules", json!({ "name": "All" }))
+            .await
+            .0,
+        201
+    );
+    assert_eq!(
+        node.exchange("admin", "GET", "/rules", Value::Null).await.1["total"],
+        1
+    );
+    let (_, log) = node.exchange("admin", "GET", "/trail", Value::Null).await;
+    assert_eq!(log["items"][0]["text"], "admin created the proxy rule All");
+    assert_eq!(
+        node.set_film("manager", json!({ "is_closed": false }))
+            .await,
+        200
+    );
+    assert_eq!(
+        node.set_film("admin", json!({ "is_sealed": true })).await,
+        200
+    );
+    assert_eq!(
+        node.set_film("admin", json!({ "is_sealed": false })).await,
+        404
+    );
+}
+
+#[tokio::test]
+async fn an_import_over_the_limit_creates_nothing() {
+    let (node, video) = Node::studio().await;
+    let at = |frame: u32| format!("01:00:{:02};{:02}", frame / 30, frame % 30);
+    let cuts = (1..=40).flat_map(|end| (0..end).map(move |start| (start, end)));
+    let events = cuts.zip(1..=501).map(|((start, end), number)| {
+        let (start, end) = (at(start), at(end));
+        format!("{number:03}  AX V C {start} {end} {start} {end}\n* FROM CLIP NAME: Reel é.mov\n")
+    });
+    let list: String = std::iter::once("TITLE: cut\n".to_owned())
+        .chain(events)
+        .collect();
+    let answer = node
+        .by("editor", "POST", "/api/v1/clips/import", &list)
+        .await;
+    answer.check_problem(422, "limit_exceeded");
+    assert_eq!(
+        node.catalog
+            .read(|catalog| catalog.clips_of_video(video).count()),
+        0
+    );
+}
+
+#[tokio::test]
+async fn a_deleted_comment_is_restored_and_a_reply_is_shared_afterwards() {
+    let (node, video) = Node::studio().await;
+    let new = json!({ "in_frame": 0, "text": "Too dark" });
+    let (_, comment) = node
+        .exchange("reviewer", "POST", &format!("/videos/{video}/markers"), new)
+        .await;
+    let id = comment["id"].as_str().unwrap();
+    let (_, thread) = node
+        .exchange(
+            "editor",
+            "POST",
+            &format!("/markers/{id}/comments"),
+            json!({ "text": "Fixed" }),
+        )
+        .await;
+    let reply = format!(
+        "/comments/{}",
+        thread["comments"][0]["id"].as_str().unwrap()
+    );
+    assert_eq!(
+        node.exchange("manager", "PATCH", &reply, json!({ "text": "Not fixed" }))
+            .await
+            .0,
+        403
+    );
+    assert_eq!(
+        node.exchange("editor", "PATCH", &reply, json!({ "shared": true }))
+            .await
+            .0,
+        200
+    );
+    assert_eq!(
+        node.exchange("manager", "DELETE", &format!("/markers/{id}"), Value::Null)
+            .await
+            .0,
+        204
+    );
+    assert_eq!(
+        node.exchange("viewer", "GET", "/trash/comments", Value::Null)
+            .await
+            .1["total"],
+        0
+    );
+    let (status, thread) = node
+        .exchange(
+            "reviewer",
+            "POST",
+            &format!("/trash/comments/{id}/restore"),
+            Value::Null,
+        )
+        .await;
+    assert_eq!(
+        (status, &thread["comments"][0]["shared"]),
+        (200, &json!(true))
+    );
+}

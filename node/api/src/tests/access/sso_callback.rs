@@ -1,0 +1,228 @@
+//! Tests of signing in with the company's directory, of which a server here plays the first answer.
+
+use std::collections::BTreeSet;
+
+use catalog::access::users::{EnterByDirectory, Identity, PeopleCommand, SignIn};
+use node_base::config::{Oidc, WebOrigin};
+use node_core::auth::oidc::{Account, Flow, Groups, Provider};
+use protocol::api_token::Secret;
+use protocol::id::PersonId;
+use protocol::time::{Span, Timestamp};
+
+use super::users::{person, secret};
+use crate::Pages;
+use crate::access::permissions::Access;
+use crate::access::sso::enter;
+use crate::tests::*;
+
+const FORM: (&str, &str) = ("content-type", "application/x-www-form-urlencoded");
+
+/// A provider that describes itself, and knows nobody.
+async fn provider() -> Provider {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let issuer = format!("http://{}", listener.local_addr().unwrap());
+    let description = serde_json::json!({
+        "issuer": issuer,
+        "authorization_endpoint": format!("{issuer}/sign-in"),
+        "token_endpoint": format!("{issuer}/token"),
+        "jwks_uri": format!("{issuer}/keys"),
+    });
+    let described = axum::routing::get(async move || axum::Json(description));
+    let router = Router::new().route("/.well-known/openid-configuration", described);
+    tokio::spawn(async move { axum::serve(listener, router).await });
+    let settings = Oidc {
+        issuer,
+        client_id: "reelmesh".to_owned(),
+        ..Oidc::default()
+    };
+    Provider::new(settings).unwrap()
+}
+
+/// A studio with a directory, and a web interface at `public`.
+async fn company(public: Option<&str>) -> Node {
+    let (node, _) = Node::studio().await;
+    let public = public.map(|public| WebOrigin::try_from(public.to_owned()).unwrap());
+    let api = Api {
+        oidc: Some(provider().await),
+        pages: Pages::new([]).behind(public),
+        ..node.api.clone()
+    };
+    let router = server::router(api.clone(), Router::new(), Router::new(), true);
+    Node {
+        api,
+        router,
+        ..node
+    }
+}
+
+/// Name and value of a cookie that an answer sets.
+fn cookie(answer: &Answer) -> String {
+    let cookie = answer.header("set-cookie").split(';').next();
+    cookie.unwrap_or_default().to_owned()
+}
+
+fn state(answer: &Answer) -> String {
+    let url = reqwest::Url::parse(answer.header("location")).unwrap();
+    let mut query = url.query_pairs();
+    query.find(|(name, _)| name == "state").unwrap().1.into()
+}
+
+/// Regression: while the directory was down, the browser never got to the form for passwords.
+#[tokio::test]
+async fn whoever_comes_back_from_the_directory_can_use_a_password() {
+    let node = company(None).await;
+    let with = [("cookie", "reelmesh_usual=oidc")];
+    let sent = node.get_with("/api/v1/sign-in?next=/jobs", &with).await;
+    assert_eq!(sent.header("location"), "/api/v1/sign-in/oidc?next=%2Fjobs");
+    assert_eq!(cookie(&sent), "reelmesh_usual=");
+    assert!(sent.header("set-cookie").contains("Max-Age=0"));
+    assert_eq!(node.get("/api/v1/sign-in").await.status, StatusCode::OK);
+}
+
+/// Regression: the last tab replaced the cookie of the others.
+#[tokio::test]
+async fn several_tabs_sign_in_at_once() {
+    let node = company(None).await;
+    let first = node.get("/api/v1/sign-in/oidc").await;
+    let second = node.get("/api/v1/sign-in/oidc").await;
+    let cookies = format!("{}; {}", cookie(&first), cookie(&second));
+    for begun in [first, second] {
+        let path = format!(
+            "/api/v1/sign-in/oidc/callback?error=told&state={}",
+            state(&begun)
+        );
+        let back = node.get_with(&path, &[("cookie", &cookies)]).await;
+        let text = String::from_utf8_lossy(&back.body).into_owned();
+        assert!(text.contains("refused this sign-in: told"), "{text}");
+    }
+    let answer = node.get("/api/v1/sign-in/oidc/callback?state=x").await;
+    let text = String::from_utf8_lossy(&answer.body).into_owned();
+    assert!(text.contains("begun too long ago"), "{text}");
+}
+
+/// Regression: the cookie stayed at the node's own address, and the answer came to the public one.
+#[tokio::test]
+async fn a_sign_in_begins_at_the_public_address() {
+    let node = company(Some("https://reels.example")).await;
+    let sent = node.get("/api/v1/sign-in/oidc?next=/jobs").await;
+    let there = "https://reels.example/api/v1/sign-in/oidc?next=%2Fjobs&is_moved=true";
+    assert_eq!(sent.header("location"), there);
+    // A proxy may put the node's own name into the request.
+    let path = there.trim_start_matches("https://reels.example");
+    let begun = node.get(path).await;
+    assert!(begun.header("location").contains("/sign-in?response_type"));
+    let host = [("host", "reels.example")];
+    let begun = node.get_with("/api/v1/sign-in/oidc", &host).await;
+    assert!(begun.header("location").contains("/sign-in?response_type"));
+
+    let own = [FORM, ("origin", "http://localhost:8080")];
+    let path = "/api/v1/sign-in/oidc";
+    let sent = node
+        .call(Method::POST, path, &own, "invitation=a%26b")
+        .await;
+    let text = String::from_utf8_lossy(&sent.body).into_owned();
+    let there = "https://reels.example/api/v1/invitation?code=a%26b";
+    assert!(text.contains(there), "{text}");
+}
+
+fn account(subject: &str) -> Account {
+    Account {
+        issuer: "https://login.example".to_owned(),
+        subject: subject.to_owned(),
+        name: Some(format!("{subject}@studio.example")),
+        full_name: String::new(),
+        groups: Groups::Listed(BTreeSet::new()),
+        session: None,
+    }
+}
+
+#[tokio::test]
+async fn an_account_is_connected_only_with_whoever_is_signed_in() {
+    let node = company(None).await;
+    let provider = node.api.oidc.clone().unwrap();
+    let connect = async |role: Option<&str>, subject: &str| {
+        let rights = node.catalog.read(|catalog| match role {
+            Some(role) => {
+                let credential = secret(role).hash();
+                let account = catalog.authenticate(&credential, Timestamp::default());
+                catalog.rights(&account.unwrap())
+            }
+            None => catalog::access::users::Rights::NONE,
+        });
+        let flow = Flow {
+            connects: true,
+            ..Flow::begin("/account".to_owned()).unwrap()
+        };
+        let access = Access(Arc::new(rights));
+        let headers = HeaderMap::new();
+        let account = account(subject);
+        let entered = enter(&node.api, &provider, &access, &flow, account, &headers).await;
+        entered
+            .map(|_| ())
+            .map_err(|error| error.detail().to_owned())
+    };
+    let people = || node.catalog.read(|catalog| catalog.people().count());
+    let before = people();
+    let refused = connect(None, "ana").await.unwrap_err();
+    assert!(refused.contains("no longer signed in"), "{refused}");
+    assert_eq!(people(), before, "nobody gets a second account");
+    connect(Some("viewer"), "ana").await.unwrap();
+    connect(Some("viewer"), "ana").await.unwrap();
+    let refused = connect(Some("editor"), "ana").await.unwrap_err();
+    assert!(refused.contains("belongs to another account"), "{refused}");
+}
+
+/// Regression: the terminal stayed signed in for 90 days, whatever the directory said.
+#[tokio::test]
+async fn a_terminal_is_signed_out_together_with_the_directory() {
+    let node = company(None).await;
+    let identity = Identity {
+        issuer: "https://login.example".to_owned(),
+        subject: "ida".to_owned(),
+    };
+    node.people(PeopleCommand::EnterByDirectory(EnterByDirectory {
+        identity: identity.clone(),
+        join: None,
+        invitation: None,
+        new: PersonId::derived(Timestamp::from_millis(1), 99, 1),
+        name: "ida".to_owned(),
+        full_name: String::new(),
+        groups: Some(BTreeSet::new()),
+        is_admin: None,
+    }))
+    .await;
+    let (browser, terminal) = (Secret::from_bytes([88; 32]), Secret::from_bytes([89; 32]));
+    let valid_until = node.catalog.now() + Span::from_secs(3600);
+    node.people(PeopleCommand::SignIn(SignIn {
+        credential: browser.hash(),
+        person: PersonId::derived(Timestamp::from_millis(1), 99, 1),
+        label: "browser".to_owned(),
+        valid_until,
+        is_by_directory: true,
+        sso_session: protocol::cluster::format_level::Since(None),
+    }))
+    .await;
+    let token = format!("Bearer {browser}");
+    let form = [FORM, ("authorization", token.as_str())];
+    let body = format!("key={}&name=bay", terminal.hash());
+    let done = node.call(Method::POST, "/terminal", &form, &body).await;
+    assert_eq!(done.status, StatusCode::OK);
+    let credential = || {
+        let credential = terminal.hash();
+        let read = |catalog: &Catalog| catalog.credential(&credential).cloned();
+        node.catalog.read(read)
+    };
+    let signed_in = credential().unwrap();
+    assert!(signed_in.is_by_directory);
+    assert!(signed_in.valid_until <= valid_until + Span::from_secs(1));
+    node.people(PeopleCommand::LeaveByDirectory { identity })
+        .await;
+    assert_eq!(credential(), None);
+    // One who used a password keeps the terminal for longer.
+    let token = format!("Bearer {}", secret("viewer"));
+    let form = [FORM, ("authorization", token.as_str())];
+    node.call(Method::POST, "/terminal", &form, &body).await;
+    let signed_in = credential().unwrap();
+    assert_eq!(signed_in.person, person("viewer"));
+    assert!(!signed_in.is_by_directory && signed_in.valid_until > valid_until);
+}

@@ -1,0 +1,286 @@
+//! A seeded random walk through the HTTP API, by every role. Requests are built from the OpenAPI
+//! document, so a new operation is included by itself. `catalog`'s model test checks the commands; this
+//! one checks the handlers around them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use catalog::access::users::{
+    ChangeProject, CreateProject, Member, MoveVideos, PeopleCommand, SetMember, account_of,
+};
+use protocol::id::{BlobHash, ProjectId};
+use protocol::role::AccessLevel;
+use protocol::time::Timestamp;
+use serde_json::{Value, json};
+
+use super::users::person;
+use crate::route::{Declaration, Permission};
+use crate::routes;
+use crate::tests::*;
+
+const ROLES: [&str; 8] = [
+    "admin", "admin", "manager", "manager", "editor", "reviewer", "viewer", "outsider",
+];
+/// Streams, a hint that is stored after the response, and operations that would sign the walk's users
+/// out or stop the node.
+const SKIPPED: [&str; 7] = [
+    "/want", "/events", "/session", "/people/", "/nodes/", "/uploads", "/quic",
+];
+
+struct Walk {
+    node: Node,
+    document: Value,
+    seed: u64,
+    count: u64,
+    /// The projects that each name has been in.
+    homes: BTreeMap<String, BTreeSet<ProjectId>>,
+}
+
+impl Walk {
+    /// The studio of `people`, with a sealed project whose only member is the manager.
+    async fn new(seed: u64) -> Self {
+        let (node, _) = Node::studio().await;
+        let project = ProjectId::derived(Timestamp::from_millis(1), 2, 2);
+        let name = "Sealed".to_owned();
+        node.people(PeopleCommand::CreateProject(CreateProject {
+            project,
+            name,
+        }))
+        .await;
+        let (member, level) = (
+            Member::Person(person("manager")),
+            Some(AccessLevel::Manager),
+        );
+        node.people(PeopleCommand::SetMember(SetMember {
+            project,
+            member,
+            level,
+        }))
+        .await;
+        let sealed = ChangeProject {
+            project,
+            is_sealed: Some(true),
+            ..ChangeProject::default()
+        };
+        node.people(PeopleCommand::ChangeProject(sealed)).await;
+        for number in 2..8_u8 {
+            let name = format!("video{number}x.mov");
+            let (video, _) = fixture::probed(&node.catalog, number.into(), &name, &[number]).await;
+            let to = if number % 2 == 0 {
+                project
+            } else {
+                access::users::film()
+            };
+            node.people(PeopleCommand::MoveVideos(MoveVideos {
+                videos: vec![video],
+                to,
+            }))
+            .await;
+        }
+        let document = serde_json::from_str(&crate::openapi::json()).unwrap();
+        Self {
+            node,
+            document,
+            seed,
+            count: 0,
+            homes: BTreeMap::new(),
+        }
+    }
+
+    fn below(&mut self, bound: usize) -> usize {
+        self.count += 1;
+        let hash = BlobHash::of(format!("{} {}", self.seed, self.count).as_bytes());
+        usize::from(u16::from_le_bytes([hash.as_bytes()[0], hash.as_bytes()[1]])) % bound
+    }
+
+    /// The id of a random object of the kind that `name` suggests.
+    fn id(&mut self, name: &str) -> Option<String> {
+        fn all<T: ToString>(ids: impl Iterator<Item = T>) -> Vec<String> {
+            ids.map(|id| id.to_string()).collect()
+        }
+        let has = |words: &[&str]| words.iter().any(|word| name.contains(word));
+        let ids = self.node.catalog.read(|c| {
+            Some(match () {
+                () if has(&["trash/comments"]) => all(c.trashed_threads().map(|one| one.marker.id)),
+                () if has(&["trash", "restore"]) => all(c.trash().map(|one| one.video.id)),
+                () if has(&["video", "onto", "newest_of", "recording"]) => {
+                    all(c.videos().map(|one| one.id))
+                }
+                () if has(&["project"]) => all(c.projects().map(|one| one.id)),
+                () if has(&["bin", "parent"]) => all(c.bins().map(|one| one.id)),
+                () if has(&["clip"]) => all(c.clips().map(|one| one.id)),
+                () if has(&["marker"]) => all(c.markers().map(|one| one.id)),
+                () if has(&["comment"]) => all(c.comments().map(|one| one.id)),
+                () if has(&["shares"]) => all(c.shares().map(|one| one.id)),
+                () if has(&["job"]) => all(c.jobs().map(|one| one.id)),
+                () if has(&["cards"]) => all(c.cards().map(|one| one.id)),
+                () if has(&["member", "person"]) => all(c.people().map(|one| one.id)),
+                () => return None,
+            })
+        })?;
+        let place = self.below(ids.len().max(1));
+        Some(
+            ids.get(place)
+                .cloned()
+                .unwrap_or_else(|| uuid::Uuid::max().to_string()),
+        )
+    }
+
+    /// A random value of a schema, for the property `name`.
+    fn value(&mut self, schema: &Value, name: &str) -> Value {
+        if let Some(path) = schema["$ref"].as_str() {
+            let schema = self.document.pointer(&path[1..]).unwrap().clone();
+            return self.value(&schema, name);
+        }
+        if let Some(choices) = schema["oneOf"].as_array() {
+            return self.value(choices.last().unwrap(), name);
+        }
+        if let Some(choices) = schema["enum"].as_array() {
+            return choices[self.below(choices.len())].clone();
+        }
+        match schema["type"]
+            .as_str()
+            .or_else(|| schema["type"][0].as_str())
+        {
+            Some("object") => {
+                let mut object = json!({});
+                let required = schema["required"].as_array().cloned().unwrap_or_default();
+                for (name, property) in schema["properties"].as_object().into_iter().flatten() {
+                    // Hashing a password is slow, and a point is given as a frame.
+                    let is_left_out = name.contains("pass") || name.contains("timecode");
+                    let is_needed = required.contains(&json!(name)) || name.ends_with("_frame");
+                    if is_needed || (!is_left_out && self.below(3) == 0) {
+                        object[name] = self.value(property, name);
+                    }
+                }
+                object
+            }
+            Some("array") => (0..=self.below(2))
+                .map(|_| self.value(&schema["items"], name))
+                .collect(),
+            Some("boolean") => json!(self.below(if name == "is_closed" { 6 } else { 2 }) == 0),
+            Some("integer") if name.ends_with("bytes") => json!(1_000_000),
+            Some("integer") => json!(if name == "out_frame" {
+                9
+            } else {
+                self.below(3)
+            }),
+            _ if schema["format"] == "date-time" => json!("1970-02-01T00:00:00Z"),
+            _ if name == "url" => json!("https://hooks.example/"),
+            _ if name == "preset" => json!("prores-proxy"),
+            _ => json!(
+                self.id(name)
+                    .unwrap_or_else(|| format!("text{}x", self.below(60_000)))
+            ),
+        }
+    }
+
+    fn request(&mut self, route: &Declaration) -> (String, String) {
+        let (before, after) = route.path.split_once("{id}").unwrap_or_default();
+        let kind = if after == "/restore" && !before.contains("trash") {
+            after
+        } else {
+            before
+        };
+        let parts = route.path.split('/').map(|part| match part {
+            "{id}" => self
+                .id(kind)
+                .unwrap_or_else(|| uuid::Uuid::max().to_string()),
+            _ if part.starts_with('{') => self.id(part).unwrap_or_else(|| "none".to_owned()),
+            _ => part.to_owned(),
+        });
+        let path = parts.collect::<Vec<_>>().join("/");
+        let operation = &self.document["paths"][&route.path][route.method.as_str().to_lowercase()];
+        let schema = operation["requestBody"]["content"]["application/json"]["schema"].clone();
+        let body = (!schema.is_null()).then(|| self.value(&schema, "").to_string());
+        (path, body.unwrap_or_default())
+    }
+
+    fn note_homes(&mut self, c: &Catalog) {
+        let of = |video| *c.original(video).unwrap().project;
+        let names = (c
+            .originals_after(None)
+            .map(|one| (&one.filename, *one.project)))
+        .chain(c.clips().map(|one| (&one.name, of(one.video))))
+        .chain(c.markers().map(|one| (&one.text, of(one.video))))
+        .chain(c.comments().map(|one| (&one.text, of(one.video))))
+        .chain(c.bins().map(|one| (&one.name, *one.project)))
+        .chain(c.shares().map(|one| (&one.title, one.project)));
+        for (name, project) in names.filter(|(name, _)| name.contains('x')) {
+            self.homes.entry(name.clone()).or_default().insert(project);
+        }
+    }
+
+    /// Sends one request and checks it. Returns whether it succeeded.
+    async fn step(&mut self, route: &Declaration) -> bool {
+        let role = ROLES[self.below(ROLES.len())];
+        let (path, body) = self.request(route);
+        let before = self.node.catalog.read(Catalog::clone);
+        self.note_homes(&before);
+        let answer = self
+            .node
+            .by(role, route.method.as_str(), &path, &body)
+            .await;
+        let after = self.node.catalog.read(Catalog::clone);
+        let text = String::from_utf8_lossy(&answer.body);
+        let step = format!(
+            "seed {}: {role} {} {path} {body}: {} {text}",
+            self.seed, route.method, answer.status
+        );
+
+        assert!(![410, 500].contains(&answer.status.as_u16()), "{step}");
+        let rights = before.rights(&account_of(person(role)));
+        for (name, homes) in &self.homes {
+            let is_known = homes
+                .iter()
+                .any(|id| rights.sees(*id) || before.manages(&rights, *id));
+            assert!(
+                is_known || body.contains(name) || !text.contains(name),
+                "reveals {name}: {step}"
+            );
+        }
+        let is_purge = route.path == "/api/v1/trash/{id}";
+        let mut originals = before.originals_after(None);
+        assert!(
+            is_purge || originals.all(|one| after.original(one.id).is_some()),
+            "{step}"
+        );
+        if route.method != Method::GET && before != after {
+            assert!(answer.status.is_success(), "refused, but changed: {step}");
+            // A user's choice of email is not audited.
+            let is_audited = !path.ends_with("/me");
+            assert!(
+                !is_audited || after.history_len() > before.history_len(),
+                "no entry: {step}"
+            );
+        }
+        answer.status.is_success()
+    }
+}
+
+#[tokio::test]
+async fn no_request_reveals_hidden_names_or_changes_anything_when_refused() {
+    let mut all = routes::all();
+    all.retain(|route| {
+        route.operation.is_some()
+            && !route.permission.is_public()
+            && route.permission != Permission::Machine
+            && !SKIPPED.iter().any(|part| route.path.contains(part))
+    });
+    let mut succeeded = BTreeSet::new();
+    for seed in 0..6 {
+        let mut walk = Walk::new(seed).await;
+        for _ in 0..800 {
+            let route = &all[walk.below(all.len())];
+            // Deleting as often as creating would leave nothing to reveal.
+            if (route.method != Method::DELETE || walk.below(3) == 0) && walk.step(route).await {
+                succeeded.insert((route.method.as_str(), &route.path));
+            }
+        }
+    }
+    assert!(
+        succeeded.len() >= 70,
+        "only {} of {} succeeded",
+        succeeded.len(),
+        all.len()
+    );
+}

@@ -1,0 +1,47 @@
+//! Tests of `/api/v1/cards`.
+
+use protocol::http::Page;
+use protocol::http::library::video::Video;
+use protocol::http::upload::card::{Card, CardContents};
+
+use super::*;
+
+async fn file(node: &Node, path: &str, video: Option<VideoId>) -> Answer {
+    let body = serde_json::json!({"key": "A001/1", "name": "A001", "path": path, "video": video});
+    let kind = [("content-type", "application/json")];
+    let body = body.to_string();
+    node.call(Method::POST, "/api/v1/cards", &kind, &body).await
+}
+
+#[tokio::test]
+async fn a_card_is_filled_read_and_deleted() {
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let card: Card = file(&node, "CLIP/C0001.MP4", Some(video)).await.json();
+    assert_eq!((card.name.as_str(), card.videos), ("A001", 1));
+    let card: Card = file(&node, "LAST.TXT", None).await.json();
+    assert_eq!((card.videos, card.other_files), (1, 1));
+    file(&node, "../../etc/passwd", Some(video))
+        .await
+        .check_problem(422, "bad_filename");
+
+    let shown: Video = node.get(&format!("/api/v1/videos/{video}")).await.json();
+    assert_eq!(shown.cards[0].path, "CLIP/C0001.MP4");
+    let page: Page<Video> = node
+        .get(&format!("/api/v1/videos?card={}", card.id))
+        .await
+        .json();
+    assert_eq!(page.total, 1);
+    let cards: Page<Card> = node.get("/api/v1/cards").await.json();
+    assert_eq!((cards.total, cards.items[0].id), (1, card.id));
+    let path = format!("/api/v1/cards/{}", card.id);
+    let contents: CardContents = node.get(&path).await.json();
+    assert_eq!(contents.recordings[0].parts[0].id, Some(video));
+    assert_eq!(contents.others[0].path, "LAST.TXT");
+
+    let answer = node.call(Method::DELETE, &path, &[], "").await;
+    assert_eq!(answer.status, StatusCode::NO_CONTENT);
+    node.get(&path).await.check_problem(404, "card_not_found");
+    let shown: Video = node.get(&format!("/api/v1/videos/{video}")).await.json();
+    assert!(shown.cards.is_empty(), "the video stays");
+}

@@ -1,0 +1,162 @@
+//! Tests of documents for edit software and from it: options of exports, and cut lists.
+
+use axum::http::{Method, StatusCode};
+use protocol::http::Page;
+use protocol::http::editing::marker_import::{MarkerList, MarkerOutcome};
+use protocol::http::editing::subclip::{Clip, CutList, CutOutcome};
+
+use crate::tests::*;
+
+#[tokio::test]
+async fn exports_say_where_the_media_lie_and_what_is_left_out() {
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let at = format!("/api/v1/videos/{video}");
+    let clip = r#"{"name":"größer","in_frame":10,"out_frame":40}"#;
+    node.json(Method::POST, &format!("{at}/clips"), clip).await;
+    node.json(Method::POST, &format!("{at}/markers"), r#"{"in_frame":5}"#)
+        .await;
+    let export = async |query: &str| {
+        let answer = node.get(&format!("{at}/export?{query}")).await;
+        assert_eq!(answer.status, StatusCode::OK, "{:?}", answer.body);
+        let text = String::from_utf8(answer.body.to_vec()).unwrap();
+        (answer.header("reelmesh-remarks").to_owned(), text)
+    };
+    let (remarks, list) = export("format=edl").await;
+    assert!(remarks.starts_with("One marker is outside all subclips"));
+    // The name is too long for the list, and says so.
+    assert!(list.contains("FINAL CUT PRO REEL: Reel é REPLACED BY: REE"));
+    let (remarks, document) = export("format=fcp7xml&media_folder=/Volumes/SAN/%7Bcard%7D").await;
+    assert!(document.contains("<pathurl>file://localhost/Volumes/SAN/Reel%20%C3%A9.mov</pathurl>"));
+    assert!(!document.contains("<reel>") && !remarks.contains("proxy"));
+    let (remarks, _) = export("format=otio&media=proxies").await;
+    assert!(
+        remarks.contains("no finished edit proxy") && remarks.contains("Reel %C3%A9.mov"),
+        "{remarks}"
+    );
+    let (remarks, table) = export("format=csv&bom=true").await;
+    assert!(remarks.is_empty() && table.starts_with("\u{feff}video,"));
+    assert!(export("format=csv").await.1.starts_with("video,"));
+    for wrong in ["format=edl&media=all", "format=edl&media_folder=%0a"] {
+        let answer = node.get(&format!("{at}/export?{wrong}")).await;
+        answer.check_problem(400, "bad_query");
+    }
+}
+
+/// Every camera card has a C0001.
+#[tokio::test]
+async fn two_videos_of_one_name_have_different_reels() {
+    let node = Node::new().await;
+    let mut reels = Vec::new();
+    for (number, expected) in [(1, Some("C0001")), (2, None)] {
+        let original = format!("original {number}");
+        let (video, _) =
+            fixture::probed(&node.catalog, number, "C0001.mov", original.as_bytes()).await;
+        let at = format!("/api/v1/videos/{video}");
+        let clip = r#"{"name":"a","in_frame":10,"out_frame":40}"#;
+        node.json(Method::POST, &format!("{at}/clips"), clip).await;
+        let list = node.get(&format!("{at}/export?format=edl")).await.body;
+        let list = String::from_utf8(list.to_vec()).unwrap();
+        let line = list.lines().find(|line| line.starts_with("001 ")).unwrap();
+        let reel = line.split_whitespace().nth(1).unwrap().to_owned();
+        assert_eq!(expected.unwrap_or(&reel), reel);
+        assert!(!reels.contains(&reel));
+        reels.push(reel);
+    }
+}
+
+#[tokio::test]
+async fn a_cut_list_becomes_subclips_once() {
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let list = "TITLE: cut\r\n\
+        001  AX       V     C        01:00:00;10 01:00:01;10 00:00:00;00 00:00:01;00\r\n\
+        * FROM CLIP NAME: Reel e\u{301}.MXF\r\n\
+        * LOC: 00:00:00;05 GREEN   good\r\n\
+        002  AX       V     C        02:00:00;10 02:00:01;10 00:00:01;00 00:00:02;00\r\n\
+        * FROM CLIP NAME: Reel é\r\n";
+    let import = async |query: &str| -> CutList {
+        let path = format!("/api/v1/clips/import{query}");
+        let answer = node.call(Method::POST, &path, &[], list).await;
+        assert_eq!(answer.status, StatusCode::OK, "{:?}", answer.body);
+        answer.json()
+    };
+    for (query, outcome, new) in [
+        ("?dry_run=true", CutOutcome::New, 1),
+        ("", CutOutcome::New, 1),
+        ("", CutOutcome::Known, 0),
+    ] {
+        let result = import(query).await;
+        assert_eq!((result.new_clips, result.new_markers), (new, new));
+        assert_eq!(result.cuts[0].outcome, outcome);
+        assert_eq!(result.cuts[0].in_frame, Some(10));
+        assert_eq!(result.cuts[1].outcome, CutOutcome::Missed);
+        let reason = result.cuts[1].reason.as_deref().unwrap();
+        assert!(reason.contains("does not have these timecodes"), "{reason}");
+    }
+    let markers: Page<protocol::http::review::Marker> = node
+        .get(&format!("/api/v1/videos/{video}/markers"))
+        .await
+        .json();
+    assert_eq!((markers.total, markers.items[0].in_frame), (1, 15));
+    let shown: protocol::http::library::video::Video =
+        node.get(&format!("/api/v1/videos/{video}")).await.json();
+    let clip: &Clip = &shown.clips[0];
+    assert_eq!((clip.in_frame, clip.out_frame), (10, 40));
+    node.call(Method::POST, "/api/v1/clips/import", &[], "nonsense")
+        .await
+        .check_problem(422, "bad_cut_list");
+}
+
+#[tokio::test]
+async fn a_marker_list_is_put_onto_a_video_once() {
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let at = format!("/api/v1/videos/{video}/markers");
+    let list = "Ruth\t01:00:00;10\tV1\tgreen\ttoo dark\t1\n\
+        Ruth\t01:00:00;12\tV1\tred\t=1+1\t5\n\
+        Ruth\t05:00:00;00\tV1\tred\telsewhere\t1\n";
+    let import = async |list: &str, query: &str| -> MarkerList {
+        let path = format!("{at}/import{query}");
+        let answer = node.call(Method::POST, &path, &[], list).await;
+        assert_eq!(answer.status, StatusCode::OK, "{:?}", answer.body);
+        answer.json()
+    };
+    for (query, outcome, new) in [
+        ("?dry_run=true", MarkerOutcome::New, 2),
+        ("", MarkerOutcome::New, 2),
+        ("", MarkerOutcome::Known, 0),
+    ] {
+        let result = import(list, query).await;
+        assert_eq!(result.new_markers, new);
+        assert_eq!(result.start.as_deref(), Some("01:00:00;00"));
+        assert_eq!(result.markers[0].outcome, outcome);
+        assert_eq!(result.markers[1].in_frame, Some(12));
+        assert_eq!(result.markers[2].outcome, MarkerOutcome::Missed);
+        let reason = result.markers[2].reason.as_deref().unwrap();
+        assert_eq!(reason, "05:00:00;00 is outside the video");
+    }
+    let shifted = import(list, "?start=01:00:00;02&dry_run=true").await;
+    assert_eq!(shifted.markers[0].in_frame, Some(8));
+
+    let reply = r#"{"text":"done","author":"Jan"}"#;
+    let markers: Page<protocol::http::review::Marker> = node.get(&at).await.json();
+    assert_eq!((markers.total, markers.items[1].out_frame), (2, 17));
+    let replies = format!("/api/v1/markers/{}/comments", markers.items[0].id);
+    node.json(Method::POST, &replies, reply).await;
+    for format in media::interchange::Format::ALL {
+        let format = format.as_str();
+        if ["edl", "otio"].contains(&format) {
+            continue;
+        }
+        let export = format!("/api/v1/videos/{video}/export?format={format}");
+        let document = node.get(&export).await.body;
+        let result = import(std::str::from_utf8(&document).unwrap(), "").await;
+        assert_eq!(result.new_markers, 0, "{format}: {result:?}");
+    }
+    for (list, query) in [("nonsense", ""), (list, "?start=soon")] {
+        let path = format!("{at}/import{query}");
+        let answer = node.call(Method::POST, &path, &[], list).await;
+        answer.check_problem(422, "bad_marker_list");
+    }
+}

@@ -1,0 +1,239 @@
+//! Tests of cut lists that a person confirms before anything is made.
+
+use protocol::http::Page;
+use protocol::http::editing::subclip::{Clip, ClipStatus};
+use protocol::http::editing::timeline_import::{Import, ImportMatch, ImportOutcome, ImportedClips};
+use protocol::http::library::video::Video;
+use protocol::http::review::Marker;
+
+use crate::tests::*;
+
+use ImportOutcome::{Failed, Known, Marker as OnlyMarkers, New};
+
+/// Frames 10 to 40 of the video of [`Node::ready`], then a file that is not there.
+const LIST: &str = "TITLE: Cut 2\r\n\
+    001  AX       V     C        01:00:00;10 01:00:01;10 00:00:00;00 00:00:01;00\r\n\
+    * FROM CLIP NAME: Reel e\u{301}.MXF\r\n\
+    * LOC: 00:00:00;05 GREEN   good\r\n\
+    002  AX       V     C        01:00:00;10 01:00:01;10 00:00:01;00 00:00:02;00\r\n\
+    * FROM CLIP NAME: other.mov\r\n";
+
+impl Node {
+    async fn import(&self, query: &str, list: &str) -> Import {
+        let path = format!("/api/v1/imports{query}");
+        let answer = self.call(Method::POST, &path, &[], list).await;
+        assert_eq!(answer.status, StatusCode::OK, "{:?}", answer.body);
+        answer.json()
+    }
+
+    async fn make(&self, body: &serde_json::Value) -> ImportedClips {
+        let path = "/api/v1/imports/clips";
+        let answer = self.json(Method::POST, path, &body.to_string()).await;
+        assert_eq!(answer.status, StatusCode::OK, "{:?}", answer.body);
+        answer.json()
+    }
+}
+
+#[tokio::test]
+async fn a_list_is_shown_beside_the_videos_that_it_means() {
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let import = node.import("", LIST).await;
+    assert_eq!(
+        (import.format.as_str(), import.title.as_deref()),
+        ("edl", Some("Cut 2"))
+    );
+    let [first, second] = import.lines.as_slice() else {
+        panic!("{import:?}");
+    };
+    assert_eq!((first.line, first.matched), (1, ImportMatch::Sure));
+    assert_eq!(
+        (first.start.as_str(), first.name.as_deref()),
+        ("01:00:00;10", None)
+    );
+    let found = &first.candidates[0];
+    assert_eq!(
+        (found.video_id, found.in_frame, found.out_frame),
+        (video, 10, 40)
+    );
+    assert_eq!((found.end.as_str(), found.clip_id), ("01:00:01;10", None));
+    assert_eq!(
+        (first.markers[0].in_frame, first.markers[0].text.as_str()),
+        (15, "good")
+    );
+    assert_eq!(second.matched, ImportMatch::Missing);
+    let reason = second.reason.as_deref().unwrap();
+    assert_eq!(reason, "No video has the name \"other.mov\".");
+    let shown: Video = node.get(&format!("/api/v1/videos/{video}")).await.json();
+    assert!(shown.clips.is_empty(), "nothing is made");
+
+    let nonsense = node.call(Method::POST, "/api/v1/imports", &[], "nonsense");
+    nonsense.await.check_problem(422, "bad_cut_list");
+    let empty = node.import("", "TITLE: nothing\n").await;
+    assert_eq!(empty.remarks, ["The list has no cuts of media files."]);
+    let chosen = node
+        .import(&format!("?video={video}"), "0.5,1,Intro\n")
+        .await;
+    let line = &chosen.lines[0];
+    assert_eq!(
+        (line.matched, line.name.as_deref()),
+        (ImportMatch::Sure, Some("Intro"))
+    );
+    assert_eq!(line.candidates[0].in_frame, 15);
+}
+
+/// Names in a code page of another region are read as the one that the library has.
+#[tokio::test]
+async fn names_are_read_in_the_encoding_in_which_they_are_known() {
+    let node = Node::new().await;
+    fixture::probed(&node.catalog, 1, "漢字.mov", ORIGINAL).await;
+    let mut list = b"File,In,Out\n".to_vec();
+    // Shift_JIS
+    list.extend(b"\x8a\xbf\x8e\x9a.mov,0:00.5,0:01\n");
+    let request = Request::post("/api/v1/imports")
+        .header(header::HOST, "localhost:8080")
+        .body(Body::from(list));
+    let import: Import = node.send(request.unwrap()).await.json();
+    assert_eq!(import.lines[0].media, "漢字.mov");
+    assert_eq!(import.lines[0].matched, ImportMatch::Sure);
+}
+
+#[tokio::test]
+async fn confirmed_cuts_become_subclips_once() {
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let marker =
+        serde_json::json!({ "in_frame": 15, "out_frame": 16, "colour": "green", "text": "good" });
+    let cut = serde_json::json!({ "video_id": video, "in_frame": 10, "out_frame": 40, "name": "take 3", "markers": [marker] });
+    let outside = serde_json::json!({ "video_id": video, "in_frame": 50, "out_frame": 90 });
+    let nowhere =
+        serde_json::json!({ "video_id": uuid::Uuid::nil(), "in_frame": 1, "out_frame": 9 });
+    let only = serde_json::json!({ "video_id": video, "in_frame": 0, "out_frame": 60, "markers": [marker], "markers_only": true });
+    let body = serde_json::json!({ "cuts": [cut, outside, nowhere, only], "handles": 12 });
+    let outcomes = |made: &ImportedClips| {
+        let clips = made.clips.iter();
+        clips.map(|clip| clip.outcome).collect::<Vec<_>>()
+    };
+    let made = node.make(&body).await;
+    assert_eq!(outcomes(&made), [New, Failed, Failed, OnlyMarkers]);
+    assert_eq!((made.new_clips, made.new_markers), (1, 1));
+    assert!(
+        made.clips[1]
+            .reason
+            .as_deref()
+            .unwrap()
+            .contains("has 60 frames")
+    );
+    let again = node.make(&body).await;
+    assert_eq!(outcomes(&again), [Known, Failed, Failed, OnlyMarkers]);
+    assert_eq!((again.new_clips, again.new_markers), (0, 0));
+    assert_eq!(again.clips[0].clip_id, made.clips[0].clip_id);
+
+    let shown: Video = node.get(&format!("/api/v1/videos/{video}")).await.json();
+    let clip: &Clip = &shown.clips[0];
+    // With handles, of which the video has only ten frames at its beginning.
+    assert_eq!(
+        (clip.in_frame, clip.out_frame, clip.name.as_str()),
+        (0, 52, "take 3")
+    );
+    assert_eq!(clip.status, ClipStatus::Virtual);
+    let markers: Page<Marker> = node
+        .get(&format!("/api/v1/videos/{video}/markers"))
+        .await
+        .json();
+    assert_eq!(markers.total, 1);
+
+    let mut files = body;
+    files["files"] = true.into();
+    files["mode"] = "instant".into();
+    let made = node.make(&files).await;
+    let clip = made.clips[0].clip_id.unwrap();
+    let clip: Clip = node.get(&format!("/api/v1/clips/{clip}")).await.json();
+    assert_eq!(
+        (clip.status, clip.mode.as_str()),
+        (ClipStatus::Queued, "instant")
+    );
+}
+
+#[tokio::test]
+async fn confirmed_cuts_become_a_new_list_in_their_order() {
+    let node = Node::new().await;
+    let (first, _) = node.ready().await;
+    let (second, _) = fixture::probed(&node.catalog, 2, "B.mov", b"another").await;
+    let cut = |video: VideoId, start: u64, name: &str| serde_json::json!({ "video_id": video, "in_frame": start, "out_frame": start + 5, "name": name });
+    let cuts = [
+        cut(first, 20, "one"),
+        cut(second, 5, "two"),
+        cut(first, 0, "three"),
+    ];
+    let body = serde_json::json!({ "cuts": cuts, "title": "Cut 3" }).to_string();
+    let write = async |query: &str| {
+        let path = format!("/api/v1/imports/list?{query}");
+        node.json(Method::POST, &path, &body).await
+    };
+    let answer = write("format=edl").await;
+    assert_eq!(answer.status, StatusCode::OK, "{:?}", answer.body);
+    assert!(answer.header("content-disposition").contains("Cut 3.edl"));
+    let text = String::from_utf8(answer.body.to_vec()).unwrap();
+    let names = text
+        .lines()
+        .filter_map(|line| line.strip_prefix("* COMMENT: SUBCLIP "));
+    assert_eq!(names.collect::<Vec<_>>(), ["one", "two", "three"]);
+    let mut record = text.lines().filter(|line| line.starts_with("002"));
+    assert!(
+        record
+            .next_back()
+            .unwrap()
+            .ends_with("01:00:00;05 01:00:00;10"),
+        "{text}"
+    );
+
+    let answer = write("format=fcp7xml&media_folder=/san").await;
+    let text = String::from_utf8(answer.body.to_vec()).unwrap();
+    assert!(text.contains("<pathurl>file://localhost/san/B.mov</pathurl>"));
+    let answer = write("format=otio&media=proxies").await;
+    assert!(
+        answer
+            .header("reelmesh-remarks")
+            .contains("no finished edit proxy")
+    );
+    write("format=xls").await.check_problem(400, "bad_query");
+    let path = "/api/v1/imports/list?format=edl";
+    let nothing = node.json(Method::POST, path, r#"{"cuts":[]}"#).await;
+    nothing.check_problem(409, "nothing_to_export");
+}
+
+#[tokio::test]
+async fn lists_show_and_change_only_what_an_account_may() {
+    let (node, video) = Node::studio().await;
+    let cut =
+        serde_json::json!({ "cuts": [{ "video_id": video, "in_frame": 10, "out_frame": 40 }] });
+    let cut = cut.to_string();
+    for (role, matched, reason) in [
+        ("outsider", ImportMatch::Missing, Some("There is no video")),
+        ("viewer", ImportMatch::Sure, Some("")),
+        ("editor", ImportMatch::Sure, None),
+    ] {
+        let answer = node.by(role, "POST", "/api/v1/imports", LIST).await;
+        let import: Import = answer.json();
+        assert_eq!(import.lines[0].matched, matched, "{role}");
+        let chosen = format!("/api/v1/imports?video={video}");
+        let answer = node.by(role, "POST", &chosen, LIST).await;
+        assert_eq!(answer.status == StatusCode::OK, role != "outsider");
+        let answer = node.by(role, "POST", "/api/v1/imports/clips", &cut).await;
+        let made: ImportedClips = answer.json();
+        let told = made.clips[0].reason.as_deref();
+        assert_eq!(told.is_some(), reason.is_some(), "{role}: {made:?}");
+        assert!(
+            told.unwrap_or_default()
+                .contains(reason.unwrap_or_default())
+        );
+        let path = "/api/v1/imports/list?format=csv";
+        let answer = node.by(role, "POST", path, &cut).await;
+        assert_eq!(
+            answer.status == StatusCode::OK,
+            role != "outsider",
+            "{role}"
+        );
+    }
+}

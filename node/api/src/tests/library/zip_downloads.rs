@@ -1,0 +1,106 @@
+//! Tests of ZIP archives: names, contents and refusals.
+
+use protocol::http::library::video::ArchiveSummary;
+use protocol::http::upload::card::Card;
+
+use crate::tests::*;
+
+const FORM: [(&str, &str); 1] = [("content-type", "application/x-www-form-urlencoded")];
+
+async fn archive(node: &Node, form: &str) -> Answer {
+    let path = "/api/v1/archive";
+    node.call(Method::POST, path, &FORM, form).await
+}
+
+/// Names and contents of an archive whose files are all stored, by its directory.
+fn files(zip: &[u8]) -> Vec<(String, Vec<u8>)> {
+    let u16_at = |at: usize| usize::from(u16::from_le_bytes([zip[at], zip[at + 1]]));
+    let u32_at = |at: usize| u16_at(at) | u16_at(at + 2) << 16;
+    let end = zip.len() - 22;
+    let mut at = u32_at(end + 16);
+    let mut files = Vec::new();
+    for _ in 0..u16_at(end + 10) {
+        let (size, name, extra) = (u32_at(at + 24), u16_at(at + 28), u16_at(at + 30));
+        let header = u32_at(at + 42);
+        let begin = header + 30 + u16_at(header + 26) + u16_at(header + 28);
+        let content = zip[begin..begin + size].to_vec();
+        assert_eq!(u32_at(at + 16), crc32fast::hash(&content) as usize);
+        let path = String::from_utf8(zip[at + 46..at + 46 + name].to_vec());
+        files.push((path.expect("UTF-8"), content));
+        at += 46 + name + extra;
+    }
+    assert_eq!(at, end);
+    files
+}
+
+#[tokio::test]
+async fn an_archive_has_the_originals_of_several_videos() {
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let (unfinished, _) = fixture::open(&node.catalog, 7, "later.mov", 100).await;
+    let form = format!("videos={video},{unfinished},{video}&name=Day%204:%20harbour");
+    let answer = archive(&node, &form).await;
+    assert_eq!(answer.status, StatusCode::OK);
+    assert_eq!(answer.header("content-type"), "application/zip");
+    assert_eq!(
+        answer.header("content-length"),
+        answer.body.len().to_string()
+    );
+    let name = answer.header("content-disposition");
+    assert!(name.contains("\"Day 4_ harbour.zip\""), "{name}");
+    let content = ORIGINAL.to_vec();
+    assert_eq!(
+        files(&answer.body),
+        [
+            ("Reel é.mov".to_owned(), content.clone()),
+            ("Reel é-2.mov".to_owned(), content)
+        ]
+    );
+
+    let answer = archive(&node, &format!("videos={video}&summary=true")).await;
+    let summary: ArchiveSummary = answer.json();
+    assert_eq!(
+        (summary.files, summary.size_bytes),
+        (1, ORIGINAL.len() as u64)
+    );
+}
+
+#[tokio::test]
+async fn an_archive_without_files_is_refused() {
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let proxies = archive(&node, &format!("videos={video}&media=proxies")).await;
+    proxies.check_problem(409, "no_files");
+    let unknown = VideoId::from_uuid(uuid::Uuid::from_u128(7));
+    let answer = archive(&node, &format!("videos={unknown}")).await;
+    answer.check_problem(404, "video_not_found");
+    let answer = archive(&node, "videos=x").await;
+    answer.check_problem(400, "bad_query");
+    let answer = archive(&node, "videos=x&size=7").await;
+    answer.check_problem(422, "bad_body");
+}
+
+#[tokio::test]
+async fn a_card_is_downloaded_with_its_folders() {
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let mut card = None;
+    for (path, video) in [("CLIP/C0001.MP4", Some(video)), ("LAST.TXT", None)] {
+        let body =
+            serde_json::json!({"key": "A001/1", "name": "A001", "path": path, "video": video});
+        let body = body.to_string();
+        let answer = node.json(Method::POST, "/api/v1/cards", &body).await;
+        card = Some(answer.json::<Card>());
+    }
+    let card = card.expect("two files").id;
+    let answer = node.get(&format!("/api/v1/cards/{card}/archive")).await;
+    assert_eq!(
+        files(&answer.body),
+        [
+            ("A001/CLIP/C0001.MP4".to_owned(), ORIGINAL.to_vec()),
+            ("A001/LAST.TXT".to_owned(), Vec::new())
+        ]
+    );
+    let path = archive(&node, &format!("videos={video}")).await;
+    assert_eq!(files(&path.body)[0].0, "A001/CLIP/C0001.MP4");
+}

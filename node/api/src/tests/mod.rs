@@ -1,0 +1,200 @@
+//! Tests the API through its router, with an in-memory catalogue and a folder as origin.
+
+mod access;
+mod cards;
+mod cluster;
+mod declarations;
+mod editing;
+mod events;
+mod jobs;
+mod library;
+mod mail;
+mod openapi;
+mod playback;
+mod requests;
+mod review;
+mod tls;
+mod ui;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Router;
+use axum::body::Body;
+use axum::http::{HeaderMap, Method, Request, StatusCode, header};
+use bytes::Bytes;
+use catalog::Catalog;
+use coordinator::raft::Handle;
+use http_body_util::BodyExt;
+use node_core::blob;
+use node_core::edge::Edge;
+use node_core::origin::Origin;
+use node_publish::fixture;
+use protocol::http::problem::Problem;
+use protocol::id::{GenerationId, UploadId, VideoId};
+use serde::de::DeserializeOwned;
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+use tower::ServiceExt;
+
+use super::server;
+use super::state::{Api, Live};
+
+const ORIGINAL: &[u8] = b"0123456789";
+
+struct Node {
+    data: tempfile::TempDir,
+    catalog: Handle,
+    api: Api,
+    uploads: watch::Sender<Arc<std::collections::BTreeMap<UploadId, u64>>>,
+    router: Router,
+}
+
+struct Answer {
+    status: StatusCode,
+    headers: HeaderMap,
+    body: Bytes,
+}
+
+impl Answer {
+    fn header(&self, name: &str) -> &str {
+        self.headers
+            .get(name)
+            .map_or("", |value| value.to_str().unwrap())
+    }
+
+    fn json<T: DeserializeOwned>(&self) -> T {
+        serde_json::from_slice(&self.body)
+            .unwrap_or_else(|error| panic!("{error}: {:?}", self.body))
+    }
+
+    fn check_problem(&self, status: u16, code: &str) {
+        assert_eq!(self.header("content-type"), "application/problem+json");
+        let problem: Problem = self.json();
+        assert_eq!(
+            (self.status.as_u16(), problem.status, problem.code.as_str()),
+            (status, status, code)
+        );
+        assert!(
+            problem.detail.ends_with('.') || problem.detail.contains(": "),
+            "{}",
+            problem.detail
+        );
+    }
+}
+
+impl Node {
+    async fn new() -> Self {
+        let data = tempfile::tempdir().unwrap();
+        let catalog = fixture::library().await;
+        let origin = Origin::open("file://./origin", data.path()).unwrap();
+        let blobs = blob::Store::open(data.path().join("blobs")).unwrap();
+        let (uploads, receiver) = watch::channel(Arc::default());
+        let live = Live {
+            uploads: receiver,
+            ..Live::none()
+        };
+        let api = Api::new(
+            catalog.clone(),
+            Edge::in_memory(origin, 1 << 20),
+            blobs,
+            live,
+            data.path().to_owned(),
+            false,
+        );
+        let router = server::router(api.clone(), Router::new(), Router::new(), true);
+        Self {
+            data,
+            catalog,
+            api,
+            uploads,
+            router,
+        }
+    }
+
+    /// Creates a playable video whose original is in the store.
+    async fn ready(&self) -> (VideoId, GenerationId) {
+        let (video, generation) = fixture::probed(&self.catalog, 1, "Reel é.mov", ORIGINAL).await;
+        let spool = self.data.path().join("spooled");
+        std::fs::write(&spool, ORIGINAL).unwrap();
+        let hash = protocol::id::BlobHash::of(ORIGINAL);
+        self.api.blobs.adopt(&spool, &hash).unwrap();
+        self.play(video).await;
+        (video, generation)
+    }
+
+    /// Renders an analysed video.
+    async fn play(&self, video: VideoId) {
+        fixture::render(&self.catalog, video, &self.outbox()).await;
+        self.publish_until(|c| c.video(video).unwrap().published.is_some())
+            .await;
+    }
+
+    fn outbox(&self) -> std::path::PathBuf {
+        self.data.path().join("outbox")
+    }
+
+    /// Publishes the files in the outbox until `done`.
+    async fn publish_until(&self, done: impl Fn(&Catalog) -> bool) {
+        let options = node_publish::Options {
+            outbox: self.outbox(),
+            retired_grace: Duration::ZERO,
+            growing: true,
+            keep: node_publish::OnWritten::default(),
+        };
+        let service = node_publish::Service::new(
+            options,
+            self.catalog.clone(),
+            self.api.edge.origin().clone(),
+        );
+        let shutdown = CancellationToken::new();
+        let running = tokio::spawn(service.run(shutdown.clone()));
+        let mut changes = self.catalog.changes();
+        while !self.catalog.read(&done) {
+            changes.changed().await.unwrap();
+        }
+        shutdown.cancel();
+        running.await.unwrap();
+    }
+
+    async fn send(&self, request: Request<Body>) -> Answer {
+        let response = self.router.clone().oneshot(request).await.unwrap();
+        let (parts, body) = response.into_parts();
+        Answer {
+            status: parts.status,
+            headers: parts.headers,
+            body: body.collect().await.unwrap().to_bytes(),
+        }
+    }
+
+    async fn call(
+        &self,
+        method: Method,
+        path: &str,
+        headers: &[(&str, &str)],
+        body: &str,
+    ) -> Answer {
+        let mut request = Request::builder().method(method).uri(path);
+        if !headers.iter().any(|(name, _)| *name == "host") {
+            request = request.header(header::HOST, "localhost:8080");
+        }
+        for (name, value) in headers {
+            request = request.header(*name, *value);
+        }
+        self.send(request.body(Body::from(body.to_owned())).unwrap())
+            .await
+    }
+
+    async fn get(&self, path: &str) -> Answer {
+        self.call(Method::GET, path, &[], "").await
+    }
+
+    async fn get_with(&self, path: &str, headers: &[(&str, &str)]) -> Answer {
+        self.call(Method::GET, path, headers, "").await
+    }
+
+    async fn json(&self, method: Method, path: &str, body: &str) -> Answer {
+        let headers = [("content-type", "application/json")];
+        self.call(method, path, &headers, body).await
+    }
+}

@@ -1,0 +1,416 @@
+//! Tests of links: what guests reach with one, without its passphrase, and after its end.
+
+use futures::StreamExt as _;
+use protocol::http::Page;
+use protocol::http::access::users::Me;
+use protocol::http::library::trash::HistoryEntry;
+use protocol::http::library::video::Video;
+use protocol::http::review::Marker;
+use protocol::http::review::review_link::{Review, ReviewNote, Share, Versions};
+
+use crate::tests::*;
+
+/// A guest's browser, with the cookie that it got.
+struct Browser<'a> {
+    node: &'a Node,
+    link: String,
+    cookie: std::cell::RefCell<String>,
+}
+
+impl<'a> Browser<'a> {
+    fn new(node: &'a Node, share: &Share) -> Self {
+        let (_, link) = share.url.split_once("/r/").unwrap();
+        Self {
+            node,
+            link: format!("/r/{link}"),
+            cookie: std::cell::RefCell::default(),
+        }
+    }
+
+    async fn ask(&self, method: Method, path: &str, body: &serde_json::Value) -> Answer {
+        let cookie = self.cookie.borrow().clone();
+        let mut headers = vec![("content-type", "application/json")];
+        if !cookie.is_empty() {
+            headers.push(("cookie", &cookie));
+        }
+        let path = format!("{}{path}", self.link);
+        let body = if body.is_null() {
+            String::new()
+        } else {
+            body.to_string()
+        };
+        let answer = self.node.call(method, &path, &headers, &body).await;
+        let set = answer.header("set-cookie");
+        if let Some((value, rest)) = set.split_once(';') {
+            assert!(rest.contains("HttpOnly") && rest.contains(&format!("Path={}", self.link)));
+            *self.cookie.borrow_mut() = value.to_owned();
+        }
+        answer
+    }
+
+    async fn get(&self, path: &str) -> Answer {
+        self.ask(Method::GET, path, &serde_json::Value::Null).await
+    }
+
+    async fn review(&self) -> Review {
+        self.get("/review").await.json()
+    }
+}
+
+impl Node {
+    async fn share(&self, body: serde_json::Value) -> Share {
+        let answer = self
+            .by("editor", "POST", "/api/v1/shares", &body.to_string())
+            .await;
+        assert_eq!(answer.status, StatusCode::CREATED, "{:?}", answer.body);
+        answer.json()
+    }
+}
+
+/// Every address behind a link, with a body that would be accepted.
+fn behind_a_link(video: VideoId, note: &str, comment: &str) -> Vec<(Method, String, String)> {
+    let text = r#"{"text":"x","name":"Guest"}"#;
+    let requests = [
+        ("GET", "/review".to_owned(), ""),
+        ("GET", "/events".to_owned(), ""),
+        ("GET", format!("/videos/{video}/thumbnail"), ""),
+        ("GET", format!("/files/original/{video}"), ""),
+        (
+            "POST",
+            format!("/videos/{video}/notes"),
+            r#"{"in_frame":1,"text":"x","name":"Guest"}"#,
+        ),
+        (
+            "PUT",
+            format!("/videos/{video}/verdict"),
+            r#"{"decision":"approved","name":"Guest"}"#,
+        ),
+        (
+            "PUT",
+            format!("/videos/{video}/progress"),
+            r#"{"permille":5}"#,
+        ),
+        ("PUT", "/leading".to_owned(), r#"{"video":null}"#),
+        ("POST", format!("/notes/{note}/comments"), text),
+        (
+            "POST",
+            format!("/notes/{note}/strokes"),
+            r#"{"shape":"pen","points":[[1,1]]}"#,
+        ),
+        ("PATCH", format!("/notes/{note}"), r#"{"text":"y"}"#),
+        ("PATCH", format!("/comments/{comment}"), r#"{"text":"y"}"#),
+        ("DELETE", format!("/comments/{comment}"), ""),
+        ("DELETE", format!("/notes/{note}"), ""),
+    ];
+    requests
+        .into_iter()
+        .map(|(method, path, body)| (method.parse().unwrap(), path, body.to_owned()))
+        .collect()
+}
+
+async fn check_all(browser: &Browser<'_>, paths: &[(Method, String, String)], expected: u16) {
+    for (method, path, body) in paths {
+        let body = serde_json::from_str(body).unwrap_or_default();
+        let answer = browser.ask(method.clone(), path, &body).await;
+        assert_eq!(answer.status.as_u16(), expected, "{method} {path}");
+    }
+}
+
+#[tokio::test]
+async fn nothing_behind_a_link_opens_without_its_passphrase_or_after_its_end() {
+    let (node, video) = Node::studio().await;
+    let share = node
+        .share(serde_json::json!({
+            "items": [{ "video": video }], "passphrase": "open sesame", "download": ["original"],
+        }))
+        .await;
+    assert_eq!(share.title, "Reel é.mov");
+    assert!(share.has_passphrase && share.is_open);
+    let guest = Browser::new(&node, &share);
+    let none = "01a20fe8-28c5-7254-b34b-0c5202948d8f";
+    check_all(&guest, &behind_a_link(video, none, none), 401).await;
+    let page = guest.get("").await;
+    let text = String::from_utf8_lossy(&page.body).into_owned();
+    assert!(!text.contains("Reel é"), "the page tells nothing before");
+    let unlock = async |passphrase: &str| {
+        let body = serde_json::json!({ "passphrase": passphrase });
+        guest.ask(Method::POST, "/passphrase", &body).await
+    };
+    unlock("open barley")
+        .await
+        .check_problem(403, "passphrase_wrong");
+    assert_eq!(unlock("open sesame ").await.status, StatusCode::NO_CONTENT);
+    assert_eq!(guest.review().await.videos.len(), 1);
+
+    // With a note and a reply of this guest, every address works.
+    let note = serde_json::json!({ "in_frame": 1, "text": "dark", "name": "Guest" });
+    let note: ReviewNote = guest
+        .ask(Method::POST, &format!("/videos/{video}/notes"), &note)
+        .await
+        .json();
+    let reply = serde_json::json!({ "text": "very", "name": "Guest" });
+    let path = format!("/notes/{}/comments", note.id);
+    let note: ReviewNote = guest.ask(Method::POST, &path, &reply).await.json();
+    let paths = behind_a_link(
+        video,
+        &note.id.to_string(),
+        &note.comments[0].id.to_string(),
+    );
+    for (method, path, body) in paths.iter().filter(|(_, path, _)| path != "/events") {
+        let body = serde_json::from_str(body).unwrap_or_default();
+        let answer = guest.ask(method.clone(), path, &body).await;
+        let is_fine = answer.status.is_success() || answer.status.is_redirection();
+        assert!(is_fine, "{method} {path}: {:?}", answer.body);
+    }
+
+    // Another passphrase shuts everybody out, and so does the end.
+    let change = async |body: &str| {
+        let path = format!("/api/v1/shares/{}", share.id);
+        let answer = node.by("editor", "PATCH", &path, body).await;
+        assert_eq!(answer.status, StatusCode::OK, "{:?}", answer.body);
+    };
+    change(r#"{"passphrase":"another one"}"#).await;
+    check_all(&guest, &paths, 401).await;
+    change(r#"{"passphrase":null,"ended":true}"#).await;
+    check_all(&guest, &paths, 404).await;
+    assert_eq!(guest.get("").await.status, StatusCode::NOT_FOUND);
+    change(r#"{"ended":false}"#).await;
+    assert_eq!(guest.review().await.videos.len(), 1);
+    // A link that never was is answered in the same words.
+    let other = Browser {
+        link: guest.link.replace(|c: char| c.is_ascii_digit(), "a"),
+        ..Browser::new(&node, &share)
+    };
+    check_all(&other, &paths, 404).await;
+}
+
+#[tokio::test]
+async fn guests_are_told_nothing_of_the_team() {
+    let (node, video) = Node::studio().await;
+    let note = |text: &str, shared: bool| {
+        serde_json::json!({ "in_frame": 1, "text": text, "shared": shared }).to_string()
+    };
+    let markers = format!("/api/v1/videos/{video}/markers");
+    node.by("editor", "POST", &markers, &note("internal", false))
+        .await;
+    let shared: Marker = node
+        .by("editor", "POST", &markers, &note("for the client", true))
+        .await
+        .json();
+    let comments = format!("/api/v1/markers/{}/comments", shared.id);
+    for (text, shared) in [("aside", false), ("please look", true)] {
+        let reply = serde_json::json!({ "text": text, "shared": shared }).to_string();
+        node.by("reviewer", "POST", &comments, &reply).await;
+    }
+    let label = format!(r#"{{"videos":["{video}"],"add_tags":["Hidden tag"]}}"#);
+    node.by("editor", "POST", "/api/v1/labels", &label).await;
+    let share = node
+        .share(serde_json::json!({ "items": [{ "newest_of": video }] }))
+        .await;
+    let guest = Browser::new(&node, &share);
+    let review = guest.review().await;
+    let notes = &review.videos[0].notes;
+    assert_eq!(notes.len(), 1);
+    assert_eq!((notes[0].comments.len(), notes[0].is_mine), (1, false));
+    let hash = node
+        .catalog
+        .read(|catalog| catalog.video(video).unwrap().blob);
+    for path in ["", "/review"] {
+        let answer = guest.get(path).await;
+        let text = String::from_utf8_lossy(&answer.body).into_owned();
+        let hash = hash.unwrap().to_string();
+        for word in [
+            "internal",
+            "aside",
+            "Hidden",
+            "\"Film\"",
+            &hash,
+            "\"copies\"",
+            "\"node\"",
+        ] {
+            assert!(!text.contains(word), "{path} has {word}");
+        }
+    }
+    // The original was not offered, and cannot be fetched.
+    assert!(review.videos[0].files.is_empty());
+    let path = format!("/files/original/{video}");
+    guest.get(&path).await.check_problem(404, "video_not_found");
+    // A guest of a link is nobody elsewhere.
+    let cookie = guest.cookie.borrow().clone();
+    let answer = node
+        .get_with("/api/v1/videos", &[("cookie", &cookie)])
+        .await;
+    assert_eq!(answer.status, StatusCode::UNAUTHORIZED);
+}
+
+#[tokio::test]
+async fn what_guests_do_reaches_the_team_and_only_the_author_changes_it() {
+    let (node, video) = Node::studio().await;
+    let share = node
+        .share(serde_json::json!({ "items": [{ "video": video }], "title": "Cut 3" }))
+        .await;
+    let (ana, ben) = (Browser::new(&node, &share), Browser::new(&node, &share));
+    let new = serde_json::json!({
+        "in_frame": 2, "text": "too bright", "name": " Ana ",
+        "strokes": [{ "shape": "box", "points": [[0, 0], [65535, 65535]] }],
+    });
+    let path = format!("/videos/{video}/notes");
+    let note: ReviewNote = ana.ask(Method::POST, &path, &new).await.json();
+    assert_eq!(
+        (note.author.as_str(), note.strokes.len(), note.is_mine),
+        ("Ana", 1, true)
+    );
+    let seen = ben.review().await;
+    assert!(!seen.videos[0].notes[0].is_mine);
+    let path = format!("/notes/{}", note.id);
+    let change = serde_json::json!({ "text": "fine" });
+    let refused = ben.ask(Method::PATCH, &path, &change).await;
+    assert_eq!(refused.status, StatusCode::FORBIDDEN);
+    let unnamed = serde_json::json!({ "in_frame": 2, "text": "x", "name": " " });
+    let notes = format!("/videos/{video}/notes");
+    ben.ask(Method::POST, &notes, &unnamed)
+        .await
+        .check_problem(422, "name_missing");
+    let verdict = serde_json::json!({ "decision": "needs_changes", "name": "Ana" });
+    let path = format!("/videos/{video}/verdict");
+    assert_eq!(
+        ana.ask(Method::PUT, &path, &verdict).await.status,
+        StatusCode::OK
+    );
+
+    let markers: Page<Marker> = node
+        .by(
+            "viewer",
+            "GET",
+            &format!("/api/v1/videos/{video}/markers"),
+            "",
+        )
+        .await
+        .json();
+    let marker = &markers.items[0];
+    assert!(marker.guest && marker.shared && marker.author_id.is_none());
+    let shown: Video = node
+        .by("viewer", "GET", &format!("/api/v1/videos/{video}"), "")
+        .await
+        .json();
+    assert_eq!(shown.verdicts[0].link.as_deref(), Some("Cut 3"));
+    let trail: Page<HistoryEntry> = node.by("manager", "GET", "/api/v1/trail", "").await.json();
+    let texts: Vec<&str> = trail
+        .items
+        .iter()
+        .map(|entry| entry.text.as_str())
+        .collect();
+    assert!(
+        texts
+            .iter()
+            .any(|text| text.contains("a guest commented on")),
+        "{texts:?}"
+    );
+}
+
+#[tokio::test]
+async fn guests_follow_who_leads_and_hear_of_the_end() {
+    let (node, video) = Node::studio().await;
+    let share = node
+        .share(serde_json::json!({ "items": [{ "video": video }] }))
+        .await;
+    let guest = Browser::new(&node, &share);
+    let request = Request::get(format!("{}/events", guest.link))
+        .header(header::HOST, "localhost:8080")
+        .body(Body::empty())
+        .unwrap();
+    let response = node.router.clone().oneshot(request).await.unwrap();
+    let mut events = response.into_body().into_data_stream();
+    let mut next = async |expected: &str| {
+        let mut text = String::new();
+        while !text.contains(expected) {
+            let part = tokio::time::timeout(Duration::from_secs(20), events.next()).await;
+            let part = part.unwrap_or_else(|_| panic!("no {expected} in {text:?}"));
+            text += std::str::from_utf8(&part.unwrap().unwrap()).unwrap();
+        }
+        text
+    };
+    next("reelmesh").await;
+    let lead =
+        serde_json::json!({ "video": video, "frame": 7, "is_playing": false, "name": "Ana" });
+    let answer = guest.ask(Method::PUT, "/leading", &lead).await;
+    assert_eq!(answer.status, StatusCode::NO_CONTENT);
+    assert!(next("event: leading").await.contains("\"frame\":7"));
+    assert_eq!(guest.review().await.leading.unwrap().frame, 7);
+    let path = format!("/api/v1/shares/{}", share.id);
+    node.by("editor", "PATCH", &path, r#"{"ended":true}"#).await;
+    next("event: ended").await;
+}
+
+#[tokio::test]
+async fn links_are_for_those_who_may_make_them() {
+    let (node, video) = Node::studio().await;
+    let new = serde_json::json!({ "items": [{ "video": video }] }).to_string();
+    for (role, status) in [("viewer", 403), ("reviewer", 403), ("outsider", 404)] {
+        let answer = node.by(role, "POST", "/api/v1/shares", &new).await;
+        assert_eq!(answer.status.as_u16(), status, "{role}");
+    }
+    for (body, code) in [
+        (serde_json::json!({ "items": [] }), "share_is_empty"),
+        (serde_json::json!({ "items": [{}] }), "bad_share_item"),
+        (
+            serde_json::json!({ "items": [{ "video": video }], "passphrase": "" }),
+            "bad_passphrase",
+        ),
+    ] {
+        let answer = node
+            .by("editor", "POST", "/api/v1/shares", &body.to_string())
+            .await;
+        answer.check_problem(422, code);
+    }
+    let share = node
+        .share(serde_json::json!({ "items": [{ "video": video }] }))
+        .await;
+    let path = format!("/api/v1/shares/{}", share.id);
+    for (role, count) in [("editor", 1), ("viewer", 0), ("outsider", 0)] {
+        let page: Page<Share> = node.by(role, "GET", "/api/v1/shares", "").await.json();
+        assert_eq!(page.items.len(), count, "{role}");
+    }
+    node.by("outsider", "GET", &path, "")
+        .await
+        .check_problem(404, "share_not_found");
+    let me: Me = node.by("editor", "GET", "/api/v1/me", "").await.json();
+    assert_eq!(share.created_by, me.person.map(|person| person.name));
+    let gone = node.by("manager", "DELETE", &path, "").await;
+    assert_eq!(gone.status, StatusCode::NO_CONTENT);
+    assert_eq!(
+        Browser::new(&node, &share).get("/review").await.status,
+        StatusCode::NOT_FOUND
+    );
+}
+
+#[tokio::test]
+async fn a_new_version_is_offered_by_its_name_and_stacked() {
+    let node = Node::new().await;
+    let mut videos = Vec::new();
+    for (number, name) in [(1, "Cut v3.mov"), (2, "cut v4.mov"), (3, "other v5.mov")] {
+        let content = format!("film {number}");
+        let (video, _) = fixture::probed(&node.catalog, number, name, content.as_bytes()).await;
+        videos.push(video);
+    }
+    let path = format!("/api/v1/videos/{}/versions", videos[1]);
+    let versions: Versions = node.get(&path).await.json();
+    assert_eq!(versions.versions.len(), 1);
+    let offered: Vec<VideoId> = versions.candidates.iter().map(|one| one.video).collect();
+    assert_eq!(offered, [videos[0]]);
+    let add = serde_json::json!({ "video": videos[1] }).to_string();
+    let onto = format!("/api/v1/videos/{}/versions", videos[0]);
+    let stacked: Versions = node.json(Method::POST, &onto, &add).await.json();
+    assert_eq!(stacked.versions.len(), 2);
+    let shown: Video = node
+        .get(&format!("/api/v1/videos/{}", videos[1]))
+        .await
+        .json();
+    assert_eq!((shown.version, shown.versions), (2, 2));
+    assert_eq!(
+        node.json(Method::DELETE, &path, "").await.status,
+        StatusCode::NO_CONTENT
+    );
+    let apart: Versions = node.get(&onto).await.json();
+    assert_eq!(apart.versions.len(), 1);
+}

@@ -1,0 +1,4 @@
+//! Tests of comments, versions, approvals and review links.
+
+pub(crate) mod comments;
+pub(crate) mod guests;

@@ -1,0 +1,78 @@
+//! Tests of the web interface: which paths return its page, and the data in it.
+
+use protocol::http::Page;
+use protocol::http::library::video::Video;
+
+use super::*;
+
+#[tokio::test]
+async fn only_routes_of_the_interface_return_its_page() {
+    let node = Node::new().await;
+    let html = [("accept", "text/html")];
+    for path in ["/", "/upload", "/jobs", "/nodes", "/videos/0190"] {
+        let answer = node.get_with(path, &html).await;
+        assert_eq!(answer.status, StatusCode::OK, "{path}");
+        assert!(
+            answer.header("content-type").starts_with("text/html"),
+            "{path}"
+        );
+        assert!(
+            answer
+                .header("content-security-policy")
+                .contains("worker-src 'self' blob:")
+        );
+        assert_eq!(answer.header("referrer-policy"), "same-origin");
+    }
+    for path in [
+        "/assets/nope.js",
+        "/index.php",
+        "/../Cargo.toml",
+        "/%2e%2e/Cargo.toml",
+    ] {
+        node.get_with(path, &html)
+            .await
+            .check_problem(404, "route_not_found");
+    }
+    node.call(Method::POST, "/", &[], "")
+        .await
+        .check_problem(404, "route_not_found");
+}
+
+#[tokio::test]
+async fn the_page_includes_its_first_screen_and_data() {
+    let node = Node::new().await;
+    node.ready().await;
+    let page = node.get("/").await;
+    let text = String::from_utf8(page.body.to_vec()).expect("UTF-8");
+    // Without the web interface in the program there is no page to fill.
+    if !text.contains("<!--") && !text.contains("id=\"first\"") {
+        return;
+    }
+    assert_eq!(page.header("cache-control"), "private, no-cache");
+    assert!(text.contains("<ul class=\"grid grid-first\">"), "{text}");
+    let data = text.split("id=\"first\">").nth(1).expect("data");
+    let data = data.split("</script>").next().expect("an end");
+    let data: serde_json::Value = serde_json::from_str(data).expect("JSON");
+    let list: Page<Video> = node.get("/api/v1/videos?limit=24").await.json();
+    assert_eq!(data["videos"], serde_json::to_value(&list).expect("JSON"));
+    assert!(data["at"].is_u64());
+    let id = &list.items[0].id;
+    let text = node.get(&format!("/videos/{id}")).await;
+    let text = String::from_utf8(text.body.to_vec()).expect("UTF-8");
+    let data = text.split("id=\"first\">").nth(1).expect("data");
+    let data = data.split("</script>").next().expect("an end");
+    let data: serde_json::Value = serde_json::from_str(data).expect("JSON");
+    for (name, path) in [
+        ("video", format!("/api/v1/videos/{id}")),
+        ("jobs", format!("/api/v1/jobs?video={id}&limit=100")),
+        ("markers", format!("/api/v1/videos/{id}/markers")),
+        ("proxies", format!("/api/v1/videos/{id}/proxies")),
+        ("presets", "/api/v1/presets".to_owned()),
+    ] {
+        let asked: serde_json::Value = node.get(&path).await.json();
+        assert_eq!(data[name], asked, "{name}");
+    }
+    // Filtered views are rendered by the script alone.
+    let filtered = node.get("/?q=a").await;
+    assert!(!String::from_utf8_lossy(&filtered.body).contains("id=\"first\""));
+}

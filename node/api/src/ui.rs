@@ -1,0 +1,436 @@
+//! Serves the web interface from files that are embedded in the program.
+//!
+//! A path with a file name returns that file or 404, never the page: an old tab that requests an
+//! old script must not get HTML in its place. Only the interface's own routes return the page. The
+//! library and the page of a video include their first screen and its data, so that it appears
+//! without further requests.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use axum::body::Body;
+use axum::extract::{Request, State};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
+use axum::response::{Html, IntoResponse, Response};
+use bytes::Bytes;
+use catalog::Catalog;
+use catalog::access::users::{Act, Rights};
+use catalog::library::query::JobQuery;
+use node_base::runtime::now;
+use protocol::http::library::video::Video;
+use protocol::id::{BlobHash, VideoId};
+use rust_embed::{EmbeddedFile, RustEmbed};
+use serde::Serialize;
+
+use super::error::Error;
+use super::prerender;
+use super::state::Api;
+use crate::access::authenticate::Owner;
+use crate::access::permissions::Access;
+use crate::access::session;
+use crate::editing::{preset, proxy};
+use crate::library::video;
+use crate::render::job;
+use crate::review::comment;
+use crate::server::extract::text;
+use crate::server::{immutable, range};
+
+/// Filled by `npm run build` in `web`; the program also builds without it.
+#[derive(Debug, RustEmbed)]
+#[folder = "../../web/dist"]
+#[allow_missing = true]
+struct Assets;
+
+const PAGE: &str = "index.html";
+
+/// Lists the additional files of each page; written by the build.
+const ROUTES: &str = "routes.json";
+
+/// Placeholder in the page for elements of the `<head>`.
+const HEAD: &str = "<!--head-->";
+const SCREEN: &str = "<!--first-->";
+const DATA: &str = "<!--data-->";
+
+/// Videos in the embedded data of the library.
+const VIDEOS: usize = 24;
+
+/// Jobs in the embedded data of a video: as many as the page requests, so that it need not repeat
+/// the request.
+const JOBS: usize = 100;
+
+/// Largest list that is embedded in a page, in bytes before compression. The script requests longer
+/// ones.
+const LIST_MAX_BYTES: usize = 16 << 10;
+
+static PRELOADS: LazyLock<BTreeMap<String, Vec<String>>> = LazyLock::new(|| {
+    Assets::get(ROUTES)
+        .and_then(|file| serde_json::from_slice(&file.data).ok())
+        .unwrap_or_default()
+});
+
+/// Shown if the program was built without the web interface.
+const UNBUILT: &str = "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>Reelmesh</title>\
+    <h1>Reelmesh</h1><p>This node runs, but its web interface was not built into it. \
+    Run <code>npm ci &amp;&amp; npm run build</code> in the folder <code>web</code>, then build the program again.</p>\
+    <p><a href=\"/api/v1/docs\">The HTTP API</a> works.</p></html>";
+
+/// Paths of the interface, besides those of videos.
+const PAGES: [&str; 14] = [
+    "", "upload", "jobs", "nodes", "people", "projects", "links", "trash", "history", "account",
+    "import", "rules", "webhooks", "sound",
+];
+
+/// How a path is answered.
+#[derive(Debug, PartialEq, Eq)]
+enum Target<'a> {
+    File(&'a str),
+    Page,
+    /// The page, which says that there is nothing at this address.
+    Missing,
+    Nothing,
+}
+
+/// Answers all paths that no other route matches.
+pub(super) async fn fallback(State(api): State<Api>, request: Request) -> Response {
+    let path = request.uri().path();
+    if !matches!(*request.method(), Method::GET | Method::HEAD) {
+        return Error::route_not_found(path).into_response();
+    }
+    match target(path, text(request.headers(), &header::ACCEPT)) {
+        Target::File(name) => file(name, request.headers()),
+        Target::Page => drawn(&api, &request)
+            .or_else(|| file(PAGE, request.headers()))
+            .or_else(|| Some(Html(UNBUILT).into_response())),
+        Target::Missing => file(PAGE, request.headers()).map(|mut response| {
+            *response.status_mut() = StatusCode::NOT_FOUND;
+            response
+        }),
+        Target::Nothing => None,
+    }
+    .unwrap_or_else(|| Error::route_not_found(path).into_response())
+}
+
+fn target<'a>(path: &'a str, accept: Option<&str>) -> Target<'a> {
+    let name = path.trim_start_matches('/');
+    let is_file = name
+        .rsplit('/')
+        .next()
+        .is_some_and(|last| last.contains('.'));
+    if is_file {
+        return Target::File(name);
+    }
+    let parts: Vec<&str> = name.split('/').collect();
+    let known = match parts.as_slice() {
+        [first] => PAGES.contains(first),
+        ["videos", id] | ["videos", id, "notes"] => !id.is_empty(),
+        _ => false,
+    };
+    let html = accept.is_none_or(|accept| accept.contains("text/html") || accept.contains("*/*"));
+    let is_browser = accept.is_some_and(|accept| accept.contains("text/html"));
+    let is_program = ["api/", "hls/"].iter().any(|room| name.starts_with(room));
+    if known && html {
+        Target::Page
+    } else if !known && is_browser && !is_program {
+        Target::Missing
+    } else {
+        Target::Nothing
+    }
+}
+
+/// The page with its first screen; `None` if the page has none or the client may not read the data.
+fn drawn(api: &Api, request: &Request) -> Option<Response> {
+    let extensions = request.extensions();
+    if api.require_token && extensions.get::<Owner>().is_none() {
+        return None;
+    }
+    let access = extensions.get::<Access>().cloned().unwrap_or_default();
+    if *access.0 == Rights::NONE {
+        return None;
+    }
+    let now = now();
+    // Read before the data, so that the page's event stream reports every change after this point.
+    let at = *api.catalog.changes().borrow();
+    let (path, query) = (request.uri().path(), request.uri().query());
+    let (shown, head, screen, body) = if path == "/" {
+        if query.is_some_and(|query| !query.is_empty()) {
+            return None;
+        }
+        let page = video::newest(api, &access, VIDEOS);
+        let screen = if page.total > 0 {
+            prerender::library(&page, now)
+        } else {
+            String::new()
+        };
+        let body = serde_json::json!({ "videos": page });
+        ("library", String::new(), screen, body)
+    } else {
+        let id = path.strip_prefix("/videos/")?.parse().ok()?;
+        let may = |catalog: &Catalog| access.check(catalog, Act::Watch, id).is_ok();
+        let video = video::shown(api, id)
+            .ok()
+            .filter(|_| api.catalog.read(may))?;
+        let screen = if video.hls_url.is_some() && !video.thumbnails.is_empty() {
+            prerender::video(&video)
+        } else {
+            String::new()
+        };
+        (
+            "video",
+            prerender::preload(&video) + &preloads("video"),
+            screen,
+            with_video(api, id, &video),
+        )
+    };
+    let mut data = body;
+    data["at"] = at.into();
+    data["me"] = serde_json::json!(session::describe(api, &access));
+    let data = format!(
+        "<script type=\"application/json\" id=\"first\">{}</script>",
+        prerender::data(&data.to_string())
+    );
+    let mut page = with(PAGE, &head, &screen, &data)?;
+    if !screen.is_empty() {
+        // As `web/src/lib/shown.ts` does, for the style sheets.
+        page = page.replacen("<html ", &format!("<html class=\"has-{shown}\" "), 1);
+    }
+    Some(fresh(page, request.headers()))
+}
+
+/// The page `name` with its placeholders filled.
+fn with(name: &str, head: &str, screen: &str, data: &str) -> Option<String> {
+    let page = Assets::get(name)?;
+    let page = std::str::from_utf8(&page.data).ok()?;
+    let (before, rest) = page.split_once(HEAD)?;
+    let (between, rest) = rest.split_once(SCREEN)?;
+    let (after, end) = rest.split_once(DATA)?;
+    Some([before, head, between, screen, after, data, end].concat())
+}
+
+/// Response with the page `name` and its placeholders filled.
+pub(super) fn filled(
+    name: &str,
+    head: &str,
+    screen: &str,
+    data: &str,
+    headers: &HeaderMap,
+) -> Response {
+    with(name, head, screen, data).map_or_else(
+        || Html(UNBUILT).into_response(),
+        |page| fresh(page, headers),
+    )
+}
+
+/// Data of a video's page: the video, and those related lists that are short.
+fn with_video(api: &Api, id: VideoId, video: &Video) -> serde_json::Value {
+    let jobs = JobQuery {
+        video: Some(id),
+        limit: JOBS,
+        ..JobQuery::default()
+    };
+    serde_json::json!({
+        "video": video,
+        "jobs": short(job::page(api, &jobs)),
+        "markers": comment::of_video(api, id).ok().and_then(short),
+        "proxies": proxy::of_video(api, id).ok().and_then(short),
+        "presets": short(preset::all(api)),
+    })
+}
+
+fn short(list: impl Serialize) -> Option<serde_json::Value> {
+    let list = serde_json::to_value(list).ok()?;
+    (list.to_string().len() <= LIST_MAX_BYTES).then_some(list)
+}
+
+/// Links that preload the files of a page which the main script would request only later.
+///
+/// Scripts get a low priority, since the poster is visible before them. The attributes of a style
+/// sheet must match those of the script's request, or the browser would fetch it twice.
+pub(super) fn preloads(route: &str) -> String {
+    let files = PRELOADS.get(route).into_iter().flatten();
+    let link = |file: &String| {
+        let extension = std::path::Path::new(file).extension();
+        if extension.is_some_and(|extension| extension == "css") {
+            format!("<link rel=\"preload\" as=\"style\" crossorigin href=\"/{file}\">")
+        } else {
+            format!(
+                "<link rel=\"modulepreload\" fetchpriority=\"low\" crossorigin href=\"/{file}\">"
+            )
+        }
+    };
+    files.map(link).collect()
+}
+
+/// Response with a generated page.
+fn fresh(page: String, headers: &HeaderMap) -> Response {
+    let digits = BlobHash::of(page.as_bytes()).short();
+    // Weak, because the response is compressed later.
+    let etag = format!("W/\"{digits}\"");
+    let mut response = if range::none_match(text(headers, &header::IF_NONE_MATCH), &etag) {
+        StatusCode::NOT_MODIFIED.into_response()
+    } else {
+        Html(page).into_response()
+    };
+    let headers = response.headers_mut();
+    let cache = HeaderValue::from_static("private, no-cache");
+    headers.insert(header::CACHE_CONTROL, cache);
+    headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
+    if let Ok(etag) = HeaderValue::from_str(&etag) {
+        headers.insert(header::ETAG, etag);
+    }
+    response
+}
+
+/// The file `name` in the best encoding that is embedded and accepted by the client.
+fn file(name: &str, headers: &HeaderMap) -> Option<Response> {
+    // Compressed variants are only served through content negotiation.
+    let ending = name.rsplit('.').next();
+    if matches!(ending, Some("br" | "gz")) {
+        return None;
+    }
+    let plain = Assets::get(name)?;
+    let accepted = text(headers, &header::ACCEPT_ENCODING).unwrap_or_default();
+    let (encoding, found) = [("br", ".br"), ("gzip", ".gz")]
+        .into_iter()
+        .filter(|(encoding, _)| accepts(accepted, encoding))
+        .find_map(|(encoding, ending)| {
+            Some((Some(encoding), Assets::get(&format!("{name}{ending}"))?))
+        })
+        .unwrap_or((None, plain));
+    Some(answer(name, encoding, found, headers))
+}
+
+fn answer(
+    name: &str,
+    encoding: Option<&'static str>,
+    found: EmbeddedFile,
+    headers: &HeaderMap,
+) -> Response {
+    // Each encoding is a file of its own, with its own hash.
+    let digits = BlobHash::from_bytes(found.metadata.sha256_hash()).short();
+    let etag = format!("\"{digits}\"");
+    let mut response = if range::none_match(text(headers, &header::IF_NONE_MATCH), &etag) {
+        StatusCode::NOT_MODIFIED.into_response()
+    } else {
+        let bytes = match found.data {
+            Cow::Borrowed(bytes) => Bytes::from_static(bytes),
+            Cow::Owned(bytes) => Bytes::from(bytes),
+        };
+        let mut response = Body::from(bytes).into_response();
+        response.headers_mut().insert(
+            header::CONTENT_TYPE,
+            HeaderValue::from_static(content_type(name)),
+        );
+        if let Some(encoding) = encoding {
+            response
+                .headers_mut()
+                .insert(header::CONTENT_ENCODING, HeaderValue::from_static(encoding));
+        }
+        response
+    };
+    let cache = if name.starts_with("assets/") {
+        immutable::IMMUTABLE
+    } else {
+        "no-cache"
+    };
+    let headers = response.headers_mut();
+    headers.insert(header::CACHE_CONTROL, HeaderValue::from_static(cache));
+    headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
+    if let Ok(etag) = HeaderValue::from_str(&etag) {
+        headers.insert(header::ETAG, etag);
+    }
+    response
+}
+
+/// Whether `Accept-Encoding` allows `encoding`; a weight of zero forbids it (RFC 9110, 12.5.3).
+fn accepts(header: &str, encoding: &str) -> bool {
+    header.split(',').any(|item| {
+        let mut parts = item.split(';').map(str::trim);
+        let named = parts
+            .next()
+            .is_some_and(|name| name.eq_ignore_ascii_case(encoding));
+        let forbidden = parts.any(|weight| {
+            weight
+                .strip_prefix("q=")
+                .is_some_and(|q| q.chars().all(|c| matches!(c, '0' | '.')))
+        });
+        named && !forbidden
+    })
+}
+
+fn content_type(name: &str) -> &'static str {
+    match name.rsplit('.').next().unwrap_or_default() {
+        "css" => "text/css; charset=utf-8",
+        "html" => "text/html; charset=utf-8",
+        "ico" => "image/x-icon",
+        "jpg" => "image/jpeg",
+        "js" | "mjs" => "text/javascript; charset=utf-8",
+        "json" | "map" => "application/json",
+        "png" => "image/png",
+        "svg" => "image/svg+xml",
+        "txt" => "text/plain; charset=utf-8",
+        "wasm" => "application/wasm",
+        "webmanifest" => "application/manifest+json",
+        "webp" => "image/webp",
+        "woff2" => "font/woff2",
+        _ => "application/octet-stream",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_route_of_the_interface_returns_the_page() {
+        let routes = include_str!("../../../web/src/routes.tsx").lines();
+        let paths = routes.filter(|line| line.contains(": lazyPage("));
+        let paths: Vec<&str> = paths.filter_map(|line| line.split('"').nth(1)).collect();
+        assert!(paths.contains(&"/rules"), "{paths:?}");
+        for path in paths {
+            assert_eq!(target(path, Some("text/html")), Target::Page, "{path}");
+        }
+    }
+
+    #[test]
+    fn only_routes_of_the_interface_return_the_page() {
+        let html = Some("text/html,application/xhtml+xml");
+        for page in [
+            "/",
+            "/upload",
+            "/jobs",
+            "/nodes",
+            "/videos/0190",
+            "/videos/0190/notes",
+        ] {
+            assert_eq!(target(page, html), Target::Page, "{page}");
+            assert_eq!(
+                target(page, Some("image/avif,image/webp")),
+                Target::Nothing,
+                "{page}"
+            );
+        }
+        for missing in ["/video", "/videos", "/videos/", "/videos/a/b", "/upload/x"] {
+            assert_eq!(target(missing, html), Target::Missing, "{missing}");
+            assert_eq!(target(missing, Some("*/*")), Target::Nothing, "{missing}");
+        }
+        for nothing in ["/api/v2/videos", "/hls/x"] {
+            assert_eq!(target(nothing, html), Target::Nothing, "{nothing}");
+        }
+        assert_eq!(
+            target("/assets/nope.js", html),
+            Target::File("assets/nope.js")
+        );
+        assert_eq!(target("/videos/a.m4s", html), Target::File("videos/a.m4s"));
+    }
+
+    #[test]
+    fn encodings_are_negotiated() {
+        assert!(accepts("gzip, deflate, br", "br"));
+        assert!(accepts("br;q=0.5", "br"));
+        assert!(!accepts("br;q=0, gzip", "br"));
+        assert!(!accepts("br;q=0.000", "br"));
+        assert!(!accepts("brotli", "br"));
+        assert!(!accepts("", "br"));
+    }
+}

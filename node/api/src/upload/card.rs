@@ -1,0 +1,162 @@
+//! Serves `/api/v1/cards`: camera cards, uploaded as a folder with all of their files.
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use catalog::access::caller::Caller;
+use catalog::access::users::Act;
+use catalog::upload::card::{AddFile, CardCommand};
+use catalog::{Catalog, Command};
+use node_base::card_manifest::id_of_key;
+use protocol::http::Page;
+use protocol::http::problem::Problem;
+use protocol::http::upload::card::{Card, CardContents, CardFiling};
+use protocol::id::CardId;
+use protocol::upload::card::{Place, check_path};
+use serde::Deserialize;
+
+use super::card_match;
+use crate::access::permissions::Access;
+use crate::error::Error;
+use crate::library::video;
+use crate::server::extract::{Id, Json, Query};
+use crate::state::Api;
+use crate::view;
+
+/// Longest key of a card in bytes.
+const KEY_MAX: usize = 4096;
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct List {
+    /// Page size, 1 to 200; the default is 50.
+    limit: Option<usize>,
+    /// `next_cursor` of the previous page.
+    cursor: Option<String>,
+}
+
+/// List camera cards, newest first
+#[utoipa::path(get, path = "/api/v1/cards", tag = "cards", params(List),
+    responses((status = 200, body = Page<Card>), (status = 400, body = Problem)))]
+pub(crate) async fn list(
+    State(api): State<Api>,
+    access: Access,
+    Query(list): Query<List>,
+) -> Result<axum::Json<Page<Card>>, Error> {
+    let limit = video::limit(list.limit)?;
+    let after: Option<CardId> = (list.cursor.as_deref())
+        .map(|text| text.parse().map_err(|_| Error::bad_cursor()))
+        .transpose()?;
+    Ok(axum::Json(api.catalog.read(|catalog| {
+        let mut cards = catalog.newest_cards(usize::MAX);
+        if !access.0.sees_all() {
+            cards.retain(|card| sees(catalog, &access, card.id));
+        }
+        let before = after.and_then(|after| cards.iter().position(|card| card.id == after));
+        let rest = &cards[before.map_or(0, |before| before + 1)..];
+        let shown = &rest[..limit.min(rest.len())];
+        Page {
+            items: (shown.iter())
+                .map(|card| view::card(catalog, &access.0, card))
+                .collect(),
+            next_cursor: (shown.last().filter(|_| rest.len() > limit))
+                .map(|card| card.id.to_string()),
+            total: cards.len() as u64,
+        }
+    })))
+}
+
+/// Get a card with its files, grouped by the clip they belong to
+#[utoipa::path(get, path = "/api/v1/cards/{id}", tag = "cards",
+    params(("id" = CardId, Path)),
+    responses((status = 200, body = CardContents), (status = 404, body = Problem)))]
+pub(crate) async fn one(
+    State(api): State<Api>,
+    access: Access,
+    Id(id): Id<CardId>,
+) -> Result<axum::Json<CardContents>, Error> {
+    api.catalog.read(|catalog| {
+        let card = catalog.card(id).ok_or_else(|| Error::card_not_found(id))?;
+        Ok(axum::Json(view::contents(catalog, &access.0, card)))
+    })
+}
+
+/// Assign an existing video to a card
+///
+/// Uploads name their card themselves. Use this for files that the cluster already has and that
+/// need not be sent again.
+#[utoipa::path(post, path = "/api/v1/cards", tag = "cards", request_body = CardFiling,
+    responses((status = 200, body = Card), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn file(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Json(wanted): Json<CardFiling>,
+) -> Result<axum::Json<Card>, Error> {
+    check_path(&wanted.path).map_err(|error| Error::bad_filename(sentence(&error.to_string())))?;
+    if wanted.key.is_empty() || wanted.key.len() > KEY_MAX {
+        return Err(Error::bad_query(format!(
+            "The card's key is empty or longer than {KEY_MAX} bytes."
+        )));
+    }
+    let project = match wanted.video {
+        Some(id) => api.catalog.read(|catalog| {
+            access.check(catalog, Act::Edit, id)?;
+            let video = catalog
+                .video(id)
+                .ok_or_else(|| Error::video_not_found(id))?;
+            Ok::<_, Error>(*video.project)
+        })?,
+        None => access.project(&api.catalog, None)?,
+    };
+    let caller = caller.in_project(api.catalog.node(), project);
+    let place = Place {
+        card: id_of_key(&wanted.key),
+        name: wanted.name.trim().to_owned(),
+        path: wanted.path,
+    };
+    let video = wanted.video;
+    let (card, place) = card_match::destination(&api, project, video, place).await;
+    if let Some(place) = place {
+        let command = CardCommand::File(AddFile { video, place });
+        api.catalog.propose(caller, Command::Card(command)).await?;
+    }
+    api.catalog.read(|catalog| {
+        let card = catalog
+            .card(card)
+            .ok_or_else(|| Error::card_not_found(card))?;
+        Ok(axum::Json(view::card(catalog, &access.0, card)))
+    })
+}
+
+/// Delete a card
+///
+/// Its videos stay. Its other files, such as camera raw and sidecar files, go to the trash.
+#[utoipa::path(delete, path = "/api/v1/cards/{id}", tag = "cards",
+    params(("id" = CardId, Path)),
+    responses((status = 204), (status = 404, body = Problem)))]
+pub(crate) async fn remove(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(id): Id<CardId>,
+) -> Result<StatusCode, Error> {
+    let is_there = api.catalog.read(|catalog| catalog.card(id).is_some());
+    if !is_there {
+        return Err(Error::card_not_found(id));
+    }
+    let command = CardCommand::Delete { card: id };
+    api.catalog.propose(caller, Command::Card(command)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Whether the account sees a file of the card.
+fn sees(catalog: &Catalog, access: &Access, card: CardId) -> bool {
+    let mut files = catalog.files_of_card(card);
+    files.any(|(_, file)| access.0.sees(*file.project))
+}
+
+fn sentence(text: &str) -> String {
+    let mut chars = text.chars();
+    let first = chars.next().map(|c| c.to_ascii_uppercase());
+    first.into_iter().chain(chars).chain(['.']).collect()
+}

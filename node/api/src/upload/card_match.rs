@@ -1,0 +1,75 @@
+//! Serves `/api/v1/cards/match`: identifies the card of a folder before it is uploaded.
+
+use axum::extract::State;
+use node_base::card_manifest::{CardManifest, CardMatch};
+use node_ingest::upload::card_identity::{History, Incoming, Matcher, file_at, stored_id};
+use protocol::http::problem::Problem;
+use protocol::id::{CardId, ProjectId, VideoId};
+use protocol::upload::card::{FILES_MAX, Place};
+
+use crate::access::permissions::Access;
+use crate::error::Error;
+use crate::server::extract::Json;
+use crate::state::Api;
+
+/// Largest request body: a full card with the longest paths.
+pub(crate) const MANIFEST_MAX_BYTES: usize = 12 << 20;
+
+/// Identify the card of a folder
+///
+/// Returns the key under which to upload the folder's files. It is that of an existing card if the
+/// card has the same name, shares a recording with the folder, and has no different recording at any
+/// of the folder's paths. Nothing is changed.
+#[utoipa::path(post, path = "/api/v1/cards/match", tag = "cards", request_body = CardManifest,
+    responses((status = 200, body = CardMatch), (status = 400, body = Problem), (status = 404, body = Problem)))]
+pub(crate) async fn match_card(
+    State(api): State<Api>,
+    access: Access,
+    Json(manifest): Json<CardManifest>,
+) -> Result<axum::Json<CardMatch>, Error> {
+    let project = access.project(&api.catalog, manifest.project)?;
+    if manifest.files.len() > FILES_MAX {
+        return Err(Error::bad_query(format!(
+            "A card can have at most {FILES_MAX} files."
+        )));
+    }
+    let (matcher, history) = (matcher(&api, project), History::default());
+    Ok(axum::Json(matcher.identify(&manifest, &history).await))
+}
+
+/// The card that a stored video, or with `None` an empty file, goes to without displacing a
+/// recording. The place is `None` if the card needs no change.
+pub(crate) async fn destination(
+    api: &Api,
+    project: ProjectId,
+    video: Option<VideoId>,
+    place: Place,
+) -> (CardId, Option<Place>) {
+    let stored = |card| api.catalog.read(|all| stored_id(all, card, project));
+    let asked = stored(place.card);
+    let place = if let Some(video) = api.catalog.read(|all| all.video(video?).cloned()) {
+        let file = Incoming {
+            video: Some(video.id),
+            size_bytes: video.size_bytes,
+            blob: video.blob,
+            first_chunk: None,
+        };
+        matcher(api, project).destination(place, file).await
+    } else {
+        let occupant = api.catalog.read(|all| file_at(all, asked, &place.path));
+        occupant.is_none().then_some(place)
+    };
+    place.map_or((asked, None), |place| {
+        let card = stored(place.card);
+        (card, Some(Place { card, ..place }))
+    })
+}
+
+fn matcher(api: &Api, project: ProjectId) -> Matcher<'_> {
+    Matcher {
+        catalog: &api.catalog,
+        blobs: &api.blobs,
+        remote: Some(&api.originals),
+        project,
+    }
+}

@@ -1,0 +1,6 @@
+//! Uploads and camera cards.
+
+pub(crate) mod card;
+pub(crate) mod card_match;
+pub mod quic;
+pub mod tus;

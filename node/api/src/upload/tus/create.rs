@@ -1,0 +1,133 @@
+//! `POST`: creates an upload, a partial upload, or a file from partial uploads.
+
+use axum::extract::Request;
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use catalog::access::caller::Caller;
+use node_ingest::upload::shape::Shape;
+use node_ingest::upload::{Begin, Handle};
+use protocol::id::{ProjectId, UploadId};
+
+use super::handlers;
+use super::headers::{self, Creation, Metadata};
+use super::problem::Error;
+use super::transfer::{self, Piece};
+use crate::access::permissions::Access;
+
+/// File name of an upload whose client sends none.
+const NAMELESS: &str = "upload";
+
+pub(super) async fn create(
+    handle: &Handle,
+    path: &str,
+    request: Request,
+) -> Result<Response, Error> {
+    let metadata = Metadata::parse(request.headers())?;
+    let caller = caller(handle, &metadata, &request)?;
+    create_in(handle, caller, path, metadata, request).await
+}
+
+/// The caller of the request, in the project that the upload's metadata names.
+pub(super) fn caller(
+    handle: &Handle,
+    metadata: &Metadata,
+    request: &Request,
+) -> Result<Caller, Error> {
+    let project = project(handle, metadata, request).map_err(Error::Project)?;
+    let caller: Option<&Caller> = request.extensions().get();
+    let caller = caller.ok_or_else(|| Error::Project(crate::Error::forbidden()))?;
+    Ok(caller.in_project(handle.catalogue().node(), project))
+}
+
+/// The project that the metadata names, by its id or its name.
+fn project(
+    handle: &Handle,
+    metadata: &Metadata,
+    request: &Request,
+) -> Result<ProjectId, crate::Error> {
+    let access = request
+        .extensions()
+        .get::<Access>()
+        .cloned()
+        .unwrap_or_default();
+    let catalogue = handle.catalogue();
+    let wanted = metadata.project().map(|text| {
+        let named = catalogue.read(|all| all.project_called(text).map(|project| project.id));
+        let id = text.parse().ok().or(named);
+        id.ok_or_else(|| crate::Error::project_not_found(text))
+    });
+    access.project(catalogue, wanted.transpose()?)
+}
+
+async fn create_in(
+    handle: &Handle,
+    caller: Caller,
+    path: &str,
+    metadata: Metadata,
+    request: Request,
+) -> Result<Response, Error> {
+    let creation = headers::creation(request.headers())?;
+    let begin = Begin {
+        filename: metadata.filename().unwrap_or(NAMELESS),
+        metadata: metadata.raw.clone(),
+        owner: handlers::owner(&request),
+        place: metadata.place(),
+        ..Begin::default()
+    };
+    let (length, is_part) = match creation {
+        Creation::Final(parts) => return join(handle, caller, path, begin, parts).await,
+        Creation::Upload { length, is_part } => (length, is_part),
+    };
+    let is_measured = length.is_some();
+    let shape = match (is_part, is_measured) {
+        (true, _) => Shape::Part {
+            is_measured,
+            joined: None,
+        },
+        (false, true) => Shape::Whole,
+        (false, false) => Shape::Unmeasured,
+    };
+    let begin = Begin {
+        size_bytes: length.unwrap_or_default(),
+        shape,
+        ..begin
+    };
+    // All checks come before anything is created.
+    let piece = headers::is_chunk(request.headers())
+        .then(|| Piece::read(request.headers(), 0))
+        .transpose()?;
+    let opened = handle.begin(caller, begin).await?;
+    let mut response = StatusCode::CREATED.into_response();
+    if let Some(piece) = piece {
+        transfer::receive(handle, &opened, piece, request, response.headers_mut()).await?;
+    }
+    let answer = response.headers_mut();
+    locate(path, opened.live.upload(), answer)?;
+    transfer::promises(handle, &opened, answer);
+    Ok(response)
+}
+
+/// Answers once the file is complete, since the client needs the id of the video.
+async fn join(
+    handle: &Handle,
+    caller: Caller,
+    path: &str,
+    begin: Begin<'_>,
+    parts: Vec<UploadId>,
+) -> Result<Response, Error> {
+    let live = handle.begin_joined(caller, begin, parts).await?;
+    handle.join(&live).await?;
+    let mut response = StatusCode::CREATED.into_response();
+    let answer = response.headers_mut();
+    locate(path, live.upload(), answer)?;
+    transfer::video(&live, answer);
+    Ok(response)
+}
+
+/// An absolute path without a host: the node does not know the address that the client uses.
+fn locate(path: &str, upload: UploadId, answer: &mut HeaderMap) -> Result<(), Error> {
+    let location = format!("{}/{upload}", path.trim_end_matches('/'));
+    let location = HeaderValue::try_from(location).map_err(|_| Error::NoUpload(path.to_owned()))?;
+    answer.insert(header::LOCATION, location);
+    Ok(())
+}

@@ -1,0 +1,169 @@
+//! Routes of the tus protocol, and the headers that all of its requests have in common.
+
+use axum::Router;
+use axum::extract::{MatchedPath, Path, Request, State};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
+use axum::middleware::{self, Next};
+use axum::response::{IntoResponse, Response};
+use node_ingest::upload::{self, Handle};
+use protocol::id::{BlobHash, UploadId};
+
+use super::headers::{
+    self, TUS_CHECKSUM_ALGORITHM, TUS_EXTENSION, TUS_MAX_SIZE, TUS_RESUMABLE, TUS_VERSION,
+};
+use super::problem::Error;
+use super::{create, terminated, transfer, unfinished};
+use crate::access::authenticate::Owner;
+use crate::route;
+
+/// How long browsers may cache the result of a preflight, in seconds.
+const PREFLIGHT_AGE: HeaderValue = HeaderValue::from_static("86400");
+
+/// Entry in `cors_origins` that allows every web origin.
+const ANY_ORIGIN: &str = "*";
+
+/// The routes for uploads.
+pub fn router(handle: Handle) -> Router {
+    route::router(super::routes(), "")
+        .layer(middleware::from_fn_with_state(handle.clone(), dress))
+        .with_state(handle)
+}
+
+/// Middleware: checks the protocol version, and adds the headers that every response needs.
+async fn dress(State(handle): State<Handle>, request: Request, next: Next) -> Response {
+    let origin = request.headers().get(header::ORIGIN).cloned();
+    let method = headers::effective_method(request.method(), request.headers());
+    let mut response = if method == Method::OPTIONS {
+        options(&handle)
+    } else if method == Method::GET || headers::is_version_right(request.headers()) {
+        next.run(request).await
+    } else {
+        Error::Version.into_response()
+    };
+    let answer = response.headers_mut();
+    answer.insert(TUS_RESUMABLE, HeaderValue::from_static(headers::VERSION));
+    answer.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    allow_origin(&handle, origin, answer);
+    response
+}
+
+/// Adds CORS headers (WHATWG Fetch, 3.2) for the configured origins only. Otherwise a page of any
+/// site could fill this node's disk.
+fn allow_origin(handle: &Handle, origin: Option<HeaderValue>, answer: &mut HeaderMap) {
+    answer.insert(
+        header::ACCESS_CONTROL_EXPOSE_HEADERS,
+        HeaderValue::from_static(headers::EXPOSED),
+    );
+    let allowed = &handle.options().cors_origins;
+    if allowed.is_empty() {
+        return;
+    }
+    answer.append(header::VARY, HeaderValue::from_static("Origin"));
+    let Some(origin) = origin else { return };
+    if !allowed
+        .iter()
+        .any(|name| name == ANY_ORIGIN || origin == name.as_bytes())
+    {
+        return;
+    }
+    answer.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
+    for (name, value) in [
+        (
+            header::ACCESS_CONTROL_ALLOW_METHODS,
+            "DELETE, GET, HEAD, OPTIONS, PATCH, POST, PUT",
+        ),
+        (header::ACCESS_CONTROL_ALLOW_HEADERS, headers::ALLOWED),
+    ] {
+        answer.insert(name, HeaderValue::from_static(value));
+    }
+    answer.insert(header::ACCESS_CONTROL_MAX_AGE, PREFLIGHT_AGE);
+}
+
+fn options(handle: &Handle) -> Response {
+    let mut response = StatusCode::NO_CONTENT.into_response();
+    let answer = response.headers_mut();
+    answer.insert(TUS_VERSION, HeaderValue::from_static(headers::VERSION));
+    answer.insert(TUS_EXTENSION, HeaderValue::from_static(headers::EXTENSIONS));
+    answer.insert(TUS_MAX_SIZE, HeaderValue::from(handle.size_max_bytes()));
+    let names = headers::CHECKSUMS.map(|(name, _)| name).join(",");
+    if let Ok(names) = HeaderValue::try_from(names) {
+        answer.insert(TUS_CHECKSUM_ALGORITHM, names);
+    }
+    response
+}
+
+pub(super) async fn collection(
+    State(handle): State<Handle>,
+    path: MatchedPath,
+    request: Request,
+) -> Result<Response, Error> {
+    match headers::effective_method(request.method(), request.headers()) {
+        Method::POST => create::create(&handle, path.as_str(), request).await,
+        Method::GET => Ok(unfinished::list(&handle, path.as_str(), &request)),
+        _ => Err(Error::Method),
+    }
+}
+
+pub(super) async fn one(
+    State(handle): State<Handle>,
+    Path(upload): Path<String>,
+    path: MatchedPath,
+    request: Request,
+) -> Result<Response, Error> {
+    let method = headers::effective_method(request.method(), request.headers());
+    let upload = known(&handle, upload, owner(&request)).await?;
+    match method {
+        Method::HEAD => transfer::head(&handle, base(path.as_str()), upload).await,
+        Method::PATCH => transfer::patch(&handle, upload, request).await,
+        Method::DELETE => {
+            let is_finished = terminated::give_up(handle.catalogue(), upload)
+                .await
+                .map_err(upload::Error::from)?;
+            match handle.abort(upload).await {
+                // The upload was completed on another node.
+                Err(upload::Error::NotFound(_)) if is_finished => {}
+                ended => ended?,
+            }
+            Ok(StatusCode::NO_CONTENT.into_response())
+        }
+        Method::GET => unfinished::bytes(&handle, upload, request.headers()),
+        _ => Err(Error::Method),
+    }
+}
+
+pub(super) async fn chunk(
+    State(handle): State<Handle>,
+    Path((upload, chunk)): Path<(String, u32)>,
+    request: Request,
+) -> Result<Response, Error> {
+    let upload = known(&handle, upload, owner(&request)).await?;
+    match *request.method() {
+        Method::PUT => transfer::put_chunk(&handle, upload, chunk, request).await,
+        _ => Err(Error::Method),
+    }
+}
+
+/// The upload with this id, if it exists for the client.
+async fn known(
+    handle: &Handle,
+    upload: String,
+    owner: Option<BlobHash>,
+) -> Result<UploadId, Error> {
+    let upload: UploadId = upload.parse().map_err(|_| Error::NoUpload(upload))?;
+    // An upload that belongs to a token does not exist for any other client.
+    let is_theirs = handle.owner_of(upload).await? == owner;
+    if !is_theirs || terminated::is_given_up(handle.catalogue(), upload) {
+        return Err(Error::NoUpload(upload.to_string()));
+    }
+    Ok(upload)
+}
+
+/// The API token that the request was authenticated with.
+pub(super) fn owner(request: &Request) -> Option<BlobHash> {
+    request.extensions().get::<Owner>().map(|owner| owner.0)
+}
+
+/// Path of the collection, from the route of a single upload.
+fn base(pattern: &str) -> &str {
+    pattern.rsplit_once('/').map_or("", |(base, _)| base)
+}

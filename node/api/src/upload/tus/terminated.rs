@@ -1,0 +1,54 @@
+//! Records finished uploads that were terminated: the video stays, but the upload's URL is gone.
+//!
+//! At the first level of the cluster, a video has no field for it. There, termination is stored as a
+//! request under an idempotency key that is derived from the upload, which the catalogue keeps for a
+//! day.
+
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::command::CompleteUpload;
+use catalog::upload::resume::IngestCommand;
+use coordinator::raft::{Error, Handle as Catalogue, idempotency};
+use protocol::cluster::format_level::{Level, Only};
+use protocol::id::{BlobHash, UploadId};
+
+/// Derives keys that no client request can have.
+const CONTEXT: &str = "reelmesh 2026 address of a finished upload given up v1";
+
+/// Whether a finished upload was terminated, on any node.
+pub(super) fn is_given_up(catalogue: &Catalogue, upload: UploadId) -> bool {
+    let key = key(upload);
+    catalogue.read(|state| {
+        let video = state.video_of_upload(upload);
+        video.is_some_and(|video| *video.is_upload_terminated) || state.asked(&key).is_some()
+    })
+}
+
+/// Terminates an upload that has become a video; returns false if it has not.
+pub(super) async fn give_up(catalogue: &Catalogue, upload: UploadId) -> Result<bool, Error> {
+    let blob = catalogue.read(|state| state.video_of_upload(upload)?.blob);
+    let Some(blob) = blob else {
+        return Ok(false);
+    };
+    if catalogue.level() > Level::FIRST {
+        let terminate = IngestCommand::Terminate {
+            upload: Only(upload),
+        };
+        catalogue
+            .propose(Caller::Node, Command::Ingest(terminate))
+            .await?;
+        return Ok(true);
+    }
+    // Completing it again changes nothing, but the catalogue remembers the request.
+    let node = catalogue.node();
+    let again = Command::CompleteUpload(CompleteUpload { upload, blob, node });
+    let key = key(upload);
+    idempotency::served(key, key, catalogue.propose(Caller::Node, again)).await?;
+    Ok(true)
+}
+
+fn key(upload: UploadId) -> BlobHash {
+    let mut hasher = blake3::Hasher::new_derive_key(CONTEXT);
+    hasher.update(upload.to_string().as_bytes());
+    BlobHash::from(hasher.finalize())
+}

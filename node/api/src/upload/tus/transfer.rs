@@ -1,0 +1,376 @@
+//! `HEAD` and `PATCH`: return the offset of an upload, and receive more of its data.
+
+use std::fmt::Write as _;
+use std::sync::{Arc, Mutex};
+
+use axum::body::Body;
+use axum::extract::Request;
+use axum::http::{HeaderMap, HeaderValue, StatusCode};
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use futures::{Stream, StreamExt};
+use http_body_util::BodyStream;
+use media::checksum::{Algorithm, Hasher};
+use node_base::runtime::now;
+use node_ingest::upload::active_upload::ActiveUpload;
+use node_ingest::upload::session::Stage;
+use node_ingest::upload::shape::Shape;
+use node_ingest::upload::writer::{self, Append, Check};
+use node_ingest::upload::{self, Handle, Opened};
+use protocol::id::UploadId;
+
+use super::headers::{
+    self, COPIES, Checksum, TICKET, UPLOAD_CONCAT, UPLOAD_DEFER_LENGTH, UPLOAD_EXPIRES,
+    UPLOAD_LENGTH, UPLOAD_METADATA, UPLOAD_OFFSET, VIDEO_ID,
+};
+use super::problem::Error;
+use super::ticket;
+
+/// A client that requests the offset is about to resume, so this cancels an earlier request that
+/// hangs.
+pub(super) async fn head(handle: &Handle, base: &str, upload: UploadId) -> Result<Response, Error> {
+    if let Ok(live) = handle.find(upload)
+        && let Shape::Joined { parts } = live.meta().shape
+    {
+        return Ok(head_of_joined(handle, base, &live, &parts));
+    }
+    if let Some(response) = head_of_known(handle, upload) {
+        return Ok(response);
+    }
+    let mut opened = handle.take_over(upload).await?;
+    let live = &opened.live;
+    // All data has arrived, but the last request was cut off before the upload was completed. A
+    // client that sees the full length here sends no further request.
+    if opened.finished.is_none() && live.session().missing() == 0 {
+        match handle.finish(live, None).await {
+            Ok(hash) => opened.finished = Some(hash),
+            // Some data was damaged on disk: the offset tells the client from where to send it
+            // again.
+            Err(upload::Error::Incomplete { .. }) => {}
+            Err(error) => return Err(error.into()),
+        }
+    }
+    let mut response = StatusCode::OK.into_response();
+    let answer = response.headers_mut();
+    let meta = opened.live.meta();
+    let offset = match opened.finished {
+        Some(_) => meta.size_bytes,
+        None => opened.live.session().offset(),
+    };
+    answer.insert(UPLOAD_OFFSET, HeaderValue::from(offset));
+    match meta.length() {
+        Some(length) => drop(answer.insert(UPLOAD_LENGTH, HeaderValue::from(length))),
+        None => drop(answer.insert(UPLOAD_DEFER_LENGTH, HeaderValue::from_static("1"))),
+    }
+    if meta.shape.is_part() {
+        answer.insert(UPLOAD_CONCAT, HeaderValue::from_static("partial"));
+    } else if opened.finished.is_some() {
+        video(&opened.live, answer);
+    }
+    give_metadata(meta.metadata, answer);
+    promises(handle, &opened, answer);
+    Ok(response)
+}
+
+/// Answers for an upload that was completed on another node.
+fn head_of_known(handle: &Handle, upload: UploadId) -> Option<Response> {
+    if let Ok(live) = handle.find(upload)
+        && live.meta().stage != Stage::Receiving
+    {
+        return None;
+    }
+    let (id, size_bytes) = handle.catalogue().read(|catalogue| {
+        if catalogue.upload(upload).is_some() {
+            return None;
+        }
+        let video = catalogue.video_of_upload(upload)?;
+        video.blob.map(|_| (video.id, video.size_bytes))
+    })?;
+    let mut response = StatusCode::OK.into_response();
+    let answer = response.headers_mut();
+    answer.insert(UPLOAD_OFFSET, HeaderValue::from(size_bytes));
+    answer.insert(UPLOAD_LENGTH, HeaderValue::from(size_bytes));
+    if let Ok(id) = HeaderValue::try_from(id.to_string()) {
+        answer.insert(VIDEO_ID, id);
+    }
+    Some(response)
+}
+
+/// Has no offset until the parts are joined, as the specification requires.
+fn head_of_joined(
+    handle: &Handle,
+    base: &str,
+    live: &Arc<ActiveUpload>,
+    parts: &[UploadId],
+) -> Response {
+    let mut response = StatusCode::OK.into_response();
+    let answer = response.headers_mut();
+    let meta = live.meta();
+    let mut concat = "final;".to_owned();
+    for (at, part) in parts.iter().enumerate() {
+        let space = if at == 0 { "" } else { " " };
+        let _ = write!(concat, "{space}{base}/{part}");
+    }
+    if let Ok(concat) = HeaderValue::try_from(concat) {
+        answer.insert(UPLOAD_CONCAT, concat);
+    }
+    answer.insert(UPLOAD_LENGTH, HeaderValue::from(meta.size_bytes));
+    if matches!(meta.stage, Stage::Finished(_)) {
+        answer.insert(UPLOAD_OFFSET, HeaderValue::from(meta.size_bytes));
+        video(live, answer);
+    } else {
+        // The request that started joining may have been cancelled.
+        handle.join_behind(live);
+    }
+    give_metadata(meta.metadata, answer);
+    response
+}
+
+fn give_metadata(metadata: Option<String>, answer: &mut HeaderMap) {
+    if let Some(metadata) = metadata
+        && let Ok(metadata) = HeaderValue::try_from(metadata)
+    {
+        answer.insert(UPLOAD_METADATA, metadata);
+    }
+}
+
+pub(super) async fn patch(
+    handle: &Handle,
+    upload: UploadId,
+    request: Request,
+) -> Result<Response, Error> {
+    if !headers::is_chunk(request.headers()) {
+        return Err(Error::ContentType);
+    }
+    let offset = headers::offset(request.headers())?;
+    let piece = Piece::read(request.headers(), offset)?;
+    let length = headers::length(request.headers())?;
+    if let Ok(live) = handle.find(upload)
+        && matches!(live.meta().shape, Shape::Joined { .. })
+    {
+        return Err(Error::Final);
+    }
+    let opened = match length {
+        Some(length) => {
+            // The video is created only now, in the project that the first request named.
+            let raw = handle
+                .find(upload)
+                .ok()
+                .and_then(|live| live.meta().metadata);
+            let metadata = headers::Metadata::stored(raw.as_deref())?;
+            let caller = super::create::caller(handle, &metadata, &request)?;
+            handle.measure(caller, upload, length).await?
+        }
+        None => handle.take_over(upload).await?,
+    };
+    let mut response = StatusCode::NO_CONTENT.into_response();
+    receive(handle, &opened, piece, request, response.headers_mut()).await?;
+    promises(handle, &opened, response.headers_mut());
+    Ok(response)
+}
+
+/// Receives one chunk ahead of its turn, such as the one with the index of a film. The node compares it
+/// when it comes again in its turn.
+pub(super) async fn put_chunk(
+    handle: &Handle,
+    upload: UploadId,
+    chunk: u32,
+    request: Request,
+) -> Result<Response, Error> {
+    if !headers::is_chunk(request.headers()) {
+        return Err(Error::ContentType);
+    }
+    let live = handle.find(upload)?;
+    if live.length().is_none() {
+        let problem = "its length is not known yet".to_owned();
+        return Err(upload::Error::Invalid(problem).into());
+    }
+    let opened = handle.take_over(upload).await?;
+    let mut response = StatusCode::NO_CONTENT.into_response();
+    if let Some(ticket) = opened.ticket.clone() {
+        let body = pieces(request.into_body(), Trailers::default());
+        writer::put(&live, &ticket, chunk, None, body).await?;
+    }
+    promises(handle, &opened, response.headers_mut());
+    Ok(response)
+}
+
+/// The headers of a request with upload data.
+#[derive(Debug)]
+pub(super) struct Piece {
+    offset: u64,
+    length: Option<u64>,
+    checksum: Option<Checksum>,
+    is_checked_behind: bool,
+}
+
+impl Piece {
+    pub(super) fn read(headers: &HeaderMap, offset: u64) -> Result<Self, headers::Error> {
+        Ok(Self {
+            offset,
+            length: headers::content_length(headers),
+            checksum: headers::checksum(headers)?,
+            is_checked_behind: headers::has_checksum_trailer(headers),
+        })
+    }
+}
+
+/// Writes the body to the upload; the request with the last byte also completes it.
+pub(super) async fn receive(
+    handle: &Handle,
+    opened: &Opened,
+    piece: Piece,
+    request: Request<Body>,
+    answer: &mut HeaderMap,
+) -> Result<(), Error> {
+    let live = &opened.live;
+    let offset = piece.offset;
+    let Some(ticket) = opened.ticket.clone() else {
+        let expected = live.meta().size_bytes;
+        if offset != expected {
+            let given = offset;
+            return Err(upload::Error::Offset { expected, given }.into());
+        }
+        answer.insert(UPLOAD_OFFSET, HeaderValue::from(expected));
+        if !live.is_private() {
+            video(live, answer);
+        }
+        return Ok(());
+    };
+    if let (Some(length), Some(size_bytes)) = (piece.length, live.length())
+        && offset.saturating_add(length) > size_bytes
+    {
+        return Err(upload::Error::TooMuch { size_bytes }.into());
+    }
+    let trailers = Trailers::default();
+    let append = Append {
+        offset,
+        room: handle.room(live)?,
+        check: check(piece, &trailers),
+    };
+    let body = pieces(request.into_body(), trailers);
+    let shared = Arc::clone(live);
+    // In a separate task: this handler is dropped when the connection closes, but data that has
+    // arrived must still become durable.
+    let task =
+        tokio::spawn(async move { writer::append_with(&shared, &ticket, append, body).await });
+    let reached = task
+        .await
+        .unwrap_or(Err(upload::Error::ShuttingDown))
+        .map_err(Error::Upload)?;
+    if live.session().missing() == 0 {
+        handle.finish(live, None).await?;
+        video(live, answer);
+    }
+    answer.insert(UPLOAD_OFFSET, HeaderValue::from(reached));
+    Ok(())
+}
+
+/// Trailers of a request, once they have arrived.
+type Trailers = Arc<Mutex<Option<HeaderMap>>>;
+
+/// Streams the body, and stores its trailers in `trailers`.
+fn pieces(body: Body, trailers: Trailers) -> impl Stream<Item = Result<Bytes, axum::Error>> {
+    BodyStream::new(body).filter_map(move |frame| {
+        let piece = match frame.map(hyper::body::Frame::into_data) {
+            Ok(Ok(bytes)) => Some(Ok(bytes)),
+            Ok(Err(frame)) => {
+                if let Ok(behind) = frame.into_trailers() {
+                    *trailers.lock().expect("no holder panics") = Some(behind);
+                }
+                None
+            }
+            Err(error) => Some(Err(error)),
+        };
+        std::future::ready(piece)
+    })
+}
+
+fn check(piece: Piece, trailers: &Trailers) -> Option<Box<dyn Check>> {
+    if let Some(Checksum { algorithm, hash }) = piece.checksum {
+        let hashers = vec![(algorithm, Hasher::new(algorithm))];
+        let wanted = Wanted::Known(Checksum { algorithm, hash });
+        return Some(Box::new(Checking { wanted, hashers }));
+    }
+    if !piece.is_checked_behind {
+        return None;
+    }
+    // The algorithm is only known from the trailer, so all of them are computed.
+    let all = headers::CHECKSUMS.iter();
+    let hashers = all.map(|&(_, algorithm)| (algorithm, Hasher::new(algorithm)));
+    let wanted = Wanted::Behind(Arc::clone(trailers));
+    Some(Box::new(Checking {
+        wanted,
+        hashers: hashers.collect(),
+    }))
+}
+
+#[derive(Debug)]
+struct Checking {
+    wanted: Wanted,
+    hashers: Vec<(Algorithm, Hasher)>,
+}
+
+#[derive(Debug)]
+enum Wanted {
+    Known(Checksum),
+    Behind(Trailers),
+}
+
+impl Check for Checking {
+    fn update(&mut self, bytes: &[u8]) {
+        for (_, hasher) in &mut self.hashers {
+            hasher.update(bytes);
+        }
+    }
+
+    fn finish(&mut self) -> Result<(), upload::Error> {
+        let wanted = match &self.wanted {
+            Wanted::Known(checksum) => checksum.clone(),
+            Wanted::Behind(trailers) => {
+                let behind = trailers.lock().expect("no holder panics").take();
+                let read = headers::checksum(&behind.unwrap_or_default());
+                let read = read.map_err(|error| upload::Error::Invalid(error.to_string()))?;
+                read.ok_or_else(|| {
+                    upload::Error::Invalid("the trailer Upload-Checksum is missing".to_owned())
+                })?
+            }
+        };
+        let found = self
+            .hashers
+            .iter()
+            .find(|(algorithm, _)| *algorithm == wanted.algorithm);
+        match found {
+            Some((_, hasher)) if hasher.finish() == wanted.hash => Ok(()),
+            _ => Err(upload::Error::ChecksumMismatch),
+        }
+    }
+}
+
+pub(super) fn video(live: &ActiveUpload, answer: &mut HeaderMap) {
+    let id = HeaderValue::try_from(live.video().to_string());
+    answer.insert(VIDEO_ID, id.expect("an id is plain text"));
+}
+
+/// Adds the headers with the expiry, the number of copies and the upload ticket.
+pub(super) fn promises(handle: &Handle, opened: &Opened, answer: &mut HeaderMap) {
+    if opened.finished.is_none() && !opened.live.is_private() {
+        let copies = handle.copies_ahead(&opened.live);
+        answer.insert(COPIES, HeaderValue::from(u16::from(copies)));
+        let owner = opened.live.meta().owner;
+        let ticket = owner.map(|owner| ticket::sign(&owner, opened.live.upload(), now()));
+        if let Some(Ok(ticket)) = ticket.map(HeaderValue::try_from) {
+            answer.insert(TICKET, ticket);
+        }
+    }
+    expires(opened, answer);
+}
+
+fn expires(opened: &Opened, answer: &mut HeaderMap) {
+    if opened.finished.is_none()
+        && let Some(date) = headers::http_date(opened.expires_at)
+        && let Ok(date) = HeaderValue::try_from(date)
+    {
+        answer.insert(UPLOAD_EXPIRES, date);
+    }
+}

@@ -1,0 +1,74 @@
+//! Converts subclips.
+
+use catalog::Catalog;
+use catalog::editing::subclip::{self, Clip};
+use catalog::render::generation::{Generation, UnitState};
+use protocol::http as body;
+use protocol::subclip::Clock;
+
+use super::job::job_permille;
+use super::video::error;
+use crate::state::Figures;
+use media::hls::names;
+
+pub(crate) fn clip(
+    catalog: &Catalog,
+    figures: &Figures,
+    clip: &Clip,
+) -> body::editing::subclip::Clip {
+    let video = catalog.video(clip.video);
+    let probe = video.and_then(|video| video.probe.as_deref());
+    let clock = probe.and_then(Clock::of);
+    let timecode = |frame| clock.map(|clock| clock.at(frame).to_string());
+    let published = video.and_then(|video| video.published);
+    let file = clip.rendered.and_then(|id| catalog.generation(id));
+    let status = catalog.status_of_clip(clip);
+    let job = clip
+        .rendering
+        .and_then(|id| catalog.job_of_clip(clip.video, id));
+    body::editing::subclip::Clip {
+        id: clip.id,
+        video_id: clip.video,
+        name: clip.name.clone(),
+        mode: clip.mode,
+        made_by: probe.map_or_else(String::new, |probe| clip.mode.told(&probe.video)),
+        status: clip_status(status),
+        progress_permille: match status {
+            subclip::Status::Ready => 1000,
+            // 1000 only when the file can be downloaded.
+            _ => job.map_or(0, |job| job_permille(figures, job).min(999)),
+        },
+        in_frame: clip.frames.start,
+        out_frame: clip.frames.end,
+        in_timecode: timecode(clip.frames.start),
+        out_timecode: timecode(clip.frames.end),
+        duration_frames: clip.frames.len(),
+        hls_url: published.map(|generation| {
+            let base = &catalog.settings().delivery_base_url;
+            let path = names::clip_master_url(clip.video, generation, clip.frames);
+            format!("{base}{path}")
+        }),
+        size_bytes: file.map(|file| size_bytes(file)),
+        created_at: clip.created_at,
+        error: clip.failure.as_ref().map(error),
+    }
+}
+
+const fn clip_status(status: subclip::Status) -> body::editing::subclip::ClipStatus {
+    match status {
+        subclip::Status::Virtual => body::editing::subclip::ClipStatus::Virtual,
+        subclip::Status::Queued => body::editing::subclip::ClipStatus::Queued,
+        subclip::Status::Rendering => body::editing::subclip::ClipStatus::Rendering,
+        subclip::Status::Ready => body::editing::subclip::ClipStatus::Ready,
+        subclip::Status::Failed => body::editing::subclip::ClipStatus::Failed,
+    }
+}
+
+/// Total size of a generation's files.
+pub(crate) fn size_bytes(generation: &Generation) -> u64 {
+    let size = |state: &UnitState| match state {
+        UnitState::Pending => 0,
+        UnitState::Rendered { totals, .. } | UnitState::Published { totals } => totals.size_bytes,
+    };
+    generation.units.values().map(size).sum()
+}

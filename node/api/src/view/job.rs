@@ -1,0 +1,127 @@
+//! Converts jobs, and explains why they wait.
+
+use std::sync::{Arc, OnceLock};
+
+use catalog::Catalog;
+use catalog::render::generation::UnitState;
+use catalog::render::job::{Job, Kind, Phase, State};
+use catalog::render::scheduler::{self, Forecast, View};
+use coordinator::raft::scheduling::date;
+use protocol::http as body;
+use protocol::time::Timestamp;
+
+use super::node::node_name;
+use crate::state::Figures;
+
+/// Converts a job; [`Reasons`] adds why it waits for a node.
+pub(crate) fn job(catalog: &Catalog, figures: &Figures, job: &Job) -> body::job::Job {
+    let node = match job.state {
+        State::Running { node, .. } => Some(node),
+        _ => job.last_node,
+    };
+    let tried = matches!(job.state, State::Running { .. } | State::Done);
+    body::job::Job {
+        id: job.id,
+        video: job.video,
+        filename: catalog
+            .video(job.video)
+            .map(|video| video.filename.clone())
+            .unwrap_or_default(),
+        kind: match job.kind {
+            Kind::Probe => "probe".to_owned(),
+            Kind::Unit { unit, .. } => unit.to_string(),
+        },
+        state: job_state(job.state.phase()),
+        node: node.map(|node| node_name(catalog, node)),
+        attempts: job.failed_attempts + u32::from(tried),
+        max_attempts: catalog.settings().max_attempts,
+        progress_permille: job_permille(figures, job),
+        created_at: job.created_at,
+        started_at: job.started_at,
+        finished_at: job.finished_at,
+        waiting_because: unpublished(catalog, job).into_iter().collect(),
+        failure: job.failure.clone(),
+        priority: job.priority,
+    }
+}
+
+/// Why a finished job is still incomplete: its files are on the node that made them until they are
+/// published to the origin.
+fn unpublished(catalog: &Catalog, job: &Job) -> Option<String> {
+    let Kind::Unit { generation, unit } = job.kind else {
+        return None;
+    };
+    let generation = catalog.generation(generation)?;
+    match generation.units.get(&unit) {
+        Some(UnitState::Rendered { node, .. }) if job.state == State::Done => Some(format!(
+            "Its files wait on {} until the origin takes them.",
+            node_name(catalog, *node)
+        )),
+        _ => None,
+    }
+}
+
+/// Explains why jobs wait. The data is collected under the catalogue's lock; the explanation is
+/// computed later, since it takes a dry run of the scheduler.
+#[derive(Debug)]
+pub(crate) struct Reasons {
+    now: Timestamp,
+    /// `None` if no job waits.
+    view: Option<View>,
+    forecast: OnceLock<Forecast>,
+}
+
+impl Reasons {
+    pub(crate) fn of<'a>(
+        catalog: &Catalog,
+        figures: &Figures,
+        now: Timestamp,
+        jobs: impl IntoIterator<Item = &'a Job>,
+    ) -> Self {
+        // Deadlines follow the catalogue's time, which may be ahead of the clock.
+        let due_now = now.max(catalog.at());
+        let reports = || date(Arc::clone(&figures.vitals), now, due_now);
+        let view = jobs
+            .into_iter()
+            .filter(|job| job.state == State::Waiting)
+            .fold(None, |view: Option<View>, job| {
+                let view = view.unwrap_or_else(|| View::of(catalog, &reports(), due_now));
+                Some(view.with_job(catalog, job))
+            });
+        Self {
+            now: due_now,
+            view,
+            forecast: OnceLock::new(),
+        }
+    }
+
+    pub(crate) fn fill(&self, job: &mut body::job::Job) {
+        if let Some(view) = &self.view
+            && job.state == body::job::JobState::Waiting
+        {
+            let forecast = (self.forecast).get_or_init(|| Forecast::of(view, self.now));
+            job.waiting_because = scheduler::waiting_because(view, forecast, job.id, self.now);
+        }
+    }
+}
+
+const fn job_state(phase: Phase) -> body::job::JobState {
+    match phase {
+        Phase::Waiting => body::job::JobState::Waiting,
+        Phase::Running => body::job::JobState::Running,
+        Phase::Done => body::job::JobState::Done,
+        Phase::Failed => body::job::JobState::Failed,
+        Phase::Cancelled => body::job::JobState::Cancelled,
+    }
+}
+
+pub(super) fn job_permille(figures: &Figures, job: &Job) -> u16 {
+    match &job.state {
+        State::Done => 1000,
+        State::Running { progress, .. } => {
+            let live = figures.jobs.get(&job.id).map_or(0, |live| live.permille());
+            live.max(progress.permille())
+        }
+        State::Waiting | State::Failed | State::Cancelled => 0,
+    }
+}

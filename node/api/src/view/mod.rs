@@ -1,0 +1,25 @@
+//! Pure: converts catalogue records into the bodies of API responses.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+mod card;
+pub(crate) mod clip;
+mod job;
+mod node;
+pub(crate) mod proxy;
+mod review;
+mod stills;
+mod video;
+
+pub(super) use card::{card, contents};
+pub(super) use clip::{clip, size_bytes};
+pub(super) use job::{Reasons, job};
+pub(super) use node::{Observer, node};
+pub(super) use proxy::{proxy, proxy_name};
+pub(super) use review::{awaited, bin, marker, search, searches, strokes, verdicts};
+pub(super) use stills::{Format, WIDTH_CLASSES, stills, thumbnail_url, thumbnails};
+pub(super) use video::{plays, status, video};

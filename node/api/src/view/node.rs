@@ -1,0 +1,145 @@
+//! Converts nodes, as seen by the node that answers.
+
+use catalog::Catalog;
+use catalog::cluster::node::Node;
+use catalog::render::scheduler::avoidance;
+use catalog::render::scheduler::view::is_hardware;
+use coordinator::raft::Member;
+use node_ingest::watch_folder;
+use protocol::cluster::node_status::{Link, PauseReason};
+use protocol::http as body;
+use protocol::id::NodeId;
+use protocol::time::{Span, Timestamp};
+
+use crate::cluster::node_urls::Pages;
+use crate::state::Figures;
+
+/// A node is considered down if it has not reported for this long; it reports every two seconds.
+const AWAY: Span = Span::from_secs(6);
+
+/// The node that answers, and what it knows about the others.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Observer<'a> {
+    pub(crate) me: NodeId,
+    pub(crate) leader: Option<NodeId>,
+    pub(crate) now: Timestamp,
+    /// The catalogue's time, which may be ahead of the clock.
+    pub(crate) due_now: Timestamp,
+    pub(crate) members: &'a [Member],
+    pub(crate) pages: &'a Pages,
+}
+
+pub(crate) fn node(
+    catalog: &Catalog,
+    figures: &Figures,
+    observer: Observer<'_>,
+    node: &Node,
+) -> body::cluster::node::Node {
+    let vitals = figures.vitals.get(&node.id);
+    let busy = catalog.jobs_running_on(node.id).count();
+    let heard = vitals.is_some_and(|vitals| observer.now.since(vitals.at) <= AWAY);
+    let applied = |id: NodeId| figures.vitals.get(&id).map(|vitals| vitals.applied);
+    let lag = match (observer.leader.and_then(applied), applied(node.id)) {
+        (Some(leader), Some(own)) => leader.saturating_sub(own),
+        _ => 0,
+    };
+    let found = observer
+        .members
+        .iter()
+        .find(|member| member.node == node.id);
+    // A node that has just started has announced itself, but its first report may not have arrived.
+    let up = node.id == observer.me
+        || heard
+        || found.is_some_and(|member| member.answers == Some(true))
+        || observer.due_now.since(node.announced_at) <= AWAY;
+    let member = match found {
+        None => "none",
+        Some(member) if member.voter => "voter",
+        Some(_) => "learner",
+    };
+    let version = node.version();
+    body::cluster::node::Node {
+        id: node.id,
+        name: node.name.clone(),
+        site: node.site.clone(),
+        role: node.role.as_str().to_owned(),
+        member: member.to_owned(),
+        address: node.address.clone(),
+        page_url: observer.pages.of(&node.name).map(str::to_owned),
+        draining: node.draining,
+        sole_originals: None,
+        leader: observer.leader == Some(node.id),
+        version: version.program,
+        installed_version: vitals.and_then(|vitals| vitals.installed.0.clone()),
+        levels: version.levels,
+        state: if up { "up" } else { "away" }.to_owned(),
+        seen_at: vitals.map(|vitals| vitals.at),
+        lag,
+        slots: node.slots,
+        slots_busy: u16::try_from(busy).unwrap_or(u16::MAX),
+        cpu_cores: node.cpu_cores,
+        cpu_permille: vitals.map(|vitals| vitals.cpu_permille),
+        memory_total_bytes: vitals.map(|vitals| vitals.memory_total_bytes),
+        memory_used_bytes: vitals.map(|vitals| vitals.memory_used_bytes),
+        disk_total_bytes: vitals.map(|vitals| vitals.disk_total_bytes),
+        disk_free_bytes: vitals.map(|vitals| vitals.disk_free_bytes),
+        watches: (node.id == observer.me).then(|| figures.watches.iter().map(watched).collect()),
+        encoders: node.encoders.clone(),
+        sandbox: node.sandbox.clone(),
+        resting: vitals.and_then(|vitals| vitals.rest).map(|rest| {
+            let word = match rest {
+                PauseReason::OffHours => "off_hours",
+                PauseReason::InUse => "in_use",
+            };
+            word.to_owned()
+        }),
+        barred: bars_of(catalog, node.id, observer.due_now),
+        damaged_originals: Vec::new(),
+        gpu_sessions: (node.encoders.iter().any(|name| is_hardware(name))).then(|| {
+            let renders = catalog.jobs_running_on(node.id);
+            let gaining = renders.filter(|job| job.kind.work().gains_from_hardware());
+            u16::try_from(gaining.count()).unwrap_or(u16::MAX)
+        }),
+        cache_bytes: vitals.map(|vitals| vitals.cache_bytes),
+        scratch_bytes: vitals.map(|vitals| vitals.scratch_bytes),
+        links: (vitals.filter(|_| up).into_iter())
+            .flat_map(|vitals| &vitals.links)
+            .filter_map(|link| linked(catalog, link))
+            .collect(),
+    }
+}
+
+fn watched(status: &watch_folder::Status) -> body::cluster::node::Watch {
+    body::cluster::node::Watch {
+        path: status.path.clone(),
+        waiting: status.waiting,
+        taken: status.taken,
+        problems: status.problems.clone(),
+    }
+}
+
+fn bars_of(catalog: &Catalog, node: NodeId, now: Timestamp) -> Vec<body::cluster::node::Bar> {
+    let mine = avoidance::standing(catalog, now).filter(|(of, ..)| *of == node);
+    mine.map(|(_, work, bar)| body::cluster::node::Bar {
+        work: work.plural().to_owned(),
+        until: bar.until,
+        why: bar.why,
+    })
+    .collect()
+}
+
+fn linked(catalog: &Catalog, link: &Link) -> Option<body::cluster::node::Link> {
+    let to = catalog.node(link.to)?;
+    Some(body::cluster::node::Link {
+        to: to.name.clone(),
+        site: to.site.clone(),
+        rtt_us: link.rtt_us,
+        bytes_per_s: Some(link.bytes_per_s).filter(|&rate| rate > 0),
+    })
+}
+
+pub(super) fn node_name(catalog: &Catalog, node: NodeId) -> String {
+    catalog
+        .node(node)
+        .map_or_else(|| format!("node {node}"), |node| node.name.clone())
+}

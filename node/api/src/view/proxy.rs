@@ -1,0 +1,56 @@
+//! Converts edit proxies.
+
+use catalog::Catalog;
+use catalog::editing::proxy::{self, Proxy};
+use protocol::http as body;
+
+use super::clip::size_bytes;
+use super::job::job_permille;
+use super::video::error;
+use crate::state::Figures;
+
+pub(crate) fn proxy(
+    catalog: &Catalog,
+    figures: &Figures,
+    proxy: &Proxy,
+) -> body::editing::proxy::Proxy {
+    let video = catalog.video(proxy.video);
+    let probe = video.and_then(|video| video.probe.as_deref());
+    let file = proxy.rendered.and_then(|id| catalog.generation(id));
+    let status = catalog.status_of_proxy(proxy);
+    let job = proxy
+        .rendering
+        .and_then(|id| catalog.job_of_proxy(proxy.video, id));
+    let preset = &proxy.preset;
+    body::editing::proxy::Proxy {
+        id: proxy.id,
+        video_id: proxy.video,
+        preset: preset.name.clone(),
+        preset_version: preset.version,
+        codec: preset.codec,
+        resolution: probe.and_then(|probe| preset.size(&probe.video).ok()),
+        burn_in: preset.burn_in,
+        status: match status {
+            proxy::Status::Queued => body::editing::proxy::ProxyStatus::Queued,
+            proxy::Status::Rendering => body::editing::proxy::ProxyStatus::Rendering,
+            proxy::Status::Ready => body::editing::proxy::ProxyStatus::Ready,
+            proxy::Status::Failed => body::editing::proxy::ProxyStatus::Failed,
+        },
+        progress_permille: match status {
+            proxy::Status::Ready => 1000,
+            // 1000 only when the file can be downloaded.
+            _ => job.map_or(0, |job| job_permille(figures, job).min(999)),
+        },
+        filename: proxy_name(video.map_or("", |video| &video.filename)),
+        size_bytes: file.map(|file| size_bytes(file)),
+        created_at: proxy.created_at,
+        error: proxy.failure.as_ref().map(error),
+    }
+}
+
+/// The file name that edit software looks for: the original's, with the extension of the proxy.
+pub(crate) fn proxy_name(filename: &str) -> String {
+    let stem = filename.rsplit_once('.');
+    let stem = stem.map_or(filename, |(stem, _)| stem);
+    format!("{stem}.mov")
+}

@@ -1,0 +1,150 @@
+//! Converts markers, comments and bins.
+
+use catalog::Catalog;
+use catalog::access::caller::Writer;
+use catalog::access::users::Rights;
+use catalog::library::bins::Bin;
+use catalog::library::saved_search::SavedSearch;
+use catalog::review::approval::Reviewer;
+use catalog::review::comment::Marker;
+use protocol::http as body;
+use protocol::id::{MarkerId, PersonId, VideoId};
+use protocol::name::folded;
+use protocol::subclip::Clock;
+
+/// Converts a marker with its comments.
+pub(crate) fn marker(catalog: &Catalog, marker: &Marker) -> body::review::Marker {
+    let video = catalog.video(marker.video);
+    let probe = video.and_then(|video| video.probe.as_deref());
+    let clock = probe.and_then(Clock::of);
+    let timecode = |frame| clock.map(|clock| clock.at(frame).to_string());
+    let resolved = marker.resolved.as_ref();
+    body::review::Marker {
+        id: marker.id,
+        video_id: marker.video,
+        in_frame: marker.frames.start,
+        out_frame: marker.frames.end,
+        in_timecode: timecode(marker.frames.start),
+        out_timecode: timecode(marker.frames.end),
+        colour: marker.colour,
+        text: marker.text.clone(),
+        author: marker.author.clone(),
+        author_id: person(*marker.by),
+        shared: *marker.is_shared,
+        guest: is_guest(*marker.by),
+        strokes: strokes(catalog, marker.id),
+        carried_from: marker.carried.map(|carried| carried.from),
+        is_doubtful: marker.carried.is_some_and(|carried| !carried.is_sure),
+        created_at: marker.created_at,
+        edited_at: marker.edited_at,
+        resolved_at: resolved.map(|resolved| resolved.at),
+        resolved_by: resolved.map(|resolved| resolved.by.clone()),
+        comments: (catalog.comments_of_marker(marker.id))
+            .map(|comment| body::review::Comment {
+                id: comment.id,
+                text: comment.text.clone(),
+                author: comment.author.clone(),
+                author_id: person(*comment.by),
+                shared: *comment.is_shared,
+                guest: is_guest(*comment.by),
+                created_at: comment.created_at,
+                edited_at: comment.edited_at,
+            })
+            .collect(),
+    }
+}
+
+fn person(by: Option<Writer>) -> Option<PersonId> {
+    match by {
+        Some(Writer::Person(person)) => Some(person),
+        Some(Writer::Guest(_) | Writer::Token(_)) | None => None,
+    }
+}
+
+fn is_guest(by: Option<Writer>) -> bool {
+    matches!(by, Some(Writer::Guest(_)))
+}
+
+/// The drawings of a marker.
+pub(crate) fn strokes(
+    catalog: &Catalog,
+    marker: MarkerId,
+) -> Vec<body::review::review_link::Stroke> {
+    let strokes = catalog.strokes(marker);
+    strokes
+        .map(|stroke| body::review::review_link::Stroke {
+            id: stroke.id,
+            shape: stroke.shape,
+            colour: stroke.colour,
+            width: stroke.width,
+            points: stroke.points.clone(),
+        })
+        .collect()
+}
+
+/// The verdicts on a version, oldest first.
+pub(crate) fn verdicts(
+    catalog: &Catalog,
+    video: VideoId,
+) -> Vec<body::review::review_link::Verdict> {
+    let verdicts = catalog.verdicts(video).into_iter();
+    verdicts
+        .map(|verdict| body::review::review_link::Verdict {
+            name: verdict.name.clone(),
+            decision: verdict.decision,
+            at: verdict.at,
+            person: match verdict.reviewer {
+                Reviewer::Person(person) => Some(person),
+                Reviewer::Guest(_) | Reviewer::Named(_) => None,
+            },
+            link: verdict.link.clone(),
+        })
+        .collect()
+}
+
+/// Whose verdict a version waits for.
+pub(crate) fn awaited(
+    catalog: &Catalog,
+    video: VideoId,
+) -> Vec<body::review::review_link::Awaited> {
+    let awaited = catalog.awaited(video).into_iter();
+    awaited
+        .map(|one| body::review::review_link::Awaited {
+            name: one.name,
+            person: one.person,
+            link: one.link,
+        })
+        .collect()
+}
+
+/// Converts a bin with this number of videos.
+pub(crate) fn bin(bin: &Bin, videos: u64) -> body::review::Bin {
+    body::review::Bin {
+        id: bin.id,
+        name: bin.name.clone(),
+        videos,
+        created_at: bin.created_at,
+        project: *bin.project,
+        parent: *bin.parent,
+    }
+}
+
+pub(crate) fn search(search: &SavedSearch) -> body::review::SavedSearch {
+    body::review::SavedSearch {
+        id: search.id,
+        name: search.name.clone(),
+        query: search.query.clone(),
+        project: search.project,
+        created_at: search.created_at,
+    }
+}
+
+/// The saved searches that an account sees, in alphabetical order.
+pub(crate) fn searches(catalog: &Catalog, rights: &Rights) -> Vec<body::review::SavedSearch> {
+    let seen = catalog
+        .searches()
+        .filter(|search| rights.sees(search.project));
+    let mut searches: Vec<_> = seen.map(search).collect();
+    searches.sort_by_cached_key(|search| folded(&search.name));
+    searches
+}

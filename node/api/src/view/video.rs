@@ -1,0 +1,362 @@
+//! Converts videos, with their status and progress.
+
+use std::collections::BTreeSet;
+
+use catalog::Catalog;
+use catalog::library::in_place::Loss;
+use catalog::library::video::{Status, Video};
+use catalog::render::generation::{Generation, UnitState};
+use catalog::render::job::{Kind, State};
+use media::hls::names;
+use node_core::playlists::{playable, sound_so_far};
+use node_render::preview::uploading::Early;
+use protocol::failure::Failure;
+use protocol::http as body;
+use protocol::id::{GenerationId, NodeId, UploadId};
+use protocol::job::Unit;
+use protocol::media::FrameRange;
+
+use super::clip::clip;
+use super::job::job_permille;
+use super::node::node_name;
+use super::review::{awaited, verdicts};
+use super::stills::thumbnails;
+use crate::editing::colour_transform;
+use crate::playback::hls_audio_sync::{master_url, peaks_url};
+use crate::state::Figures;
+
+/// Work for the sound and the stills of a generation, in thousandths of the work for its frames.
+const AUDIO_SHARE: u64 = 60;
+
+const STILLS_SHARE: u64 = 15;
+
+/// The generation to play: the published one, or else one that is still being rendered and has
+/// something to play.
+pub(crate) fn plays(catalog: &Catalog, video: &Video) -> Option<GenerationId> {
+    video.published.or_else(|| {
+        let building = catalog.generation(video.building?)?;
+        (!playable(building).is_empty()).then_some(building.id)
+    })
+}
+
+pub(crate) fn video(
+    catalog: &Catalog,
+    figures: &Figures,
+    video: &Video,
+) -> body::library::video::Video {
+    let early = early(catalog, figures, video);
+    let probe = video.probe.as_deref();
+    let probe = probe.or_else(|| early.map(|early| &*early.probe));
+    let published = video.published;
+    let plays = plays(catalog, video).filter(|_| early.is_none());
+    let versions = catalog.versions(video.id);
+    let version = versions.iter().position(|id| *id == video.id);
+    let shown = published
+        .or(video.building)
+        .and_then(|id| catalog.generation(id))
+        .or_else(|| early.map(|early| &early.generation));
+    body::library::video::Video {
+        id: video.id,
+        filename: video.filename.clone(),
+        size_bytes: video.size_bytes,
+        blake3: video
+            .blob
+            .filter(|_| !video.is_unread())
+            .map(|blob| blob.to_string()),
+        status: status(video.status),
+        progress_permille: progress_permille(catalog, figures, video),
+        created_at: video.created_at,
+        duration_frames: probe.map(|probe| probe.video.frames),
+        frame_rate: probe.map(|probe| probe.video.frame_rate),
+        start_timecode: probe.and_then(|probe| Some(probe.timecode.as_ref()?.text.clone())),
+        width: probe.map(|probe| probe.video.display.width),
+        height: probe.map(|probe| probe.video.display.height),
+        video_codec: probe.map(|probe| probe.video.codec.clone()),
+        hdr: probe.map(|probe| probe.video.hdr),
+        bit_depth: probe.map(|probe| probe.video.bit_depth),
+        log: probe.and_then(|probe| probe.found.recording.log.clone()),
+        look: colour_transform::shown(catalog, video),
+        camera: probe.and_then(|probe| probe.found.recording.camera.clone()),
+        reel: probe.and_then(|probe| probe.reel.clone()),
+        scene: probe.and_then(|probe| probe.found.recording.scene.clone()),
+        take: probe.and_then(|probe| probe.found.recording.take.clone()),
+        circled: probe.and_then(|probe| {
+            let recording = &probe.found.recording;
+            recording.take.as_ref().map(|_| recording.circled)
+        }),
+        note: probe.and_then(|probe| probe.found.recording.note.clone()),
+        recorded_at: probe.and_then(|probe| probe.found.recording.at.clone()),
+        container: probe.map(|probe| probe.container.clone()),
+        audio_tracks: probe.map(audio_tracks).unwrap_or_default(),
+        renditions: shown
+            .map(|generation| renditions(generation))
+            .unwrap_or_default(),
+        encoded_because: shown
+            .map(|generation| generation.encoded_because.clone())
+            .filter(|reason| !reason.is_empty()),
+        hls_url: hls_url(catalog, figures, video, plays, early),
+        private: catalog.is_playback_private(),
+        project: *video.project,
+        sprites_url: (plays.or_else(|| early.map(|early| early.generation.id)))
+            .map(|generation| names::sprites_url(video.id, generation)),
+        peaks_url: plays.and_then(|generation| peaks_url(catalog, video.id, generation)),
+        thumbnails: thumbnails(catalog, video),
+        generation: published,
+        clips: catalog
+            .clips_of_video(video.id)
+            .map(|clip| self::clip(catalog, figures, clip))
+            .collect(),
+        tags: video.labels.tags.iter().cloned().collect(),
+        bins: video.labels.bins.iter().copied().collect(),
+        open_markers: catalog.count_of_open_markers(video.id),
+        copies: copies(catalog, video),
+        at_work: at_work(catalog, video),
+        remarks: remarks(video),
+        error: video.failure.as_deref().map(error),
+        upload: video
+            .upload
+            .and_then(|upload| self::upload(catalog, upload)),
+        version: version.map_or(1, |version| version as u64 + 1),
+        versions: versions.len() as u64,
+        verdicts: verdicts(catalog, video.id),
+        review: catalog.review_state(video.id),
+        waits_for: awaited(catalog, video.id),
+        cards: (video.slots.iter())
+            .filter_map(|slot| {
+                Some(body::library::video::CardPlace {
+                    card: slot.card,
+                    name: catalog.card(slot.card)?.name.clone(),
+                    path: slot.path.clone(),
+                })
+            })
+            .collect(),
+        in_place: place(catalog, video),
+    }
+}
+
+/// Address of the multivariant playlist, once there is something to play.
+fn hls_url(
+    catalog: &Catalog,
+    figures: &Figures,
+    video: &Video,
+    plays: Option<GenerationId>,
+    early: Option<&Early>,
+) -> Option<String> {
+    if let Some(generation) = plays {
+        let base = &catalog.settings().delivery_base_url;
+        return Some(format!(
+            "{base}{}",
+            master_url(catalog, video.id, generation)
+        ));
+    }
+    // Only this node has these.
+    let early = early.map(|early| early.generation.id);
+    let generation = early.or_else(|| growing(catalog, figures, video))?;
+    Some(names::master_url(video.id, generation))
+}
+
+/// What was rendered during the upload, until the catalogue has published as much of the video.
+fn early<'a>(catalog: &Catalog, figures: &'a Figures, video: &Video) -> Option<&'a Early> {
+    if is_played_elsewhere(catalog) {
+        return None;
+    }
+    let early = figures.early.get(&video.id)?;
+    (early.plays() && !early.is_overtaken(catalog)).then_some(early)
+}
+
+/// The generation of which this node renders the beginning, once it has something to play and sound
+/// for it.
+fn growing(catalog: &Catalog, figures: &Figures, video: &Video) -> Option<GenerationId> {
+    let building = catalog.generation(video.building?)?;
+    let plays = figures.so_far.contains_key(&building.id) && sound_so_far(building).1 > 0;
+    (plays && !is_played_elsewhere(catalog)).then_some(building.id)
+}
+
+/// Whether grants lead to a CDN, which knows nothing of what only this node has.
+fn is_played_elsewhere(catalog: &Catalog) -> bool {
+    catalog.is_playback_private() && !catalog.settings().delivery_base_url.is_empty()
+}
+
+fn remarks(video: &Video) -> Vec<String> {
+    let probe = video.probe.as_deref();
+    let mut remarks = probe.map_or_else(Vec::new, |probe| probe.remarks.clone());
+    if video.shown_from.is_some() {
+        let text = "The file cannot be decoded; the small proxy that the camera recorded with it is shown.";
+        remarks.insert(0, text.to_owned());
+    }
+    remarks
+}
+
+fn place(catalog: &Catalog, video: &Video) -> Option<body::library::video::VideoPlace> {
+    use body::library::video::PlaceState;
+    let place = video.in_place.as_deref()?;
+    let folder = catalog.folder(&place.folder);
+    let state = match place.missing.map(|missing| missing.why) {
+        Some(Loss::Gone) => PlaceState::Missing,
+        Some(Loss::Replaced) => PlaceState::Replaced,
+        None if folder.is_none_or(|folder| folder.nodes.is_empty()) => PlaceState::Away,
+        None if video.status == Status::Probing
+            && catalog.jobs_of_video(video.id).next().is_none() =>
+        {
+            PlaceState::Listed
+        }
+        None => PlaceState::There,
+    };
+    Some(body::library::video::VideoPlace {
+        folder: place.folder.clone(),
+        path: place.path.clone(),
+        state,
+        missing_since: place.missing.map(|missing| missing.since),
+    })
+}
+
+/// The video's upload while it is open.
+fn upload(catalog: &Catalog, id: UploadId) -> Option<body::library::video::VideoUpload> {
+    let open = catalog.upload(id)?;
+    let name = |node| catalog.node(node).map(|node| node.name.clone());
+    Some(body::library::video::VideoUpload {
+        id,
+        node: name(open.node).unwrap_or_default(),
+        second_node: open.mirror.and_then(|mirror| name(mirror.node)),
+        sent_again_if_lost: !open.mirror.is_some_and(|mirror| mirror.is_complete),
+    })
+}
+
+/// Nodes that work on what the video still needs for playback. Excludes files made from a playable
+/// video.
+fn at_work(catalog: &Catalog, video: &Video) -> Vec<String> {
+    let nodes: BTreeSet<String> = match video.status {
+        Status::Kept | Status::Ready | Status::Failed => return Vec::new(),
+        Status::Uploading => {
+            let open = video.upload.and_then(|upload| catalog.upload(upload));
+            open.map(|open| node_name(catalog, open.node))
+                .into_iter()
+                .collect()
+        }
+        Status::Probing | Status::Rendering => catalog
+            .jobs_of_video(video.id)
+            .filter_map(|job| match job.state {
+                State::Running { node, .. } => Some(node_name(catalog, node)),
+                _ => None,
+            })
+            .collect(),
+    };
+    nodes.into_iter().collect()
+}
+
+fn copies(catalog: &Catalog, video: &Video) -> Vec<body::library::video::Copy> {
+    let copy = |id: &NodeId| {
+        let site = catalog.node(*id).map(|node| node.site.clone());
+        body::library::video::Copy {
+            node: node_name(catalog, *id),
+            site: site.unwrap_or_default(),
+        }
+    };
+    video.copies.iter().map(copy).collect()
+}
+
+pub(super) fn error(failure: &Failure) -> body::library::video::VideoError {
+    body::library::video::VideoError {
+        code: failure.code.clone(),
+        message: failure.message.clone(),
+        detail: failure.detail.clone(),
+        retryable: failure.class.is_retryable(),
+    }
+}
+
+pub(crate) const fn status(status: Status) -> body::library::video::VideoStatus {
+    match status {
+        Status::Uploading => body::library::video::VideoStatus::Uploading,
+        Status::Probing => body::library::video::VideoStatus::Probing,
+        Status::Rendering => body::library::video::VideoStatus::Rendering,
+        Status::Ready => body::library::video::VideoStatus::Ready,
+        Status::Failed => body::library::video::VideoStatus::Failed,
+        Status::Kept => body::library::video::VideoStatus::Kept,
+    }
+}
+
+fn audio_tracks(probe: &protocol::media::probe::Probe) -> Vec<body::library::video::AudioTrack> {
+    let track = |track: &protocol::media::probe::AudioTrack| body::library::video::AudioTrack {
+        codec: track.codec.clone(),
+        channels: track.channels,
+        sample_rate: track.sample_rate,
+        language: track.language.clone(),
+        label: track.label.clone(),
+    };
+    probe.audio.iter().map(track).collect()
+}
+
+fn renditions(generation: &Generation) -> Vec<body::library::video::Rendition> {
+    let rendition = |(index, rendition): (usize, &protocol::media::Rendition)| {
+        body::library::video::Rendition {
+            name: rendition.name.clone(),
+            resolution: rendition.resolution,
+            codec: *rendition.codec,
+            video_kbps: rendition.video_kbps,
+            copy: index == 0 && generation.keeps_top(),
+        }
+    };
+    generation
+        .renditions
+        .iter()
+        .enumerate()
+        .map(rendition)
+        .collect()
+}
+
+fn progress_permille(catalog: &Catalog, figures: &Figures, video: &Video) -> u16 {
+    match video.status {
+        Status::Ready | Status::Kept => 1000,
+        Status::Uploading => {
+            let received = video.upload.and_then(|upload| figures.uploads.get(&upload));
+            permille(received.copied().unwrap_or(0), video.size_bytes)
+        }
+        Status::Probing => 0,
+        Status::Rendering | Status::Failed => video
+            .building
+            .and_then(|id| catalog.generation(id))
+            .map_or(0, |generation| rendered(catalog, figures, generation)),
+    }
+}
+
+/// Progress of a generation, with each unit weighted by its share of the work. 1000 only when
+/// published.
+fn rendered(catalog: &Catalog, figures: &Figures, generation: &Generation) -> u16 {
+    let frames: u64 = generation.pieces.iter().map(|piece| piece.len()).sum();
+    let length = |ranges: &[FrameRange], number: u32| {
+        let range = usize::try_from(number).ok().and_then(|n| ranges.get(n));
+        range.map_or(0, |range| range.len())
+    };
+    let share = |unit: Unit| match unit {
+        Unit::Piece(number) => length(&generation.pieces, number).saturating_mul(1000),
+        Unit::Audio(number) => length(&generation.sound, number).saturating_mul(AUDIO_SHARE),
+        Unit::Stills => frames.saturating_mul(STILLS_SHARE),
+        Unit::Clip | Unit::Proxy | Unit::Subtitles => 0,
+    };
+    let total: u64 = generation.units.keys().map(|&unit| share(unit)).sum();
+    let finished: u64 = generation
+        .units
+        .iter()
+        .filter(|(_, state)| !matches!(state, UnitState::Pending))
+        .map(|(&unit, _)| share(unit))
+        .sum();
+    let running: u64 = catalog
+        .jobs_of_video(generation.video)
+        .filter_map(|job| match job.kind {
+            Kind::Unit {
+                generation: id,
+                unit,
+            } if id == generation.id => {
+                let part = u64::from(job_permille(figures, job));
+                let running = matches!(job.state, State::Running { .. });
+                running.then(|| share(unit) / 1000 * part)
+            }
+            _ => None,
+        })
+        .sum();
+    permille(finished.saturating_add(running), total).min(999)
+}
+
+pub(super) fn permille(done: u64, total: u64) -> u16 {
+    protocol::job::Progress { done, total }.permille()
+}

@@ -1,0 +1,338 @@
+//! Media hash lists of a folder, against which its files are verified.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+use crate::listing::TAKEN;
+use crate::listing::stable_files::{Look, is_unfinished};
+use media::checksum::mhl::{self, Listed};
+use media::checksum::{Algorithm, Hasher};
+use protocol::name::composed;
+
+/// Bytes hashed at once.
+const READ_BYTES: usize = 1 << 20;
+
+/// Most files that a message names.
+const NAMED_MAX: usize = 5;
+
+/// All hash lists that were read, each with its file attributes at that time.
+#[derive(Debug, Default)]
+pub struct Lists {
+    read: BTreeMap<PathBuf, (Look, Files)>,
+}
+
+/// The files of a list, by their composed paths: systems differ in how they store accents.
+type Files = BTreeMap<String, Listed>;
+
+/// Expected size and hash of one file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Wanted {
+    /// Path of the list in the folder.
+    pub list: PathBuf,
+    pub size_bytes: Option<u64>,
+    /// `None` if the list has no hash that can be compared.
+    pub hash: Option<(Algorithm, String)>,
+}
+
+impl Wanted {
+    /// What is compared: the name of a hash, `size`, or `None` for nothing.
+    pub fn compared(&self) -> Option<&'static str> {
+        let hash = self.hash.as_ref();
+        hash.and_then(|(algorithm, _)| mhl::name(*algorithm))
+            .or_else(|| self.size_bytes.map(|_| "size"))
+    }
+}
+
+/// Returns the folder that the list at `path` describes, or `None` if `path` is not a hash list.
+pub fn base(path: &Path) -> Option<&Path> {
+    if !path
+        .extension()
+        .is_some_and(|extension| extension.eq_ignore_ascii_case("mhl"))
+    {
+        return None;
+    }
+    let folder = path.parent()?;
+    // ASC MHL keeps its lists in a separate folder.
+    if folder.file_name().is_some_and(|name| name == "ascmhl") {
+        folder.parent()
+    } else {
+        Some(folder)
+    }
+}
+
+impl Lists {
+    /// Reads new and changed lists. Returns messages about unusable lists, about files whose hash
+    /// cannot be compared, and about listed files that do not exist. Blocks on the disk.
+    pub fn refresh(&mut self, root: &Path, all: &BTreeMap<PathBuf, Look>) -> Vec<String> {
+        let mut sentences = Vec::new();
+        self.read.retain(|path, _| all.contains_key(path));
+        let changed = all.iter().filter(|(path, look)| {
+            let read = self.read.get(*path);
+            base(path).is_some() && read.is_none_or(|(before, _)| before != *look)
+        });
+        let changed: Vec<_> = changed.collect();
+        if changed.is_empty() {
+            return sentences;
+        }
+        let there = all.keys().filter_map(|path| path.to_str());
+        let there: BTreeSet<_> = there.map(composed).collect();
+        for (path, look) in changed {
+            let files = match read(&root.join(path)) {
+                Ok(files) => files,
+                Err(problem) => {
+                    sentences.push(format!(
+                        "The hash list {} cannot be used: {problem}. Its files are imported without verification.",
+                        path.display()
+                    ));
+                    Files::new()
+                }
+            };
+            let base = base(path).unwrap_or(path);
+            sentences.extend(uncompared(path, &files));
+            let missing = files.keys().filter(|file| {
+                let path = base.join(file);
+                let is_there = path.to_str().is_some_and(|path| there.contains(path));
+                !is_there && !is_ignored(file) && !was_taken(&root.join(path))
+            });
+            let missing: Vec<&str> = missing.map(String::as_str).collect();
+            if !missing.is_empty() {
+                sentences.push(format!(
+                    "The hash list {} names {} files that do not exist: {}.",
+                    path.display(),
+                    missing.len(),
+                    first(&missing)
+                ));
+            }
+            self.read.insert(path.clone(), (*look, files));
+        }
+        sentences
+    }
+
+    /// Returns the entry for a file in the newest list that contains a hash of it, or else in the
+    /// newest one that names it.
+    pub fn wanted(&self, path: &Path) -> Option<Wanted> {
+        // ASC MHL numbers its generations, so the last list by name is the newest.
+        let entries = self.read.iter().rev().filter_map(|(list, (_, files))| {
+            let relative = path.strip_prefix(base(list)?).ok()?.to_str()?;
+            let file = files.get(&*composed(relative))?;
+            Some(Wanted {
+                list: list.clone(),
+                size_bytes: file.size_bytes,
+                hash: file.best().cloned(),
+            })
+        });
+        let mut entries: Vec<Wanted> = entries.collect();
+        let best = entries.iter().position(|entry| entry.hash.is_some());
+        (!entries.is_empty()).then(|| entries.swap_remove(best.unwrap_or(0)))
+    }
+}
+
+/// Says which files of a list have no hash that can be compared.
+fn uncompared(list: &Path, files: &Files) -> Option<String> {
+    let without: Vec<&Listed> = files
+        .values()
+        .filter(|file| file.best().is_none())
+        .collect();
+    if without.is_empty() {
+        return None;
+    }
+    let kinds: BTreeSet<&str> = without
+        .iter()
+        .flat_map(|file| file.unsupported.iter().map(String::as_str))
+        .collect();
+    let kinds = if kinds.is_empty() {
+        "none at all".to_owned()
+    } else {
+        format!("only {}", kinds.into_iter().collect::<Vec<_>>().join(", "))
+    };
+    let names: Vec<&str> = without.iter().map(|file| file.path.as_str()).collect();
+    Some(format!(
+        "The hash list {} has no hash that can be compared for {} files ({kinds}), so at most their size is: {}.",
+        list.display(),
+        without.len(),
+        first(&names)
+    ))
+}
+
+/// The first names of a list that may be long.
+fn first(names: &[&str]) -> String {
+    let more = if names.len() > NAMED_MAX { ", ..." } else { "" };
+    format!("{}{more}", names[..names.len().min(NAMED_MAX)].join(", "))
+}
+
+/// Whether a listed file is one that is never imported, such as `.DS_Store`.
+fn is_ignored(path: &str) -> bool {
+    path.split('/').any(is_unfinished)
+}
+
+/// Whether a file was imported and put away before this process started.
+fn was_taken(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default();
+    let folder = path.parent().unwrap_or(path).join(TAKEN);
+    folder.join(name).exists()
+}
+
+/// Folders whose hash lists are still changing. Their files cannot be verified yet, so none is
+/// imported.
+pub fn unsettled<'a>(
+    all: &'a BTreeMap<PathBuf, Look>,
+    steady: &[(PathBuf, Look)],
+) -> BTreeSet<&'a Path> {
+    let still: BTreeSet<&Path> = steady.iter().map(|(path, _)| path.as_path()).collect();
+    all.keys()
+        .filter(|path| !still.contains(path.as_path()))
+        .filter_map(|path| base(path))
+        .collect()
+}
+
+fn read(path: &Path) -> Result<Files, String> {
+    let mut list = Vec::new();
+    let limit = u64::try_from(mhl::BYTES_MAX).unwrap_or(u64::MAX) + 1;
+    File::open(path)
+        .and_then(|file| file.take(limit).read_to_end(&mut list))
+        .map_err(|error| error.to_string())?;
+    let files = mhl::parse(&list).map_err(|error| error.to_string())?;
+    let named = files
+        .into_iter()
+        .map(|file| (composed(&file.path).into_owned(), file));
+    Ok(named.collect())
+}
+
+/// Why a file doesn't match its entry in a checksum file.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error("cannot read the file: {0}")]
+    Read(#[from] io::Error),
+    #[error("its {what} is {found}, but {list} says {expected}")]
+    Mismatch {
+        list: String,
+        what: &'static str,
+        expected: String,
+        found: String,
+    },
+}
+
+impl Error {
+    pub fn advice(&self) -> &'static str {
+        match self {
+            Self::Read(_) => "check that the file is readable, and upload it again",
+            Self::Mismatch { .. } => protocol::error_code::ErrorCode::HashListMismatch.advice(),
+        }
+    }
+}
+
+/// Compares the file with its entry; reads all of it if that has a hash. Blocks on the disk.
+///
+/// # Errors
+/// [`Error::Mismatch`] with both values, or the file cannot be read.
+pub fn compare(path: &Path, wanted: &Wanted) -> Result<(), Error> {
+    let mut file = File::open(path)?;
+    let size_bytes = file.metadata()?.len();
+    let list = wanted.list.display().to_string();
+    if let Some(expected) = wanted.size_bytes
+        && expected != size_bytes
+    {
+        return Err(Error::Mismatch {
+            list,
+            what: "size in bytes",
+            expected: expected.to_string(),
+            found: size_bytes.to_string(),
+        });
+    }
+    let Some((algorithm, expected)) = &wanted.hash else {
+        return Ok(());
+    };
+    let mut hasher = Hasher::new(*algorithm);
+    let mut buffer = vec![0; READ_BYTES];
+    loop {
+        let read = file.read(&mut buffer)?;
+        if read == 0 {
+            break;
+        }
+        hasher.update(&buffer[..read]);
+    }
+    let found = hasher.text();
+    if found == *expected {
+        return Ok(());
+    }
+    Err(Error::Mismatch {
+        list,
+        what: mhl::name(*algorithm).unwrap_or("hash"),
+        expected: expected.clone(),
+        found,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+    use crate::listing::deliveries::Deliveries;
+
+    /// Writes files and one list, and returns the messages and what is compared for each file.
+    fn check(files: &[&str], entries: &str) -> (Vec<String>, Vec<Option<Wanted>>) {
+        let dir = tempfile::tempdir().unwrap();
+        for file in files {
+            let path = dir.path().join(file);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path, "abc").unwrap();
+        }
+        let list = format!("<hashlist>{entries}</hashlist>");
+        fs::write(dir.path().join("A001.mhl"), list).unwrap();
+        let all = crate::listing::files(dir.path(), &mut Deliveries::default()).unwrap();
+        let mut lists = Lists::default();
+        let sentences = lists.refresh(dir.path(), &all);
+        assert!(lists.refresh(dir.path(), &all).is_empty(), "said once");
+        let wanted = files.iter().map(|file| lists.wanted(Path::new(file)));
+        (sentences, wanted.collect())
+    }
+
+    #[test]
+    fn names_are_compared_in_one_form() {
+        let entry = "<hash><file>Caf\u{e9}.mov</file><xxhash64>990977adf52cbc45</xxhash64></hash>";
+        let (sentences, wanted) = check(&["Cafe\u{301}.mov"], entry);
+        assert!(sentences.is_empty(), "{sentences:?}");
+        let wanted = wanted[0].as_ref().expect("it is the same name");
+        assert_eq!(wanted.compared(), Some("xxh64"));
+        let dir = tempfile::tempdir().unwrap();
+        let damaged = dir.path().join("x");
+        fs::write(&damaged, "abc").unwrap();
+        assert!(matches!(
+            compare(&damaged, wanted),
+            Err(Error::Mismatch { what: "xxh64", .. })
+        ));
+    }
+
+    #[test]
+    fn what_cannot_be_compared_is_said() {
+        let entries = "<hash><file>a.mov</file><size>3</size><null/></hash>\
+            <hash><file>b.mov</file><crc64>12</crc64></hash>\
+            <hash><file>c.mov</file><size>3</size><md5>900150983cd24fb0d6963f7d28e17f72</md5></hash>";
+        let (sentences, wanted) = check(&["a.mov", "b.mov", "c.mov", "d.mov"], entries);
+        assert_eq!(
+            sentences,
+            [
+                "The hash list A001.mhl has no hash that can be compared for 2 files (only crc64, null), so at most their size is: a.mov, b.mov."
+            ]
+        );
+        let compared = wanted.iter().map(|one| one.as_ref().map(Wanted::compared));
+        assert_eq!(
+            compared.collect::<Vec<_>>(),
+            [Some(Some("size")), Some(None), Some(Some("md5")), None]
+        );
+    }
+
+    #[test]
+    fn hidden_files_and_taken_files_are_not_missing() {
+        let entry = |name: &str| format!("<hash><file>{name}</file><xxh32>32d153ff</xxh32></hash>");
+        let entries = [".DS_Store", "clips/.hidden/x", "clips/one.mov", "two.mov"].map(entry);
+        let (sentences, _) = check(&["clips/taken/one.mov"], &entries.concat());
+        assert_eq!(
+            sentences,
+            ["The hash list A001.mhl names 1 files that do not exist: two.mov."]
+        );
+    }
+}

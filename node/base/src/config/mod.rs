@@ -1,0 +1,443 @@
+//! Configuration of the cluster: one file, which is the same on all nodes.
+//!
+//! Each section is a struct with its own defaults, and each module receives only its section.
+//! `cluster.toml` at the top of the repository lists all keys with their defaults.
+
+mod auth;
+mod bucket;
+mod cluster;
+mod delivery;
+mod delivery_folder;
+mod file;
+mod http;
+mod in_place;
+mod ingest;
+mod limits;
+mod mail;
+mod node;
+mod notify;
+mod oidc;
+mod origin;
+mod provider;
+mod render;
+pub mod rule;
+pub mod shared;
+mod store;
+mod units;
+mod watch;
+mod web_origin;
+
+use std::path::{Path, PathBuf};
+
+use catalog::Rejection;
+use protocol::name::folded;
+use serde::{Deserialize, Serialize};
+
+pub use auth::Auth;
+pub use bucket::Bucket;
+pub use cluster::Cluster;
+pub use delivery::{Delivery, Signature};
+pub use delivery_folder::{DeliveryFolder, FileKind};
+pub use http::Http;
+pub use in_place::InPlace;
+pub use ingest::Ingest;
+pub use limits::Limits;
+pub use mail::{Mail, MailTls};
+pub use node::{Catalogue, Node, Peer, Role, Slots, Work, YieldPolicy};
+pub use notify::Notify;
+pub use oidc::Oidc;
+pub use origin::{Addressing, Checksum, ConditionalPut, Origin};
+pub use provider::Provider;
+pub use render::{Hardware, Render, Sandbox};
+pub use rule::Rule;
+pub use store::{S3, Store};
+pub use units::{ByteSize, Span};
+pub use watch::{After, Watch};
+pub use web_origin::WebOrigin;
+
+/// The contents of `cluster.toml`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Config {
+    pub cluster: Cluster,
+    pub origin: Origin,
+    pub render: Render,
+    pub ingest: Ingest,
+    pub delivery: Delivery,
+    pub http: Http,
+    pub auth: Auth,
+    pub oidc: Oidc,
+    pub limits: Limits,
+    #[serde(skip_serializing_if = "Notify::is_default")]
+    pub notify: Notify,
+    #[serde(skip_serializing_if = "Mail::is_default")]
+    pub mail: Mail,
+    /// One section for each machine.
+    #[serde(rename = "node")]
+    pub nodes: Vec<Node>,
+    /// Watched folders. Omitted from the output if there are none, because `watches = []` would
+    /// prevent a `[[watch]]` section from being added below it.
+    #[serde(rename = "watch", skip_serializing_if = "Vec::is_empty")]
+    pub watches: Vec<Watch>,
+    /// Folders into which finished files are delivered; omitted like `watches`.
+    #[serde(rename = "deliver", skip_serializing_if = "Vec::is_empty")]
+    pub delivery_folders: Vec<DeliveryFolder>,
+    /// Folders whose files are videos without being copied; omitted like `watches`.
+    #[serde(rename = "in_place", skip_serializing_if = "Vec::is_empty")]
+    pub places: Vec<InPlace>,
+    /// Rules by which edit proxies are made.
+    #[serde(rename = "rule", skip_serializing_if = "Vec::is_empty")]
+    pub rules: Vec<Rule>,
+}
+
+impl Default for Config {
+    fn default() -> Self {
+        Self {
+            cluster: Cluster::default(),
+            origin: Origin::default(),
+            render: Render::default(),
+            ingest: Ingest::default(),
+            delivery: Delivery::default(),
+            http: Http::default(),
+            auth: Auth::default(),
+            oidc: Oidc::default(),
+            limits: Limits::default(),
+            notify: Notify::default(),
+            mail: Mail::default(),
+            nodes: vec![Node::default()],
+            watches: Vec::new(),
+            delivery_folders: Vec::new(),
+            places: Vec::new(),
+            rules: Vec::new(),
+        }
+    }
+}
+
+/// Why a configuration is invalid. The text names the file, the key and the fix.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error(
+        "cannot read {path}: {source}; choose another file with --config, or omit --config to use the defaults"
+    )]
+    Read {
+        path: PathBuf,
+        source: std::io::Error,
+    },
+    #[error("cannot read {path}: {source}")]
+    Text {
+        path: PathBuf,
+        source: media::text::Error,
+    },
+    #[error("{path} is not a valid configuration:\n{source}")]
+    Parse {
+        path: PathBuf,
+        source: Box<toml::de::Error>,
+    },
+    #[error(
+        "{path} is not a valid configuration: line {line} (not shown, because it may contain a credential): {message}"
+    )]
+    ParseSecret {
+        path: PathBuf,
+        line: usize,
+        message: String,
+    },
+    #[error("{key}: {problem}")]
+    Invalid { key: String, problem: String },
+}
+
+impl Error {
+    fn invalid(key: impl Into<String>, problem: impl Into<String>) -> Self {
+        Self::Invalid {
+            key: key.into(),
+            problem: problem.into(),
+        }
+    }
+}
+
+impl Config {
+    /// Loads the configuration from `path`, or the defaults without a path.
+    ///
+    /// # Errors
+    /// The file cannot be read or parsed, has an unknown key, or a value out of bounds.
+    pub fn load(path: Option<&Path>) -> Result<Self, Error> {
+        let config = match path {
+            None => Self::default(),
+            Some(path) => file::read(path)?,
+        };
+        config.check()?;
+        Ok(config)
+    }
+
+    /// The section of the machine `name`, or of the only machine.
+    ///
+    /// # Errors
+    /// There is no such machine, or there are several and `name` is missing.
+    pub fn node(&self, name: Option<&str>) -> Result<&Node, Error> {
+        let names = || {
+            let names: Vec<&str> = self.nodes.iter().map(|node| node.name.as_str()).collect();
+            names.join(", ")
+        };
+        match name {
+            Some(name) => self
+                .nodes
+                .iter()
+                .find(|node| node.name == name)
+                .ok_or_else(|| {
+                    Error::invalid(
+                        "--node",
+                        format!("there is no node {name:?}; the file has: {}", names()),
+                    )
+                }),
+            None if self.nodes.len() == 1 => Ok(&self.nodes[0]),
+            None => Err(Error::invalid(
+                "--node",
+                format!(
+                    "the file has several nodes; choose the one of this machine with --node: {}",
+                    names()
+                ),
+            )),
+        }
+    }
+
+    pub fn check(&self) -> Result<(), Error> {
+        if self.nodes.is_empty() {
+            return Err(Error::invalid(
+                "[[node]]",
+                "the file has no node; add a [[node]] section",
+            ));
+        }
+        for (number, node) in self.nodes.iter().enumerate() {
+            node.check()?;
+            if self.nodes[..number]
+                .iter()
+                .any(|other| other.name == node.name)
+            {
+                return Err(Error::invalid(
+                    "node.name",
+                    format!("two nodes are named {:?}; names must be unique", node.name),
+                ));
+            }
+        }
+        for watch in &self.watches {
+            watch.check()?;
+            if !self.nodes.iter().any(|node| node.name == watch.node) {
+                return Err(Error::invalid(
+                    "watch.node",
+                    format!("there is no node {:?}", watch.node),
+                ));
+            }
+        }
+        for folder in &self.delivery_folders {
+            folder.check(&self.nodes)?;
+        }
+        delivery_folder::check_apart(&self.delivery_folders, &self.nodes)?;
+        for folder in &self.places {
+            folder.check(&self.nodes)?;
+        }
+        in_place::check_apart(&self.places, &self.nodes)?;
+        for (number, rule) in self.rules.iter().enumerate() {
+            rule.check()?;
+            if self.rules[..number]
+                .iter()
+                .any(|other| folded(&other.name) == folded(&rule.name))
+            {
+                return Err(Error::invalid(
+                    "rule.name",
+                    format!("two rules are named {:?}; names must be unique", rule.name),
+                ));
+            }
+        }
+        self.cluster.check()?;
+        if self.nodes.len() > 1 {
+            self.check_cluster()?;
+        }
+        self.origin.check()?;
+        self.render.check()?;
+        self.ingest.check()?;
+        self.delivery.check()?;
+        self.http.check()?;
+        self.oidc.check()?;
+        self.limits.check()?;
+        self.mail.check()?;
+        // The cluster would reject such settings, and this node could not register.
+        let refused =
+            |why: Rejection| Error::invalid("the settings for all nodes", why.to_string());
+        self.settings().check().map_err(refused)
+    }
+}
+
+impl Config {
+    /// Checks that apply only to several nodes.
+    fn check_cluster(&self) -> Result<(), Error> {
+        let mut addresses = std::collections::BTreeMap::new();
+        for node in &self.nodes {
+            let name = &node.name;
+            let address = node.peer_address().ok_or_else(|| {
+                Error::invalid(
+                    "node.peer",
+                    format!(
+                        "node {name:?} listens on all addresses; set the one at which other nodes reach it, such as \"10.0.0.2:7443\""
+                    ),
+                )
+            })?;
+            if let Some(other) = addresses.insert(address.clone(), name) {
+                return Err(Error::invalid(
+                    "node.peer",
+                    format!("nodes {other:?} and {name:?} have the same address {address}"),
+                ));
+            }
+        }
+        let voters = self
+            .nodes
+            .iter()
+            .filter(|node| node.role == Role::Voter)
+            .count();
+        if !matches!(voters, 1 | 3 | 5) {
+            return Err(Error::invalid(
+                "node.role",
+                format!(
+                    "the file has {voters} voters, but a cluster needs 1, 3 or 5: an even number tolerates no more failures than one voter fewer; set role = \"learner\" or \"worker\" on the others"
+                ),
+            ));
+        }
+        let one_machine = self.nodes.iter().all(Node::is_loopback);
+        self.origin.check_reach(one_machine)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn error(text: &str) -> String {
+        toml::from_str::<Config>(text)
+            .map_err(|error| error.to_string())
+            .and_then(|config| config.check().map_err(|error| error.to_string()))
+            .expect_err("must be refused")
+    }
+
+    #[test]
+    fn an_empty_file_equals_the_defaults() {
+        assert_eq!(toml::from_str::<Config>("").unwrap(), Config::default());
+    }
+
+    #[test]
+    fn an_unknown_key_is_named() {
+        assert!(error("[render]\nsegmnt = \"4s\"").contains("segmnt"));
+    }
+
+    #[test]
+    fn values_out_of_bounds_name_the_key() {
+        assert!(error("[render]\nladder = []").contains("render.ladder"));
+        assert!(error("[render]\ngop = \"0s\"").contains("render.gop"));
+        let preset = |name: &str| {
+            let text = format!(
+                "[render]\npresets = [{{ name = \"{name}\", codec = \"prores_lt\", lines = 720 }}]"
+            );
+            toml::from_str::<Config>(&text).unwrap().check()
+        };
+        assert!(preset("dailies").is_ok());
+        assert!(
+            preset("prores-lt")
+                .unwrap_err()
+                .to_string()
+                .contains("built in")
+        );
+        assert!(
+            preset("A")
+                .unwrap_err()
+                .to_string()
+                .contains("render.presets")
+        );
+        assert!(error("[[node]]\nname = \"a/b\"").contains("node.name"));
+        assert!(error("[[node]]\nname = \"a\"\n[[node]]\nname = \"a\"").contains("unique"));
+        assert!(error("[origin]\nurl = \"ftp://x\"").contains("origin.url"));
+        assert!(error("[delivery]\ncache_memory = \"1MiB\"").contains("delivery.cache_memory"));
+        for bad in [
+            "cdn.example.com",
+            "https://",
+            "https://a/",
+            "ftp://a",
+            "https://a b",
+        ] {
+            let text = format!("[delivery]\nbase_url = {bad:?}");
+            assert!(error(&text).contains("delivery.base_url"), "{bad}");
+        }
+        assert!(error("[delivery]\ngrant_life = \"1s\"").contains("delivery.grant_life"));
+        assert!(error("[delivery]\nkey_life = \"7h\"").contains("delivery.key_life"));
+        assert!(error("[delivery]\nread_ahead = 17").contains("delivery.read_ahead"));
+        let watch = |rest: &str| format!("[[watch]]\nnode = \"node-1\"\npath = \"/in\"\n{rest}");
+        assert!(error(&watch("stable = \"0s\"")).contains("watch.stable"));
+        assert!(error(&watch("pattern = \"{a\"")).contains("watch.pattern"));
+        assert!(error(&watch("after = \"burn\"")).contains("after"));
+        assert!(error(&watch("").replace("node-1", "x")).contains("watch.node"));
+        assert!(error(&watch("").replace("/in", "in")).contains("watch.path"));
+        for origin in ["example.org", "https://", "https://x/", "https://*.x"] {
+            let text = format!("[http]\ncors_origins = [{origin:?}]");
+            assert!(error(&text).contains("http.cors_origins"), "{origin}");
+        }
+        assert!(error("[http]\npublic_url = \"reels.example\"").contains("public_url"));
+    }
+
+    #[test]
+    fn a_credential_in_the_file_is_refused_without_being_shown() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("cluster.toml");
+        for (key, variable) in [
+            ("secret_access_key", "AWS_SECRET_ACCESS_KEY"),
+            ("account_key", "AZURE_STORAGE_ACCOUNT_KEY"),
+        ] {
+            std::fs::write(&path, format!("[origin]\n{key} = \"hush-hush\"")).unwrap();
+            let error = Config::load(Some(&path)).unwrap_err().to_string();
+            assert!(error.starts_with(&format!("origin.{key}: ")), "{error}");
+            assert!(error.contains(variable), "{error}");
+            assert!(!error.contains("hush-hush"), "{error}");
+        }
+    }
+
+    #[test]
+    fn several_nodes_need_a_name() {
+        // Parse without checks, which would require distinct addresses.
+        let config: Config =
+            toml::from_str("[[node]]\nname = \"a\"\n[[node]]\nname = \"b\"").unwrap();
+        assert!(config.node(None).is_err());
+        assert!(config.node(Some("c")).is_err());
+        assert_eq!(config.node(Some("b")).unwrap().name, "b");
+    }
+    fn cluster(origin: &str, rest: &str) -> String {
+        let node = |name: &str, port: u16| {
+            format!("[[node]]\nname = \"{name}\"\nquic = \"127.0.0.1:{port}\"\n")
+        };
+        format!(
+            "[origin]\nurl = \"{origin}\"\n{}{}{rest}",
+            node("a", 1),
+            node("b", 2)
+        )
+    }
+
+    #[test]
+    fn a_cluster_needs_an_odd_number_of_voters_and_one_origin() {
+        let third = "[[node]]\nname = \"c\"\nquic = \"127.0.0.1:3\"\n";
+        let even = error(&cluster("file:///srv/origin", ""));
+        assert!(even.contains("2 voters"), "{even}");
+        let apart = error(&cluster("file://./origin", third));
+        assert!(apart.contains("origin of its own"), "{apart}");
+        let same = error(&cluster(
+            "file:///srv/origin",
+            "[[node]]\nname = \"c\"\nquic = \"127.0.0.1:2\"\n",
+        ));
+        assert!(same.contains("the same address"), "{same}");
+        let whole: Config = toml::from_str(&cluster("file:///srv/origin", third)).unwrap();
+        whole.check().unwrap();
+        let far = "[[node]]\nname = \"c\"\nquic = \"10.0.0.3:3\"\n";
+        let far = error(&cluster("file:///srv/origin", far));
+        assert!(far.contains("origin.shared"), "{far}");
+        let anywhere = "[[node]]\nname = \"c\"\nquic = \"0.0.0.0:3\"\n";
+        let anywhere = error(&cluster("file:///srv/origin", anywhere));
+        assert!(anywhere.contains("node.peer"), "{anywhere}");
+        let learner =
+            format!("{third}[[node]]\nname = \"d\"\nquic = \"127.0.0.1:4\"\nrole = \"learner\"\n");
+        let whole: Config = toml::from_str(&cluster("file:///srv/origin", &learner)).unwrap();
+        whole.check().unwrap();
+    }
+}

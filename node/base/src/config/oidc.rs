@@ -1,0 +1,76 @@
+//! `[oidc]`: people sign in with the directory of their company, by OpenID Connect.
+
+use serde::{Deserialize, Serialize};
+
+use super::Error;
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Oidc {
+    /// Address of the provider, exactly as it calls itself; empty: none.
+    pub issuer: String,
+    pub client_id: String,
+    /// File with the client's secret; empty for a client without one.
+    pub client_secret_file: String,
+    /// Groups whose members may sign in; empty: everybody whom the provider lets in.
+    pub allowed_groups: Vec<String>,
+    /// Groups whose members are administrators.
+    pub admin_groups: Vec<String>,
+    /// Name of the claim that lists groups; dots select a nested claim.
+    pub groups_claim: String,
+}
+
+impl Default for Oidc {
+    fn default() -> Self {
+        Self {
+            issuer: String::new(),
+            client_id: String::new(),
+            client_secret_file: String::new(),
+            allowed_groups: Vec::new(),
+            admin_groups: Vec::new(),
+            groups_claim: "groups".to_owned(),
+        }
+    }
+}
+
+impl Oidc {
+    pub fn is_on(&self) -> bool {
+        !self.issuer.is_empty()
+    }
+
+    /// Whether groups decide who can sign in or who is an administrator.
+    pub fn uses_groups(&self) -> bool {
+        !self.allowed_groups.is_empty() || !self.admin_groups.is_empty()
+    }
+
+    /// Google uses one issuer for all accounts, including personal ones.
+    pub fn allows_any_google_account(&self) -> bool {
+        self.issuer == "https://accounts.google.com" && self.allowed_groups.is_empty()
+    }
+
+    pub(super) fn check(&self) -> Result<(), Error> {
+        if !self.is_on() {
+            return Ok(());
+        }
+        let url = reqwest::Url::parse(&self.issuer);
+        let is_secure = url.is_ok_and(|url| {
+            let host = url.host_str().unwrap_or_default();
+            // Its answers sign people in, so nobody on the way may change them.
+            url.scheme() == "https"
+                || url.scheme() == "http" && ["localhost", "127.0.0.1", "[::1]"].contains(&host)
+        });
+        if !is_secure {
+            return Err(Error::invalid(
+                "oidc.issuer",
+                format!("{:?} does not begin with https://", self.issuer),
+            ));
+        }
+        if self.client_id.is_empty() {
+            return Err(Error::invalid(
+                "oidc.client_id",
+                "is missing; the provider shows it where Reelmesh is registered",
+            ));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,304 @@
+//! The cluster-wide settings of `cluster.toml` by key, to compare them with the cluster's settings.
+
+use std::collections::BTreeMap;
+
+use catalog::Catalog;
+use catalog::cluster::settings::Settings;
+use catalog::library::trash::KEPT_FOR;
+use protocol::cluster::format_level::Since;
+use protocol::preset::Preset;
+use serde_json::{Value, json};
+
+use super::rule::{self, Rule};
+use super::{ByteSize, Cluster, Config, Delivery, Error, Limits, Render, Span};
+
+/// Settings by key, such as `delivery.private`, with values as in the file. The preset named `x`
+/// has the key `render.presets.x`, the rule named `x` the key `rule.x`.
+pub type Shared = BTreeMap<String, Value>;
+
+/// All cluster-wide keys except the presets and rules.
+pub const KEYS: [&str; 17] = [
+    "cluster.copies",
+    "delivery.base_url",
+    "delivery.private",
+    "limits.filename_chars",
+    "limits.trash",
+    "limits.upload_expiry",
+    "limits.upload_size",
+    "render.audio_kbps",
+    "render.av1",
+    "render.gop",
+    "render.keep_top",
+    "render.ladder",
+    "render.lease",
+    "render.max_attempts",
+    "render.raw",
+    "render.retry_backoff",
+    "render.segment",
+];
+
+const PRESETS: &str = "render.presets.";
+/// Unlike other settings, a rule can also be missing.
+pub const RULES: &str = "rule.";
+
+impl Config {
+    /// Converts the file's settings to those of the catalogue.
+    pub fn settings(&self) -> Settings {
+        Settings {
+            ladder: self.render.ladder(),
+            max_attempts: self.render.max_attempts,
+            lease: self.render.lease.into(),
+            retry_backoff: self.render.retry_backoff.into(),
+            upload_expiry: self.limits.upload_expiry.into(),
+            upload_max_bytes: self.limits.upload_size.as_bytes(),
+            filename_max_chars: self.limits.filename_chars,
+            copies: self.cluster.copies,
+            delivery_base_url: self.delivery.base_url.clone(),
+            delivery_private: self.delivery.private,
+            // Nodes of the first level know only the default.
+            trash_kept_for: Since(Some(self.limits.trash.into()).filter(|time| *time != KEPT_FOR)),
+            raw: Since(self.render.raw.clone()),
+            ..Settings::default()
+        }
+    }
+
+    /// The cluster-wide settings of the file.
+    pub fn shared(&self) -> Shared {
+        let mut shared = by_key(self);
+        shared.extend(self.render.presets().iter().map(preset_entry));
+        shared.extend(self.rules.iter().map(|rule| rule_entry(&rule.plain())));
+        shared
+    }
+}
+
+/// The settings of the cluster.
+pub fn of_cluster(catalog: &Catalog) -> Shared {
+    let mut shared = by_key(&sections(catalog.settings()));
+    shared.extend(catalog.presets().iter().map(preset_entry));
+    shared.extend(rule::of_cluster(catalog).map(|rule| rule_entry(&rule)));
+    shared
+}
+
+/// Applies `changes`, including changed presets, to `settings`.
+///
+/// # Errors
+/// A key is not cluster-wide, or the file would not accept the value.
+pub fn change(settings: &Settings, changes: &Shared) -> Result<(Settings, Vec<Preset>), Error> {
+    let mut file = to_json(&sections(settings));
+    let mut presets = Vec::new();
+    for (key, value) in changes {
+        if let Some(name) = key.strip_prefix(PRESETS) {
+            let mut preset = value.clone();
+            if let Some(preset) = preset.as_object_mut() {
+                preset.insert("name".to_owned(), json!(name));
+            }
+            presets.push(preset);
+            file["render"]["presets"] = json!(presets);
+        } else if let (true, Some(place)) = (
+            KEYS.contains(&key.as_str()),
+            file.pointer_mut(&pointer(key)),
+        ) {
+            *place = value.clone();
+        } else {
+            let problem = "this is not a cluster-wide setting";
+            return Err(Error::invalid(key, problem));
+        }
+        // Apply one change at a time, so that the error names its key.
+        Config::read(&file).map_err(|error| Error::invalid(key, error.to_string()))?;
+    }
+    let config = Config::read(&file).expect("the last change was checked above");
+    config.check()?;
+    let changed = Settings {
+        // The file has no key for this setting.
+        max_lost_attempts: settings.max_lost_attempts,
+        ..config.settings()
+    };
+    Ok((changed, config.render.presets()))
+}
+
+/// Formats a value as in the file.
+pub fn text(value: &Value) -> String {
+    match toml::Value::try_from(value) {
+        Ok(value) => value.to_string(),
+        Err(_) => value.to_string(),
+    }
+}
+
+impl Config {
+    fn read(file: &Value) -> Result<Self, serde_json::Error> {
+        serde_json::from_value(file.clone())
+    }
+}
+
+fn pointer(key: &str) -> String {
+    format!("/{}", key.replace('.', "/"))
+}
+
+fn by_key(config: &Config) -> Shared {
+    let file = to_json(config);
+    let value = |key: &str| file.pointer(&pointer(key)).cloned().unwrap_or_default();
+    KEYS.iter()
+        .map(|key| ((*key).to_owned(), value(key)))
+        .collect()
+}
+
+/// The sections with cluster-wide keys.
+fn to_json(config: &Config) -> Value {
+    json!({
+        "cluster": config.cluster,
+        "render": config.render,
+        "limits": config.limits,
+        "delivery": config.delivery,
+    })
+}
+
+fn preset_entry(preset: &Preset) -> (String, Value) {
+    let mut value = json!({
+        "codec": preset.codec,
+        "lines": preset.lines,
+        "burn_in": preset.burn_in,
+    });
+    if *preset.look {
+        value["look"] = json!(true);
+    }
+    if *preset.synced_sound {
+        value["synced_sound"] = json!(true);
+    }
+    // Presets from a file have no LUT.
+    if let Some(lut) = preset.lut {
+        value["lut"] = json!(lut.to_string());
+    }
+    (format!("{PRESETS}{}", preset.name), value)
+}
+
+fn rule_entry(rule: &Rule) -> (String, Value) {
+    (format!("{RULES}{}", rule.name), json!(rule))
+}
+
+/// The file that corresponds to `settings`.
+fn sections(settings: &Settings) -> Config {
+    let ladder = &settings.ladder;
+    let span = |span: protocol::time::Span| Span::from_millis(span.as_millis());
+    Config {
+        cluster: Cluster {
+            copies: settings.copies,
+            ..Cluster::default()
+        },
+        render: Render {
+            ladder: ladder.rungs.clone(),
+            segment: Span::from_millis(ladder.segment_ms.into()),
+            gop: Span::from_millis(ladder.gop_ms.into()),
+            keep_top: ladder.keep_top,
+            av1: *ladder.av1,
+            audio_kbps: ladder.audio_kbps,
+            max_attempts: settings.max_attempts,
+            lease: span(settings.lease),
+            retry_backoff: span(settings.retry_backoff),
+            raw: settings.raw.0.clone(),
+            ..Render::default()
+        },
+        limits: Limits {
+            upload_size: ByteSize::from_bytes(settings.upload_max_bytes),
+            upload_expiry: span(settings.upload_expiry),
+            filename_chars: settings.filename_max_chars,
+            trash: span(settings.trash_kept_for.unwrap_or(KEPT_FOR)),
+            ..Limits::default()
+        },
+        delivery: Delivery {
+            base_url: settings.delivery_base_url.clone(),
+            private: settings.delivery_private,
+            ..Delivery::default()
+        },
+        ..Config::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_default_file_has_the_settings_of_a_new_catalogue_but_for_the_rungs() {
+        let mut settings = Config::default().settings();
+        let rungs = Settings::default().ladder.rungs;
+        let rungs = std::mem::replace(&mut settings.ladder.rungs, rungs);
+        assert_eq!(settings, Settings::default());
+        for pair in rungs.windows(2) {
+            let percent = pair[0].video_kbps * 100 / pair[1].video_kbps;
+            assert!((150..=200).contains(&percent), "{pair:?}");
+        }
+    }
+
+    /// A file in which every value differs from its default.
+    const OTHER: &str = r#"
+        [cluster]
+        copies = 3
+        [render]
+        ladder = [{ height = 360, video_kbps = 800 }]
+        segment = "4s"
+        gop = "1s"
+        keep_top = "never"
+        av1 = true
+        audio_kbps = 96
+        max_attempts = 5
+        lease = "20s"
+        retry_backoff = "0s"
+        raw = ["braw"]
+        presets = [{ name = "dailies", codec = "prores_lt", burn_in = { timecode = true } }]
+        [limits]
+        upload_size = "2TiB"
+        upload_expiry = "2d"
+        filename_chars = 100
+        trash = "5d"
+        [delivery]
+        base_url = "https://cdn.example.com"
+        private = true
+    "#;
+
+    #[test]
+    fn every_setting_of_a_file_reaches_the_cluster() {
+        let file: Config = toml::from_str(OTHER).unwrap();
+        let wanted = file.shared();
+        let default = Config::default().shared();
+        for key in KEYS {
+            assert_ne!(wanted[key], default[key], "{key}");
+        }
+        let (settings, presets) = change(&Settings::default(), &wanted).unwrap();
+        assert_eq!(settings, file.settings());
+        assert_eq!(presets, file.render.presets());
+        assert_eq!(by_key(&sections(&settings)), by_key(&file));
+        // Settings missing in the file are kept.
+        let one = Shared::from([("delivery.private".to_owned(), json!(false))]);
+        let (settings, _) = change(&settings, &one).unwrap();
+        let expected = Settings {
+            delivery_private: false,
+            ..file.settings()
+        };
+        assert_eq!(settings, expected);
+    }
+
+    #[test]
+    fn a_value_that_the_file_would_refuse_is_refused_with_its_key() {
+        let refused = |key: &str, value: Value| {
+            let changes = Shared::from([(key.to_owned(), value)]);
+            let refused = change(&Settings::default(), &changes);
+            let text = refused.expect_err(key).to_string();
+            assert!(text.starts_with(key), "{text}");
+        };
+        refused("delivery.private", json!("yes"));
+        refused("limits.upload_expiry", json!("500ms"));
+        refused("limits.disk_reserve", json!("1GiB"));
+        refused("node.name", json!("a"));
+    }
+
+    #[test]
+    fn values_are_formatted_as_in_the_file() {
+        let file: Config = toml::from_str(OTHER).unwrap();
+        let shared = file.shared();
+        let text = |key: &str| text(&shared[key]);
+        assert_eq!(text("delivery.private"), "true");
+        assert_eq!(text("limits.upload_size"), r#""2TiB""#);
+        let ladder = text("render.ladder");
+        assert_eq!(ladder, "[{ height = 360, video_kbps = 800 }]");
+    }
+}

@@ -1,0 +1,124 @@
+//! `[[watch]]`: folders of a machine whose files are uploaded automatically.
+
+use std::path::PathBuf;
+
+use catalog::library::tags::{TAG_MAX_CHARS, TAGS_PER_VIDEO_MAX};
+use globset::{Glob, GlobBuilder};
+use serde::{Deserialize, Serialize};
+
+use super::Error;
+use super::units::Span;
+
+/// Camera and edit formats; sidecar files do not match.
+const PATTERN: &str = "**/*.{mov,mp4,m4v,mxf,mkv,avi,mts,m2ts,webm}";
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Watch {
+    /// Name of the machine with this folder.
+    pub node: String,
+    pub path: PathBuf,
+    /// Files to upload, relative to the folder; not case-sensitive.
+    #[serde(default = "pattern")]
+    pub pattern: String,
+    /// How long the size and modification time of a file must stay the same before it is uploaded.
+    #[serde(default = "stable")]
+    pub stable: Span,
+    /// Time between two scans of the folder.
+    #[serde(default = "rescan")]
+    pub rescan: Span,
+    /// Whether each subfolder is a card. A card is uploaded with all its files once none of them
+    /// changes any more, if any file matches the pattern.
+    #[serde(default)]
+    pub cards: bool,
+    #[serde(default)]
+    pub after: After,
+    /// Name of the project of the videos; `Library` if left out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub project: Option<String>,
+    /// Tags that the videos get, for instance for the filter of a rule.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tags: Vec<String>,
+}
+
+/// What happens to a file after its upload.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum After {
+    /// The file stays where it is.
+    #[default]
+    Keep,
+    /// The file is moved to the folder `taken` beside it.
+    Move,
+}
+
+fn pattern() -> String {
+    PATTERN.to_owned()
+}
+
+const fn stable() -> Span {
+    Span::from_millis(10_000)
+}
+
+const fn rescan() -> Span {
+    Span::from_millis(5_000)
+}
+
+impl Watch {
+    pub(super) fn check(&self) -> Result<(), Error> {
+        if !self.path.is_absolute() {
+            return Err(Error::invalid(
+                "watch.path",
+                format!(
+                    "{} is not an absolute path; begin it with /",
+                    self.path.display()
+                ),
+            ));
+        }
+        for (key, span, most) in [
+            ("watch.stable", self.stable, 86_400_000),
+            ("watch.rescan", self.rescan, 3_600_000),
+        ] {
+            if !(1000..=most).contains(&span.as_millis()) {
+                return Err(Error::invalid(
+                    key,
+                    format!("{span} is not between 1s and {}h", most / 3_600_000),
+                ));
+            }
+        }
+        if self.tags.len() > TAGS_PER_VIDEO_MAX {
+            let text = format!("a video has at most {TAGS_PER_VIDEO_MAX} tags");
+            return Err(Error::invalid("watch.tags", text));
+        }
+        for tag in &self.tags {
+            let length = tag.trim().chars().count();
+            let is_line = !tag
+                .chars()
+                .any(|letter| letter == ',' || letter.is_control());
+            if !is_line || !(1..=TAG_MAX_CHARS).contains(&length) {
+                let text = format!(
+                    "{tag:?} is no tag: it has 1 to {TAG_MAX_CHARS} characters and no comma"
+                );
+                return Err(Error::invalid("watch.tags", text));
+            }
+        }
+        self.glob().map(drop)
+    }
+
+    /// Parses the pattern.
+    ///
+    /// # Errors
+    /// The pattern is invalid.
+    pub fn glob(&self) -> Result<Glob, Error> {
+        GlobBuilder::new(&self.pattern)
+            .case_insensitive(true)
+            .literal_separator(true)
+            .build()
+            .map_err(|error| {
+                Error::invalid(
+                    "watch.pattern",
+                    format!("{error}; use a pattern such as {PATTERN:?}"),
+                )
+            })
+    }
+}

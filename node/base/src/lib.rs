@@ -1,0 +1,11 @@
+//! Code that the node and the CLI share: configuration, certificates and the upload client.
+
+pub mod authority;
+pub mod card_manifest;
+pub mod checksum_files;
+pub mod config;
+pub mod delivery_journal;
+pub mod listing;
+pub mod local_socket;
+pub mod runtime;
+pub mod upload_client;

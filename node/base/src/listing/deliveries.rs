@@ -1,0 +1,111 @@
+//! Leaves out the files that the cluster itself has delivered into a folder: their proxies and hash
+//! lists would become videos and parts of cards again.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use super::Listing;
+use super::skipped::Reason;
+use super::stable_files::Look;
+use crate::delivery_journal::dir::Dir;
+use crate::delivery_journal::record::File;
+use crate::delivery_journal::{FOLDER, Journals, claims};
+
+/// The journals of delivery folders, which are only read on.
+#[derive(Debug, Default)]
+pub struct Deliveries {
+    journals: BTreeMap<PathBuf, Journals>,
+}
+
+impl Deliveries {
+    /// Removes delivered files from the listing of `root`. `inside` are the delivery folders below it;
+    /// it may also lie in one. Blocks on the disk.
+    ///
+    /// # Errors
+    /// A journal cannot be read: importing nothing is better than importing proxies.
+    pub(super) fn leave_out(
+        &mut self,
+        root: &Path,
+        inside: Vec<PathBuf>,
+        listing: &mut Listing,
+    ) -> io::Result<()> {
+        let root = root.canonicalize()?;
+        let inside = inside.into_iter().map(|folder| root.join(folder));
+        let above = root.ancestors().skip(1).map(Path::to_owned);
+        let folders: Vec<PathBuf> = inside
+            .chain(above.filter(|folder| folder.join(FOLDER).is_dir()))
+            .collect();
+        self.journals.retain(|folder, _| folders.contains(folder));
+        for folder in folders {
+            let own = Dir::open(&folder.join(FOLDER))?;
+            // In this order: a file that is finished in between is in the journal.
+            let claims = claims(&own)?;
+            let journals = self.journals.entry(folder.clone()).or_default();
+            journals.refresh(&own)?;
+            let is_delivered = |path: &Path, look: &Look| {
+                let path = root.join(path);
+                let path = path.strip_prefix(&folder).ok().and_then(Path::to_str);
+                let is_same = |file: &File| file.size_bytes == look.size_bytes;
+                path.is_some_and(|path| {
+                    let mut claims = claims.values().filter(|claim| claim.path == path);
+                    journals.delivered().file(path).is_some_and(is_same)
+                        || claims.any(|claim| is_same(&claim.file))
+                })
+            };
+            listing.files.retain(|path, look| {
+                let is_delivered = is_delivered(path, look);
+                if is_delivered {
+                    listing.skipped.insert(path.clone(), Reason::Delivered);
+                }
+                !is_delivered
+            });
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use protocol::id::{BlobHash, CardId};
+
+    use super::*;
+    use crate::delivery_journal::record::{Entry, Source, Subject};
+    use crate::listing;
+
+    #[test]
+    fn delivered_files_are_not_imported() {
+        let dir = tempfile::tempdir().unwrap();
+        let san = dir.path().join("san");
+        fs::create_dir_all(san.join("A001/Proxy")).unwrap();
+        fs::create_dir(san.join(FOLDER)).unwrap();
+        for path in ["A001/C1.mov", "A001/Proxy/C1.mov", "A001/Proxy/C2.mov"] {
+            fs::write(san.join(path), path).unwrap();
+        }
+        let file = File {
+            subject: Subject::HashList {
+                card: CardId::LEAST,
+            },
+            source: Source::Card(BlobHash::of(b"")),
+            size_bytes: 17,
+            blake3: BlobHash::of(b""),
+            modified_ns: 0,
+            was_there: false,
+        };
+        let own = Dir::open(&san.join(FOLDER)).unwrap();
+        let path = "A001/Proxy/C1.mov".to_owned();
+        let change = vec![(path, Some(Entry::File(file)))];
+        Journals::default().record(&own, "a", change).unwrap();
+        for (root, expected) in [
+            (dir.path(), ["san/A001/C1.mov", "san/A001/Proxy/C2.mov"]),
+            (&san, ["A001/C1.mov", "A001/Proxy/C2.mov"]),
+            (&san.join("A001"), ["C1.mov", "Proxy/C2.mov"]),
+        ] {
+            let found = listing::files(root, &mut Deliveries::default()).unwrap();
+            let names: Vec<_> = found.keys().filter_map(|path| path.to_str()).collect();
+            assert_eq!(names, expected);
+        }
+    }
+}

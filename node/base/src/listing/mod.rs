@@ -1,0 +1,169 @@
+//! Lists the files of a folder, and tells which have stopped changing.
+
+pub mod deliveries;
+pub mod skipped;
+pub mod stable_files;
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::io;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+use tracing::debug;
+
+use crate::delivery_journal::FOLDER;
+use deliveries::Deliveries;
+use skipped::{Mode, Reason};
+use stable_files::Look;
+
+/// Most files in one watched folder; with more, the operator gets an error.
+pub const FILES_MAX: usize = 100_000;
+
+/// Deepest level of subfolders that is read.
+const DEPTH_MAX: usize = 24;
+
+/// Folder for imported files with `after = "move"`; its contents are ignored.
+pub const TAKEN: &str = "taken";
+
+/// The files of a folder.
+#[derive(Debug, Default)]
+pub struct Listing {
+    pub files: BTreeMap<PathBuf, Look>,
+    /// Subfolders that could not be read, so that nothing is known of their files.
+    pub unreadable: Vec<PathBuf>,
+    /// Files and folders that are not listed, except for those that operating systems create.
+    pub skipped: BTreeMap<PathBuf, Reason>,
+}
+
+/// Lists every file below `root` that looks finished, by its relative path. Symbolic links are not
+/// followed, so no file outside the folder is ever imported. Files that the cluster has delivered are
+/// left out.
+///
+/// # Errors
+/// The folder cannot be read, or has more than 100,000 files.
+pub fn files(root: &Path, deliveries: &mut Deliveries) -> io::Result<BTreeMap<PathBuf, Look>> {
+    list(root, FILES_MAX, deliveries).map(|listing| listing.files)
+}
+
+/// As [`files`], with at most `files_max` files.
+///
+/// # Errors
+/// The folder cannot be read, or has more files.
+pub fn list(root: &Path, files_max: usize, deliveries: &mut Deliveries) -> io::Result<Listing> {
+    walk(root, files_max, deliveries, Mode::Watched)
+}
+
+/// Lists a folder that a user uploads. Nothing is writing into it, so temporary names and folders
+/// named [`TAKEN`] have no special meaning.
+///
+/// # Errors
+/// As [`files`].
+pub fn finished(root: &Path) -> io::Result<Listing> {
+    walk(root, FILES_MAX, &mut Deliveries::default(), Mode::Finished)
+}
+
+fn walk(
+    root: &Path,
+    files_max: usize,
+    deliveries: &mut Deliveries,
+    mode: Mode,
+) -> io::Result<Listing> {
+    let (mut found, mut delivered) = (Listing::default(), Vec::new());
+    let relative = |path: &Path| path.strip_prefix(root).unwrap_or(path).to_owned();
+    let mut skipped = BTreeMap::new();
+    let mut skip = |path: &Path, reason| {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        if !skipped::is_system_file(&name) {
+            skipped.insert(relative(path), reason);
+        }
+    };
+    let mut folders = vec![(root.to_owned(), 0)];
+    while let Some((folder, depth)) = folders.pop() {
+        let entries = match fs::read_dir(&folder) {
+            Ok(entries) => entries,
+            // One unreadable subfolder must not hide the others.
+            Err(error) if depth > 0 => {
+                debug!(folder = %folder.display(), %error, "skipped an unreadable folder");
+                found.unreadable.push(relative(&folder));
+                skip(&folder, Reason::Unreadable);
+                continue;
+            }
+            Err(error) => return Err(error),
+        };
+        for entry in entries {
+            let entry = entry?;
+            let name = entry.file_name();
+            let name = name.to_string_lossy();
+            let path = entry.path();
+            let Ok(kind) = entry.file_type() else {
+                skip(&path, Reason::Unreadable);
+                continue;
+            };
+            if name == FOLDER && kind.is_dir() {
+                delivered.push(relative(&folder));
+            } else if let Some(reason) = skipped::by_name(&name, kind.is_dir(), mode) {
+                skip(&path, reason);
+            } else if kind.is_dir() && depth < DEPTH_MAX {
+                folders.push((path, depth + 1));
+            } else if kind.is_dir() {
+                skip(&path, Reason::TooDeep);
+            } else if kind.is_symlink() {
+                skip(&path, Reason::Symlink);
+            } else if !kind.is_file() {
+                skip(&path, Reason::Special);
+            } else if let Ok(metadata) = entry.metadata() {
+                if found.files.len() >= files_max {
+                    return Err(io::Error::other(format!(
+                        "it contains more than {files_max} files"
+                    )));
+                }
+                found.files.insert(relative(&path), look(&metadata));
+            } else {
+                skip(&path, Reason::Unreadable);
+            }
+        }
+    }
+    found.skipped = skipped;
+    deliveries.leave_out(root, delivered, &mut found)?;
+    Ok(found)
+}
+
+pub fn look(metadata: &fs::Metadata) -> Look {
+    Look {
+        size_bytes: metadata.len(),
+        modified_ns: i128::from(metadata.mtime()) * 1_000_000_000
+            + i128::from(metadata.mtime_nsec()),
+        inode: metadata.ino(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn links_hidden_files_and_imported_files_are_ignored() {
+        let dir = tempfile::tempdir().unwrap();
+        let root = dir.path().join("in");
+        fs::create_dir_all(root.join("A001/clip")).unwrap();
+        fs::create_dir_all(root.join("taken")).unwrap();
+        fs::write(dir.path().join("secret.mov"), "x").unwrap();
+        for path in [
+            "a.mov",
+            "A001/clip/b.mov",
+            ".c.mov",
+            "d.mov.part",
+            "taken/e.mov",
+        ] {
+            fs::write(root.join(path), "x").unwrap();
+        }
+        std::os::unix::fs::symlink(dir.path().join("secret.mov"), root.join("f.mov")).unwrap();
+        std::os::unix::fs::symlink(dir.path(), root.join("up")).unwrap();
+        let found = files(&root, &mut Deliveries::default()).unwrap();
+        let names: Vec<_> = found.keys().filter_map(|path| path.to_str()).collect();
+        assert_eq!(names, ["A001/clip/b.mov", "a.mov"]);
+        let nowhere = dir.path().join("nowhere");
+        assert!(files(&nowhere, &mut Deliveries::default()).is_err());
+    }
+}

@@ -1,0 +1,78 @@
+//! Pure: decides which entries of a folder are skipped, and why.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use super::stable_files::is_unfinished;
+
+/// Names that operating systems create on removable media. The web UI has the same list.
+const SYSTEM_FILES: [&str; 13] = [
+    ".ds_store",
+    ".documentrevisions-v100",
+    ".fseventsd",
+    ".metadata_never_index",
+    ".spotlight-v100",
+    ".temporaryitems",
+    ".trashes",
+    ".volumeicon.icns",
+    "$recycle.bin",
+    "desktop.ini",
+    "lost+found",
+    "system volume information",
+    "thumbs.db",
+];
+
+/// Why a file or folder is not listed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Reason {
+    Hidden,
+    Temporary,
+    Taken,
+    Symlink,
+    Special,
+    TooDeep,
+    Unreadable,
+    Delivered,
+}
+
+impl Reason {
+    /// The reason as the end of a sentence.
+    pub const fn text(self) -> &'static str {
+        match self {
+            Self::Hidden => "it is hidden",
+            Self::Temporary => "its name is that of a temporary file",
+            Self::Taken => "folders with this name are reserved for imported files",
+            Self::Symlink => "it is a symbolic link",
+            Self::Special => "it is not a regular file",
+            Self::TooDeep => "it is nested too deeply",
+            Self::Unreadable => "it cannot be read",
+            Self::Delivered => "Reelmesh delivered it",
+        }
+    }
+}
+
+/// Whether other programs may still be writing into the folder.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Mode {
+    Watched,
+    Finished,
+}
+
+/// Why an entry with this name is skipped, if it is.
+pub(super) fn by_name(name: &str, is_dir: bool, mode: Mode) -> Option<Reason> {
+    match mode {
+        _ if name.starts_with('.') => Some(Reason::Hidden),
+        Mode::Watched if is_unfinished(name) => Some(Reason::Temporary),
+        Mode::Watched if is_dir && name == super::TAKEN => Some(Reason::Taken),
+        Mode::Watched | Mode::Finished => None,
+    }
+}
+
+/// Whether an operating system created the entry, so that skipping it need not be reported.
+pub(super) fn is_system_file(name: &str) -> bool {
+    name.starts_with("._") || SYSTEM_FILES.contains(&name.to_ascii_lowercase().as_str())
+}

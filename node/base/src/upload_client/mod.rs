@@ -1,0 +1,409 @@
+//! Client side of the upload protocol: sends one file over one connection.
+//!
+//! The node reports which chunks are missing; the client stores no state. Reconnecting after a lost
+//! connection is up to the caller.
+
+mod source;
+
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
+
+use bytes::Bytes;
+use protocol::api_token::Secret;
+use protocol::cluster::format_level::Since;
+use protocol::error_code::ErrorCode;
+use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
+use protocol::upload::card::Place;
+use protocol::upload::{
+    ANSWER_MAX, Answer, CHUNK_SIZE, Empty, Finish, Known, Look, NodeOutlook, Open, Opened,
+    PROOF_LABEL, Put, Refused, Request,
+};
+use quinn::Connection;
+use tokio::task::JoinSet;
+
+use crate::runtime::blocking;
+pub use source::Source;
+use transport::level;
+use transport::stream::{self, read_frame, write_frame_at};
+
+/// Chunks in flight at once. One connection needs about ten to hide the latency of the disk.
+pub const STREAMS: usize = 12;
+
+/// A node that sends nothing for this long counts as lost.
+const SILENCE_MAX: Duration = Duration::from_secs(30);
+
+/// Longest slice handed to a stream at once: quinn keeps a slice until all of it is acknowledged.
+const PIECE_BYTES: usize = 512 << 10;
+
+/// Number of times that a chunk is sent after the node found it damaged.
+const CHUNK_ATTEMPTS: u32 = 3;
+
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error("cannot read {path}: {source}")]
+    Read { path: PathBuf, source: io::Error },
+    #[error("{0} changed while it was being sent; send it again")]
+    Changed(PathBuf),
+    /// The node refused the request.
+    #[error("{0}")]
+    Refused(#[from] Refused),
+    /// The connection broke or timed out: a new connection may succeed.
+    #[error("the connection was lost: {0}")]
+    Broken(String),
+    /// Another node, which is up, holds an upload of this file.
+    #[error("the upload was begun at node {node}, which is up")]
+    Elsewhere { node: String, address: String },
+    #[error("the node sent an answer that does not match the request")]
+    Protocol,
+}
+
+impl Error {
+    /// Whether a new connection may succeed.
+    pub fn is_retryable(&self) -> bool {
+        match self {
+            Self::Broken(_) | Self::Elsewhere { .. } => true,
+            Self::Refused(refused) => refused.code.is_retryable(),
+            Self::Read { .. } | Self::Changed(_) | Self::Protocol => false,
+        }
+    }
+}
+
+impl From<stream::Error> for Error {
+    fn from(error: stream::Error) -> Self {
+        Self::Broken(error.to_string())
+    }
+}
+
+impl From<quinn::ConnectionError> for Error {
+    fn from(error: quinn::ConnectionError) -> Self {
+        Self::Broken(error.to_string())
+    }
+}
+
+/// Progress of an upload.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Event {
+    /// The node has opened the upload; `resumed_bytes` of it were there before.
+    Opened {
+        upload: UploadId,
+        video: VideoId,
+        resumed_bytes: u64,
+        /// Number of nodes that store each chunk before it is acknowledged.
+        copies: u8,
+    },
+    /// The file is being hashed, because the cluster may already have it; nothing is sent yet.
+    Hashing { done_bytes: u64 },
+    /// A chunk of `bytes` bytes is on the disks of `copies` nodes.
+    Stored { bytes: u32, copies: u8 },
+    /// Everything was received; the node has verified `done_bytes` of it.
+    Verifying { done_bytes: u64 },
+}
+
+/// Result of an upload.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Finished {
+    pub video: VideoId,
+    pub hash: BlobHash,
+    /// The video existed before.
+    pub was_there: bool,
+    /// At least some data was sent.
+    pub was_sent: bool,
+}
+
+/// Options for opening an upload.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Begin {
+    /// Ignore an earlier upload of a file with the same name, size and ends.
+    pub is_fresh: bool,
+    /// Continue on this node even if another node, which the client cannot reach, holds the upload.
+    pub is_here: bool,
+}
+
+/// Asks a node for its state and for the addresses of the other nodes.
+///
+/// # Errors
+/// The connection breaks.
+pub async fn look(connection: &Connection, size_bytes: u64) -> Result<NodeOutlook, Error> {
+    match ask(connection, &Request::Look(Look { size_bytes })).await? {
+        Answer::Seen(outlook) => Ok(outlook),
+        _ => Err(Error::Protocol),
+    }
+}
+
+/// Hashes the whole file and asks whether the cluster has it; if so, the node creates the video
+/// from the existing original.
+///
+/// # Errors
+/// The file cannot be read; the connection breaks.
+pub async fn known(
+    connection: &Connection,
+    source: &Arc<Source>,
+    on_event: impl Fn(Event) + Send + Sync + 'static,
+) -> Result<Option<Finished>, Error> {
+    // Only `Open` carries a token, which quotas need, and a project.
+    if source.secret.is_some() || source.project.is_some() {
+        return Ok(None);
+    }
+    let mut secret = [0; 32];
+    connection
+        .export_keying_material(&mut secret, PROOF_LABEL, b"")
+        .map_err(|_| Error::Protocol)?;
+    let shared = Arc::clone(source);
+    let (hash, proof) = blocking(move || {
+        shared.hash_all(&|done_bytes| on_event(Event::Hashing { done_bytes }))?;
+        let hash = shared.root()?;
+        Ok::<_, Error>((hash, shared.prove(&secret, &hash)?))
+    })
+    .await?;
+    let request = Request::Known(Known {
+        hash,
+        size_bytes: source.size_bytes(),
+        filename: source.filename().to_owned(),
+        proof,
+        place: source.place().cloned(),
+    });
+    match ask(connection, &request).await? {
+        Answer::Known { video, was_there } => Ok(Some(Finished {
+            video,
+            hash,
+            was_there,
+            was_sent: false,
+        })),
+        Answer::Unknown => Ok(None),
+        _ => Err(Error::Protocol),
+    }
+}
+
+/// Registers an empty file of a card.
+///
+/// # Errors
+/// The connection breaks, or the node refuses.
+pub async fn file_empty(
+    connection: &Connection,
+    place: Place,
+    secret: Option<Secret>,
+    project: Option<ProjectId>,
+) -> Result<(), Error> {
+    let project = Since(project);
+    let empty = Empty {
+        place,
+        secret,
+        project,
+    };
+    match ask(connection, &Request::Empty(empty)).await? {
+        Answer::Filed => Ok(()),
+        _ => Err(Error::Protocol),
+    }
+}
+
+/// Sends one request and reads one answer.
+async fn ask(connection: &Connection, request: &Request) -> Result<Answer, Error> {
+    let (mut send, mut recv) = connection.open_bi().await?;
+    write_frame_at(level(connection), &mut send, request, SILENCE_MAX).await?;
+    drop(send.finish());
+    match read_frame(&mut recv, ANSWER_MAX, SILENCE_MAX).await? {
+        Answer::Refused(refused) => Err(refused.into()),
+        answer => Ok(answer),
+    }
+}
+
+/// Sends the chunks of `source` that the node lacks, and waits until the video exists.
+///
+/// # Errors
+/// See [`Error::is_retryable`] for whether a new connection may help.
+pub async fn upload(
+    connection: &Connection,
+    source: &Arc<Source>,
+    begin: Begin,
+    on_event: impl Fn(Event) + Send + Sync + 'static,
+) -> Result<Finished, Error> {
+    let on_event: OnEvent = Arc::new(on_event);
+    let opened = open(connection, source, begin).await?;
+    let resumed_bytes = (0..opened.have.chunks())
+        .filter(|&index| opened.have.contains(index))
+        .map(|index| u64::from(source.layout().length(index)))
+        .sum();
+    on_event(Event::Opened {
+        upload: opened.upload,
+        video: opened.video,
+        resumed_bytes,
+        copies: opened.copies,
+    });
+    if let Some(hash) = opened.finished {
+        return Ok(Finished {
+            video: opened.video,
+            hash,
+            was_there: true,
+            was_sent: false,
+        });
+    }
+    send_missing(connection, source, &opened, &on_event).await?;
+    let shared = Arc::clone(source);
+    let hash = blocking(move || shared.root()).await?;
+    let (video, hash) = finish(connection, opened.upload, hash, &on_event).await?;
+    Ok(Finished {
+        video,
+        hash,
+        was_there: false,
+        was_sent: true,
+    })
+}
+
+type OnEvent = Arc<dyn Fn(Event) + Send + Sync>;
+
+pub async fn open(connection: &Connection, source: &Source, begin: Begin) -> Result<Opened, Error> {
+    let request = Request::Open(Open {
+        key: source.key(),
+        filename: source.filename().to_owned(),
+        size_bytes: source.size_bytes(),
+        secret: source.secret,
+        fresh: begin.is_fresh,
+        here: begin.is_here,
+        first: source.first(),
+        place: source.place().cloned(),
+        project: Since(source.project),
+    });
+    match ask(connection, &request).await? {
+        Answer::Opened(opened)
+            if opened.chunk_size == CHUNK_SIZE
+                && opened.have.chunks() == source.layout().chunks() =>
+        {
+            Ok(opened)
+        }
+        Answer::Elsewhere { node, address } => Err(Error::Elsewhere { node, address }),
+        _ => Err(Error::Protocol),
+    }
+}
+
+async fn send_missing(
+    connection: &Connection,
+    source: &Arc<Source>,
+    opened: &Opened,
+    on_event: &OnEvent,
+) -> Result<(), Error> {
+    let missing = opened.have.missing().collect();
+    let shared = Arc::clone(source);
+    let missing = blocking(move || shared.in_order(missing)).await;
+    let missing: Arc<[u32]> = missing.into();
+    let next = Arc::new(AtomicU32::new(0));
+    let mut streams = JoinSet::new();
+    for _ in 0..STREAMS.min(missing.len()) {
+        let (connection, source) = (connection.clone(), Arc::clone(source));
+        let (missing, next) = (Arc::clone(&missing), Arc::clone(&next));
+        let (upload, on_event) = (opened.upload, Arc::clone(on_event));
+        streams.spawn(async move {
+            loop {
+                let turn = next.fetch_add(1, Ordering::Relaxed) as usize;
+                let Some(&index) = missing.get(turn) else {
+                    return Ok::<(), Error>(());
+                };
+                let shared = Arc::clone(&source);
+                let (hash, bytes) = blocking(move || shared.chunk(index)).await?;
+                let length = source.layout().length(index);
+                let put = Put {
+                    upload,
+                    index,
+                    hash,
+                    length,
+                };
+                source
+                    .sent_bytes
+                    .fetch_add(u64::from(length), Ordering::Relaxed);
+                let copies = send_chunk(&connection, put, turn, bytes).await?;
+                on_event(Event::Stored {
+                    bytes: length,
+                    copies,
+                });
+            }
+        });
+    }
+    while let Some(stream) = streams.join_next().await {
+        // Dropping the set at the first error stops the other streams.
+        stream.map_err(|error| Error::Broken(error.to_string()))??;
+    }
+    Ok(())
+}
+
+/// `turn` is the position of the chunk in the order of sending.
+async fn send_chunk(
+    connection: &Connection,
+    put: Put,
+    turn: usize,
+    bytes: Bytes,
+) -> Result<u8, Error> {
+    let mut attempt = 1;
+    loop {
+        match try_chunk(connection, put, turn, bytes.clone()).await {
+            Err(Error::Refused(refused))
+                if matches!(refused.code, ErrorCode::ChunkMismatch | ErrorCode::Busy)
+                    && attempt < CHUNK_ATTEMPTS =>
+            {
+                tokio::time::sleep(Duration::from_millis(100) * attempt).await;
+                attempt += 1;
+            }
+            result => return result,
+        }
+    }
+}
+
+async fn try_chunk(
+    connection: &Connection,
+    put: Put,
+    turn: usize,
+    mut bytes: Bytes,
+) -> Result<u8, Error> {
+    let (mut send, mut recv) = connection.open_bi().await?;
+    // One after the other: playback can start before the end of the file has arrived.
+    drop(send.set_priority(-i32::try_from(turn).unwrap_or(i32::MAX)));
+    let write = async {
+        write_frame_at(
+            level(connection),
+            &mut send,
+            &Request::Put(put),
+            SILENCE_MAX,
+        )
+        .await?;
+        while !bytes.is_empty() {
+            let piece = bytes.split_to(PIECE_BYTES.min(bytes.len()));
+            let written = tokio::time::timeout(SILENCE_MAX, send.write_chunk(piece));
+            match written.await {
+                // The node refuses the rest and sends its reason on the other half of the stream.
+                Ok(Err(quinn::WriteError::Stopped(_))) => return Ok(()),
+                Ok(Err(error)) => return Err(Error::Broken(error.to_string())),
+                Err(_) => return Err(Error::Broken("the node did not respond in time".to_owned())),
+                Ok(Ok(())) => {}
+            }
+        }
+        drop(send.finish());
+        Ok(())
+    };
+    write.await?;
+    match read_frame(&mut recv, ANSWER_MAX, SILENCE_MAX).await? {
+        Answer::Stored { index, copies } if index == put.index => Ok(copies),
+        Answer::Refused(refused) => Err(refused.into()),
+        _ => Err(Error::Protocol),
+    }
+}
+
+async fn finish(
+    connection: &Connection,
+    upload: UploadId,
+    hash: BlobHash,
+    on_event: &OnEvent,
+) -> Result<(VideoId, BlobHash), Error> {
+    let (mut send, mut recv) = connection.open_bi().await?;
+    let request = Request::Finish(Finish { upload, hash });
+    write_frame_at(level(connection), &mut send, &request, SILENCE_MAX).await?;
+    drop(send.finish());
+    loop {
+        match read_frame(&mut recv, ANSWER_MAX, SILENCE_MAX).await? {
+            Answer::Verifying { done_bytes } => on_event(Event::Verifying { done_bytes }),
+            Answer::Finished { video, hash } => return Ok((video, hash)),
+            Answer::Refused(refused) => return Err(refused.into()),
+            _ => return Err(Error::Protocol),
+        }
+    }
+}

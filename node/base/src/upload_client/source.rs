@@ -1,0 +1,302 @@
+//! Source file of a client: reads it in chunks and hashes them.
+
+use std::fs::File;
+use std::io;
+use std::ops::Range;
+use std::os::unix::fs::FileExt;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::UNIX_EPOCH;
+
+use bytes::Bytes;
+use protocol::api_token::Secret;
+use protocol::id::{BlobHash, ProjectId};
+use protocol::media::isobmff::{IndexPlace, find_index};
+use protocol::time::Timestamp;
+use protocol::upload::card::Place;
+use protocol::upload::{CHUNK_SIZE, ChunkHash, ChunkHasher, FileKey, Layout, Proof};
+
+use super::{Error, STREAMS};
+
+/// Threads that hash a file before sending: one cannot keep up with a fast disk.
+const HASHERS: u32 = 2;
+
+/// Bytes read and hashed at once: few enough to stay in the processor's cache.
+const READ_BYTES: usize = 256 << 10;
+
+/// A file to upload.
+#[derive(Debug)]
+pub struct Source {
+    path: PathBuf,
+    file: File,
+    layout: Layout,
+    key: FileKey,
+    filename: String,
+    /// Path of the file on its card, if it belongs to one.
+    place: Option<Place>,
+    modified: Timestamp,
+    /// API token for the node, if there is one.
+    pub secret: Option<Secret>,
+    /// Project of the video, if the user named one.
+    pub project: Option<ProjectId>,
+    /// Hashes of the chunks that have been read so far.
+    hashes: Mutex<Vec<Option<ChunkHash>>>,
+    buffers: Arc<Buffers>,
+    /// Bytes of chunks whose sending was started, repetitions included.
+    pub(super) sent_bytes: AtomicU64,
+}
+
+/// Pool of chunk buffers: getting fresh memory from the system takes nearly as long as hashing it.
+#[derive(Debug, Default)]
+struct Buffers(Mutex<Vec<Vec<u8>>>);
+
+/// A buffer that returns to the pool when it is no longer being sent.
+struct Buffer {
+    bytes: Vec<u8>,
+    home: Arc<Buffers>,
+}
+
+impl Buffers {
+    fn take(self: &Arc<Self>, length: usize) -> Buffer {
+        let spare = self.0.lock().expect("no holder panics").pop();
+        let mut bytes = spare.unwrap_or_default();
+        bytes.resize(length, 0);
+        Buffer {
+            bytes,
+            home: Arc::clone(self),
+        }
+    }
+}
+
+impl AsRef<[u8]> for Buffer {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
+    }
+}
+
+impl Drop for Buffer {
+    fn drop(&mut self) {
+        let mut spare = self.home.0.lock().expect("no holder panics");
+        if spare.len() < STREAMS {
+            spare.push(std::mem::take(&mut self.bytes));
+        }
+    }
+}
+
+impl Source {
+    /// Opens a file and reads its first and last chunk. `None` if it is empty or too large to be
+    /// sent. Blocks on the disk.
+    ///
+    /// # Errors
+    /// The file cannot be read, or the path is not a file.
+    pub fn open(path: &Path) -> Result<Option<Self>, Error> {
+        Self::open_of_card(path, None)
+    }
+
+    /// As [`Self::open`], for a file of a card.
+    ///
+    /// # Errors
+    /// As there.
+    pub fn open_of_card(path: &Path, place: Option<Place>) -> Result<Option<Self>, Error> {
+        let read = |source| Error::Read {
+            path: path.to_owned(),
+            source,
+        };
+        let file = File::open(path).map_err(read)?;
+        let metadata = file.metadata().map_err(read)?;
+        if !metadata.is_file() {
+            return Err(read(io::Error::other("not a regular file")));
+        }
+        let Some(layout) = Layout::new(metadata.len()) else {
+            return Ok(None);
+        };
+        let modified = modified(&metadata);
+        let filename = path
+            .file_name()
+            .map(|name| name.to_string_lossy().into_owned())
+            .unwrap_or_default();
+        let mut source = Self {
+            path: path.to_owned(),
+            file,
+            layout,
+            key: FileKey::new(
+                "",
+                0,
+                modified,
+                &ChunkHash::from_bytes([0; 32]),
+                &ChunkHash::from_bytes([0; 32]),
+            ),
+            filename,
+            place,
+            modified,
+            secret: None,
+            project: None,
+            hashes: Mutex::new(vec![None; layout.chunks() as usize]),
+            buffers: Arc::default(),
+            sent_bytes: AtomicU64::new(0),
+        };
+        let (first, _) = source.chunk(0)?;
+        let (last, _) = source.chunk(layout.chunks() - 1)?;
+        // Cards contain small files with the same name and content in several folders; each is a
+        // file of its own, so the path is part of the key.
+        let place = source.place.as_ref();
+        source.key = FileKey::new(
+            place.map_or(&source.filename, |place| &place.path),
+            layout.size_bytes(),
+            modified,
+            &first,
+            &last,
+        );
+        Ok(Some(source))
+    }
+
+    /// Puts the chunks in the order in which they are sent: the first one and those with the index of
+    /// an MP4 or MOV file come first, so that the node can show the video while the rest arrives.
+    /// Blocks on the disk.
+    pub(super) fn in_order(&self, mut chunks: Vec<u32>) -> Vec<u32> {
+        let read = |range: Range<u64>| {
+            let mut bytes = vec![0; usize::try_from(range.end - range.start).ok()?];
+            self.file.read_exact_at(&mut bytes, range.start).ok()?;
+            Some(bytes)
+        };
+        if let IndexPlace::At(index) = find_index(self.size_bytes(), read) {
+            let chunk = |offset: u64| offset / u64::from(CHUNK_SIZE);
+            let index = chunk(index.start)..=chunk(index.end - 1);
+            chunks.sort_by_key(|number| {
+                let number = u64::from(*number);
+                (number > 0 && !index.contains(&number), number)
+            });
+        }
+        chunks
+    }
+
+    pub const fn size_bytes(&self) -> u64 {
+        self.layout.size_bytes()
+    }
+
+    pub fn filename(&self) -> &str {
+        &self.filename
+    }
+
+    pub const fn place(&self) -> Option<&Place> {
+        self.place.as_ref()
+    }
+
+    /// Reads and hashes chunk `index`. Blocks on the disk.
+    pub(super) fn chunk(&self, index: u32) -> Result<(ChunkHash, Bytes), Error> {
+        let mut buffer = self.buffers.take(self.layout.length(index) as usize);
+        let mut hasher = ChunkHasher::new(self.layout, index);
+        let mut offset = self.layout.offset(index);
+        for piece in buffer.bytes.chunks_mut(READ_BYTES) {
+            let read = self.file.read_exact_at(piece, offset);
+            read.map_err(|source| match source.kind() {
+                io::ErrorKind::UnexpectedEof => Error::Changed(self.path.clone()),
+                _ => Error::Read {
+                    path: self.path.clone(),
+                    source,
+                },
+            })?;
+            hasher.update(piece);
+            offset += piece.len() as u64;
+        }
+        let hash = hasher.finish();
+        self.note(index, hash);
+        Ok((hash, Bytes::from_owner(buffer)))
+    }
+
+    fn note(&self, index: u32, hash: ChunkHash) {
+        let mut hashes = self.hashes.lock().expect("no holder panics");
+        if let Some(slot) = hashes.get_mut(index as usize) {
+            *slot = Some(hash);
+        }
+    }
+
+    /// Bytes of chunks whose sending was started, repetitions included.
+    pub fn sent_bytes(&self) -> u64 {
+        self.sent_bytes.load(Ordering::Relaxed)
+    }
+
+    pub const fn layout(&self) -> Layout {
+        self.layout
+    }
+
+    pub(super) fn first(&self) -> Option<ChunkHash> {
+        self.hashes.lock().expect("no holder panics")[0]
+    }
+
+    pub(super) const fn key(&self) -> FileKey {
+        self.key
+    }
+
+    /// Hashes the chunks that have not been read yet, and reports progress. Blocks.
+    pub(super) fn hash_all(&self, on_progress: &(dyn Fn(u64) + Sync)) -> Result<(), Error> {
+        let (next, done) = (AtomicU32::new(0), AtomicU64::new(0));
+        let work = || {
+            loop {
+                let index = next.fetch_add(1, Ordering::Relaxed);
+                if index >= self.layout.chunks() {
+                    return Ok::<(), Error>(());
+                }
+                let known = self.hashes.lock().expect("no holder panics")[index as usize];
+                if known.is_none() {
+                    self.chunk(index)?;
+                }
+                let length = u64::from(self.layout.length(index));
+                on_progress(done.fetch_add(length, Ordering::Relaxed) + length);
+            }
+        };
+        let threads = HASHERS.min(self.layout.chunks());
+        std::thread::scope(|scope| {
+            let others: Vec<_> = (1..threads).map(|_| scope.spawn(work)).collect();
+            let mut result = work();
+            for other in others {
+                let other = other.join().expect("hashing does not panic");
+                result = result.and(other);
+            }
+            result
+        })
+    }
+
+    /// Proves on a connection with this `secret` that the client has the file. Blocks.
+    pub(super) fn prove(&self, secret: &[u8; 32], hash: &BlobHash) -> Result<Proof, Error> {
+        let mut bytes = Vec::new();
+        for (offset, length) in Proof::parts(secret, self.layout.size_bytes()) {
+            let at = bytes.len();
+            bytes.resize(at + length as usize, 0);
+            self.file
+                .read_exact_at(&mut bytes[at..], offset)
+                .map_err(|source| Error::Read {
+                    path: self.path.clone(),
+                    source,
+                })?;
+        }
+        Ok(Proof::new(secret, hash, &bytes))
+    }
+
+    /// Hash of the whole file; reads chunks that have not been read yet. Blocks.
+    pub(super) fn root(&self) -> Result<BlobHash, Error> {
+        self.hash_all(&|_| ())?;
+        let metadata = self.file.metadata().map_err(|source| Error::Read {
+            path: self.path.clone(),
+            source,
+        })?;
+        if metadata.len() != self.layout.size_bytes() || modified(&metadata) != self.modified {
+            return Err(Error::Changed(self.path.clone()));
+        }
+        let hashes = self.hashes.lock().expect("no holder panics");
+        let hashes: Vec<ChunkHash> = hashes.iter().copied().flatten().collect();
+        self.layout
+            .root(&hashes)
+            .ok_or_else(|| Error::Changed(self.path.clone()))
+    }
+}
+
+fn modified(metadata: &std::fs::Metadata) -> Timestamp {
+    let since = metadata
+        .modified()
+        .ok()
+        .and_then(|time| time.duration_since(UNIX_EPOCH).ok())
+        .unwrap_or_default();
+    Timestamp::from_millis(i64::try_from(since.as_millis()).unwrap_or(i64::MAX))
+}

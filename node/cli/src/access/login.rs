@@ -1,0 +1,193 @@
+//! `reelmesh login` and `logout`: a personal token for this machine, kept in a file that only this
+//! user can read.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use node_base::authority;
+use protocol::api_token::Secret;
+use protocol::http::access::users::{Me, Person, SignIn, SignedIn};
+
+use crate::client::{Client, addresses};
+use crate::output::Part;
+use crate::{Error, Kind, Shared, environment, prompt};
+
+/// How long a terminal waits for a browser to sign it in.
+const BROWSER_WITHIN: Duration = Duration::from_mins(10);
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Name to sign in with, by a password, which can be piped to standard input. Without a name, a
+    /// browser signs this terminal in.
+    name: Option<String>,
+}
+
+/// The file with the tokens, by the address of the node.
+fn file() -> Option<PathBuf> {
+    let config = environment("XDG_CONFIG_HOME").map(PathBuf::from);
+    let config = config.or_else(|| Some(PathBuf::from(environment("HOME")?).join(".config")));
+    Some(config?.join("reelmesh").join("sign-ins.json"))
+}
+
+fn read() -> BTreeMap<String, String> {
+    let text = file().and_then(|file| std::fs::read(file).ok());
+    text.and_then(|text| serde_json::from_slice(&text).ok())
+        .unwrap_or_default()
+}
+
+/// The API token of the command, or else the personal token for one of its addresses.
+pub(crate) fn token(shared: &Shared) -> Option<Secret> {
+    shared.api_token.or_else(|| {
+        let known = read();
+        addresses(shared).find_map(|address| known.get(&key(address))?.parse().ok())
+    })
+}
+
+fn key(address: &str) -> String {
+    address.trim_end_matches('/').to_owned()
+}
+
+fn write(tokens: &BTreeMap<String, String>) -> Result<(), Error> {
+    let file = file().ok_or_else(|| {
+        Error::new(
+            Kind::Failed,
+            "there is no home folder to store the sign-in in",
+        )
+        .hint("use --api-token or REELMESH_TOKEN")
+    })?;
+    let mut part = Part::private(&file)?;
+    part.write(serde_json::json!(tokens).to_string().as_bytes())?;
+    part.commit()
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let signed_in = match args.name {
+        Some(name) => by_password(shared, name).await?,
+        None => by_browser(shared).await?,
+    };
+    let mut tokens = read();
+    for address in addresses(shared) {
+        tokens.insert(key(address), signed_in.token.clone());
+    }
+    write(&tokens)?;
+    if shared.json {
+        println!("{}", serde_json::json!({ "person": signed_in.person }));
+    } else {
+        println!("Signed in as {}.", signed_in.person.name);
+    }
+    Ok(())
+}
+
+struct Done {
+    person: Person,
+    token: String,
+}
+
+fn no_people() -> Error {
+    Error::new(Kind::Usage, "nobody has to sign in here").hint(
+        "`reelmesh people add NAME --admin` on a machine of the cluster makes the first account",
+    )
+}
+
+/// Fails if nobody can sign in at this node, before a browser is asked to.
+pub(crate) async fn check_people(stranger: &Client) -> Result<(), Error> {
+    match stranger.fetch::<Me>("/me", &[]).await {
+        Ok(me) if !me.has_people => Err(no_people()),
+        // A command on the machine itself needs no account, but may use one.
+        Ok(_) => Ok(()),
+        Err(error) if error.code() == "token_missing" => Ok(()),
+        Err(error) => Err(error),
+    }
+}
+
+/// Prints an address that a browser opens, and waits until the person there agrees.
+#[expect(clippy::print_stderr, reason = "a request beside the output")]
+async fn by_browser(shared: &Shared) -> Result<Done, Error> {
+    check_people(&Client::new(shared)?.without_token()).await?;
+    let secret = authority::random_secret()
+        .map_err(|error| Error::new(Kind::Failed, format!("cannot make a secret: {error}")))?;
+    let secret = Secret::from_bytes(secret);
+    let client = Client::new(&Shared {
+        api_token: Some(secret),
+        ..shared.clone()
+    })?;
+    let hash = secret.hash();
+    let machine = sysinfo::System::host_name().unwrap_or_default();
+    let name: String = machine
+        .chars()
+        .filter(char::is_ascii_alphanumeric)
+        .collect();
+    let mut is_asked = false;
+    let began = Instant::now();
+    while began.elapsed() < BROWSER_WITHIN {
+        match client.fetch::<Me>("/me", &[]).await {
+            Ok(Me {
+                person: Some(person),
+                ..
+            }) => {
+                let token = secret.to_string();
+                return Ok(Done { person, token });
+            }
+            Ok(_) => return Err(no_people()),
+            // Nobody has agreed yet.
+            Err(error) if error.code() == "token_unknown" => {}
+            Err(error) => return Err(error),
+        }
+        if !is_asked {
+            is_asked = true;
+            let base = client.shown().trim_end_matches('/');
+            eprintln!(
+                "Open this address in a browser:\n\n  {base}/terminal?key={hash}&name={name}\n\nIt has to show the code {}.",
+                protocol::api_token::device_code(&hash)
+            );
+        }
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
+    Err(
+        Error::new(Kind::Failed, "nobody has signed this terminal in")
+            .hint("run it again, or give your name to use a password"),
+    )
+}
+
+async fn by_password(shared: &Shared, name: String) -> Result<Done, Error> {
+    let password = prompt::password()?;
+    let machine = sysinfo::System::host_name().unwrap_or_default();
+    let sign_in = SignIn {
+        name,
+        password,
+        token_name: Some(format!("reelmesh on {machine}")),
+    };
+    let client = Client::new(shared)?;
+    let signed_in: SignedIn = client.post_json("/session", &sign_in).await?;
+    Ok(Done {
+        person: signed_in.person,
+        token: signed_in.token.unwrap_or_default(),
+    })
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub(crate) async fn logout(shared: &Shared) -> Result<(), Error> {
+    let mut tokens = read();
+    let known: Vec<String> = addresses(shared).map(key).collect();
+    let is_known = known.iter().any(|address| tokens.contains_key(address));
+    if is_known {
+        // The token is forgotten here in any case.
+        let ended = Client::new(shared)?.delete("/session").await;
+        tokens.retain(|address, _| !known.contains(address));
+        write(&tokens)?;
+        ended?;
+    }
+    if !shared.json {
+        println!(
+            "{}",
+            if is_known {
+                "Signed out."
+            } else {
+                "Nobody was signed in here."
+            }
+        );
+    }
+    Ok(())
+}

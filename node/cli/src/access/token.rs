@@ -1,0 +1,254 @@
+//! `reelmesh token`: creates and manages join tokens and API tokens.
+
+use std::collections::BTreeMap;
+
+use clap::Subcommand;
+use node_base::config::{ByteSize, Span};
+use node_base::runtime::now;
+use protocol::http::Page;
+use protocol::http::access::api_token::{
+    ApiToken, ChangeApiToken, CreateApiToken, NewApiToken, ReplaceSecret, TokenAccess,
+};
+use protocol::http::cluster::{CreateToken, JoinToken};
+use protocol::role::AccessLevel;
+use reqwest::Method;
+
+use super::projects::find_project;
+use crate::client::Client;
+use crate::table;
+use crate::{Error, Shared};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum TokenAction {
+    /// Create a token with which one machine can join, or with `--api`, one for API access. Run it
+    /// on a node of the cluster.
+    Create(CreateArgs),
+    /// List API tokens with the storage they use.
+    Ls,
+    /// Change the quota of an API token.
+    Quota {
+        name: String,
+        /// For example 500GB, or "none".
+        quota: Quota,
+    },
+    /// Limit an API token to projects, or to a time.
+    Limit {
+        name: String,
+        #[command(flatten)]
+        access: AccessArgs,
+    },
+    /// Give an API token another secret and print it. Quota and videos stay with the token.
+    Renew {
+        name: String,
+        /// How long the previous secret stays valid.
+        #[arg(long, default_value = "1d", value_name = "SPAN")]
+        previous: Span,
+    },
+    /// Revoke an API token.
+    Revoke { name: String },
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct CreateArgs {
+    /// Role that the machine may take.
+    #[arg(long, default_value = "voter", value_parser = ["voter", "learner", "worker"])]
+    role: String,
+    /// How long the token is valid.
+    #[arg(long, default_value = "1h", value_name = "SPAN")]
+    valid: Span,
+    /// Create a token for API access and uploads.
+    #[arg(long, requires = "name", conflicts_with_all = ["role", "valid"])]
+    api: bool,
+    /// Name of the API token, such as its user or program.
+    #[arg(long, requires = "api")]
+    name: Option<String>,
+    /// Bytes of originals that the owner of the API token may store, such as 500GB.
+    #[arg(long, requires = "api", value_name = "SIZE", default_value = "none")]
+    quota: Quota,
+    #[command(flatten)]
+    access: AccessArgs,
+}
+
+/// What an API token may do; everything in all projects if nothing is given.
+#[derive(Debug, clap::Args)]
+pub(crate) struct AccessArgs {
+    /// Project to which the API token is limited; repeat it for several.
+    #[arg(long = "project", value_name = "PROJECT")]
+    projects: Vec<String>,
+    /// What the API token may do in these projects: viewer, reviewer, editor or manager.
+    #[arg(long, requires = "projects", default_value = "editor")]
+    level: AccessLevel,
+    /// How long the API token is accepted, such as 30d.
+    #[arg(long, value_name = "SPAN")]
+    expires: Option<Span>,
+}
+
+impl AccessArgs {
+    async fn find(self, client: &Client) -> Result<TokenAccess, Error> {
+        let mut projects = BTreeMap::new();
+        for name in &self.projects {
+            projects.insert(find_project(client, name).await?.id, self.level);
+        }
+        let valid_until = self
+            .expires
+            .map(|span| now() + protocol::time::Span::from(span));
+        Ok(TokenAccess {
+            projects: (!projects.is_empty()).then_some(projects),
+            valid_until,
+        })
+    }
+}
+
+/// A number of bytes, or no limit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Quota(pub(crate) Option<u64>);
+
+/// Decimal units, in which disks are sold and quotas are usually agreed.
+const DECIMAL: [(&str, u64); 3] = [
+    ("TB", 1_000_000_000_000),
+    ("GB", 1_000_000_000),
+    ("MB", 1_000_000),
+];
+
+impl std::str::FromStr for Quota {
+    type Err = <ByteSize as std::str::FromStr>::Err;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        if text == "none" {
+            return Ok(Self(None));
+        }
+        for (unit, factor) in DECIMAL {
+            let number = text.strip_suffix(unit).map(str::trim);
+            if let Some(Ok(number)) = number.map(str::parse::<u64>)
+                && let Some(bytes) = number.checked_mul(factor)
+            {
+                return Ok(Self(Some(bytes)));
+            }
+        }
+        text.parse()
+            .map(|size: ByteSize| Self(Some(size.as_bytes())))
+    }
+}
+
+pub(crate) async fn run(shared: &Shared, action: TokenAction) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    match action {
+        TokenAction::Create(args) if args.api => create_api(shared, &client, args).await,
+        TokenAction::Create(args) => create(shared, &client, args).await,
+        TokenAction::Ls => list(shared, &client).await,
+        TokenAction::Quota { name, quota } => {
+            let change = ChangeApiToken {
+                quota_bytes: quota.0,
+            };
+            client.change(Method::PATCH, &path(&name), &change).await
+        }
+        TokenAction::Limit { name, access } => {
+            let access = access.find(&client).await?;
+            let path = format!("{}/access", path(&name));
+            client.change(Method::PUT, &path, &access).await
+        }
+        TokenAction::Renew { name, previous } => renew(shared, &client, &name, previous).await,
+        TokenAction::Revoke { name } => client.delete(&path(&name)).await,
+    }
+}
+
+fn path(name: &str) -> String {
+    let name = percent_encoding::utf8_percent_encode(name, percent_encoding::NON_ALPHANUMERIC);
+    format!("/api-tokens/{name}")
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<(), Error> {
+    let wanted = CreateToken {
+        role: args.role,
+        valid_for_s: args.valid.as_millis() / 1000,
+    };
+    let made: JoinToken = client.post_json("/tokens", &wanted).await?;
+    if shared.json {
+        println!("{}", serde_json::json!(made));
+    } else {
+        // Print the token alone on its line for scripts.
+        println!("{}", made.token);
+    }
+    Ok(())
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+async fn create_api(shared: &Shared, client: &Client, args: CreateArgs) -> Result<(), Error> {
+    let wanted = CreateApiToken {
+        name: args.name.unwrap_or_default(),
+        quota_bytes: args.quota.0,
+        access: args.access.find(client).await?,
+    };
+    let made: NewApiToken = client.post_json("/api-tokens", &wanted).await?;
+    if shared.json {
+        println!("{}", serde_json::json!(made));
+    } else {
+        println!("{}", made.token);
+    }
+    Ok(())
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+async fn renew(shared: &Shared, client: &Client, name: &str, previous: Span) -> Result<(), Error> {
+    let wanted = ReplaceSecret {
+        previous_valid_for_s: previous.as_millis() / 1000,
+    };
+    let path = format!("{}/secret", path(name));
+    let made: NewApiToken = client.post_json(&path, &wanted).await?;
+    if shared.json {
+        println!("{}", serde_json::json!(made));
+    } else {
+        println!("{}", made.token);
+    }
+    Ok(())
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
+    let page: Page<ApiToken> = client.fetch("/api-tokens", &[]).await?;
+    if shared.json {
+        for token in page.items {
+            println!("{}", serde_json::json!(token));
+        }
+        return Ok(());
+    }
+    let rows: Vec<[String; 5]> = page
+        .items
+        .into_iter()
+        .map(|token| {
+            let TokenAccess {
+                projects,
+                valid_until,
+            } = token.access;
+            let quota = token
+                .quota_bytes
+                .map_or_else(|| "none".to_owned(), table::bytes);
+            let projects = match projects {
+                Some(projects) => table::count(projects.len() as u64, "project"),
+                None => "everything".to_owned(),
+            };
+            let until = valid_until.map_or_else(|| "never".to_owned(), |at| at.to_string());
+            let used = table::bytes(token.used_bytes);
+            [token.name, used, quota, projects, until]
+        })
+        .collect();
+    table::print(["NAME", "USED", "QUOTA", "ACCESS", "EXPIRES"], &rows);
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn quotas_accept_decimal_and_binary_units() {
+        let check = |text: &str, bytes| assert_eq!(text.parse().ok(), bytes, "{text}");
+        check("none", Some(Quota(None)));
+        check("500GB", Some(Quota(Some(500_000_000_000))));
+        check("2 TiB", Some(Quota(Some(2 << 40))));
+        for bad in ["", "GB", "1.5GB", "-1GB", "999999999999TB", "many"] {
+            check(bad, None);
+        }
+    }
+}

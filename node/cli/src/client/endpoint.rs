@@ -1,0 +1,361 @@
+//! Sends requests to one node, and explains why it does not serve them.
+
+use std::error::Error as StdError;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::time::Duration;
+
+use node_base::local_socket;
+use protocol::api_token::Secret;
+use protocol::http::problem::Problem;
+use reqwest::header::{self, HeaderValue};
+use reqwest::{Method, Response, StatusCode, Url, redirect};
+use rustls::CertificateError;
+
+use super::super::{Error, Kind};
+
+/// Largest response body to read, in bytes.
+const BODY_MAX: usize = 64 << 20;
+
+/// Hint for a node that does not answer.
+pub(super) const START: &str = "start one with `reelmesh serve`, or choose another with --to URL";
+
+/// Hint for an untrusted certificate.
+const AUTHORITIES: &str = "add the certificate of its authority to this system's trust store, or set SSL_CERT_FILE to a file that contains it";
+
+/// Hint for a missing or unknown API token.
+const TOKEN: &str = "give an API token with --api-token or in REELMESH_TOKEN; on the node's own machine, its user and root need none";
+
+/// A request that can be sent to several nodes.
+#[derive(Debug)]
+pub(super) struct Request<'a> {
+    pub(super) method: Method,
+    /// Path below that of the API.
+    pub(super) path: &'a str,
+    pub(super) query: &'a [(&'a str, String)],
+    pub(super) body: Option<Vec<u8>>,
+    /// Content type of the body.
+    pub(super) kind: &'static str,
+    pub(super) timeout: Option<Duration>,
+    /// Makes the request take effect once, however often it is sent.
+    pub(super) key: Option<String>,
+    /// Leaves out the first bytes of the file with this tag.
+    pub(super) rest: Option<(u64, HeaderValue)>,
+}
+
+impl<'a> Request<'a> {
+    pub(super) const fn get(path: &'a str, query: &'a [(&'a str, String)]) -> Self {
+        Self {
+            method: Method::GET,
+            path,
+            query,
+            body: None,
+            kind: "application/json",
+            timeout: None,
+            key: None,
+            rest: None,
+        }
+    }
+
+    pub(super) fn form(path: &'a str, form: &str) -> Self {
+        Self {
+            method: Method::POST,
+            body: Some(form.as_bytes().to_vec()),
+            kind: "application/x-www-form-urlencoded",
+            ..Self::get(path, &[])
+        }
+    }
+}
+
+/// Why a node did not serve a request.
+#[derive(Debug)]
+pub(super) enum Failure {
+    /// It did nothing: it was not reached, or cannot serve the request now.
+    Unserved(Error),
+    /// It may have carried out the request, but its answer did not arrive.
+    Unanswered(Error),
+    /// It refused the request, and so would every other node.
+    Refused(Error),
+}
+
+impl From<Failure> for Error {
+    fn from(failure: Failure) -> Self {
+        match failure {
+            Failure::Unserved(error) | Failure::Unanswered(error) | Failure::Refused(error) => {
+                error
+            }
+        }
+    }
+}
+
+/// One node. Uses its Unix socket if it runs on this machine and this user may open it, else the
+/// network.
+#[derive(Debug)]
+pub(super) struct Endpoint {
+    /// May contain a password; [`Self::shown`] does not.
+    base: String,
+    pub(super) shown: String,
+    http: reqwest::Client,
+}
+
+impl Endpoint {
+    pub(super) fn new(base: &str, connect_timeout: Duration) -> Result<Self, Error> {
+        let url = Url::parse(base).ok();
+        let url = url.filter(|url| matches!(url.scheme(), "http" | "https") && url.has_host());
+        let Some(url) = url else {
+            // Do not repeat the value: it may contain a password.
+            return Err(Error::new(
+                Kind::Usage,
+                "--to (or REELMESH_URL) is not a valid node address; use one such as http://127.0.0.1:8080 or https://reels.example, or several with commas between them",
+            ));
+        };
+        let mut builder = reqwest::Client::builder()
+            .connect_timeout(connect_timeout)
+            .timeout(Duration::from_secs(30))
+            // Never send the token to another address.
+            .redirect(redirect::Policy::none())
+            .no_proxy();
+        let mut base = base.trim_end_matches('/').to_owned();
+        if let Some(path) = local_socket::find(&loopback(&url)) {
+            builder = builder.unix_socket(path);
+            // The Unix socket speaks plain HTTP.
+            base = base.replacen("https://", "http://", 1);
+        }
+        if base.starts_with("http://") {
+            // Skip loading the system's certificate authorities.
+            builder = builder.tls_certs_only([]);
+        }
+        let shown = shown(url);
+        let http = builder.build().map_err(|error| {
+            let cause = error
+                .source()
+                .map_or_else(|| error.to_string(), ToString::to_string);
+            let message = format!("cannot speak TLS with {shown}: {cause}");
+            Error::new(Kind::Failed, message).hint(AUTHORITIES)
+        })?;
+        Ok(Self { base, shown, http })
+    }
+
+    /// Whether a node responds at this address.
+    pub(super) async fn answers(&self) -> bool {
+        let request = self.http.get(format!("{}/healthz", self.base));
+        let response = request.timeout(Duration::from_secs(2)).send().await;
+        response.is_ok_and(|response| response.status().is_success())
+    }
+
+    /// The body of `/readyz`, whatever its status; `None` if no node answers.
+    pub(super) async fn readiness(&self) -> Option<Vec<u8>> {
+        let request = self.http.get(format!("{}/readyz", self.base));
+        let response = request.send().await.ok()?;
+        self.body(response).await.ok()
+    }
+
+    /// Resolves the host of this address, with `port`.
+    pub(super) async fn resolve(&self, port: u16) -> Result<SocketAddr, Error> {
+        let url = Url::parse(&self.base);
+        let host = url.as_ref().ok().and_then(|url| url.host_str());
+        let host = host.ok_or_else(|| {
+            Error::new(Kind::Usage, format!("--to {} has no host name", self.shown))
+        })?;
+        // A URL has an IPv6 address in brackets.
+        let host = host.trim_matches(['[', ']']);
+        let found = tokio::net::lookup_host((host, port)).await;
+        found
+            .ok()
+            .and_then(|mut addresses| addresses.next())
+            .ok_or_else(|| Error::new(Kind::Unreachable, format!("cannot resolve host {host}")))
+    }
+
+    /// Sends a request, and returns the response once its headers are there.
+    pub(super) async fn send(
+        &self,
+        request: &Request<'_>,
+        token: Option<Secret>,
+    ) -> Result<Response, Failure> {
+        let url = format!("{}/api/v1{}", self.base, request.path);
+        let mut sent = self.http.request(request.method.clone(), url);
+        sent = sent.query(request.query);
+        if let Some(token) = token {
+            sent = sent.bearer_auth(token);
+        }
+        if let Some(body) = &request.body {
+            sent = sent.header(header::CONTENT_TYPE, request.kind);
+            sent = sent.body(body.clone());
+        }
+        if let Some(timeout) = request.timeout {
+            sent = sent.timeout(timeout);
+        }
+        if let Some(key) = &request.key {
+            sent = sent.header("idempotency-key", key);
+        }
+        if let Some((from_bytes, tag)) = &request.rest {
+            sent = sent.header(header::RANGE, format!("bytes={from_bytes}-"));
+            sent = sent.header(header::IF_RANGE, tag);
+        }
+        let response = sent
+            .send()
+            .await
+            .map_err(|error| self.unreachable(&error))?;
+        let status = response.status();
+        if status.is_success() {
+            return Ok(response);
+        }
+        if status.is_redirection() {
+            return Err(Failure::Refused(self.moved(&response)));
+        }
+        Err(self.failure(status, response).await)
+    }
+
+    /// Maps an error response.
+    async fn failure(&self, status: StatusCode, response: Response) -> Failure {
+        let kind = match status {
+            StatusCode::NOT_FOUND => Kind::NotFound,
+            StatusCode::BAD_REQUEST | StatusCode::UNPROCESSABLE_ENTITY => Kind::Usage,
+            _ if status.is_client_error() => Kind::Refused,
+            _ => Kind::Failed,
+        };
+        let body = match self.body(response).await {
+            Ok(body) => body,
+            Err(failure) => return failure,
+        };
+        let problem = serde_json::from_slice::<Problem>(&body).ok();
+        let is_from_node = problem.is_some();
+        let error = match problem {
+            None => Error::new(kind, format!("{} answers {status}", self.shown)),
+            Some(problem) => {
+                let error = match problem.code.as_str() {
+                    "token_missing" => {
+                        let message = format!("{} requires an API token", self.shown);
+                        Error::new(kind, message).hint(TOKEN)
+                    }
+                    "token_unknown" => Error::new(kind, problem.detail).hint(TOKEN),
+                    _ => Error::new(kind, problem.detail),
+                };
+                error.coded(problem.code)
+            }
+        };
+        match status {
+            // A node says so before it changes anything; a proxy may say so at any time.
+            StatusCode::SERVICE_UNAVAILABLE if is_from_node => Failure::Unserved(error),
+            StatusCode::BAD_GATEWAY
+            | StatusCode::SERVICE_UNAVAILABLE
+            | StatusCode::GATEWAY_TIMEOUT => Failure::Unanswered(error),
+            _ => Failure::Refused(error),
+        }
+    }
+
+    /// Reads a response to its end.
+    pub(super) async fn body(&self, mut response: Response) -> Result<Vec<u8>, Failure> {
+        let mut body = Vec::new();
+        while let Some(chunk) = response
+            .chunk()
+            .await
+            .map_err(|error| self.unreachable(&error))?
+        {
+            if body.len() + chunk.len() > BODY_MAX {
+                return Err(Failure::Refused(Error::new(
+                    Kind::Failed,
+                    format!("the response of {} is too large", self.shown),
+                )));
+            }
+            body.extend_from_slice(&chunk);
+        }
+        Ok(body)
+    }
+
+    fn moved(&self, response: &Response) -> Error {
+        let message = format!("{} redirects to another address", self.shown);
+        let place = response.headers().get(header::LOCATION);
+        let place = place.and_then(|place| Url::parse(place.to_str().ok()?).ok());
+        let error = Error::new(Kind::Usage, message);
+        match place {
+            // Suggest the origin only: the rest is the path of this request.
+            Some(place) => error.hint(format!("try --to {}", place.origin().ascii_serialization())),
+            None => error,
+        }
+    }
+
+    pub(super) fn unreachable(&self, error: &reqwest::Error) -> Failure {
+        if let Some(tls) = tls_error(error) {
+            return Failure::Refused(self.untrusted(tls));
+        }
+        let reason = if error.is_timeout() {
+            "no answer in time"
+        } else {
+            "no connection"
+        };
+        let message = format!("cannot reach a node at {}: {reason}", self.shown);
+        let told = Error::new(Kind::Unreachable, message).hint(START);
+        if error.is_connect() {
+            Failure::Unserved(told)
+        } else {
+            Failure::Unanswered(told)
+        }
+    }
+
+    fn untrusted(&self, error: &rustls::Error) -> Error {
+        use CertificateError as Bad;
+        let shown = &self.shown;
+        let rustls::Error::InvalidCertificate(bad) = error else {
+            let message = format!("cannot speak TLS with {shown}: {error}");
+            return Error::new(Kind::Unreachable, message)
+                .hint("if it speaks plain HTTP, write http:// instead of https://");
+        };
+        let (what, hint) = match bad {
+            Bad::UnknownIssuer => (
+                "is from an authority that this machine does not trust",
+                AUTHORITIES,
+            ),
+            Bad::Expired | Bad::ExpiredContext { .. } => (
+                "has expired",
+                "renew it on the server, or correct the clock of this machine if it is wrong",
+            ),
+            Bad::NotValidYet | Bad::NotValidYetContext { .. } => {
+                ("is not valid yet", "check the clock of this machine")
+            }
+            Bad::NotValidForName | Bad::NotValidForNameContext { .. } => (
+                "is for another host name",
+                "use the host name in the certificate",
+            ),
+            _ => {
+                let message = format!("the certificate of {shown} is not valid: {bad}");
+                return Error::new(Kind::Refused, message).hint(AUTHORITIES);
+            }
+        };
+        Error::new(Kind::Refused, format!("the certificate of {shown} {what}")).hint(hint)
+    }
+}
+
+/// The URL without user name and password, for messages.
+fn shown(mut url: Url) -> String {
+    // These calls fail only for URLs without a host.
+    let _has_host = url.set_username("").and_then(|()| url.set_password(None));
+    url.as_str().trim_end_matches('/').to_owned()
+}
+
+/// Addresses to look up the node's Unix socket by, if `url` has a literal IP address or
+/// `localhost`.
+fn loopback(url: &Url) -> Vec<SocketAddr> {
+    let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
+    let addresses = if host.eq_ignore_ascii_case("localhost") {
+        vec![Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()]
+    } else {
+        host.parse::<IpAddr>().into_iter().collect()
+    };
+    let port = url.port_or_known_default().unwrap_or_default();
+    (addresses.into_iter())
+        .map(|ip| SocketAddr::new(ip, port))
+        .collect()
+}
+
+/// The TLS error among the causes of `error`, if there is one.
+fn tls_error<'a>(error: &'a (dyn StdError + 'static)) -> Option<&'a rustls::Error> {
+    if let Some(found) = error.downcast_ref() {
+        return Some(found);
+    }
+    // `io::Error::source` skips the wrapped error itself, which may be another I/O error.
+    let wrapped = error.downcast_ref::<std::io::Error>();
+    match wrapped.and_then(std::io::Error::get_ref) {
+        Some(inner) => tls_error(inner),
+        None => tls_error(error.source()?),
+    }
+}

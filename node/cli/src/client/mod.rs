@@ -1,0 +1,692 @@
+//! Client of the HTTP API, which goes to another node if one does not answer.
+
+mod endpoint;
+
+use std::net::SocketAddr;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use percent_encoding::percent_decode_str;
+use protocol::api_token::Secret;
+use protocol::http::Page;
+use protocol::http::library::video::Video;
+use protocol::id::VideoId;
+use protocol::name;
+use reqwest::{Method, Response, StatusCode, header};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use uuid::Uuid;
+
+use super::output::{Interrupt, Part};
+use super::{Error, Kind, Shared};
+use crate::access::login;
+use endpoint::{Endpoint, Failure, Request};
+
+/// Long, because a file may be large and the link slow.
+const DOWNLOAD_MAX: Duration = Duration::from_hours(24);
+
+/// Longest wait for a connection.
+const CONNECT_MAX: Duration = Duration::from_secs(5);
+
+/// Longest wait for a connection if there are other nodes.
+const CONNECT_MAX_OF_SEVERAL: Duration = Duration::from_secs(2);
+
+/// Paths whose changes take no `Idempotency-Key`, so they are never sent twice.
+const ONCE_ONLY: [&str; 9] = [
+    "/api-tokens",
+    "/cluster/",
+    "/groups",
+    "/imports",
+    "/me",
+    "/origin/sweep",
+    "/people",
+    "/session",
+    "/tokens",
+];
+
+/// Hint for a change whose answer did not arrive.
+const DOUBT: &str = "it is not known whether the change was made: check before you repeat it";
+
+/// Client of the nodes in `--to` or `REELMESH_URL`. It stays at the node that served the last
+/// request, and goes to the next one if that one does not answer or cannot serve a request now.
+#[derive(Debug)]
+pub struct Client {
+    /// At least one.
+    nodes: Vec<Endpoint>,
+    /// Position of the node that served the last request.
+    current: AtomicUsize,
+    token: Option<Secret>,
+}
+
+/// Longest search text of a node of an older version, in characters.
+const SEARCHED_CHARS: usize = 200;
+
+/// Text by which a node finds the video called `name`: its beginning, if it is too long for nodes of
+/// older versions.
+fn searched(name: &str) -> String {
+    if name.chars().count() <= SEARCHED_CHARS {
+        return name.to_owned();
+    }
+    // Cut as the node compares it, not between a letter and its accent.
+    name::composed(name).chars().take(SEARCHED_CHARS).collect()
+}
+
+/// The addresses in `--to` or `REELMESH_URL`, which are separated by commas.
+pub(crate) fn addresses(shared: &Shared) -> impl Iterator<Item = &str> {
+    let given = shared.to.as_deref().unwrap_or(&shared.usual);
+    given.split(',').map(str::trim)
+}
+
+impl Client {
+    pub fn new(shared: &Shared) -> Result<Self, Error> {
+        Self::of_all(addresses(shared).collect(), shared)
+    }
+
+    /// A client of the node at `base`.
+    pub fn of(base: &str, shared: &Shared) -> Result<Self, Error> {
+        Self::of_all(vec![base], shared)
+    }
+
+    /// The same client, but sending no token.
+    pub(crate) fn without_token(self) -> Self {
+        Self {
+            token: None,
+            ..self
+        }
+    }
+
+    fn of_all(bases: Vec<&str>, shared: &Shared) -> Result<Self, Error> {
+        let connect_max = if bases.len() > 1 {
+            CONNECT_MAX_OF_SEVERAL
+        } else {
+            CONNECT_MAX
+        };
+        let nodes = bases
+            .into_iter()
+            .map(|base| Endpoint::new(base, connect_max));
+        Ok(Self {
+            nodes: nodes.collect::<Result<_, _>>()?,
+            current: AtomicUsize::new(0),
+            token: login::token(shared),
+        })
+    }
+
+    /// The node that served the last request, or else the first one.
+    fn node(&self) -> &Endpoint {
+        &self.nodes[self.current.load(Ordering::Relaxed)]
+    }
+
+    /// The address of the node that served the last request, without a password.
+    pub(crate) fn shown(&self) -> &str {
+        &self.node().shown
+    }
+
+    /// Whether a node responds at this address.
+    pub(crate) async fn answers(&self) -> bool {
+        self.node().answers().await
+    }
+
+    /// Resolves the host of the node's address, with `port`.
+    pub(crate) async fn resolve(&self, port: u16) -> Result<SocketAddr, Error> {
+        self.node().resolve(port).await
+    }
+
+    /// The body of `/readyz`, whatever its status; `None` if no node answers.
+    pub async fn readiness<T: DeserializeOwned>(&self) -> Option<T> {
+        let body = self.node().readiness().await?;
+        serde_json::from_slice(&body).ok()
+    }
+
+    pub async fn fetch<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        query: &[(&str, String)],
+    ) -> Result<T, Error> {
+        let body = self.bytes(path, query).await?;
+        self.parse(&body)
+    }
+
+    /// The response body at `path`, for documents that fit into memory.
+    pub async fn bytes(&self, path: &str, query: &[(&str, String)]) -> Result<Vec<u8>, Error> {
+        self.exchange(&Request::get(path, query)).await
+    }
+
+    /// Like [`Self::bytes`], with the response header `name`.
+    pub(crate) async fn bytes_with(
+        &self,
+        path: &str,
+        query: &[(&str, String)],
+        name: &str,
+    ) -> Result<(Vec<u8>, Option<String>), Error> {
+        self.exchange_with(&Request::get(path, query), name).await
+    }
+
+    /// Posts `body`, and returns the response body with the header `name`.
+    pub(crate) async fn post_for_document(
+        &self,
+        path: &str,
+        query: &[(&str, String)],
+        body: &impl Serialize,
+        name: &str,
+    ) -> Result<(Vec<u8>, Option<String>), Error> {
+        let request = Request {
+            method: Method::POST,
+            body: Some(json(body)),
+            ..Request::get(path, query)
+        };
+        self.exchange_with(&request, name).await
+    }
+
+    /// The name that a download proposes for its file.
+    pub(crate) async fn filename(&self, path: &str) -> Result<String, Error> {
+        let response = self.open(&Request::get(path, &[])).await?;
+        let value = response.headers().get(header::CONTENT_DISPOSITION);
+        let value = value.and_then(|value| value.to_str().ok());
+        let (_, name) = value
+            .and_then(|value| value.split_once("UTF-8''"))
+            .ok_or_else(|| Error::new(Kind::Failed, "the node does not name the file"))?;
+        Ok(percent_decode_str(name).decode_utf8_lossy().into_owned())
+    }
+
+    /// Like [`Self::bytes`], with a long timeout: the node has to read a whole original first.
+    pub(crate) async fn slow_bytes(
+        &self,
+        path: &str,
+        query: &[(&str, String)],
+    ) -> Result<Vec<u8>, Error> {
+        let mut request = Request::get(path, query);
+        request.timeout = Some(DOWNLOAD_MAX);
+        self.exchange(&request).await
+    }
+
+    pub(crate) async fn post(&self, path: &str) -> Result<(), Error> {
+        let request = self.changing(Method::POST, path, None);
+        self.exchange(&request).await.map(drop)
+    }
+
+    /// Posts `body` and parses the response.
+    pub async fn post_json<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: &impl Serialize,
+    ) -> Result<T, Error> {
+        self.send_json(Method::POST, path, body).await
+    }
+
+    /// Sends `body` and parses the response.
+    pub(crate) async fn send_json<T: DeserializeOwned>(
+        &self,
+        method: Method,
+        path: &str,
+        body: &impl Serialize,
+    ) -> Result<T, Error> {
+        let request = self.changing(method, path, Some(json(body)));
+        let body = self.exchange(&request).await?;
+        self.parse(&body)
+    }
+
+    /// Posts a file and parses the response.
+    pub(crate) async fn post_file<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        query: &[(&str, String)],
+        file: Vec<u8>,
+    ) -> Result<T, Error> {
+        let request = Request {
+            method: Method::POST,
+            body: Some(file),
+            kind: "application/octet-stream",
+            ..Request::get(path, query)
+        };
+        let body = self.exchange(&request).await?;
+        self.parse(&body)
+    }
+
+    /// Posts a form, whose values need no encoding, and parses the response.
+    pub(crate) async fn post_form<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        form: &str,
+    ) -> Result<T, Error> {
+        let body = self.exchange(&Request::form(path, form)).await?;
+        self.parse(&body)
+    }
+
+    /// Sends `body` and ignores the response.
+    pub(crate) async fn change(
+        &self,
+        method: Method,
+        path: &str,
+        body: &impl Serialize,
+    ) -> Result<(), Error> {
+        let request = self.changing(method, path, Some(json(body)));
+        self.exchange(&request).await.map(drop)
+    }
+
+    pub(crate) async fn delete(&self, path: &str) -> Result<(), Error> {
+        let request = self.changing(Method::DELETE, path, None);
+        self.exchange(&request).await.map(drop)
+    }
+
+    /// Posts `body`, and returns the response and whether the node created a new object.
+    pub(crate) async fn create<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: &impl Serialize,
+    ) -> Result<(T, bool), Error> {
+        let request = self.changing(Method::POST, path, Some(json(body)));
+        let attempt = async |node: &Endpoint| {
+            let response = node.send(&request, self.token).await?;
+            let is_new = response.status() == StatusCode::CREATED;
+            Ok((node.body(response).await?, is_new))
+        };
+        let (body, is_new) = self.at_any(&request, attempt).await?;
+        Ok((self.parse(&body)?, is_new))
+    }
+
+    /// Deletes the objects that a command created before it failed with `error`. The returned error
+    /// names those that remain.
+    pub(crate) async fn roll_back(
+        &self,
+        interrupt: &mut Interrupt,
+        paths: &[String],
+        error: Error,
+    ) -> Error {
+        for (done, path) in paths.iter().enumerate() {
+            match interrupt.guard(self.delete(path)).await {
+                Err(cause) if cause.kind() != Kind::NotFound => {
+                    let rest = paths[done..].join(", ");
+                    return error.hint(format!(
+                        "the command created {rest}, and could not remove it again: {cause}"
+                    ));
+                }
+                _ => {}
+            }
+        }
+        error
+    }
+
+    /// Downloads `path` into `part` and closes it.
+    pub async fn download(&self, path: &str, part: &mut Part) -> Result<(), Error> {
+        self.download_seen(path, part, &mut |_| ()).await
+    }
+
+    /// Like [`Self::download`], of what the node answers to a form; passes every chunk to `see`.
+    pub(crate) async fn download_form(
+        &self,
+        path: &str,
+        form: &str,
+        part: &mut Part,
+        see: &mut (dyn FnMut(&[u8]) + Send),
+    ) -> Result<(), Error> {
+        self.download_as(Request::form(path, form), part, see).await
+    }
+
+    /// Like [`Self::download`], and passes every chunk to `see`.
+    pub(crate) async fn download_seen(
+        &self,
+        path: &str,
+        part: &mut Part,
+        see: &mut (dyn FnMut(&[u8]) + Send),
+    ) -> Result<(), Error> {
+        self.download_as(Request::get(path, &[]), part, see).await
+    }
+
+    async fn download_as(
+        &self,
+        mut request: Request<'_>,
+        part: &mut Part,
+        see: &mut (dyn FnMut(&[u8]) + Send),
+    ) -> Result<(), Error> {
+        request.timeout = Some(DOWNLOAD_MAX);
+        let mut response = self.open(&request).await?;
+        // Each other node gets one chance: a damaged file breaks off at the same place everywhere.
+        let mut others = self.nodes.len() - 1;
+        loop {
+            match response.chunk().await {
+                Ok(Some(chunk)) => {
+                    see(&chunk);
+                    part.write(&chunk)?;
+                }
+                Ok(None) => break,
+                Err(error) => {
+                    let error = self.node().unreachable(&error).into();
+                    let tag = response.headers().get(header::ETAG);
+                    let Some(tag) = tag.filter(|_| others > 0) else {
+                        return Err(error);
+                    };
+                    others -= 1;
+                    request.rest = Some((part.size_bytes(), tag.clone()));
+                    response = self.rest(&request).await?.ok_or(error)?;
+                }
+            }
+        }
+        part.close()
+    }
+
+    /// Continues a download at the next node; `None` if that one does not have the same file.
+    async fn rest(&self, request: &Request<'_>) -> Result<Option<Response>, Error> {
+        let next = (self.current.load(Ordering::Relaxed) + 1) % self.nodes.len();
+        self.current.store(next, Ordering::Relaxed);
+        let response = self.open(request).await?;
+        let is_rest = response.status() == StatusCode::PARTIAL_CONTENT;
+        Ok(is_rest.then_some(response))
+    }
+
+    /// Finds a video by its id, or by its file name if that is unique.
+    pub(crate) async fn video(&self, name: &str) -> Result<Video, Error> {
+        if let Ok(id) = name.parse::<VideoId>() {
+            return self.fetch(&format!("/videos/{id}"), &[]).await;
+        }
+        let mut found = Vec::new();
+        let mut cursor = None;
+        loop {
+            let mut query = vec![("q", searched(name)), ("limit", "200".to_owned())];
+            query.extend(cursor.take().map(|cursor| ("cursor", cursor)));
+            let page: Page<Video> = self.fetch("/videos", &query).await?;
+            let alike = |video: &Video| name::is_same(&video.filename, name);
+            found.extend(page.items.into_iter().filter(alike));
+            cursor = page.next_cursor;
+            if cursor.is_none() {
+                break;
+            }
+        }
+        let found = name::called(found, name, |video| &video.filename);
+        let mut found = found.into_iter();
+        match (found.next(), found.next()) {
+            (Some(video), None) => Ok(video),
+            (Some(_), Some(_)) => Err(Error::new(
+                Kind::Usage,
+                format!("several videos are named {name:?}"),
+            )
+            .hint("use the id that `reelmesh ls` prints")),
+            (None, _) => Err(
+                Error::new(Kind::NotFound, format!("there is no video {name:?}"))
+                    .hint("`reelmesh ls` lists the library"),
+            ),
+        }
+    }
+
+    /// A request that changes something. If there are several nodes, it has a key where that is
+    /// possible, so that it can be sent again.
+    fn changing<'a>(&self, method: Method, path: &'a str, body: Option<Vec<u8>>) -> Request<'a> {
+        let is_once_only = ONCE_ONLY.iter().any(|prefix| path.starts_with(prefix));
+        let has_key = self.nodes.len() > 1 && !is_once_only;
+        Request {
+            method,
+            body,
+            key: has_key.then(|| Uuid::now_v7().to_string()),
+            ..Request::get(path, &[])
+        }
+    }
+
+    /// Sends a request and reads the response to its end.
+    async fn exchange(&self, request: &Request<'_>) -> Result<Vec<u8>, Error> {
+        let attempt = async |node: &Endpoint| {
+            let response = node.send(request, self.token).await?;
+            node.body(response).await
+        };
+        self.at_any(request, attempt).await
+    }
+
+    /// Like [`Self::exchange`], with the response header `name`.
+    async fn exchange_with(
+        &self,
+        request: &Request<'_>,
+        name: &str,
+    ) -> Result<(Vec<u8>, Option<String>), Error> {
+        let attempt = async |node: &Endpoint| {
+            let response = node.send(request, self.token).await?;
+            let value = response.headers().get(name);
+            let value = value
+                .and_then(|value| value.to_str().ok())
+                .map(str::to_owned);
+            Ok((node.body(response).await?, value))
+        };
+        self.at_any(request, attempt).await
+    }
+
+    /// Sends a request and returns the response once it begins.
+    async fn open(&self, request: &Request<'_>) -> Result<Response, Error> {
+        let attempt = async |node: &Endpoint| node.send(request, self.token).await;
+        self.at_any(request, attempt).await
+    }
+
+    /// Makes `attempt` at one node after the other until one serves the request. A change that may
+    /// have been made is repeated only if it has a key.
+    async fn at_any<T>(
+        &self,
+        request: &Request<'_>,
+        attempt: impl AsyncFn(&Endpoint) -> Result<T, Failure>,
+    ) -> Result<T, Error> {
+        let first = self.current.load(Ordering::Relaxed);
+        let is_change = request.method != Method::GET;
+        let mut is_in_doubt = false;
+        let mut errors = Vec::new();
+        for step in 0..self.nodes.len() {
+            let at = (first + step) % self.nodes.len();
+            match attempt(&self.nodes[at]).await {
+                Ok(done) => {
+                    self.current.store(at, Ordering::Relaxed);
+                    return Ok(done);
+                }
+                Err(Failure::Refused(error)) => return Err(error),
+                Err(Failure::Unserved(error)) => errors.push(error),
+                Err(Failure::Unanswered(error)) => {
+                    errors.push(error);
+                    is_in_doubt = is_change;
+                    if is_change && request.key.is_none() {
+                        break;
+                    }
+                }
+            }
+        }
+        let error = unserved(errors);
+        Err(if is_in_doubt {
+            error.hint(DOUBT)
+        } else {
+            error
+        })
+    }
+
+    fn parse<T: DeserializeOwned>(&self, body: &[u8]) -> Result<T, Error> {
+        serde_json::from_slice(body).map_err(|error| {
+            let message = format!("unexpected response from {}: {error}", self.shown());
+            Error::new(Kind::Failed, message)
+                .hint("check that this program and the node have the same version")
+        })
+    }
+}
+
+fn json(body: &impl Serialize) -> Vec<u8> {
+    serde_json::to_vec(body).expect("requests are always JSON")
+}
+
+/// The error to show if no node served a request; `errors` has at least one.
+fn unserved(mut errors: Vec<Error>) -> Error {
+    // A node that answered says more than a connection that failed.
+    let answered = errors
+        .iter()
+        .position(|error| error.kind() != Kind::Unreachable);
+    if errors.len() == 1 || answered.is_some() {
+        return errors.swap_remove(answered.unwrap_or_default());
+    }
+    let each: Vec<String> = errors.iter().map(ToString::to_string).collect();
+    Error::new(Kind::Unreachable, each.join("; ")).hint(endpoint::START)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::{Arc, Mutex};
+
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+    use tokio::net::{TcpListener, TcpStream};
+
+    use super::*;
+
+    #[test]
+    fn a_long_name_is_searched_by_its_beginning() {
+        assert_eq!(searched("e\u{301}.mov"), "e\u{301}.mov");
+        let long = "e\u{301}".repeat(150);
+        assert_eq!(searched(&long), "\u{e9}".repeat(150));
+        assert_eq!(searched(&"a".repeat(255)), "a".repeat(200));
+    }
+
+    const FINE: &str = "HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{}";
+    const BUSY: &str = "HTTP/1.1 503 Service Unavailable\r\ncontent-length: 88\r\n\r\n\
+        {\"type\":\"about:blank\",\"title\":\"\",\"status\":503,\"detail\":\"No leader.\",\"code\":\"not_leader\"}";
+    const OF_A_PROXY: &str = "HTTP/1.1 503 Service Unavailable\r\ncontent-length: 0\r\n\r\n";
+
+    /// A server that gives the same answer to every request and then closes the connection.
+    struct Node {
+        url: String,
+        requests: Arc<Mutex<Vec<String>>>,
+    }
+
+    impl Node {
+        async fn new(answer: &'static str) -> Self {
+            let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+            let url = format!("http://{}", listener.local_addr().unwrap());
+            let requests = Arc::new(Mutex::new(Vec::new()));
+            let seen = Arc::clone(&requests);
+            tokio::spawn(async move {
+                while let Ok((mut stream, _)) = listener.accept().await {
+                    let request = read(&mut stream).await;
+                    seen.lock().unwrap().push(request);
+                    stream.write_all(answer.as_bytes()).await.unwrap();
+                }
+            });
+            Self { url, requests }
+        }
+
+        /// A server that has ended.
+        async fn gone() -> Self {
+            let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+            Self {
+                url: format!("http://{}", listener.local_addr().unwrap()),
+                requests: Arc::default(),
+            }
+        }
+
+        fn requests(&self) -> Vec<String> {
+            self.requests.lock().unwrap().clone()
+        }
+    }
+
+    /// Reads a request whose body, if any, is `{}`.
+    async fn read(stream: &mut TcpStream) -> String {
+        let mut text = String::new();
+        loop {
+            let mut part = [0; 4096];
+            let length = stream.read(&mut part).await.unwrap();
+            text.push_str(str::from_utf8(&part[..length]).unwrap());
+            let has_body = text.contains("content-length");
+            if length == 0 || text.ends_with(if has_body { "{}" } else { "\r\n\r\n" }) {
+                return text;
+            }
+        }
+    }
+
+    fn client(nodes: &[&Node]) -> Client {
+        drop(rustls::crypto::ring::default_provider().install_default());
+        let urls: Vec<&str> = nodes.iter().map(|node| node.url.as_str()).collect();
+        let shared = Shared {
+            json: false,
+            to: Some(urls.join(", ")),
+            usual: String::new(),
+            api_token: None,
+        };
+        Client::new(&shared).unwrap()
+    }
+
+    fn key(request: &str) -> Option<String> {
+        let mut keys = request
+            .lines()
+            .map(|line| line.strip_prefix("idempotency-key: "));
+        keys.find_map(|key| key.map(str::to_owned))
+    }
+
+    async fn post(client: &Client, path: &str) -> Result<serde_json::Value, Error> {
+        client.post_json(path, &serde_json::json!({})).await
+    }
+
+    #[tokio::test]
+    async fn a_request_goes_to_the_next_node_that_can_serve_it() {
+        let (busy, fine) = (Node::new(BUSY).await, Node::new(FINE).await);
+        let gone = Node::gone().await;
+        let client = client(&[&gone, &busy, &fine]);
+        post(&client, "/tokens").await.unwrap();
+        post(&client, "/tokens").await.unwrap();
+        assert_eq!(client.shown(), fine.url);
+        // The second request begins where the first one succeeded.
+        assert_eq!((busy.requests().len(), fine.requests().len()), (1, 2));
+    }
+
+    #[tokio::test]
+    async fn a_change_that_may_have_been_made_is_repeated_only_with_its_key() {
+        for lost in ["", OF_A_PROXY] {
+            let (first, second) = (Node::new(lost).await, Node::new(FINE).await);
+            let client = client(&[&first, &second]);
+            let error = post(&client, "/tokens").await.unwrap_err();
+            assert!(second.requests().is_empty(), "{error}");
+            post(&client, "/clips").await.unwrap();
+            let keys = [&first.requests()[1], &second.requests()[0]].map(|sent| key(sent));
+            assert!(keys[0].is_some() && keys[0] == keys[1], "{keys:?}");
+        }
+    }
+
+    /// Regression: `login` waited ten minutes for a browser, whatever the node had said.
+    #[tokio::test]
+    async fn a_terminal_asks_for_a_browser_only_if_somebody_can_sign_in() {
+        let ask = async |status: &str, body: &str| {
+            let length = body.len();
+            let answer = format!("HTTP/1.1 {status}\r\ncontent-length: {length}\r\n\r\n{body}");
+            let node = Node::new(answer.leak()).await;
+            login::check_people(&client(&[&node]).without_token()).await
+        };
+        let me = r#"{"has_people":false,"person":null,"is_admin":true,"has_directory":false,"projects":[]}"#;
+        let error = ask("200 OK", me).await.unwrap_err();
+        assert_eq!(error.kind(), Kind::Usage);
+        let with = |code: &str| {
+            format!(r#"{{"type":"about:blank","title":"","status":0,"detail":"","code":"{code}"}}"#)
+        };
+        let missing = ask("401 Unauthorized", &with("token_missing")).await;
+        missing.unwrap();
+        let error = ask("403 Forbidden", &with("forbidden")).await.unwrap_err();
+        assert_eq!(error.kind(), Kind::Refused);
+    }
+
+    #[tokio::test]
+    async fn a_single_node_gets_no_keys() {
+        let node = Node::new(FINE).await;
+        post(&client(&[&node]), "/clips").await.unwrap();
+        assert_eq!(key(&node.requests()[0]), None);
+    }
+
+    #[tokio::test]
+    async fn a_download_that_breaks_off_continues_at_the_next_node() {
+        let half = "HTTP/1.1 200 OK\r\netag: \"a\"\r\ncontent-length: 6\r\n\r\nree";
+        let rest = "HTTP/1.1 206 Partial Content\r\ncontent-length: 3\r\n\r\nler";
+        let (first, second) = (Node::new(half).await, Node::new(rest).await);
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("reel");
+        let client = client(&[&first, &second]);
+        let mut part = Part::replacing(&file).unwrap();
+        client
+            .download("/clips/1/download", &mut part)
+            .await
+            .unwrap();
+        part.commit().unwrap();
+        assert_eq!(std::fs::read(&file).unwrap(), b"reeler");
+        assert!(second.requests()[0].contains("range: bytes=3-\r\n"));
+        // Another file under the same name does not continue this one.
+        let (first, other) = (Node::new(half).await, Node::new(FINE).await);
+        let client = self::client(&[&first, &other]);
+        let error = client
+            .download("/clips/1/download", &mut Part::replacing(&file).unwrap())
+            .await
+            .unwrap_err();
+        assert_eq!(error.kind(), Kind::Unreachable);
+        assert_eq!(std::fs::read_dir(&folder).unwrap().count(), 1);
+    }
+}

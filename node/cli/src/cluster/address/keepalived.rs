@@ -1,0 +1,92 @@
+//! The configuration of keepalived, which moves an address between the machines of the nodes.
+
+use std::collections::BTreeSet;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+
+use node_base::config::{Config, Node};
+
+use super::template::Values;
+use super::{answering, machine};
+use crate::{Error, Kind};
+
+/// The configuration for the machine of `me`. Without `addresses`, the one in `public_url` moves.
+pub(super) fn configuration(
+    config: &Config,
+    me: &Node,
+    addresses: &[IpAddr],
+) -> Result<String, Error> {
+    let moving = moving(config, addresses)?;
+    let nodes: Vec<&Node> = answering(config).collect();
+    let is_taken = |node: &&&Node| machine(node).parse().is_ok_and(|ip| moving.contains(&ip));
+    if let Some(owner) = nodes.iter().find(is_taken) {
+        let message = format!("the machine of {} always has this address", owner.name);
+        return Err(Error::new(Kind::Usage, message).hint(FREE));
+    }
+    let (mine, peers): (Vec<&Node>, Vec<&Node>) =
+        nodes.iter().partition(|node| node.name == me.name);
+    if mine.is_empty() || peers.is_empty() {
+        let message = format!("{} has no other node to share an address with", me.name);
+        return Err(Error::new(Kind::Usage, message).hint(
+            "choose the file of a cluster with --config, and with --node a node that is no worker",
+        ));
+    }
+    let mut values = Values::default();
+    values.set("me", [&me.name]);
+    values.set("health", [local(me.http).to_string()]);
+    let is_everywhere = me.http.ip().is_unspecified();
+    let port = me.http.port();
+    values.set("narrow", (!is_everywhere).then(|| port.to_string()));
+    let sites: BTreeSet<&str> = nodes.iter().map(|node| node.site.as_str()).collect();
+    let sites: Vec<&str> = sites.into_iter().collect();
+    values.set("sites", (sites.len() > 1).then(|| sites.join(", ")));
+    values.set("mine", [number(me)]);
+    values.set("first-peer", [machine(peers[0])]);
+    values.set("peer", peers.iter().map(|peer| number(peer)));
+    // keepalived tells the others only of addresses of the family in which it speaks to them.
+    let is_ipv6 = machine(me).parse::<Ipv6Addr>().is_ok();
+    let (told, others): (Vec<IpAddr>, Vec<IpAddr>) =
+        moving.iter().partition(|ip| ip.is_ipv6() == is_ipv6);
+    values.keep("told", !told.is_empty());
+    values.set("address", told.iter().map(ToString::to_string));
+    values.keep("others", !others.is_empty());
+    values.set("other", others.iter().map(ToString::to_string));
+    Ok(values.fill(include_str!("keepalived.conf")))
+}
+
+/// Hint for a missing or impossible address.
+const FREE: &str =
+    "choose one of the machines' network that none of them has, such as --address 10.0.0.100";
+
+/// The addresses that move; at least one.
+fn moving(config: &Config, given: &[IpAddr]) -> Result<Vec<IpAddr>, Error> {
+    if !given.is_empty() {
+        return Ok(given.to_vec());
+    }
+    let public = config.http.public_url.as_ref();
+    let host = public.map(|public| super::proxy::host_and_port(public).0);
+    let ip = host.and_then(|host| host.trim_matches(['[', ']']).parse().ok());
+    ip.map(|ip| vec![ip]).ok_or_else(|| {
+        let message = "the address that moves between the machines is missing";
+        Error::new(Kind::Usage, message).hint(FREE)
+    })
+}
+
+/// The address of a machine, which keepalived takes only as a number.
+fn number(node: &Node) -> String {
+    let host = machine(node);
+    if host.parse::<IpAddr>().is_ok() {
+        host
+    } else {
+        format!("{host}  # CHANGE to its IP address")
+    }
+}
+
+/// Where a program on the same machine reaches a node that listens at `http`.
+fn local(http: SocketAddr) -> SocketAddr {
+    let ip = match http.ip() {
+        IpAddr::V4(ip) if ip.is_unspecified() => Ipv4Addr::LOCALHOST.into(),
+        IpAddr::V6(ip) if ip.is_unspecified() => Ipv6Addr::LOCALHOST.into(),
+        ip => ip,
+    };
+    SocketAddr::new(ip, http.port())
+}

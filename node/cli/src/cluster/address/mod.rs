@@ -1,0 +1,194 @@
+//! `reelmesh address`: prints a configuration for keepalived or a reverse proxy, so that users need
+//! a single address while any node may fail.
+
+mod keepalived;
+mod proxy;
+mod template;
+
+use std::net::IpAddr;
+use std::path::PathBuf;
+
+use clap::ValueEnum;
+use node_base::config::{self, Config, Node, Role};
+
+use crate::{Error, Kind, Shared};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Program to configure.
+    program: Program,
+    /// Configuration file of the cluster.
+    #[arg(long, value_name = "FILE", env = "REELMESH_CONFIG")]
+    config: Option<PathBuf>,
+    /// For keepalived: name of the [[node]] section of the machine on which it will run.
+    #[arg(long, value_name = "NAME", env = "REELMESH_NODE")]
+    node: Option<String>,
+    /// For keepalived: the address that moves between the machines. For a proxy: the address at
+    /// which it listens, instead of all of its machine.
+    #[arg(long, value_name = "IP", num_args = 1..)]
+    address: Vec<IpAddr>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Program {
+    /// Moves an address to another machine if a node fails. Needs no proxy, but one network.
+    Keepalived,
+    /// Reverse proxy that checks the nodes every two seconds.
+    Haproxy,
+    /// Reverse proxy that notices a failed node by the first request without an answer.
+    Nginx,
+    /// Reverse proxy that checks the nodes every two seconds and gets its certificate by itself.
+    Caddy,
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub(crate) fn run(shared: &Shared, args: &Args) -> Result<(), Error> {
+    let usage = |error: config::Error| Error::new(Kind::Usage, error.to_string());
+    let config = Config::load(args.config.as_deref()).map_err(usage)?;
+    let address = args.address.as_slice();
+    let text = match args.program {
+        Program::Keepalived => {
+            let node = config.node(args.node.as_deref()).map_err(usage)?;
+            keepalived::configuration(&config, node, address)
+        }
+        Program::Haproxy => proxy::haproxy(&config, address),
+        Program::Nginx => proxy::nginx(&config, address),
+        Program::Caddy => proxy::caddy(&config, address),
+    }?;
+    if shared.json {
+        println!("{}", serde_json::json!({ "configuration": text }));
+    } else {
+        print!("{text}");
+    }
+    Ok(())
+}
+
+/// Nodes that answer browsers. A worker only renders, and may be a laptop.
+fn answering(config: &Config) -> impl Iterator<Item = &Node> {
+    let nodes = config.nodes.iter();
+    nodes.filter(|node| node.role != Role::Worker)
+}
+
+/// Host name or IP address of the machine of `node`, for other machines.
+fn machine(node: &Node) -> String {
+    let address = node.peer_address();
+    let host = address
+        .as_deref()
+        .and_then(|address| address.rsplit_once(':'));
+    let host = host.map(|(host, _port)| host.trim_matches(['[', ']']).to_owned());
+    host.unwrap_or_else(|| node.http.ip().to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::*;
+
+    /// The cluster for which the files of `docs/proxy` were printed.
+    fn example() -> Config {
+        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/proxy/cluster.toml");
+        Config::load(Some(&file)).unwrap()
+    }
+
+    fn parse(text: &str) -> Config {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(file.path(), text).unwrap();
+        Config::load(Some(file.path())).unwrap()
+    }
+
+    #[test]
+    fn the_documents_show_what_the_command_prints() {
+        let config = example();
+        let check = |name: &str, printed: Result<String, Error>| {
+            let file = Path::new(env!("CARGO_MANIFEST_DIR"))
+                .join("../../docs/proxy")
+                .join(name);
+            let shown = std::fs::read_to_string(file).unwrap();
+            let program = name.split('.').next().unwrap_or_default();
+            assert_eq!(
+                printed.unwrap(),
+                shown,
+                "print docs/proxy/{name} again, as docs/proxy/cluster.toml says ({program})"
+            );
+        };
+        let moves = ["10.0.0.100".parse().unwrap()];
+        let first = &config.nodes[0];
+        check(
+            "keepalived.conf",
+            keepalived::configuration(&config, first, &moves),
+        );
+        check("haproxy.cfg", proxy::haproxy(&config, &[]));
+        check("nginx.conf", proxy::nginx(&config, &[]));
+        check("Caddyfile", proxy::caddy(&config, &[]));
+    }
+
+    #[test]
+    fn no_mark_of_a_template_is_left() {
+        let tls = "certificate = \"/c.pem\"\nprivate_key = \"/k.pem\"\n";
+        let node = |name: &str, rest: &str| {
+            format!(
+                "[[node]]\nname = \"{name}\"\nhttp = \"10.0.0.{name}:8080\"\nquic = \"10.0.0.{name}:7443\"\nsite = \"s{name}\"\n{rest}"
+            )
+        };
+        let three = |rest: &str| [node("1", rest), node("2", rest), node("3", rest)].concat();
+        for public in [
+            "https://reels.example",
+            "https://[fd00::9]:8443",
+            "http://10.0.0.9",
+        ] {
+            for nodes in [node("1", ""), three(""), three(tls)] {
+                let config = parse(&format!(
+                    "[origin]\nurl = \"s3://reels\"\n[http]\npublic_url = \"{public}\"\n{nodes}"
+                ));
+                for address in [
+                    vec![],
+                    vec!["10.0.0.8".parse().unwrap(), "fd00::8".parse().unwrap()],
+                ] {
+                    let mut texts = vec![
+                        proxy::haproxy(&config, &address).unwrap(),
+                        proxy::nginx(&config, &address).unwrap(),
+                        proxy::caddy(&config, &address).unwrap(),
+                    ];
+                    if config.nodes.len() > 1 && !address.is_empty() {
+                        let node = &config.nodes[1];
+                        texts.push(keepalived::configuration(&config, node, &address).unwrap());
+                    }
+                    for text in texts {
+                        assert!(!text.contains(['<', '>']), "{text}");
+                    }
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn what_cannot_work_is_refused_with_the_reason() {
+        let check = |result: Result<String, Error>, reason: &str| {
+            let error = result.unwrap_err().to_string();
+            assert!(error.contains(reason), "{error}");
+        };
+        let alone = Config::default();
+        check(proxy::nginx(&alone, &[]), "address browsers");
+        let moves = ["10.0.0.100".parse().unwrap()];
+        check(
+            keepalived::configuration(&alone, &alone.nodes[0], &moves),
+            "no other node",
+        );
+        let config = example();
+        let first = &config.nodes[0];
+        check(keepalived::configuration(&config, first, &[]), "is missing");
+        let taken = ["10.0.0.2".parse().unwrap()];
+        check(
+            keepalived::configuration(&config, first, &taken),
+            "node-2 always has",
+        );
+
+        let mut apart = config.clone();
+        apart.nodes[1].http = "127.0.0.1:8080".parse().unwrap();
+        check(proxy::haproxy(&apart, &[]), "node-2 can only be reached");
+        let mut mixed = config;
+        mixed.nodes[2].certificate = "/c.pem".into();
+        check(proxy::caddy(&mixed, &[]), "node-3 has a certificate");
+    }
+}

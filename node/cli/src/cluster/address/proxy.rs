@@ -1,0 +1,169 @@
+//! Configurations of reverse proxies in front of the nodes.
+
+use std::net::IpAddr;
+
+use node_base::config::{Config, Node, WebOrigin};
+
+use super::template::Values;
+use super::{answering, machine};
+use crate::{Error, Kind};
+
+/// The configuration of haproxy, which listens at `addresses`, or at all of its machine.
+pub(super) fn haproxy(config: &Config, addresses: &[IpAddr]) -> Result<String, Error> {
+    let (mut values, servers) = common(config)?;
+    let named = servers
+        .iter()
+        .map(|server| format!("{} {}", server.name, server.host));
+    values.set("server", named);
+    values.set("at", listening(addresses, ":"));
+    Ok(values.fill(include_str!("haproxy.cfg")))
+}
+
+/// Like [`haproxy`], for nginx.
+pub(super) fn nginx(config: &Config, addresses: &[IpAddr]) -> Result<String, Error> {
+    let (mut values, servers) = common(config)?;
+    values.set("server", servers.into_iter().map(|server| server.host));
+    values.set("at", listening(addresses, ""));
+    Ok(values.fill(include_str!("nginx.conf")))
+}
+
+/// Like [`haproxy`], for Caddy.
+pub(super) fn caddy(config: &Config, addresses: &[IpAddr]) -> Result<String, Error> {
+    let (mut values, servers) = common(config)?;
+    let hosts: Vec<&str> = servers.iter().map(|server| server.host.as_str()).collect();
+    let addresses: Vec<String> = addresses.iter().map(ToString::to_string).collect();
+    values.set("bind", (!addresses.is_empty()).then(|| addresses.join(" ")));
+    values.set("servers", [hosts.join(" ")]);
+    values.set("assets", (hosts.len() > 1).then(|| assets(&hosts)));
+    Ok(values.fill(include_str!("Caddyfile")))
+}
+
+/// A node behind the proxy.
+#[derive(Debug)]
+struct Server<'a> {
+    name: &'a str,
+    /// Host and port.
+    host: String,
+}
+
+/// The nodes behind a proxy, and what every template needs.
+fn common(config: &Config) -> Result<(Values, Vec<Server<'_>>), Error> {
+    let public = config.http.public_url.as_ref().ok_or_else(|| {
+        let message = "the file does not say at which address browsers will open the page";
+        Error::new(Kind::Usage, message).hint("add it to the section [http] on every node, such as public_url = \"https://reels.example\", and restart the nodes one by one")
+    })?;
+    let nodes: Vec<&Node> = answering(config).collect();
+    check(&nodes)?;
+    let (name, port) = host_and_port(public);
+    let own = nodes.iter().find(|node| has_certificate(node));
+    let mut values = Values::default();
+    values.keep("open", !config.auth.require_token);
+    values.keep("several", nodes.len() > 1);
+    values.keep("tls", public.is_https());
+    values.keep("plain", !public.is_https());
+    values.keep("redirect", public.is_https() && port == "443");
+    values.keep("node-tls", own.is_some());
+    values.set("scheme", [if own.is_some() { "https" } else { "http" }]);
+    values.set("url", [public.as_str()]);
+    values.set("name", [name]);
+    values.set("port", [port]);
+    // A proxy beside a node can use its certificate.
+    let files = own
+        .map(|node| [&node.certificate, &node.private_key].map(|file| file.display().to_string()));
+    let pair = files.as_ref().map(|files| files.join(" "));
+    values.set("pair", pair.filter(|_| public.is_https()));
+    let [certificate, key] =
+        files.unwrap_or_else(|| ["pem", "key"].map(|kind| format!("/etc/ssl/{name}.{kind}")));
+    values.set("certificate", [certificate]);
+    values.set("key", [key]);
+    let servers = nodes.into_iter().map(|node| Server {
+        name: &node.name,
+        host: host(node),
+    });
+    Ok((values, servers.collect()))
+}
+
+/// Refuses nodes that no proxy can use together.
+fn check(nodes: &[&Node]) -> Result<(), Error> {
+    let (with, without): (Vec<&Node>, Vec<&Node>) =
+        nodes.iter().partition(|node| has_certificate(node));
+    if let (Some(with), Some(without)) = (with.first(), without.first()) {
+        let (with, without) = (&with.name, &without.name);
+        let message = format!(
+            "{with} has a certificate and {without} has none, but a proxy speaks to all nodes in one way"
+        );
+        return Err(Error::new(Kind::Usage, message)
+            .hint("give every node a `certificate`, or none of them"));
+    }
+    let is_apart = |node: &&&Node| {
+        let is_here = |host: &str| {
+            host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
+        };
+        node.http.ip().is_loopback() && !is_here(&machine(node))
+    };
+    if let Some(apart) = nodes.iter().find(is_apart).filter(|_| nodes.len() > 1) {
+        let message = format!("{} can only be reached from its own machine", apart.name);
+        return Err(Error::new(Kind::Usage, message).hint(
+            "in its [[node]] section, let `http` begin with 0.0.0.0 or an address of the machine",
+        ));
+    }
+    Ok(())
+}
+
+fn has_certificate(node: &Node) -> bool {
+    !node.certificate.as_os_str().is_empty()
+}
+
+/// Host and port at which a proxy reaches `node`.
+fn host(node: &Node) -> String {
+    let url = node.page_url();
+    let host = url.as_deref().and_then(|url| url.split_once("://"));
+    // Only a node without a cluster may leave it open where its machine is: the proxy is beside it.
+    host.map_or_else(
+        || format!("127.0.0.1:{}", node.http.port()),
+        |(_scheme, host)| host.to_owned(),
+    )
+}
+
+/// Host name and port of the address that browsers use.
+pub(super) fn host_and_port(public: &WebOrigin) -> (&str, &str) {
+    let authority = public.authority();
+    match authority.rsplit_once(':') {
+        // The end of an IPv6 address is no port.
+        Some((host, port)) if !port.ends_with(']') => (host, port),
+        _ if public.is_https() => (authority, "443"),
+        _ => (authority, "80"),
+    }
+}
+
+/// What precedes a port: each address with a colon, or `all`.
+fn listening(addresses: &[IpAddr], all: &str) -> Vec<String> {
+    if addresses.is_empty() {
+        return vec![all.to_owned()];
+    }
+    let each = addresses.iter().map(|ip| match ip {
+        IpAddr::V4(ip) => format!("{ip}:"),
+        IpAddr::V6(ip) => format!("[{ip}]:"),
+    });
+    each.collect()
+}
+
+/// Caddy's directives to ask one node after the other for a file, until one has it.
+fn assets(hosts: &[&str]) -> String {
+    let (mut begin, mut end) = (Vec::new(), Vec::new());
+    for at in 0..hosts.len() {
+        let tabs = "\t".repeat(2 * at + 2);
+        let order = [&hosts[at..], &hosts[..at]].concat().join(" ");
+        begin.push(format!("{tabs}reverse_proxy {order} {{"));
+        begin.push(format!("{tabs}\tlb_policy first"));
+        begin.push(format!("{tabs}\timport node"));
+        end.push(format!("{tabs}}}"));
+        if at + 1 < hosts.len() {
+            begin.push(format!("{tabs}\t@missing-{at} status 404"));
+            begin.push(format!("{tabs}\thandle_response @missing-{at} {{"));
+            end.push(format!("{tabs}\t}}"));
+        }
+    }
+    end.reverse();
+    [begin, end].concat().join("\n")
+}

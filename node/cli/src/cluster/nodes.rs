@@ -1,0 +1,257 @@
+//! `reelmesh nodes`: lists, drains and removes the nodes of the cluster.
+
+use std::time::Duration;
+
+use clap::Subcommand;
+use node_base::runtime::now;
+use protocol::http::Page;
+use protocol::http::cluster::node::Node;
+use protocol::http::cluster::{ClusterLevel, Drain};
+use protocol::time::Timestamp;
+use reqwest::Method;
+
+use crate::client::Client;
+use crate::{Error, Shared, table};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    action: Option<Action>,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    /// Give a node no new jobs, and wait until it is idle and its originals have copies on other
+    /// nodes.
+    Drain {
+        name: String,
+        /// Let the node take jobs again.
+        #[arg(long)]
+        undo: bool,
+        /// Return at once instead of waiting.
+        #[arg(long)]
+        no_wait: bool,
+    },
+    /// Restart a node with the installed version, if all other nodes are up. The cluster does this by
+    /// itself after an upgrade.
+    Restart { name: String },
+    /// Remove a node from the cluster permanently.
+    Remove { name: String },
+}
+
+/// Time between two polls while a node drains.
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    match args.action {
+        None => list(shared, &client).await,
+        Some(Action::Drain {
+            name,
+            undo,
+            no_wait,
+        }) => drain(shared, &client, &name, !undo, no_wait).await,
+        Some(Action::Restart { name }) => restart(shared, &client, &name).await,
+        Some(Action::Remove { name }) => remove(shared, &client, &name).await,
+    }
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+async fn drain(
+    shared: &Shared,
+    client: &Client,
+    name: &str,
+    draining: bool,
+    no_wait: bool,
+) -> Result<(), Error> {
+    let path = format!("/nodes/{name}/drain");
+    let mut node: Node = client.post_json(&path, &Drain { draining }).await?;
+    let say = |node: &Node, text: &str| {
+        if shared.json {
+            println!("{}", serde_json::json!(node));
+        } else {
+            println!("{text}");
+        }
+    };
+    if !draining {
+        say(&node, &format!("Node {name} takes jobs again."));
+        return Ok(());
+    }
+    let mut said = String::new();
+    loop {
+        let sole = node.sole_originals.unwrap_or(0);
+        let text = match (node.slots_busy, sole) {
+            (0, 0) => {
+                format!(
+                    "Node {name} is drained: it has no jobs, and all its originals have copies on other nodes."
+                )
+            }
+            (busy, sole) => format!(
+                "Node {name} takes no new jobs; it still runs {busy} jobs and has the only copy of {sole} originals."
+            ),
+        };
+        if text != said {
+            say(&node, &text);
+            said = text;
+        }
+        if no_wait || (node.slots_busy == 0 && sole == 0) {
+            return Ok(());
+        }
+        tokio::time::sleep(LOOK_EVERY).await;
+        node = client.fetch(&format!("/nodes/{name}"), &[]).await?;
+    }
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+async fn restart(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {
+    client
+        .change(Method::POST, &format!("/nodes/{name}/restart"), &())
+        .await?;
+    if shared.json {
+        println!("{}", serde_json::json!({ "restarting": name }));
+    } else {
+        println!("Node {name} restarts.");
+    }
+    Ok(())
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+async fn remove(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {
+    client.delete(&format!("/nodes/{name}")).await?;
+    if shared.json {
+        println!("{}", serde_json::json!({ "removed": name }));
+    } else {
+        println!(
+            "Node {name} is removed. Stop it; its data folder is no longer needed. A new machine can join under the same name with a token from `reelmesh token create`; otherwise, remove the node from cluster.toml."
+        );
+        let page: Page<Node> = client.fetch("/nodes", &[]).await?;
+        let voters = page.items.iter().filter(|node| node.role == "voter");
+        let voters = voters.count();
+        if voters % 2 == 0 {
+            println!(
+                "{voters} voters are left, and cluster.toml must have 1, 3 or 5: there, make one of them a learner or add a voter before you remove the node, or the nodes will not start with that file."
+            );
+        }
+    }
+    Ok(())
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
+    let page: Page<Node> = client.fetch("/nodes", &[]).await?;
+    if shared.json {
+        for node in &page.items {
+            println!("{}", serde_json::json!(node));
+        }
+        return Ok(());
+    }
+    let rows: Vec<_> = page.items.iter().map(row).collect();
+    table::print(
+        [
+            "NAME",
+            "SITE",
+            "ROLE",
+            "VERSION",
+            "STATE",
+            "LAG",
+            "SLOTS",
+            "CPU",
+            "FREE DISK",
+            "ENCODERS",
+            "SANDBOX",
+        ],
+        &rows,
+    );
+    if !page.items.iter().any(|node| node.leader) {
+        println!(
+            "\nThe cluster has no leader, so nothing can be changed: a majority of the voters must be running and reach each other. If they are lost for good, run `reelmesh cluster recover` on a remaining node."
+        );
+    }
+    // Older nodes do not have this route.
+    let level: Result<ClusterLevel, Error> = client.fetch("/cluster/level", &[]).await;
+    let sentence = level.map_or_else(|_| String::new(), |level| describe_level(&level, now()));
+    if !sentence.is_empty() {
+        println!("\n{sentence}");
+    }
+    Ok(())
+}
+
+fn row(node: &Node) -> [String; 11] {
+    let mut role = node.role.clone();
+    let wanted = if node.role == "voter" {
+        "voter"
+    } else {
+        "learner"
+    };
+    // A worker may do without a copy of the catalogue.
+    let has_role = node.member == wanted || (node.role == "worker" && node.member == "none");
+    if !has_role {
+        role = format!("{role} (now {})", node.member);
+    }
+    if node.leader {
+        role.push_str(", leader");
+    }
+    let mut state = node.state.clone();
+    if node.draining {
+        state.push_str(", draining");
+    }
+    match node.resting.as_deref() {
+        Some("off_hours") => state.push_str(", paused until its working hours"),
+        Some(_) => state.push_str(", paused while its user is active"),
+        None => {}
+    }
+    for bar in &node.barred {
+        let (work, until, why) = (&bar.work, bar.until, &bar.why);
+        state = format!("{state}, low priority for {work} until {until} ({why})");
+    }
+    if !node.damaged_originals.is_empty() {
+        let names = node.damaged_originals.join(", ");
+        state = format!("{state}, damaged originals: {names}");
+    }
+    [
+        node.name.clone(),
+        node.site.clone(),
+        role,
+        match &node.installed_version {
+            Some(next) => format!("{}, then {next}", node.version),
+            None => node.version.clone(),
+        },
+        state,
+        node.lag.to_string(),
+        format!("{} of {} busy", node.slots_busy, node.slots),
+        node.cpu_permille.map_or_else(String::new, table::percent),
+        node.disk_free_bytes.map_or_else(String::new, table::bytes),
+        node.encoders.join(" "),
+        node.sandbox.clone(),
+    ]
+}
+
+/// What a user should know about the level of the cluster; empty if it is the newest.
+pub fn describe_level(level: &ClusterLevel, now: Timestamp) -> String {
+    let Some(next) = level.next else {
+        return String::new();
+    };
+    let current = level.level;
+    if !level.waits_for.is_empty() {
+        let why: Vec<&str> = level
+            .waits_for
+            .iter()
+            .map(|node| node.why.as_str())
+            .collect();
+        return format!(
+            "The cluster is at level {current}. Level {next} waits: {}.",
+            why.join("; ")
+        );
+    }
+    match level.begins_at {
+        Some(at) if at > now => format!(
+            "The cluster is at level {current}, and level {next} begins at {at}. From then on, nodes cannot go back to an older version."
+        ),
+        Some(_) => {
+            format!("The cluster is at level {current}, and level {next} is about to begin.")
+        }
+        None => format!(
+            "The cluster is at level {current}. All nodes support level {next}, which begins with `reelmesh cluster raise`. From then on, nodes cannot go back to an older version."
+        ),
+    }
+}

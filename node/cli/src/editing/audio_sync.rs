@@ -1,0 +1,190 @@
+//! `reelmesh sound`: which recording is the sound of which video.
+
+use protocol::http::Page;
+use protocol::http::editing::audio_sync::{FoundBy, SoundChoice, SyncedSound};
+use reqwest::Method;
+
+use crate::client::Client;
+use crate::{Error, Kind, Shared, table};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Id or file name of a video or recording; all if left out.
+    video: Option<String>,
+    /// Only those that a person has to settle.
+    #[arg(long)]
+    doubtful: bool,
+    /// Play the video with this recording: its id or file name.
+    #[arg(long = "use", value_name = "RECORDING", requires = "video")]
+    recording: Option<String>,
+    /// Where the recording begins on the timeline of the video, in seconds such as `1.04` or `-12`; where it
+    /// was found if left out.
+    #[arg(long, value_name = "SECONDS", requires = "recording", allow_hyphen_values = true, value_parser = nanoseconds)]
+    start: Option<i64>,
+    /// Play the video with the sound of the camera again.
+    #[arg(long, requires = "video", conflicts_with_all = ["recording", "wrong"])]
+    camera: bool,
+    /// Say that this recording is not the sound of the video: its id or file name.
+    #[arg(
+        long = "not",
+        value_name = "RECORDING",
+        requires = "video",
+        conflicts_with = "recording"
+    )]
+    wrong: Option<String>,
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let video = match &args.video {
+        Some(name) => Some(client.video(name).await?),
+        None => None,
+    };
+    let mut query = Vec::new();
+    query.extend(video.as_ref().map(|video| ("video", video.id.to_string())));
+    query.extend(args.doubtful.then(|| ("doubtful", "true".to_owned())));
+    let path = async |recording: &str| {
+        let recording = client.video(recording).await?.id;
+        let video = video.as_ref().map(|video| video.id.to_string());
+        let video = video.unwrap_or_default();
+        Ok::<_, Error>(format!("/videos/{video}/synced-sound/{recording}"))
+    };
+    if let Some(recording) = &args.recording {
+        let choice = SoundChoice {
+            start_ns: args.start,
+            is_used: None,
+        };
+        let pair: SyncedSound = client
+            .send_json(Method::PUT, &path(recording).await?, &choice)
+            .await?;
+        print(shared, &[pair]);
+        return Ok(());
+    }
+    if let Some(recording) = &args.wrong {
+        client.delete(&path(recording).await?).await?;
+    }
+    let mut found: Page<SyncedSound> = client.fetch("/synced-sound", &query).await?;
+    if args.camera {
+        let of_video = |pair: &&mut SyncedSound| {
+            pair.is_used
+                && video
+                    .as_ref()
+                    .is_some_and(|video| video.id == pair.video.id)
+        };
+        let used = found.items.iter_mut().find(of_video).ok_or_else(|| {
+            Error::new(
+                Kind::NotFound,
+                "the video plays with the sound of the camera already",
+            )
+        })?;
+        let choice = SoundChoice {
+            start_ns: None,
+            is_used: Some(false),
+        };
+        *used = client
+            .send_json(
+                Method::PUT,
+                &path(&used.recording.id.to_string()).await?,
+                &choice,
+            )
+            .await?;
+    }
+    if found.items.is_empty() && !shared.json {
+        println!("No recordings with videos.");
+        return Ok(());
+    }
+    print(shared, &found.items);
+    Ok(())
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+fn print(shared: &Shared, pairs: &[SyncedSound]) {
+    if shared.json {
+        for pair in pairs {
+            println!("{}", serde_json::json!(pair));
+        }
+        return;
+    }
+    let row = |pair: &SyncedSound| {
+        let state = match (pair.is_doubtful, pair.is_used) {
+            (true, _) => "doubtful",
+            (false, true) => "used",
+            (false, false) => "not used",
+        };
+        let found_by = match pair.found_by {
+            FoundBy::Timecode => "timecode",
+            FoundBy::Listening => "listening",
+            FoundBy::Person => "a person",
+        };
+        [
+            pair.video.filename.clone(),
+            state.to_owned(),
+            seconds(pair.start_ns),
+            found_by.to_owned(),
+            pair.recording.filename.clone(),
+        ]
+    };
+    let rows: Vec<_> = pairs.iter().map(row).collect();
+    table::print(
+        ["VIDEO", "SOUND", "BEGINS AT", "FOUND BY", "RECORDING"],
+        &rows,
+    );
+}
+
+/// Seconds with three decimals.
+fn seconds(ns: i64) -> String {
+    let sign = if ns < 0 { "-" } else { "" };
+    let ms = (ns.unsigned_abs() + 500_000) / 1_000_000;
+    format!("{sign}{}.{:03} s", ms / 1000, ms % 1000)
+}
+
+/// Reads seconds such as `-1.04`.
+fn nanoseconds(text: &str) -> Result<i64, String> {
+    let refused = || format!("{text:?} is no number of seconds, such as 1.04 or -12");
+    let (sign, number) = match text.strip_prefix('-') {
+        Some(number) => (-1, number),
+        None => (1, text),
+    };
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+    let is_number = |digits: &str| digits.bytes().all(|digit| digit.is_ascii_digit());
+    if whole.is_empty() || !is_number(whole) || !is_number(fraction) || fraction.len() > 9 {
+        return Err(refused());
+    }
+    let whole: i64 = whole.parse().map_err(|_| refused())?;
+    let fraction: i64 = format!("{fraction:0<9}").parse().map_err(|_| refused())?;
+    let ns = whole.checked_mul(1_000_000_000);
+    let ns = ns.and_then(|ns| ns.checked_add(fraction));
+    ns.map(|ns| sign * ns).ok_or_else(refused)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn seconds_are_read_and_written_exactly() {
+        for (text, ns) in [
+            ("12", 12_000_000_000),
+            ("-0.04", -40_000_000),
+            ("1.001", 1_001_000_000),
+            ("0.000000001", 1),
+        ] {
+            assert_eq!(nanoseconds(text), Ok(ns));
+        }
+        for text in [
+            "",
+            "-",
+            ".5",
+            "1,5",
+            "1.0000000001",
+            "+1",
+            "1e3",
+            "99999999999999",
+        ] {
+            assert!(nanoseconds(text).is_err(), "{text}");
+        }
+        assert_eq!(seconds(-1_041_600_000), "-1.042 s");
+        assert_eq!(seconds(999_600_000), "1.000 s");
+    }
+}

@@ -1,0 +1,118 @@
+//! `reelmesh look`: how log footage is shown.
+
+use std::path::PathBuf;
+
+use media::colour_transforms::curves;
+use protocol::http::editing::colour_transform::{ChosenFor, Look, LookChange};
+use protocol::http::editing::proxy::Lut;
+use reqwest::Method;
+
+use crate::client::Client;
+use crate::output::{self, Part};
+use crate::{Error, Kind, Shared, table};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Id or file name of a video; without one, all looks are listed.
+    video: Option<String>,
+    /// The look: a log curve such as `s-log3`, a LUT by its name or hash, or `off`.
+    #[arg(conflicts_with = "reset")]
+    look: Option<String>,
+    /// Choose it for all clips of this camera in the project, or for the whole project.
+    #[arg(long = "for", value_name = "WHAT", default_value = "video", value_parser = ["video", "camera", "project"])]
+    chosen_for: String,
+    /// Take the choice back.
+    #[arg(long, requires = "video")]
+    reset: bool,
+    /// Save the look of the video as a `.cube` file for edit software.
+    #[arg(short, long, value_name = "FILE", requires = "video")]
+    output: Option<PathBuf>,
+}
+
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let luts: Vec<Lut> = client.fetch("/luts", &[]).await?;
+    let Some(name) = &args.video else {
+        list(shared, &luts);
+        return Ok(());
+    };
+    let video = client.video(name).await?;
+    let file = args.output.as_deref();
+    let part = file.map(Part::replacing).transpose()?;
+    let no_look = || {
+        Error::new(Kind::NotFound, format!("{} has no look", video.filename))
+            .hint("`reelmesh look` lists those to choose from")
+    };
+    if part.is_some() && args.look.as_deref() == Some("off") {
+        return Err(no_look());
+    }
+    let mut look = video.look;
+    if args.look.is_some() || args.reset {
+        let change = LookChange {
+            look: args.look.map(|look| by_name(&luts, look)),
+            chosen_for: match args.chosen_for.as_str() {
+                "camera" => ChosenFor::Camera,
+                "project" => ChosenFor::Project,
+                _ => ChosenFor::Video,
+            },
+        };
+        let path = format!("/videos/{}/look", video.id);
+        look = client.send_json(Method::PUT, &path, &change).await?;
+    }
+    if let Some(mut part) = part {
+        let shown = look.as_ref().filter(|look| look.look != "off");
+        let source = format!("/luts/{}", shown.ok_or_else(no_look)?.look);
+        client.download(&source, &mut part).await?;
+        part.commit()?;
+    }
+    if shared.json {
+        output::report(file, serde_json::json!(look));
+    } else {
+        output::report(
+            file,
+            format!("{}: {}", video.filename, told(&luts, look.as_ref())),
+        );
+    }
+    Ok(())
+}
+
+/// The hash of the LUT with this name, or the text as it is.
+fn by_name(luts: &[Lut], text: String) -> String {
+    let found = luts.iter().find(|lut| lut.name == text);
+    found.map_or(text, |lut| lut.blake3.clone())
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+fn list(shared: &Shared, luts: &[Lut]) {
+    let curves = curves::ALL.iter().map(|curve| (curve.name, curve.title));
+    let luts = luts
+        .iter()
+        .map(|lut| (lut.blake3.as_str(), lut.name.as_str()));
+    let all: Vec<_> = curves.chain(luts).collect();
+    if shared.json {
+        for (look, name) in all {
+            println!("{}", serde_json::json!({ "look": look, "name": name }));
+        }
+        return;
+    }
+    let rows: Vec<_> = all
+        .iter()
+        .map(|(look, name)| [(*look).to_owned(), (*name).to_owned()])
+        .collect();
+    table::print(["LOOK", "NAME"], &rows);
+}
+
+fn told(luts: &[Lut], look: Option<&Look>) -> String {
+    let Some(look) = look else {
+        return "no look".to_owned();
+    };
+    let lut = luts.iter().find(|lut| lut.blake3 == look.look);
+    let name = lut.map_or(look.look.as_str(), |lut| lut.name.as_str());
+    let by = match look.chosen_for {
+        None => "named by the file",
+        Some(ChosenFor::Video) => "chosen for the video",
+        Some(ChosenFor::Camera) => "chosen for its camera",
+        Some(ChosenFor::Project) => "chosen for its project",
+    };
+    format!("{name}, {by}")
+}

@@ -1,0 +1,105 @@
+//! `reelmesh export`: writes subclips in the formats of edit software.
+
+use std::io::Write as _;
+use std::path::PathBuf;
+
+use percent_encoding::percent_decode_str;
+
+use crate::client::Client;
+use crate::progress::print_note;
+use crate::{Error, Kind, Shared, output};
+use media::interchange::Format;
+
+/// Header with what a format could not hold.
+pub(crate) const REMARKS: &str = "reelmesh-remarks";
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Ids or file names of the videos.
+    #[arg(required = true)]
+    videos: Vec<String>,
+    /// Format to write.
+    #[arg(long, value_parser = Format::ALL.map(Format::as_str))]
+    format: String,
+    /// Files to link to: the originals, or the newest edit proxy of each video.
+    #[arg(long, value_parser = ["originals", "proxies"], default_value = "originals")]
+    media: String,
+    /// Folder of the media on the machine of the edit software. Files of a card lie there as on the
+    /// card, and `{card}` stands for its name [default: files are named alone].
+    #[arg(long, value_name = "FOLDER")]
+    media_folder: Option<String>,
+    /// Begin a CSV with a byte-order mark, by which Excel recognises letters with accents.
+    #[arg(long)]
+    bom: bool,
+    /// File to write [default: standard output].
+    #[arg(short, long, value_name = "FILE")]
+    output: Option<PathBuf>,
+}
+
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let mut ids = Vec::new();
+    for name in &args.videos {
+        ids.push(client.video(name).await?.id);
+    }
+    let mut query = vec![("format", args.format.clone())];
+    // Nodes of the first release refuse parameters that they do not know.
+    if args.media != "originals" {
+        query.push(("media", args.media.clone()));
+    }
+    query.extend((args.media_folder.clone()).map(|folder| ("media_folder", folder)));
+    if args.bom {
+        query.push(("bom", "true".to_owned()));
+    }
+    let path = if let [id] = ids.as_slice() {
+        format!("/videos/{id}/export")
+    } else {
+        let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
+        query.push(("videos", ids.join(",")));
+        "/export".to_owned()
+    };
+    let (document, remarks) = client.bytes_with(&path, &query, REMARKS).await?;
+    let remarks = remarks.map(|remarks| decoded(&remarks));
+    write(shared, &args, &document, remarks.as_deref())
+}
+
+/// Reads the value of [`REMARKS`].
+pub(crate) fn decoded(remarks: &str) -> String {
+    let remarks = percent_decode_str(remarks);
+    remarks.decode_utf8_lossy().into_owned()
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+fn write(
+    shared: &Shared,
+    args: &Args,
+    document: &[u8],
+    remarks: Option<&str>,
+) -> Result<(), Error> {
+    if let Some(remarks) = remarks
+        && !shared.json
+    {
+        // Standard output may be the document.
+        print_note(remarks);
+    }
+    let Some(path) = &args.output else {
+        if shared.json {
+            let text = String::from_utf8_lossy(document);
+            let value =
+                serde_json::json!({ "format": args.format, "document": text, "remarks": remarks });
+            println!("{value}");
+            return Ok(());
+        }
+        return std::io::stdout()
+            .write_all(document)
+            .map_err(|error| Error::new(Kind::Failed, format!("cannot write: {error}")));
+    };
+    output::write(path, document)?;
+    if shared.json {
+        let value = serde_json::json!({ "format": args.format, "file": path, "remarks": remarks });
+        output::report(Some(path), value);
+    } else {
+        output::report(Some(path), format!("wrote {}", path.display()));
+    }
+    Ok(())
+}

@@ -1,0 +1,100 @@
+//! Waits for the files of subclips, and downloads them into a folder.
+
+use std::collections::BTreeSet;
+
+use protocol::http::editing::subclip::Clip;
+use protocol::http::editing::timeline_import::ImportedClips;
+use protocol::id::ClipId;
+use protocol::name;
+
+use crate::client::Client;
+use crate::output::{Folder, Part};
+use crate::progress::{Bars, print_note};
+use crate::{Error, Kind, Shared};
+
+/// Downloads the file of each subclip once it is rendered. The caller commits the files.
+pub(super) async fn download(
+    shared: &Shared,
+    client: &Client,
+    made: &ImportedClips,
+    folder: &Folder,
+) -> Result<Vec<Part>, Error> {
+    let mut known = BTreeSet::new();
+    let clips = made.clips.iter().filter(|clip| clip.reason.is_none());
+    let ids: Vec<ClipId> = clips
+        .filter_map(|clip| clip.clip_id)
+        .filter(|id| known.insert(*id))
+        .collect();
+    let bars = Bars::new(shared);
+    let (mut parts, mut taken, mut failed) = (Vec::new(), BTreeSet::new(), 0);
+    for (id, number) in ids.iter().zip(1..) {
+        let clip: Clip = client.fetch(&format!("/clips/{id}"), &[]).await?;
+        let name = clip.name.clone();
+        match client.rendered(clip).await {
+            Ok(_) => {}
+            Err(error) if error.kind() == Kind::Failed => {
+                print_note(&format!("{name}: {error}"));
+                failed += 1;
+                continue;
+            }
+            Err(error) => return Err(error),
+        }
+        let at = format!("/clips/{id}/download");
+        let filename = unique(&plain(&client.filename(&at).await?), &mut taken);
+        let mut part = folder.stage(&filename)?;
+        client.download(&at, &mut part).await?;
+        bars.say(&format!("{number} of {}: {filename}", ids.len()));
+        parts.push(part);
+    }
+    if failed > 0 {
+        let message = format!("{failed} of {} files could not be rendered", ids.len());
+        return Err(Error::new(Kind::Failed, message).hint(
+            "no files were written; try another --mode, or remove these cuts from the list",
+        ));
+    }
+    Ok(parts)
+}
+
+/// A name that Windows shares accept too: subclips are named after their timecode.
+fn plain(name: &str) -> String {
+    let is_refused = |c: char| c.is_control() || "<>:\"/\\|?*".contains(c);
+    let plain: String = (name.chars())
+        .map(|c| if is_refused(c) { '_' } else { c })
+        .collect();
+    let plain = plain.trim_start_matches('.');
+    if plain.is_empty() {
+        "_".to_owned()
+    } else {
+        plain.to_owned()
+    }
+}
+
+/// Adds a number to a name that an earlier cut of the list has, ignoring case as many disks do.
+fn unique(filename: &str, taken: &mut BTreeSet<String>) -> String {
+    let (stem, ending) = filename.rsplit_once('.').unwrap_or((filename, ""));
+    let mut number = 1;
+    loop {
+        let ending = match number {
+            1 => format!(".{ending}"),
+            _ => format!(" {number}.{ending}"),
+        };
+        let candidate = name::fitted(stem, &ending);
+        if taken.insert(name::folded(&candidate)) {
+            return candidate;
+        }
+        number += 1;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cuts_with_one_name_get_numbers() {
+        let mut taken = BTreeSet::new();
+        let names = ["a.mp4", "A.mp4", "a.mp4"].map(|name| unique(name, &mut taken));
+        assert_eq!(names, ["a.mp4", "A 2.mp4", "a 3.mp4"]);
+        assert_eq!(plain("../A001 01:00:00:00.mp4"), "_A001 01_00_00_00.mp4");
+    }
+}

@@ -1,0 +1,386 @@
+//! `reelmesh import`: makes subclips, files or a new list of the cuts in a list from edit software.
+
+mod files;
+pub(crate) mod one_step;
+
+use std::path::{Path, PathBuf};
+
+use protocol::http::editing::timeline_import::{
+    Import, ImportCut, ImportCuts, ImportLine, ImportMatch, ImportOutcome, ImportedClips,
+};
+use serde_json::json;
+
+use super::export;
+use super::subclip::ModeArg;
+use crate::client::Client;
+use crate::output::{self, Folder, Interrupt};
+use crate::progress::print_note;
+use crate::{Error, Shared, table};
+use media::interchange::Format;
+
+/// Cuts in one request, so that none takes long.
+const AT_ONCE: usize = 200;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// The cut list: EDL, ALE, FCPXML, Final Cut Pro 7 XML, OTIO, or a table with columns such as File,
+    /// In and Out.
+    list: PathBuf,
+    /// Only say what each line means.
+    #[arg(long)]
+    dry_run: bool,
+    /// Id or file name of the video that the whole list is for, if it names none.
+    #[arg(long)]
+    video: Option<String>,
+    /// Frames to add before and after each cut.
+    #[arg(long, value_name = "FRAMES", default_value_t = 0)]
+    handles: u64,
+    /// Leave out doubtful and missing lines of the output.
+    #[arg(long)]
+    sure_only: bool,
+    /// Render each cut, wait for it, and write the file into this folder.
+    #[arg(long, value_name = "FOLDER", conflicts_with_all = ["dry_run", "format"])]
+    files: Option<PathBuf>,
+    /// Replace different files that have the same names in the folder.
+    #[arg(long, requires = "files")]
+    force: bool,
+    /// How the files are made.
+    #[arg(long, value_enum, default_value_t = ModeArg::Smart)]
+    mode: ModeArg,
+    /// Write a new list in this format instead of making subclips.
+    #[arg(id = "format", long = "list", value_name = "FORMAT", requires = "output",
+        conflicts_with = "dry_run", value_parser = Format::ALL.map(Format::as_str))]
+    format: Option<String>,
+    /// File of the new list.
+    #[arg(short, long, value_name = "FILE", requires = "format")]
+    output: Option<PathBuf>,
+    /// Files that the new list links to: the originals, or the newest edit proxy of each video.
+    #[arg(long, value_parser = ["originals", "proxies"], default_value = "originals")]
+    media: String,
+    /// Folder of the media on the machine of the edit software. Files of a card lie there as on the
+    /// card, and `{card}` stands for its name.
+    #[arg(long, value_name = "FOLDER")]
+    media_folder: Option<String>,
+}
+
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let list = read(&args.list)?;
+    let client = Client::new(shared)?;
+    let mut query = Vec::new();
+    if let Some(video) = &args.video {
+        query.push(("video", client.video(video).await?.id.to_string()));
+    }
+    let import: Import = client.post_file("/imports", &query, list).await?;
+    if !shared.json && !args.output.as_deref().is_some_and(output::is_stdout) {
+        show(&args, &import);
+    }
+    let cuts = import.lines.iter().filter_map(sure).collect();
+    let wanted = ImportCuts {
+        cuts,
+        handles: args.handles,
+        files: args.files.is_some(),
+        mode: args.mode.into(),
+        title: import.title.clone(),
+    };
+    let mut made = None;
+    let mut files = Vec::new();
+    if let (Some(format), Some(output)) = (&args.format, &args.output) {
+        write(&client, &args, format, output, &wanted).await?;
+        files.push(output.clone());
+    } else if !args.dry_run {
+        let (clips, paths) = apply(shared, &client, &args, &wanted).await?;
+        files = paths;
+        made = Some(clips);
+    }
+    tell(shared, &args, &import, made.as_ref(), &files);
+    Ok(())
+}
+
+/// Reads a list. Final Cut Pro also saves a folder that has one.
+fn read(path: &Path) -> Result<Vec<u8>, Error> {
+    let inner = path.join("Info.fcpxml");
+    one_step::read(if path.is_dir() { &inner } else { path })
+}
+
+/// The cut of a line that needs no decision.
+fn sure(line: &ImportLine) -> Option<ImportCut> {
+    let markers_only = match line.matched {
+        ImportMatch::Sure => false,
+        ImportMatch::Marker if line.reason.is_none() => true,
+        _ => return None,
+    };
+    let video = line.candidates.first()?;
+    Some(ImportCut {
+        video_id: video.video_id,
+        in_frame: video.in_frame,
+        out_frame: video.out_frame,
+        name: line.name.clone(),
+        markers: line.markers.clone(),
+        markers_only,
+    })
+}
+
+/// Creates the subclips, files and markers. If that fails, the new subclips are deleted again.
+async fn apply(
+    shared: &Shared,
+    client: &Client,
+    args: &Args,
+    wanted: &ImportCuts,
+) -> Result<(ImportedClips, Vec<PathBuf>), Error> {
+    let mut interrupt = Interrupt::listen();
+    let mut made = ImportedClips {
+        new_clips: 0,
+        new_markers: 0,
+        clips: Vec::new(),
+    };
+    let work = async {
+        for cuts in wanted.cuts.chunks(AT_ONCE) {
+            let cuts = cuts.iter().map(|cut| ImportCut {
+                markers: Vec::new(),
+                ..cut.clone()
+            });
+            // Interruptible only between requests: the rollback needs the ids in the response.
+            let some = post(client, wanted, cuts.collect()).await?;
+            made.new_clips += some.new_clips;
+            made.clips.extend(some.clips);
+            interrupt.guard(async { Ok(()) }).await?;
+        }
+        let rest = async {
+            let Some(root) = &args.files else {
+                return add_markers(client, wanted, &mut made)
+                    .await
+                    .map(|()| Vec::new());
+            };
+            let mut folder = Folder::new(root, args.force);
+            let mut parts = files::download(shared, client, &made, &folder).await?;
+            folder.prepare(&mut parts).await?;
+            add_markers(client, wanted, &mut made).await?;
+            folder.commit(parts).await
+        };
+        interrupt.guard(Box::pin(rest)).await
+    };
+    match work.await {
+        Ok(paths) => Ok((made, paths)),
+        Err(error) => {
+            let new = (made.clips.iter()).filter(|clip| clip.outcome == ImportOutcome::New);
+            let paths: Vec<String> = new
+                .filter_map(|clip| Some(format!("/clips/{}", clip.clip_id?)))
+                .collect();
+            Err(client.roll_back(&mut interrupt, &paths, error).await)
+        }
+    }
+}
+
+/// Creates the markers of the cuts. This is the last request, because it cannot be rolled back.
+async fn add_markers(
+    client: &Client,
+    wanted: &ImportCuts,
+    made: &mut ImportedClips,
+) -> Result<(), Error> {
+    let cuts = wanted.cuts.iter().zip(&mut made.clips);
+    let mut cuts: Vec<_> = cuts.filter(|(cut, _)| !cut.markers.is_empty()).collect();
+    for cuts in cuts.chunks_mut(AT_ONCE) {
+        let markers = cuts.iter().map(|(cut, _)| ImportCut {
+            markers_only: true,
+            ..(*cut).clone()
+        });
+        let some = post(client, wanted, markers.collect()).await?;
+        made.new_markers += some.new_markers;
+        for ((cut, clip), result) in cuts.iter_mut().zip(some.clips) {
+            if cut.markers_only {
+                **clip = result;
+            } else if clip.reason.is_none() {
+                clip.reason = result.reason;
+            }
+        }
+    }
+    Ok(())
+}
+
+async fn post(
+    client: &Client,
+    wanted: &ImportCuts,
+    cuts: Vec<ImportCut>,
+) -> Result<ImportedClips, Error> {
+    let some = ImportCuts {
+        cuts,
+        title: None,
+        ..*wanted
+    };
+    client.post_json("/imports/clips", &some).await
+}
+
+/// Writes the cuts as a new list.
+async fn write(
+    client: &Client,
+    args: &Args,
+    format: &str,
+    file: &Path,
+    wanted: &ImportCuts,
+) -> Result<(), Error> {
+    let mut query = vec![("format", format.to_owned()), ("media", args.media.clone())];
+    query.extend((args.media_folder.clone()).map(|folder| ("media_folder", folder)));
+    let (document, remarks) = client
+        .post_for_document("/imports/list", &query, wanted, export::REMARKS)
+        .await?;
+    if let Some(remarks) = remarks {
+        print_note(&export::decoded(&remarks));
+    }
+    output::write(file, &document)
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+fn show(args: &Args, import: &Import) {
+    let is_shown = |line: &&ImportLine| !args.sure_only || line.matched == ImportMatch::Sure;
+    let row = |line: &ImportLine| {
+        let matched = match line.matched {
+            ImportMatch::Sure => "sure",
+            ImportMatch::Doubtful => "doubtful",
+            ImportMatch::Missing => "missing",
+            ImportMatch::Marker => "marker",
+        };
+        let video = line.candidates.first();
+        let of_video =
+            |text: fn(&protocol::http::editing::timeline_import::ImportCandidate) -> &String| {
+                video.map_or_else(String::new, |video| text(video).clone())
+            };
+        [
+            line.line.to_string(),
+            line.media.clone(),
+            matched.to_owned(),
+            of_video(|video| &video.filename),
+            of_video(|video| &video.start),
+            of_video(|video| &video.end),
+        ]
+    };
+    let rows: Vec<_> = import.lines.iter().filter(is_shown).map(row).collect();
+    table::print(["LINE", "MEDIA", "MATCH", "VIDEO", "IN", "OUT"], &rows);
+    for line in import.lines.iter().filter(is_shown) {
+        let Some(reason) = &line.reason else {
+            continue;
+        };
+        println!("line {}: {reason}", line.line);
+        for video in &line.candidates {
+            let card = video.card.as_ref();
+            let card = card.map_or_else(String::new, |card| format!(" on {card}"));
+            println!(
+                "    {} {}{card}, {} to {}",
+                video.video_id, video.filename, video.start, video.end
+            );
+        }
+    }
+    for remark in &import.remarks {
+        print_note(remark);
+    }
+}
+
+/// Says what was made, and counts what was left out.
+fn tell(
+    shared: &Shared,
+    args: &Args,
+    import: &Import,
+    made: Option<&ImportedClips>,
+    files: &[PathBuf],
+) {
+    if shared.json {
+        let result = json!({ "import": import, "made": made, "files": files });
+        output::report(args.output.as_deref(), result);
+        return;
+    }
+    for (clip, line) in made
+        .iter()
+        .flat_map(|made| &made.clips)
+        .zip(import.lines.iter().filter(|line| sure(line).is_some()))
+    {
+        if let Some(reason) = &clip.reason {
+            print_note(&format!("line {}: {reason}", line.line));
+        }
+    }
+    let cuts = import.lines.iter().filter(|line| sure(line).is_some());
+    let cuts = cuts.count() as u64;
+    let done = match (made, &args.output) {
+        (_, Some(output)) => format!(
+            "wrote {} to {}",
+            table::count(cuts, "cut"),
+            output.display()
+        ),
+        (Some(made), _) => {
+            let known = made.clips.iter();
+            let known = known
+                .filter(|clip| clip.outcome == ImportOutcome::Known)
+                .count();
+            let known = match known {
+                0 => String::new(),
+                known => format!(" ({known} there already)"),
+            };
+            let mut done = format!(
+                "created {}{known} and {}",
+                table::count(made.new_clips, "subclip"),
+                table::count(made.new_markers, "marker")
+            );
+            if let Some(folder) = &args.files {
+                let count = table::count(files.len() as u64, "file");
+                done = format!("{done}, wrote {count} to {}", folder.display());
+            }
+            done
+        }
+        _ => format!("{} found", table::count(cuts, "cut")),
+    };
+    let count = |wanted| {
+        let lines = import.lines.iter().filter(|line| line.matched == wanted);
+        lines.count()
+    };
+    let (doubtful, missing) = (count(ImportMatch::Doubtful), count(ImportMatch::Missing));
+    let summary = format!("{done}; left out: {doubtful} doubtful, {missing} missing");
+    output::report(args.output.as_deref(), summary);
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::http::editing::timeline_import::{ImportCandidate, ImportMarker};
+    use protocol::id::{ProjectId, VideoId};
+    use protocol::marker::Colour;
+
+    use super::*;
+
+    #[test]
+    fn only_sure_lines_are_made() {
+        let line = |matched, reason: Option<&str>| ImportLine {
+            line: 1,
+            name: Some("take 3".to_owned()),
+            media: "a.mov".to_owned(),
+            start: String::new(),
+            end: String::new(),
+            matched,
+            reason: reason.map(str::to_owned),
+            candidates: vec![ImportCandidate {
+                video_id: VideoId::from_uuid(uuid::Uuid::nil()),
+                filename: "a.mov".to_owned(),
+                card: None,
+                project_id: ProjectId::LIBRARY,
+                in_frame: 5,
+                out_frame: 9,
+                start: String::new(),
+                end: String::new(),
+                reason: None,
+                clip_id: None,
+            }],
+            markers: vec![ImportMarker {
+                in_frame: 5,
+                out_frame: 6,
+                colour: Colour::Red,
+                text: String::new(),
+                author: String::new(),
+            }],
+        };
+        let check = |matched, reason, expected: Option<bool>| {
+            let cut = sure(&line(matched, reason));
+            assert_eq!(cut.map(|cut| cut.markers_only), expected);
+        };
+        check(ImportMatch::Sure, None, Some(false));
+        check(ImportMatch::Marker, None, Some(true));
+        check(ImportMatch::Marker, Some("2 videos fit."), None);
+        check(ImportMatch::Doubtful, Some("2 videos fit."), None);
+        check(ImportMatch::Missing, Some("No video."), None);
+    }
+}

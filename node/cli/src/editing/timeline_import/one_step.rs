@@ -1,0 +1,84 @@
+//! `reelmesh clips`: makes subclips and markers from the cut lists of edit software.
+
+use std::path::{Path, PathBuf};
+
+use protocol::http::editing::subclip::{Cut, CutList, CutOutcome};
+
+use crate::client::Client;
+use crate::{Error, Kind, Shared, table};
+
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Action {
+    /// Create subclips and markers from a cut list: EDL, FCPXML, Final Cut Pro 7 XML, OTIO, ALE,
+    /// or a CSV as `export` writes it.
+    ///
+    /// Each cut becomes a subclip of the video that has its reel or file name, and its timecodes.
+    Import(ImportArgs),
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct ImportArgs {
+    /// The cut list.
+    list: PathBuf,
+    /// Only say what matches.
+    #[arg(long)]
+    dry_run: bool,
+}
+
+pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
+    let Action::Import(args) = action;
+    let list = read(&args.list)?;
+    let client = Client::new(shared)?;
+    let query = [("dry_run", args.dry_run.to_string())];
+    let result: CutList = client.post_file("/clips/import", &query, list).await?;
+    show(shared, &args, &result);
+    Ok(())
+}
+
+/// Reads a list of edit software.
+pub(crate) fn read(path: &Path) -> Result<Vec<u8>, Error> {
+    std::fs::read(path).map_err(|error| {
+        let kind = match error.kind() {
+            std::io::ErrorKind::NotFound => Kind::NotFound,
+            _ => Kind::Failed,
+        };
+        Error::new(kind, format!("cannot read {}: {error}", path.display()))
+    })
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+fn show(shared: &Shared, args: &ImportArgs, result: &CutList) {
+    if shared.json {
+        println!("{}", serde_json::json!(result));
+        return;
+    }
+    let row = |cut: &Cut| {
+        let outcome = match cut.outcome {
+            CutOutcome::New => "new",
+            CutOutcome::Known => "there already",
+            CutOutcome::Marker => "marker",
+            CutOutcome::Missed => "missed",
+        };
+        let frame = |frame: Option<u64>| frame.map_or_else(String::new, |frame| frame.to_string());
+        let said = cut.reason.clone().or_else(|| cut.name.clone());
+        [
+            outcome.to_owned(),
+            cut.filename.clone().unwrap_or_else(|| cut.media.clone()),
+            frame(cut.in_frame),
+            frame(cut.out_frame),
+            said.unwrap_or_default(),
+        ]
+    };
+    let rows: Vec<_> = result.cuts.iter().map(row).collect();
+    table::print(["CUT", "MEDIA", "IN", "OUT", "NAME"], &rows);
+    println!(
+        "{} {} and {}",
+        if args.dry_run {
+            "would create"
+        } else {
+            "created"
+        },
+        table::count(result.new_clips, "subclip"),
+        table::count(result.new_markers, "marker"),
+    );
+}

@@ -1,0 +1,122 @@
+//! Errors of commands, with exit codes and hints.
+
+use std::fmt;
+use std::process::ExitCode;
+
+use super::Shared;
+
+/// Exit codes that scripts may rely on; 0 means success.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Kind {
+    Failed = 1,
+    Usage = 2,
+    NotFound = 3,
+    Unreachable = 4,
+    Refused = 5,
+    /// What shells report for Ctrl-C.
+    Interrupted = 130,
+}
+
+impl Kind {
+    const fn as_str(self) -> &'static str {
+        match self {
+            Self::Failed => "failed",
+            Self::Usage => "usage",
+            Self::NotFound => "not_found",
+            Self::Unreachable => "unreachable",
+            Self::Refused => "refused",
+            Self::Interrupted => "interrupted",
+        }
+    }
+}
+
+/// An error to print for the user, with hints on separate lines.
+#[derive(Debug)]
+pub struct Error {
+    kind: Kind,
+    message: String,
+    hints: Vec<String>,
+    /// Code of the node's answer, if it came from one.
+    code: String,
+}
+
+impl Error {
+    pub fn new(kind: Kind, message: impl Into<String>) -> Self {
+        Self {
+            kind,
+            message: message.into(),
+            hints: Vec::new(),
+            code: String::new(),
+        }
+    }
+
+    /// Adds the code of the node's answer.
+    #[must_use]
+    pub(super) fn coded(mut self, code: String) -> Self {
+        self.code = code;
+        self
+    }
+
+    /// Adds a hint that says how to fix the problem.
+    #[must_use]
+    pub fn hint(mut self, hint: impl Into<String>) -> Self {
+        self.hints.push(hint.into());
+        self
+    }
+
+    pub fn kind(&self) -> Kind {
+        self.kind
+    }
+
+    /// The code of the node's answer, such as `token_unknown`; empty if there was none.
+    pub(super) fn code(&self) -> &str {
+        &self.code
+    }
+
+    /// Prints the error as text or JSON and returns the exit code.
+    pub fn report(&self, shared: &Shared) -> ExitCode {
+        self.report_as(shared.json)
+    }
+
+    #[expect(
+        clippy::print_stderr,
+        clippy::print_stdout,
+        reason = "this is the command line"
+    )]
+    pub(super) fn report_as(&self, is_json: bool) -> ExitCode {
+        if is_json {
+            let error = serde_json::json!({
+                "error": { "kind": self.kind.as_str(), "message": self.message, "hints": self.hints }
+            });
+            println!("{error}");
+        } else {
+            eprintln!("error: {}", self.message);
+            for hint in &self.hints {
+                eprintln!("hint: {hint}");
+            }
+        }
+        ExitCode::from(self.kind as u8)
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+impl std::error::Error for Error {}
+
+impl From<clap::Error> for Error {
+    fn from(error: clap::Error) -> Self {
+        let text = error.to_string();
+        let Some(text) = text.strip_prefix("error: ") else {
+            // Clap answers a missing subcommand with the whole help text.
+            return Self::new(Kind::Usage, "a command or argument is missing").hint(text);
+        };
+        let mut paragraphs = (text.split("\n\n"))
+            .map(|paragraph| paragraph.split_whitespace().collect::<Vec<_>>().join(" "));
+        let error = Self::new(Kind::Usage, paragraphs.next().unwrap_or_default());
+        paragraphs.fold(error, Self::hint)
+    }
+}

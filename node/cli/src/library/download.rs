@@ -1,0 +1,128 @@
+//! `reelmesh download`: saves the files of many videos as one ZIP archive, or the file of one video.
+
+use std::path::{Path, PathBuf};
+
+use protocol::http::editing::proxy::{Proxies, ProxyStatus};
+use protocol::http::library::video::{ArchiveSummary, Video};
+
+use super::filter::Filter;
+use super::ls;
+use crate::client::Client;
+use crate::output::{self, Part};
+use crate::progress::{Bars, Progress};
+use crate::{Error, Kind, Shared, table};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Only videos with these words, in any order, as in `reelmesh ls`.
+    query: Option<String>,
+    #[command(flatten)]
+    filter: Filter,
+    /// Download the newest edit proxy of each video instead of its original.
+    #[arg(long)]
+    proxies: bool,
+    /// File to write: a ZIP archive, or the video itself if the name has the video's extension
+    /// (`.mov` with --proxies).
+    #[arg(short, long, value_name = "FILE", default_value = "videos.zip")]
+    output: PathBuf,
+}
+
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let mut filter = args.filter.parameters(&client).await?;
+    if let Some(words) = args.query {
+        filter.retain(|(known, _)| *known != "q");
+        filter.push(("q", words));
+    }
+    if !filter.iter().any(|(name, _)| *name != "sort") {
+        let error = Error::new(Kind::Usage, "say which videos: words, or a filter");
+        return Err(error.hint("`--status ready` takes all finished ones"));
+    }
+    let videos = ls::find(&client, &filter, usize::MAX).await?;
+    if videos.is_empty() {
+        return Err(Error::new(Kind::NotFound, "no videos match"));
+    }
+    let is_plain = videos.iter().any(|video| {
+        let name = if args.proxies {
+            "proxy.mov"
+        } else {
+            &video.filename
+        };
+        has_extension_of(&args.output, name)
+    });
+    if is_plain && videos.len() > 1 {
+        let message = format!(
+            "{} videos match, but {} can hold only one",
+            videos.len(),
+            args.output.display()
+        );
+        return Err(Error::new(Kind::Usage, message).hint("narrow the search, or name a .zip file"));
+    }
+    let mut part = Part::replacing(&args.output)?;
+    let ids: Vec<String> = videos.iter().map(|video| video.id.to_string()).collect();
+    let media = if args.proxies { "proxies" } else { "originals" };
+    let form = format!("media={media}&videos={}", ids.join(","));
+
+    let summary: ArchiveSummary = client
+        .post_form("/archive", &format!("{form}&summary=true"))
+        .await?;
+    let left_out = ids.len() as u64 - summary.files;
+    let bars = Bars::new(shared);
+    if left_out > 0 {
+        bars.say(&format!(
+            "{} left out: without a finished {}",
+            table::count(left_out, "video"),
+            if args.proxies { "edit proxy" } else { "upload" }
+        ));
+    }
+    let name = args.output.display().to_string();
+    let progress = Progress::new(&bars, &args.output, &name, summary.size_bytes);
+    let mut see = |bytes: &[u8]| {
+        progress.advance(bytes.len() as u64);
+    };
+    if is_plain {
+        let source = source(&client, &videos[0], args.proxies).await?;
+        client.download_seen(&source, &mut part, &mut see).await?;
+    } else {
+        client
+            .download_form("/archive", &form, &mut part, &mut see)
+            .await?;
+    }
+    part.commit()?;
+    progress.clear();
+    if shared.json {
+        let line = serde_json::json!({
+            "file": args.output, "files": summary.files, "size_bytes": summary.size_bytes, "left_out": left_out
+        });
+        output::report(Some(&args.output), line);
+    } else {
+        let files = table::count(summary.files, "file");
+        output::report(Some(&args.output), format!("wrote {files} to {name}"));
+    }
+    Ok(())
+}
+
+fn has_extension_of(path: &Path, filename: &str) -> bool {
+    let extensions = path.extension().zip(Path::new(filename).extension());
+    extensions.is_some_and(|(one, other)| {
+        one.eq_ignore_ascii_case(other) && !one.eq_ignore_ascii_case("zip")
+    })
+}
+
+/// The API path of a video's original, or of its newest finished proxy.
+async fn source(client: &Client, video: &Video, is_proxy: bool) -> Result<String, Error> {
+    if !is_proxy {
+        return Ok(format!("/videos/{}/original", video.id));
+    }
+    let proxies: Proxies = client
+        .fetch(&format!("/videos/{}/proxies", video.id), &[])
+        .await?;
+    let ready = (proxies.items.iter()).filter(|proxy| proxy.status == ProxyStatus::Ready);
+    let newest = ready.max_by_key(|proxy| proxy.created_at).ok_or_else(|| {
+        Error::new(
+            Kind::NotFound,
+            format!("{} has no finished edit proxy", video.filename),
+        )
+    })?;
+    Ok(format!("/proxies/{}/download", newest.id))
+}

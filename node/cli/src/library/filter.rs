@@ -1,0 +1,219 @@
+//! Which videos a command is about: the filters of the library, and saved searches.
+
+use jiff::ToSpan as _;
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+use percent_encoding::percent_decode_str;
+use protocol::http::review::Facets;
+use protocol::name::folded;
+
+use crate::access::projects::find_project;
+use crate::client::Client;
+use crate::{Error, Kind};
+
+#[derive(Debug, Default, clap::Args)]
+pub(crate) struct Filter {
+    /// Only videos in this state.
+    #[arg(long, value_parser = ["uploading", "probing", "rendering", "ready", "failed", "kept"])]
+    status: Option<String>,
+    /// Only videos with this tag; several times for several tags.
+    #[arg(long, value_name = "TAG")]
+    tag: Vec<String>,
+    /// Only videos in this bin and those inside it.
+    #[arg(long, value_name = "NAME")]
+    bin: Option<String>,
+    /// Only videos of this card.
+    #[arg(long, value_name = "NAME")]
+    card: Option<String>,
+    /// Only videos whose originals lie in this folder of a storage, such as "san/Day 4".
+    #[arg(long, value_name = "PATH")]
+    folder: Option<String>,
+    /// Only videos of this project.
+    #[arg(long, value_name = "NAME")]
+    project: Option<String>,
+    /// Only videos of this camera, by maker and model.
+    #[arg(long, value_name = "NAME")]
+    camera: Option<String>,
+    /// Only videos of this reel.
+    #[arg(long, value_name = "NAME")]
+    reel: Option<String>,
+    /// Only videos that were recorded on this day, such as 2026-12-20.
+    #[arg(long, value_name = "DAY")]
+    shot: Option<String>,
+    /// Only videos that were added on this day or later.
+    #[arg(long, value_name = "DAY", value_parser = day)]
+    from: Option<Date>,
+    /// Only videos that were added on this day or earlier.
+    #[arg(long, value_name = "DAY", value_parser = day)]
+    until: Option<Date>,
+    /// Only videos with this frame rate, such as 25 or 29.97.
+    #[arg(long, value_name = "FPS")]
+    rate: Option<String>,
+    /// Only videos whose verdicts come to this.
+    #[arg(long, value_parser = ["waiting", "needs_changes", "approved"])]
+    review: Option<String>,
+    /// Only films that wait for the verdict of this person, or `me`.
+    #[arg(long, value_name = "NAME")]
+    waits_for: Option<String>,
+    /// Only the newest version of each film.
+    #[arg(long)]
+    newest: bool,
+    /// Only videos that a saved search finds.
+    #[arg(long, value_name = "NAME")]
+    saved: Option<String>,
+}
+
+type Parameters = Vec<(&'static str, String)>;
+
+impl Filter {
+    /// Query parameters for a list of videos.
+    pub(crate) async fn parameters(&self, client: &Client) -> Result<Parameters, Error> {
+        let facets = async || client.fetch::<Facets>("/facets", &[]).await;
+        let mut tags = self.tag.clone();
+        let mut found = Parameters::new();
+        if let Some(name) = &self.saved {
+            let saved = facets().await?.searches;
+            let search = saved.iter().find(|search| is_called(&search.name, name));
+            let search = search.ok_or_else(|| missing("saved search", name))?;
+            (found, tags) = of_address(&search.query)?;
+            tags.extend(self.tag.iter().cloned());
+        }
+        let mut set = |name: &'static str, value: Option<String>| {
+            if let Some(value) = value {
+                found.retain(|(known, _)| *known != name);
+                found.push((name, value));
+            }
+        };
+        if let Some(name) = &self.bin {
+            let bins = facets().await?.bins;
+            let bin = bins.iter().find(|bin| is_called(&bin.name, name));
+            let bin = bin.ok_or_else(|| missing("bin", name))?;
+            set("bin", Some(bin.id.to_string()));
+        }
+        if let Some(name) = &self.card {
+            let cards = facets().await?.cards;
+            let card = cards.iter().find(|card| is_called(&card.name, name));
+            let card = card.ok_or_else(|| missing("card", name))?;
+            set("card", Some(card.id.to_string()));
+        }
+        if let Some(name) = &self.project {
+            set(
+                "project",
+                Some(find_project(client, name).await?.id.to_string()),
+            );
+        }
+        set("status", self.status.clone());
+        set("folder", self.folder.clone());
+        set("camera", self.camera.clone());
+        set("reel", self.reel.clone());
+        set("shot", self.shot.clone());
+        set("rate", self.rate.clone());
+        set("review", self.review.clone());
+        set("waits_for", self.waits_for.clone());
+        set("versions", self.newest.then(|| "newest".to_owned()));
+        set("from", self.from.map(|day| start_of(day, 0)).transpose()?);
+        set("to", self.until.map(|day| start_of(day, 1)).transpose()?);
+        set("tags", Some(tags.join(",")).filter(|tags| !tags.is_empty()));
+        Ok(found)
+    }
+}
+
+fn day(text: &str) -> Result<Date, &'static str> {
+    text.parse()
+        .map_err(|_| "write the day as year, month and day, such as 2026-12-20")
+}
+
+/// Whatever the case and composition.
+fn is_called(known: &str, name: &str) -> bool {
+    folded(known) == folded(name)
+}
+
+fn missing(what: &str, name: &str) -> Error {
+    Error::new(Kind::NotFound, format!("there is no {what} {name:?}"))
+}
+
+/// The local midnight that begins `day`, or the day `later` days after it.
+fn start_of(day: Date, later: i64) -> Result<String, Error> {
+    let day = day.checked_add(later.days());
+    let start = day.and_then(|day| day.to_zoned(TimeZone::system()));
+    let start = start.map_err(|error| Error::new(Kind::Usage, error.to_string()))?;
+    Ok(start.timestamp().to_string())
+}
+
+/// Parameters that mean the same in the address of the library and in the API.
+const SAME: [&str; 17] = [
+    "q",
+    "status",
+    "bin",
+    "card",
+    "folder",
+    "rate",
+    "site",
+    "project",
+    "camera",
+    "reel",
+    "shot",
+    "hdr",
+    "bits",
+    "sort",
+    "review",
+    "waits_for",
+    "versions",
+];
+
+/// Converts the parameters of the library's address into those of the API, and the tags.
+fn of_address(query: &str) -> Result<(Parameters, Vec<String>), Error> {
+    let (mut found, mut tags) = (Parameters::new(), Vec::new());
+    for pair in query.split('&') {
+        let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
+        let value = value.replace('+', " ");
+        let value = percent_decode_str(&value).decode_utf8_lossy().into_owned();
+        let day = || value.parse::<Date>().ok();
+        match name {
+            "tag" => tags.push(value),
+            "from" => found.extend(
+                day()
+                    .map(|day| start_of(day, 0))
+                    .transpose()?
+                    .map(|at| ("from", at)),
+            ),
+            "to" => found.extend(
+                day()
+                    .map(|day| start_of(day, 1))
+                    .transpose()?
+                    .map(|at| ("to", at)),
+            ),
+            _ => found
+                .extend((SAME.into_iter().find(|same| *same == name)).map(|same| (same, value))),
+        }
+    }
+    Ok((found, tags))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_are_found_in_any_case_and_composition() {
+        assert!(is_called("N\u{e4}chte", "na\u{308}CHTE"));
+        assert!(!is_called("Night", "Nights"));
+    }
+
+    #[test]
+    fn saved_searches_are_read_as_the_page_writes_them() {
+        let (found, tags) =
+            of_address("q=d%C3%A9j%C3%A0+vu&tag=Take+1&tag=a%26b&hdr=true&view=list").unwrap();
+        assert_eq!(
+            found,
+            [("q", "déjà vu".to_owned()), ("hdr", "true".to_owned())]
+        );
+        assert_eq!(tags, ["Take 1", "a&b"]);
+        let (days, _) = of_address("from=2026-12-20&to=2026-12-20").unwrap();
+        let [(_, from), (_, to)] = &days[..] else {
+            panic!("{days:?}");
+        };
+        let hours = |text: &str| text.parse::<jiff::Timestamp>().unwrap().as_second() / 3600;
+        assert_eq!(hours(to) - hours(from), 24);
+    }
+}

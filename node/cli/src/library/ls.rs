@@ -1,0 +1,116 @@
+//! `reelmesh ls`: lists the videos of the library.
+
+use protocol::http::Page;
+use protocol::http::library::video::{PlaceState, Video, VideoStatus};
+
+use super::filter::Filter;
+use crate::client::Client;
+use crate::{Error, Shared, table};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Only videos with these words, in any order: in their name, or in a tag, bin, card, camera, reel,
+    /// subclip, marker or comment.
+    query: Option<String>,
+    #[command(flatten)]
+    filter: Filter,
+    /// Sort by `created_at`, `filename` or `duration`; a leading `-` sorts in descending order
+    /// [default: that of the saved search, else `-created_at`].
+    #[arg(long, allow_hyphen_values = true)]
+    sort: Option<String>,
+    /// List at most this many [default: all].
+    #[arg(long)]
+    limit: Option<usize>,
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let mut filter = args.filter.parameters(&client).await?;
+    for (name, value) in [("q", &args.query), ("sort", &args.sort)] {
+        if let Some(value) = value {
+            filter.retain(|(known, _)| *known != name);
+            filter.push((name, value.clone()));
+        }
+    }
+    let is_filtered = filter.iter().any(|(name, _)| *name != "sort");
+    let videos = find(&client, &filter, args.limit.unwrap_or(usize::MAX)).await?;
+    if shared.json {
+        for video in &videos {
+            println!("{}", serde_json::json!(video));
+        }
+        return Ok(());
+    }
+    if videos.is_empty() {
+        println!(
+            "{}",
+            if is_filtered {
+                "No videos match."
+            } else {
+                "No videos. `reelmesh upload FILE --wait` adds one."
+            }
+        );
+        return Ok(());
+    }
+    let rows: Vec<_> = videos.iter().map(row).collect();
+    table::print(
+        ["ID", "STATUS", "LENGTH", "RESOLUTION", "SIZE", "NAME"],
+        &rows,
+    );
+    Ok(())
+}
+
+/// The first `limit` videos that match the query parameters `filter`.
+pub(crate) async fn find(
+    client: &Client,
+    filter: &[(&'static str, String)],
+    limit: usize,
+) -> Result<Vec<Video>, Error> {
+    let mut cursor: Option<String> = None;
+    let mut videos: Vec<Video> = Vec::new();
+    while videos.len() < limit {
+        let mut query = filter.to_vec();
+        query.push(("limit", (limit - videos.len()).min(200).to_string()));
+        query.extend(cursor.take().map(|cursor| ("cursor", cursor)));
+        let page: Page<Video> = client.fetch("/videos", &query).await?;
+        videos.extend(page.items);
+        cursor = page.next_cursor;
+        if cursor.is_none() {
+            break;
+        }
+    }
+    Ok(videos)
+}
+
+fn row(video: &Video) -> [String; 6] {
+    let length = video.duration_frames.zip(video.frame_rate);
+    let picture = video.width.zip(video.height);
+    [
+        video.id.to_string(),
+        status(video),
+        length.map_or_else(String::new, |(frames, rate)| table::length(frames, rate)),
+        picture.map_or_else(String::new, |(width, height)| format!("{width}x{height}")),
+        table::bytes(video.size_bytes),
+        video.filename.clone(),
+    ]
+}
+
+fn is_listed(video: &Video) -> bool {
+    let place = video.in_place.as_ref();
+    place.is_some_and(|place| place.state == PlaceState::Listed)
+}
+
+/// The status in words, with its progress.
+pub(crate) fn status(video: &Video) -> String {
+    let percent = table::percent(video.progress_permille);
+    match video.status {
+        VideoStatus::Uploading => format!("uploading {percent}"),
+        // A file on a studio's storage whose turn has not come.
+        VideoStatus::Probing if is_listed(video) => "waiting".to_owned(),
+        VideoStatus::Probing => "probing".to_owned(),
+        VideoStatus::Rendering => format!("rendering {percent}"),
+        VideoStatus::Ready => "ready".to_owned(),
+        VideoStatus::Failed => "failed".to_owned(),
+        VideoStatus::Kept => "kept".to_owned(),
+    }
+}

@@ -1,0 +1,56 @@
+//! `reelmesh rm`: deletes videos.
+
+use protocol::http::Page;
+use protocol::http::library::trash::TrashedVideo;
+
+use crate::client::Client;
+use crate::{Error, Kind, Shared};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Ids or file names of the videos.
+    #[arg(required = true)]
+    videos: Vec<String>,
+    /// Delete for good at once, not into the trash.
+    #[arg(long)]
+    forever: bool,
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+#[expect(clippy::print_stderr, reason = "a hint beside the output")]
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let mut deleted = Vec::new();
+    for name in &args.videos {
+        let video = client.video(name).await?;
+        client.delete(&format!("/videos/{}", video.id)).await?;
+        deleted.push(video.id);
+        if args.forever {
+            match client.delete(&format!("/trash/{}", video.id)).await {
+                // Unfinished uploads, and all videos below level 2, do not go into the trash.
+                Err(error) if error.kind() == Kind::NotFound => {}
+                Err(error) if error.kind() == Kind::Refused => {
+                    // A refused command changes nothing, so the video must not stay in the trash.
+                    client
+                        .post(&format!("/videos/{}/restore", video.id))
+                        .await?;
+                    return Err(error);
+                }
+                purged => purged?,
+            }
+        }
+        if shared.json {
+            println!("{}", serde_json::json!({ "deleted": video.id }));
+        } else {
+            println!("deleted {} ({})", video.filename, video.id);
+        }
+    }
+    if shared.json || args.forever {
+        return Ok(());
+    }
+    let trash = client.fetch::<Page<TrashedVideo>>("/trash", &[]).await;
+    if trash.is_ok_and(|trash| trash.items.iter().any(|one| deleted.contains(&one.id))) {
+        eprintln!("`reelmesh trash restore NAME` brings a video back.");
+    }
+    Ok(())
+}

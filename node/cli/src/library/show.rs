@@ -1,0 +1,224 @@
+//! `reelmesh show`: prints the details of one video.
+
+use protocol::http::Page;
+use protocol::http::editing::proxy::Proxies;
+use protocol::http::job::{Job, JobState};
+use protocol::http::library::video::{PlaceState, Video, VideoPlace};
+use protocol::http::review::{Facets, Marker};
+use protocol::media::VideoCodec;
+use protocol::media::probe::VideoTrack;
+
+use super::ls;
+use crate::client::Client;
+use crate::editing::{proxy, subclip};
+use crate::{Error, Shared, table};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Id or file name of the video.
+    video: String,
+    /// Print a media hash list (ASC MHL) of the original instead, to verify a downloaded copy.
+    #[arg(long)]
+    mhl: bool,
+    /// Hash algorithm of the list.
+    #[arg(long, requires = "mhl", default_value = "xxh128", value_parser = ["xxh128", "xxh3", "xxh64", "md5", "sha1", "c4"])]
+    hash: String,
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let video = client.video(&args.video).await?;
+    if args.mhl {
+        let path = format!("/videos/{}/original.mhl", video.id);
+        let list = client.slow_bytes(&path, &[("hash", args.hash)]).await?;
+        print!("{}", String::from_utf8_lossy(&list));
+        return Ok(());
+    }
+    if shared.json {
+        println!("{}", serde_json::json!(video));
+        return Ok(());
+    }
+    let query = [("video", video.id.to_string())];
+    let jobs: Page<Job> = client.fetch("/jobs", &query).await?;
+    for (name, value) in facts(&video, client.shown()) {
+        println!("{name:<12} {value}");
+    }
+    if !video.bins.is_empty() {
+        let facets: Facets = client.fetch("/facets", &[]).await?;
+        for bin in facets
+            .bins
+            .iter()
+            .filter(|bin| video.bins.contains(&bin.id))
+        {
+            println!("{:<12} {}", "bin", bin.name);
+        }
+    }
+    for tag in &video.tags {
+        println!("{:<12} {tag}", "tag");
+    }
+    for clip in &video.clips {
+        println!("{:<12} {}", "subclip", subclip::line(clip));
+    }
+    let path = format!("/videos/{}/markers", video.id);
+    let markers: Page<Marker> = client.fetch(&path, &[]).await?;
+    for marker in &markers.items {
+        println!("{:<12} {}", "comment", comment(marker));
+    }
+    let path = format!("/videos/{}/proxies", video.id);
+    let proxies: Proxies = client.fetch(&path, &[]).await?;
+    for each in &proxies.items {
+        println!("{:<12} {}", "edit proxy", proxy::line(each));
+    }
+    for remark in &video.remarks {
+        println!("{:<12} {remark}", "remark");
+    }
+    for job in jobs.items.iter().filter(|job| job.state != JobState::Done) {
+        println!("{:<12} {}", "work", line(job));
+    }
+    Ok(())
+}
+
+/// Where the original lies on a studio's storage.
+fn lies(place: &VideoPlace) -> String {
+    let VideoPlace {
+        folder,
+        path,
+        state,
+        missing_since,
+    } = place;
+    let since = missing_since.map_or_else(String::new, |since| format!(" since {since}"));
+    match state {
+        PlaceState::There => format!("{folder}: {path}"),
+        PlaceState::Listed => format!("{folder}: {path} (not analysed yet)"),
+        PlaceState::Away => format!("{folder}: {path} (no running node can read {folder})"),
+        PlaceState::Missing => format!("{folder}: {path} (missing{since})"),
+        PlaceState::Replaced => format!("{folder}: {path} (replaced by another file{since})"),
+    }
+}
+
+fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
+    let mut facts = vec![
+        ("name", video.filename.clone()),
+        ("id", video.id.to_string()),
+        ("status", ls::status(video)),
+        ("size", table::bytes(video.size_bytes)),
+        ("added", video.created_at.to_string()),
+    ];
+    let mut add = |name, value: Option<String>| facts.extend(value.map(|value| (name, value)));
+    add("blake3", video.blake3.clone());
+    for place in &video.cards {
+        let text = format!("{} on card {} ({})", place.path, place.name, place.card);
+        add("card", Some(text));
+    }
+    if let Some(place) = &video.in_place {
+        add("storage", Some(lies(place)));
+    }
+    add(
+        "length",
+        video
+            .duration_frames
+            .zip(video.frame_rate)
+            .map(|(frames, rate)| {
+                format!(
+                    "{} ({frames} frames at {rate})",
+                    table::length(frames, rate)
+                )
+            }),
+    );
+    add(
+        "video",
+        video.width.zip(video.height).map(|(width, height)| {
+            match (&video.video_codec, &video.container) {
+                (Some(codec), Some(container)) if codec == VideoTrack::PLAIN => {
+                    format!("only sound, in {container}")
+                }
+                (Some(codec), Some(container)) => {
+                    format!("{width}x{height}, {codec} in {container}")
+                }
+                _ => format!("{width}x{height}"),
+            }
+        }),
+    );
+    add("timecode", video.start_timecode.clone());
+    add("recorded", video.recorded_at.clone());
+    add("camera", video.camera.clone());
+    add("reel", video.reel.clone());
+    add("scene", video.scene.clone());
+    let mark = match video.circled {
+        Some(true) => " (circled)",
+        _ => "",
+    };
+    add(
+        "take",
+        video.take.as_ref().map(|take| format!("{take}{mark}")),
+    );
+    add("note", video.note.clone());
+    for track in &video.audio_tracks {
+        let language = track.language.as_deref().unwrap_or("no language");
+        add(
+            "audio",
+            Some(format!(
+                "{}, {} channels, {} Hz, {language}{}",
+                track.codec,
+                track.channels,
+                track.sample_rate,
+                (track.label.as_ref()).map_or_else(String::new, |label| format!(", {label}"))
+            )),
+        );
+    }
+    for rendition in &video.renditions {
+        add(
+            "rendition",
+            Some(format!(
+                "{} {} at {} kbit/s{}",
+                rendition.name,
+                rendition.resolution,
+                rendition.video_kbps,
+                match rendition.codec {
+                    VideoCodec::H264 => String::new(),
+                    codec @ VideoCodec::Av1 => format!(", {}", codec.name()),
+                }
+            )),
+        );
+    }
+    let base = base.trim_end_matches('/');
+    add("page", Some(format!("{base}/videos/{}", video.id)));
+    add(
+        "hls",
+        video.hls_url.as_ref().map(|url| format!("{base}{url}")),
+    );
+    add(
+        "error",
+        video
+            .error
+            .as_ref()
+            .map(|error| format!("{} ({})", error.message, error.code)),
+    );
+    facts
+}
+
+/// A marker on one line: its place, whether it is resolved, its author and its text.
+fn comment(marker: &Marker) -> String {
+    let frame = || format!("frame {}", marker.in_frame);
+    let place = marker.in_timecode.clone().unwrap_or_else(frame);
+    let resolved = marker.resolved_at.map_or("", |_| ", resolved");
+    let author = match marker.author.as_str() {
+        "" => "anonymous",
+        author => author,
+    };
+    let text: Vec<&str> = marker.text.split_whitespace().collect();
+    format!("{place} ({author}{resolved}) {}", text.join(" "))
+}
+
+fn line(job: &Job) -> String {
+    let because = match job.state {
+        JobState::Waiting => job.waiting_because.join("; "),
+        JobState::Running => table::percent(job.progress_permille),
+        _ => job
+            .failure
+            .as_ref()
+            .map_or_else(String::new, |f| f.message.clone()),
+    };
+    format!("{} {:?}: {because}", job.kind, job.state).to_lowercase()
+}

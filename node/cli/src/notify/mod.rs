@@ -1,0 +1,3 @@
+//! Webhooks and email.
+
+pub(crate) mod webhooks;

@@ -1,0 +1,76 @@
+//! Writes files on the user's disk. Commands have no other way to do so; `xtask` checks this.
+//!
+//! A file that the user named is a [`Part`], which replaces it atomically. Files that Reelmesh names
+//! go through a [`Folder`], which refuses to replace a different file. Dropping either removes its
+//! temporary files and its new, empty folders, so commands run under [`interruptible`].
+
+mod folder;
+mod interrupt;
+mod part;
+#[cfg(test)]
+mod tests;
+
+use std::fs::{self, File};
+use std::io;
+use std::os::fd::AsFd as _;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+
+use super::{Error, Kind};
+pub(super) use folder::{Folder, plain_name};
+pub use interrupt::{Interrupt, interruptible};
+pub use part::Part;
+
+/// Replaces the file that the user named with `content`. Like a shell redirection, it follows a
+/// symbolic link and respects a read-only file.
+pub(super) fn write(path: &Path, content: &[u8]) -> Result<(), Error> {
+    let mut target = path.to_owned();
+    if !is_stdout(path)
+        && let Ok(found) = fs::metadata(path)
+        && found.is_file()
+    {
+        if found.permissions().readonly() {
+            return Err(cannot_write(path)(io::ErrorKind::PermissionDenied.into()));
+        }
+        target = fs::canonicalize(path).map_err(cannot_write(path))?;
+    }
+    let mut part = Part::replacing(&target)?;
+    part.write(content)?;
+    part.commit()
+}
+
+/// Whether `path` is an existing folder or ends with a slash.
+pub(super) fn is_folder(path: &Path) -> bool {
+    path.is_dir() || path.as_os_str().as_encoded_bytes().ends_with(b"/")
+}
+
+/// Whether `path` is `-` or another name of standard output, such as `/dev/stdout`.
+pub(super) fn is_stdout(path: &Path) -> bool {
+    let identity = |found: fs::Metadata| (found.dev(), found.ino());
+    let own = stdout().and_then(|file| file.metadata()).map(identity);
+    path.as_os_str() == "-"
+        || own.is_ok_and(|own| fs::metadata(path).is_ok_and(|found| identity(found) == own))
+}
+
+/// Prints a command's result: on standard error if its output `file` is standard output.
+#[expect(
+    clippy::print_stdout,
+    clippy::print_stderr,
+    reason = "this is the command line"
+)]
+pub(super) fn report(file: Option<&Path>, text: impl std::fmt::Display) {
+    if file.is_some_and(is_stdout) {
+        eprintln!("{text}");
+    } else {
+        println!("{text}");
+    }
+}
+
+fn stdout() -> io::Result<File> {
+    io::stdout().as_fd().try_clone_to_owned().map(File::from)
+}
+
+fn cannot_write(path: &Path) -> impl Fn(io::Error) -> Error + use<> {
+    let path = path.display().to_string();
+    move |error| Error::new(Kind::Failed, format!("cannot write {path}: {error}"))
+}

@@ -1,0 +1,218 @@
+//! A file that is written under a temporary name, and renamed once it is complete.
+
+use std::cell::RefCell;
+use std::fs::{self, File, Permissions};
+use std::io::{self, ErrorKind, Write as _};
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+
+use tempfile::TempPath;
+
+use super::super::{Error, Kind};
+use super::{cannot_write, is_folder, is_stdout, stdout};
+
+/// An incomplete output file. Dropping it leaves the disk as it was.
+#[derive(Debug)]
+pub struct Part {
+    pub(super) path: PathBuf,
+    /// `None` once it is closed.
+    file: Option<File>,
+    /// `None` for a pipe or device, which is written directly.
+    temporary: Option<TempPath>,
+    /// Whether the user named the file. Otherwise only a `Folder` can commit it.
+    is_explicit: bool,
+    size_bytes: u64,
+    hasher: Box<blake3::Hasher>,
+    /// Declared after `temporary`, so that the folders are empty when it is dropped.
+    folders: Rc<NewFolders>,
+}
+
+impl Part {
+    /// Starts the file that the user named. Call it before slow work, so that a bad path fails early.
+    pub(crate) fn replacing(path: &Path) -> Result<Self, Error> {
+        Self::explicit(path, None)
+    }
+
+    /// Like [`Self::replacing`], for a file that only this user can read.
+    pub fn private(path: &Path) -> Result<Self, Error> {
+        Self::explicit(path, Some(0o600))
+    }
+
+    fn explicit(path: &Path, mode: Option<u32>) -> Result<Self, Error> {
+        let found = fs::metadata(path).ok();
+        let stream = if is_stdout(path) {
+            stdout()
+        } else if is_folder(path) {
+            let error = cannot_write(path)(ErrorKind::IsADirectory.into());
+            return Err(error.hint("add a file name to the path"));
+        } else if found.as_ref().is_some_and(|found| !found.is_file()) {
+            File::options().write(true).open(path)
+        } else {
+            let mode = mode.or_else(|| Some(found?.permissions().mode() & 0o777));
+            let mut part = Self::staged(path, mode.unwrap_or(0o666), Rc::default())?;
+            if let Some((file, mode)) = part.file.as_ref().zip(mode) {
+                // Overrides the umask. exFAT and SMB disks may have no permissions to set.
+                drop(file.set_permissions(Permissions::from_mode(mode)));
+            }
+            part.is_explicit = true;
+            return Ok(part);
+        };
+        let stream = stream.map_err(cannot_write(path))?;
+        Ok(Self::new(path, stream, None, Rc::default()))
+    }
+
+    pub(super) fn staged(path: &Path, mode: u32, folders: Rc<NewFolders>) -> Result<Self, Error> {
+        folders.create(parent(path)).map_err(cannot_write(path))?;
+        // A random name, because `NAME.part` may be one of the user's files.
+        let (file, temporary) = tempfile::Builder::new()
+            .prefix(".reelmesh-")
+            .suffix(".part")
+            .permissions(Permissions::from_mode(mode))
+            .tempfile_in(parent(path))
+            .map_err(cannot_write(path))?
+            .into_parts();
+        Ok(Self::new(path, file, Some(temporary), folders))
+    }
+
+    fn new(path: &Path, file: File, temporary: Option<TempPath>, folders: Rc<NewFolders>) -> Self {
+        Self {
+            path: path.to_owned(),
+            file: Some(file),
+            is_explicit: temporary.is_none(),
+            temporary,
+            size_bytes: 0,
+            hasher: Box::default(),
+            folders,
+        }
+    }
+
+    pub fn write(&mut self, bytes: &[u8]) -> Result<(), Error> {
+        let file = self.file.as_mut().expect("a closed part is not written");
+        file.write_all(bytes).map_err(cannot_write(&self.path))?;
+        self.size_bytes += bytes.len() as u64;
+        self.hasher.update(bytes);
+        Ok(())
+    }
+
+    /// Syncs and closes the file, so that thousands of parts can wait for their commit.
+    pub(crate) fn close(&mut self) -> Result<(), Error> {
+        match self.file.take() {
+            Some(file) if self.temporary.is_some() => {
+                file.sync_all().map_err(cannot_write(&self.path))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Where the content can be read before the commit; `None` for a pipe or device.
+    pub fn temporary(&self) -> Option<&Path> {
+        self.temporary.as_deref()
+    }
+
+    pub const fn size_bytes(&self) -> u64 {
+        self.size_bytes
+    }
+
+    pub(super) fn blake3(&self) -> String {
+        self.hasher.finalize().to_hex().to_string()
+    }
+
+    /// Fails unless the content has this BLAKE3 hash.
+    pub(crate) fn verify(&self, blake3: &str) -> Result<(), Error> {
+        if self.blake3() == blake3 {
+            return Ok(());
+        }
+        let path = self.path.display();
+        let message = format!("checksum mismatch after downloading {path}");
+        Err(Error::new(Kind::Failed, message).hint("run the command again"))
+    }
+
+    /// Gives the file its name.
+    pub fn commit(self) -> Result<(), Error> {
+        let can_replace = self.is_explicit;
+        self.rename(can_replace)
+    }
+
+    pub(super) fn rename(mut self, can_replace: bool) -> Result<(), Error> {
+        self.close()?;
+        let Some(temporary) = self.temporary.take() else {
+            return Ok(());
+        };
+        let renamed = if can_replace {
+            temporary.persist(&self.path).map_err(|failed| failed.error)
+        } else {
+            match temporary.persist_noclobber(&self.path) {
+                Ok(()) => Ok(()),
+                Err(failed) => reserve_and_rename(failed.path, &self.path),
+            }
+        };
+        renamed.map_err(cannot_write(&self.path))?;
+        sync_folder(parent(&self.path));
+        self.folders.sync();
+        Ok(())
+    }
+}
+
+/// Renames without replacing, on disks that have neither `RENAME_NOREPLACE` nor hard links, such as
+/// some exFAT and SMB mounts.
+pub(super) fn reserve_and_rename(temporary: TempPath, path: &Path) -> io::Result<()> {
+    File::create_new(path)?;
+    temporary.persist(path).map_err(|failed| {
+        drop(fs::remove_file(path));
+        failed.error
+    })
+}
+
+/// The folders that a command created. Dropping it removes those that are still empty.
+#[derive(Debug, Default)]
+pub(super) struct NewFolders {
+    /// Parents first.
+    paths: RefCell<Vec<PathBuf>>,
+    unsynced: RefCell<Vec<PathBuf>>,
+}
+
+impl NewFolders {
+    fn create(&self, folder: &Path) -> io::Result<()> {
+        let is_missing = |path: &&Path| !path.as_os_str().is_empty() && !path.is_dir();
+        let missing: Vec<&Path> = folder.ancestors().take_while(is_missing).collect();
+        for path in missing.into_iter().rev() {
+            match fs::create_dir(path) {
+                Ok(()) => {
+                    self.paths.borrow_mut().push(path.to_owned());
+                    self.unsynced.borrow_mut().push(path.to_owned());
+                }
+                Err(_) if path.is_dir() => {}
+                Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+                    return Err(ErrorKind::NotADirectory.into());
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
+    }
+
+    fn sync(&self) {
+        for path in self.unsynced.take() {
+            sync_folder(parent(&path));
+        }
+    }
+}
+
+impl Drop for NewFolders {
+    fn drop(&mut self) {
+        for path in self.paths.get_mut().iter().rev() {
+            drop(fs::remove_dir(path));
+        }
+    }
+}
+
+fn parent(path: &Path) -> &Path {
+    let parent = path.parent().filter(|path| !path.as_os_str().is_empty());
+    parent.unwrap_or_else(|| Path::new("."))
+}
+
+/// Best effort: network shares and write-only folders cannot be synced.
+fn sync_folder(path: &Path) {
+    drop(File::open(path).and_then(|folder| folder.sync_all()));
+}

@@ -1,0 +1,3 @@
+//! HLS playback and its access control.
+
+pub(crate) mod signing_keys;

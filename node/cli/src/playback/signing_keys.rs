@@ -1,0 +1,129 @@
+//! `reelmesh delivery`: lists and rotates the keys that sign private playback.
+
+use clap::{Subcommand, ValueEnum};
+use protocol::http::playback::SigningKey;
+
+use crate::client::Client;
+use crate::{Error, Kind, Shared};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Action {
+    /// List the signing keys with their secrets: the current key, the previous one and the next
+    /// one.
+    Keys {
+        /// Print the keys in the configuration format of this CDN.
+        #[arg(long = "for", value_name = "CDN")]
+        cdn: Option<Cdn>,
+    },
+    /// Start signing with a new key. Grants of the previous key stay valid; rotate twice to revoke
+    /// them too.
+    Rotate {
+        /// Use the announced next key, which the CDN may already have. Do not use this if that key
+        /// has leaked.
+        #[arg(long)]
+        announced: bool,
+    },
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub(crate) enum Cdn {
+    /// Lines for the `map` in docs/cdn/nginx.conf.
+    Nginx,
+    /// The line with the keys in docs/cdn/cloudfront.js.
+    Cloudfront,
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let keys: Vec<SigningKey> = match action {
+        Action::Keys { .. } => client.fetch("/delivery/keys", &[]).await?,
+        Action::Rotate { announced: false } => client.post_json("/delivery/keys", &()).await?,
+        Action::Rotate { announced: true } => {
+            let path = "/delivery/keys?announced=true";
+            client.post_json(path, &()).await?
+        }
+    };
+    if let Action::Keys { cdn: Some(cdn) } = action {
+        println!("{}", configuration(cdn, &keys)?);
+        return Ok(());
+    }
+    for key in &keys {
+        if shared.json {
+            println!("{}", serde_json::json!(key));
+        } else {
+            let role = match key {
+                SigningKey { signs: true, .. } => "signs\tsince",
+                SigningKey {
+                    announced: true, ..
+                } => "next\tfrom",
+                _ => "verifies\tsince",
+            };
+            println!("{}\t{}\t{role} {}", key.id, key.secret, key.added_at);
+        }
+    }
+    if keys.is_empty() && !shared.json {
+        println!("There are no keys: playback is public, or was made private only a moment ago.");
+    }
+    Ok(())
+}
+
+/// Formats the keys for `cdn`. Fails without the next key: a CDN that lacks it would refuse viewers
+/// once it signs.
+fn configuration(cdn: Cdn, keys: &[SigningKey]) -> Result<String, Error> {
+    if !keys.iter().any(|key| key.announced) {
+        return Err(Error::new(
+            Kind::Failed,
+            "this node does not know the next key: playback is public, or the node is not a voter; ask a voter",
+        ));
+    }
+    Ok(match cdn {
+        Cdn::Nginx => {
+            let lines = keys.iter();
+            let lines = lines.map(|key| format!("{} \"{}\";", key.id, key.secret));
+            lines.collect::<Vec<_>>().join("\n")
+        }
+        Cdn::Cloudfront => {
+            let keys = keys.iter();
+            let keys = keys.map(|key| format!("{}: \"{}\"", key.id, key.secret));
+            let keys = keys.collect::<Vec<_>>().join(", ");
+            format!("const SECRETS = {{ {keys} }};")
+        }
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::time::Timestamp;
+
+    use super::*;
+
+    fn key(id: u32, signs: bool, announced: bool) -> SigningKey {
+        SigningKey {
+            id,
+            secret: format!("s{id}"),
+            added_at: Timestamp::from_millis(0),
+            signs,
+            announced,
+        }
+    }
+
+    #[test]
+    fn a_cdn_configuration_without_the_next_key_is_refused() {
+        let keys = [
+            key(4, false, false),
+            key(5, true, false),
+            key(6, false, true),
+        ];
+        let check = |cdn, expected| assert_eq!(configuration(cdn, &keys).unwrap(), expected);
+        check(Cdn::Nginx, "4 \"s4\";\n5 \"s5\";\n6 \"s6\";");
+        check(
+            Cdn::Cloudfront,
+            "const SECRETS = { 4: \"s4\", 5: \"s5\", 6: \"s6\" };",
+        );
+        for known in [&keys[..2], &[]] {
+            let refused = configuration(Cdn::Nginx, known).unwrap_err();
+            assert!(refused.to_string().contains("ask a voter"), "{refused}");
+        }
+    }
+}

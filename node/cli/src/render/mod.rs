@@ -1,0 +1,4 @@
+//! Render jobs.
+
+pub(crate) mod jobs;
+pub(crate) mod rerender;

@@ -1,0 +1,116 @@
+//! `reelmesh render`: renders finished videos again, or only what is missing from the origin.
+
+use protocol::http::Page;
+use protocol::http::library::video::Video;
+
+use crate::client::Client;
+use crate::{Error, Kind, Shared};
+use protocol::http::job::{RenderAgain, RenderedAgain};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Ids or file names of the videos.
+    #[arg(required_unless_present = "missing")]
+    videos: Vec<String>,
+    /// Render only what is missing from the origin: renditions, subclip files and edit proxies.
+    /// Without videos, check the whole library.
+    #[arg(long)]
+    missing: bool,
+}
+
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    if args.videos.is_empty() {
+        return missing(shared, &client).await;
+    }
+    for name in &args.videos {
+        let video = client.video(name).await?;
+        let done = again(&client, &video, args.missing).await?;
+        tell(shared, &video, done);
+    }
+    Ok(())
+}
+
+/// Checks the whole library, and renders what is missing from the origin.
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub(crate) async fn missing(shared: &Shared, client: &Client) -> Result<(), Error> {
+    let (mut looked, mut rendered, mut failed) = (0, 0, 0);
+    let mut cursor = None;
+    loop {
+        let mut query = vec![
+            ("limit", "200".to_owned()),
+            // Rendering does not change the position of a video in this order.
+            ("sort", "created_at".to_owned()),
+        ];
+        query.extend(cursor.map(|cursor: String| ("cursor", cursor)));
+        let page: Page<Video> = client.fetch("/videos", &query).await?;
+        for video in &page.items {
+            looked += 1;
+            match again(client, video, true).await {
+                Ok(done) if done.is_nothing() => {}
+                Ok(done) => {
+                    rendered += 1;
+                    tell(shared, video, done);
+                }
+                // The video was deleted in the meantime.
+                Err(error) if error.kind() == Kind::NotFound => {}
+                Err(error) if error.kind() == Kind::Failed => {
+                    failed += 1;
+                    if !shared.json {
+                        println!("{}: {error}", video.filename);
+                    }
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        cursor = page.next_cursor;
+        if cursor.is_none() {
+            break;
+        }
+    }
+    if !shared.json {
+        println!("Checked {looked} videos; rendering missing files of {rendered} again.");
+    }
+    if failed > 0 {
+        return Err(Error::new(
+            Kind::Failed,
+            format!("{failed} videos could not be checked"),
+        ));
+    }
+    Ok(())
+}
+
+async fn again(client: &Client, video: &Video, missing: bool) -> Result<RenderedAgain, Error> {
+    let path = format!("/videos/{}/render", video.id);
+    client.post_json(&path, &RenderAgain { missing }).await
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+fn tell(shared: &Shared, video: &Video, done: RenderedAgain) {
+    if shared.json {
+        println!(
+            "{}",
+            serde_json::json!({ "video": video.id, "rendered": done })
+        );
+        return;
+    }
+    let mut parts = Vec::new();
+    if done.renditions {
+        parts.push("the video".to_owned());
+    }
+    for (count, one, many) in [
+        (done.clips, "subclip", "subclips"),
+        (done.proxies, "edit proxy", "edit proxies"),
+    ] {
+        match count {
+            0 => {}
+            1 => parts.push(format!("one {one}")),
+            _ => parts.push(format!("{count} {many}")),
+        }
+    }
+    if parts.is_empty() {
+        println!("{}: nothing is missing", video.filename);
+    } else {
+        println!("{}: rendering {} again", video.filename, parts.join(", "));
+    }
+}

@@ -1,0 +1,3 @@
+//! Comments, versions, approvals and review links.
+
+pub(crate) mod review_link;

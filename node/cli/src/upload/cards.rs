@@ -1,0 +1,529 @@
+//! `reelmesh cards`: lists, shows and downloads cards, which are folders uploaded as a whole.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use protocol::http::Page;
+use protocol::http::library::trash::TrashedVideo;
+use protocol::http::upload::card::{Card, CardContents, CardFile, Recording};
+use protocol::id::CardId;
+use protocol::name::{called, composed, fitted};
+use serde::de::DeserializeOwned;
+
+use crate::client::Client;
+use crate::output::{self, Folder, Part};
+use crate::progress::{Bars, Progress};
+use crate::{Error, Kind, Shared, table};
+use media::checksum::mhl::{self, Listed, Written, WrittenFile};
+use media::checksum::{Algorithm, Hasher};
+use media::text::decode_xml;
+
+/// Folder in which ASC MHL keeps its hash lists.
+const LISTS: &str = "ascmhl";
+
+/// The ASC MHL chain file, to which every download appends its checksum file.
+const CHAIN: &str = "ascmhl/ascmhl_chain.xml";
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Id or name of a card, to list its files grouped by recording.
+    card: Option<String>,
+    /// Download all files of the card into this folder under their original paths, with a media
+    /// hash list (ASC MHL). Identical files are not downloaded again. If a different file has one of
+    /// the paths, nothing is written. A name that ends with `.zip` gets one archive instead.
+    #[arg(short, long, value_name = "FOLDER", requires = "card")]
+    output: Option<PathBuf>,
+    /// Replace different files that have the same paths in the folder.
+    #[arg(long, requires = "output")]
+    force: bool,
+    /// Remove the card. Its videos stay in the library. Files that were stored only for this card, such
+    /// as camera raw and sidecars, go to the trash.
+    #[arg(long, requires = "card", conflicts_with = "output")]
+    forget: bool,
+}
+
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let Some(name) = &args.card else {
+        return list(shared, &client).await;
+    };
+    let id = find(&client, name).await?;
+    let card: CardContents = client.fetch(&format!("/cards/{id}"), &[]).await?;
+    if args.forget {
+        return forget(shared, &client, &card).await;
+    }
+    if let Some(file) = args.output.as_ref().filter(|path| is_archive(path)) {
+        return archive(shared, &client, &card.card, file).await;
+    }
+    if let Some(folder) = &args.output {
+        return fetch(shared, &client, &card, folder, args.force).await;
+    }
+    show(shared, &card);
+    Ok(())
+}
+
+async fn forget(shared: &Shared, client: &Client, card: &CardContents) -> Result<(), Error> {
+    let id = card.card.id;
+    client.delete(&format!("/cards/{id}")).await?;
+    // Files that are also on another card stay, so only the trash has the exact number.
+    let ids: BTreeSet<_> = files(card).filter_map(|file| file.id).collect();
+    let trash: Vec<TrashedVideo> = all(client, "/trash")
+        .await
+        .map_err(|error| error.hint("the card was removed"))?;
+    let trashed = trash.iter().filter(|one| ids.contains(&one.id)).count() as u64;
+    say(
+        shared,
+        &serde_json::json!({ "forgotten": id, "trashed_files": trashed }),
+        &format!(
+            "forgot card {id} and moved {} to the trash; its videos stay in the library",
+            table::count(trashed, "file")
+        ),
+    );
+    Ok(())
+}
+
+fn files(card: &CardContents) -> impl Iterator<Item = &CardFile> {
+    let recordings = card.recordings.iter();
+    let files = recordings.flat_map(|one| one.parts.iter().chain(&one.sidecars));
+    files.chain(&card.others)
+}
+
+async fn all<T: DeserializeOwned>(client: &Client, path: &str) -> Result<Vec<T>, Error> {
+    let mut items = Vec::new();
+    let mut cursor: Option<String> = None;
+    loop {
+        let mut query = vec![("limit", "200".to_owned())];
+        query.extend(cursor.take().map(|cursor| ("cursor", cursor)));
+        let page: Page<T> = client.fetch(path, &query).await?;
+        items.extend(page.items);
+        cursor = page.next_cursor;
+        if cursor.is_none() {
+            return Ok(items);
+        }
+    }
+}
+
+async fn find(client: &Client, name: &str) -> Result<CardId, Error> {
+    if let Ok(id) = name.parse() {
+        return Ok(id);
+    }
+    let cards: Vec<Card> = all(client, "/cards").await?;
+    let mut named = called(cards, name, |card| &card.name).into_iter();
+    match (named.next(), named.next()) {
+        (Some(card), None) => Ok(card.id),
+        (Some(_), Some(_)) => Err(Error::new(
+            Kind::Usage,
+            format!("several cards are called {name:?}"),
+        )
+        .hint("use the id that `reelmesh cards` prints")),
+        (None, _) => Err(
+            Error::new(Kind::NotFound, format!("there is no card {name:?}"))
+                .hint("`reelmesh cards` lists them"),
+        ),
+    }
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
+    let cards: Vec<Card> = all(client, "/cards").await?;
+    if shared.json {
+        for card in &cards {
+            println!("{}", serde_json::json!(card));
+        }
+        return Ok(());
+    }
+    if cards.is_empty() {
+        println!("No cards. `reelmesh upload FOLDER` makes one.");
+        return Ok(());
+    }
+    let row = |card: &Card| {
+        [
+            card.id.to_string(),
+            card.videos.to_string(),
+            card.other_files.to_string(),
+            table::bytes(card.size_bytes),
+            card.name.clone(),
+        ]
+    };
+    let rows: Vec<_> = cards.iter().map(row).collect();
+    table::print(["ID", "VIDEOS", "OTHER FILES", "SIZE", "NAME"], &rows);
+    Ok(())
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+fn show(shared: &Shared, card: &CardContents) {
+    if shared.json {
+        println!("{}", serde_json::json!(card));
+        return;
+    }
+    let line = |indent: &str, file: &CardFile| {
+        let id = file
+            .id
+            .map_or_else(|| "empty".to_owned(), |id| id.to_string());
+        [
+            id,
+            table::bytes(file.size_bytes),
+            format!("{indent}{}", file.path),
+        ]
+    };
+    let mut rows = Vec::new();
+    for Recording { parts, sidecars } in &card.recordings {
+        // The first part represents the recording; its other files are indented below.
+        let (first, rest) = parts.split_at(1.min(parts.len()));
+        rows.extend(first.iter().map(|file| line("", file)));
+        rows.extend(rest.iter().chain(sidecars).map(|file| line("  ", file)));
+    }
+    rows.extend(card.others.iter().map(|file| line("", file)));
+    println!(
+        "{}: {} and {}, {}",
+        card.card.name,
+        table::count(card.card.videos, "video"),
+        table::count(card.card.other_files, "other file"),
+        table::bytes(card.card.size_bytes)
+    );
+    table::print(["ID", "SIZE", "PATH"], &rows);
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+fn say(shared: &Shared, line: &serde_json::Value, text: &str) {
+    if shared.json {
+        println!("{line}");
+    } else {
+        println!("{text}");
+    }
+}
+
+/// An existing folder stays one, whatever its name.
+fn is_archive(path: &Path) -> bool {
+    let ending = path.extension();
+    ending.is_some_and(|ending| ending.eq_ignore_ascii_case("zip")) && !output::is_folder(path)
+}
+
+async fn archive(shared: &Shared, client: &Client, card: &Card, file: &Path) -> Result<(), Error> {
+    let bars = Bars::new(shared);
+    let progress = Progress::new(&bars, file, &card.name, card.size_bytes);
+    let from = format!("/cards/{}/archive", card.id);
+    let mut part = Part::replacing(file)?;
+    client
+        .download_seen(&from, &mut part, &mut |bytes| {
+            progress.advance(bytes.len() as u64);
+        })
+        .await?;
+    part.commit()?;
+    progress.clear();
+    let files = card.videos + card.other_files;
+    say(
+        shared,
+        &serde_json::json!({ "card": card.id, "file": file, "files": files }),
+        &format!(
+            "wrote {} to {}",
+            table::count(files, "file"),
+            file.display()
+        ),
+    );
+    Ok(())
+}
+
+/// Downloads a card into `folder`. Verified files stay after a failure, so that the next run resumes.
+async fn fetch(
+    shared: &Shared,
+    client: &Client,
+    card: &CardContents,
+    folder: &Path,
+    force: bool,
+) -> Result<(), Error> {
+    let bars = Bars::new(shared);
+    let lists = folder.join(LISTS);
+    let earlier = Earlier::read(&lists)?;
+    let mut target = Folder::new(folder, force);
+    let mut inspected = Vec::new();
+    for file in files(card) {
+        let blake3 = blake3_of(file)?;
+        if file.path == CHAIN && is_chain_continued(client, file, folder).await? {
+            continue;
+        }
+        let progress = Progress::new(&bars, &folder.join(&file.path), &file.path, file.size_bytes);
+        let mut hashes = Hashes::new(&earlier.kinds(&file.path));
+        let mut see = |bytes: &[u8]| {
+            hashes.update(bytes);
+            progress.advance(bytes.len() as u64);
+        };
+        let is_same = target
+            .inspect(&file.path, file.size_bytes, &blake3, &mut see)
+            .await?;
+        progress.clear();
+        inspected.push((file, blake3, is_same.then(|| hashes.listed())));
+    }
+    target.check()?;
+    let mut listed = Vec::new();
+    for (file, blake3, known) in inspected {
+        let hashes = if let Some(known) = known {
+            known
+        } else {
+            let progress =
+                Progress::new(&bars, &folder.join(&file.path), &file.path, file.size_bytes);
+            let mut hashes = Hashes::new(&earlier.kinds(&file.path));
+            let mut part = target.stage(&file.path)?;
+            if let Some(id) = file.id {
+                let mut see = |bytes: &[u8]| {
+                    hashes.update(bytes);
+                    progress.advance(bytes.len() as u64);
+                };
+                let source = format!("/videos/{id}/original");
+                client.download_seen(&source, &mut part, &mut see).await?;
+            }
+            progress.clear();
+            part.verify(&blake3)?;
+            target.place(part)?;
+            hashes.listed()
+        };
+        // A hash list does not cover the folder of hash lists.
+        if !file.path.starts_with(LISTS) {
+            listed.push(WrittenFile {
+                path: file.path.clone(),
+                size_bytes: file.size_bytes,
+                hashes,
+            });
+        }
+    }
+    listed.sort_by(|one, other| one.path.cmp(&other.path));
+    let changed = earlier.changed(&listed);
+    let list = earlier.write_next(&lists, &card.card.name, &listed)?;
+    if !changed.is_empty() {
+        bars.say(&format!(
+            "these files differ from earlier hash lists in {}: {}",
+            lists.display(),
+            changed.join(", ")
+        ));
+    }
+    say(
+        shared,
+        &serde_json::json!({ "card": card.card.id, "folder": folder, "files": listed.len(), "list": list, "changed": changed }),
+        &format!(
+            "downloaded {} to {}; their hashes are in {}",
+            table::count(listed.len() as u64, "file"),
+            folder.display(),
+            list.display()
+        ),
+    );
+    Ok(())
+}
+
+fn blake3_of(file: &CardFile) -> Result<String, Error> {
+    match (&file.id, &file.blake3) {
+        (None, _) => Ok(blake3::hash(b"").to_hex().to_string()),
+        (Some(_), Some(blake3)) => Ok(blake3.clone()),
+        (Some(_), None) => {
+            let message = format!("{} has not been uploaded completely", file.path);
+            Err(Error::new(Kind::Failed, message)
+                .hint("upload the card again; it resumes where it stopped"))
+        }
+    }
+}
+
+/// Whether the chain in `folder` has every entry of the card's own chain. An earlier download has
+/// appended to it, so it is different without being a conflict.
+async fn is_chain_continued(
+    client: &Client,
+    file: &CardFile,
+    folder: &Path,
+) -> Result<bool, Error> {
+    let (Some(id), Ok(local)) = (file.id, fs::read(folder.join(CHAIN))) else {
+        return Ok(false);
+    };
+    let own = client.bytes(&format!("/videos/{id}/original"), &[]).await?;
+    let entries = |chain: &[u8]| -> Vec<String> {
+        let text = decode_xml(chain).unwrap_or_default();
+        let hashes = text.split("<c4>").skip(1);
+        hashes
+            .filter_map(|rest| Some(rest.split_once('<')?.0.to_owned()))
+            .collect()
+    };
+    let own = entries(&own);
+    Ok(!own.is_empty() && entries(&local).starts_with(&own))
+}
+
+/// The hashes of a file for the checksum file.
+struct Hashes {
+    listed: Vec<(Algorithm, Hasher)>,
+}
+
+impl Hashes {
+    fn new(kinds: &BTreeSet<Algorithm>) -> Self {
+        let hasher = |kind: &Algorithm| (*kind, Hasher::new(*kind));
+        Self {
+            listed: kinds.iter().map(hasher).collect(),
+        }
+    }
+
+    fn update(&mut self, bytes: &[u8]) {
+        for (_, hasher) in &mut self.listed {
+            hasher.update(bytes);
+        }
+    }
+
+    fn listed(&self) -> Vec<(Algorithm, String)> {
+        let text = |(kind, hasher): &(Algorithm, Hasher)| (*kind, hasher.text());
+        self.listed.iter().map(text).collect()
+    }
+}
+
+/// The hash lists that a folder has already.
+#[derive(Debug, Default)]
+struct Earlier {
+    /// Number of the newest list.
+    number: u32,
+    /// Entries of all lists, oldest first.
+    files: Vec<Listed>,
+    /// The kind of hash to compare for each file, by its composed path.
+    kinds: BTreeMap<String, Algorithm>,
+}
+
+impl Earlier {
+    /// A list that cannot be read contributes no hashes and is left unchanged.
+    fn read(lists: &Path) -> Result<Self, Error> {
+        let mut earlier = Self::default();
+        let entries = match fs::read_dir(lists) {
+            Ok(entries) => entries,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(earlier),
+            Err(error) => return Err(cannot_read(lists, &error)),
+        };
+        let mut paths: Vec<PathBuf> = (entries.flatten())
+            .map(|entry| entry.path())
+            .filter(|path| path.extension().is_some_and(|ending| ending == "mhl"))
+            .collect();
+        // ASC MHL numbers its lists.
+        paths.sort();
+        for path in paths {
+            let name = path.file_name().and_then(|name| name.to_str());
+            let number = name.and_then(|name| name.split('_').next()?.parse::<u32>().ok());
+            earlier.number = earlier.number.max(number.unwrap_or(0));
+            let files = fs::read(&path).map(|list| mhl::parse(list).unwrap_or_default());
+            earlier.files.extend(files.unwrap_or_default());
+        }
+        for file in &earlier.files {
+            if let Some((kind, _)) = file.best() {
+                let path = composed(&file.path).into_owned();
+                earlier.kinds.entry(path).or_insert(*kind);
+            }
+        }
+        Ok(earlier)
+    }
+
+    /// The kinds of hash to compute for a file: the usual one, and that of the first list, without
+    /// which nobody could say whether the file is still the same.
+    fn kinds(&self, path: &str) -> BTreeSet<Algorithm> {
+        let before = self.kinds.get(&*composed(path)).copied();
+        before.into_iter().chain([Algorithm::Xxh128]).collect()
+    }
+
+    /// Paths of the files whose hash is not the one of the first list.
+    fn changed(&self, files: &[WrittenFile]) -> Vec<String> {
+        let mut first = BTreeMap::new();
+        for file in &self.files {
+            for (kind, hash) in &file.hashes {
+                first.entry((composed(&file.path), *kind)).or_insert(hash);
+            }
+        }
+        let is_changed = |file: &&WrittenFile| {
+            let mut hashes = file.hashes.iter();
+            hashes.any(|(kind, hash)| {
+                let before = first.get(&(composed(&file.path), *kind));
+                before.is_some_and(|before| *before != hash)
+            })
+        };
+        let changed = files.iter().filter(is_changed);
+        changed.map(|file| file.path.clone()).collect()
+    }
+
+    /// Writes the next hash list of the folder and adds it to the ASC MHL chain.
+    fn write_next(
+        &self,
+        lists: &Path,
+        name: &str,
+        files: &[WrittenFile],
+    ) -> Result<PathBuf, Error> {
+        // The download may have added the card's own lists.
+        let number = Self::read(lists)?.number + 1;
+        let now = jiff::Timestamp::now();
+        // The host name is optional in a hash list.
+        let host = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
+        let text = mhl::write(&Written {
+            files,
+            known: &self.files,
+            hashed_at: &now.strftime("%Y-%m-%dT%H:%M:%S+00:00").to_string(),
+            host: host.trim(),
+            version: env!("CARGO_PKG_VERSION"),
+        });
+        let title = fitted(
+            &format!("{number:04}_{}", output::plain_name(name)),
+            &now.strftime("_%Y-%m-%d_%H%M%SZ.mhl").to_string(),
+        );
+        let mut list = Folder::new(lists, false).stage(&title)?;
+        list.write(text.as_bytes())?;
+        let mut c4 = Hasher::new(Algorithm::C4);
+        c4.update(text.as_bytes());
+        let chain = lists.join("ascmhl_chain.xml");
+        let known = match fs::read(&chain) {
+            Ok(known) => Some(known),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+            Err(error) => return Err(cannot_read(&chain, &error)),
+        };
+        let known = known
+            .as_deref()
+            .map(|known| decode_xml(known).unwrap_or_default());
+        list.commit()?;
+        // An unreadable chain is left unchanged; the new list is valid without it.
+        if let Some(longer) = mhl::chain(known.as_deref(), number, &title, &c4.text()) {
+            output::write(&chain, longer.as_bytes())?;
+        }
+        Ok(lists.join(title))
+    }
+}
+
+fn cannot_read(path: &Path, error: &io::Error) -> Error {
+    Error::new(
+        Kind::Failed,
+        format!("cannot read {}: {error}", path.display()),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The second list has to say whether files are still the same, which only a hash of the first
+    /// list's kind can tell.
+    #[test]
+    fn a_folder_with_lists_of_another_kind_gets_comparable_hashes() {
+        let dir = tempfile::tempdir().unwrap();
+        let lists = dir.path().join(LISTS);
+        fs::create_dir(&lists).unwrap();
+        let first = "<hashlist><hashes><hash><path>Cafe\u{301}.mov</path>\
+            <md5>900150983cd24fb0d6963f7d28e17f72</md5></hash></hashes></hashlist>";
+        fs::write(lists.join("0003_A001.mhl"), first).unwrap();
+        let earlier = Earlier::read(&lists).unwrap();
+        let written = |content: &[u8]| {
+            let mut hashes = Hashes::new(&earlier.kinds("Café.mov"));
+            hashes.update(content);
+            let file = WrittenFile {
+                path: "Café.mov".to_owned(),
+                size_bytes: content.len() as u64,
+                hashes: hashes.listed(),
+            };
+            let name = "a/".repeat(150);
+            let list = earlier.write_next(&lists, &name, std::slice::from_ref(&file));
+            let list = fs::read_to_string(list.unwrap()).unwrap();
+            (list, earlier.changed(&[file]))
+        };
+        let (list, changed) = written(b"abc");
+        assert_eq!(list.matches("action=\"verified\"").count(), 2, "{list}");
+        assert!(changed.is_empty());
+        let (list, changed) = written(b"abd");
+        assert_eq!(list.matches("action=\"failed\"").count(), 2, "{list}");
+        assert_eq!(changed, ["Café.mov"]);
+        assert_eq!(Earlier::read(&lists).unwrap().number, 5);
+    }
+}

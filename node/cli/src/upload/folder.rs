@@ -1,0 +1,184 @@
+//! Lists a folder to upload: its files, their paths on the card, and hashes from its hash lists.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use node_base::card_manifest::{CardManifest, ManifestFile};
+use node_base::checksum_files::{Lists, Wanted};
+use node_base::listing::skipped::Reason;
+use node_base::listing::{self, Listing};
+use protocol::id::{BlobHash, CardId, VideoId};
+use protocol::upload::card::{self, Clips, Place, check_path};
+
+use super::super::{Error, Kind};
+
+/// A file to upload.
+#[derive(Debug, Clone)]
+pub(super) struct Item {
+    pub(super) path: PathBuf,
+    /// `None` for a file that was named on the command line.
+    pub(super) place: Option<Place>,
+    /// The id of its card as the API shows it, which in a project may differ from that in `place`.
+    pub(super) card: Option<CardId>,
+    /// Expected hash from a hash list.
+    pub(super) wanted: Option<Wanted>,
+    /// Whether it is only stored, as the sidecar of a recording is.
+    pub(super) is_kept: bool,
+    /// The file that the card already has at this path, with its hash.
+    pub(super) stored: Option<(VideoId, BlobHash)>,
+}
+
+/// A folder to upload as one card.
+#[derive(Debug)]
+pub(super) struct Folder {
+    pub(super) card: CardId,
+    pub(super) name: String,
+    pub(super) items: Vec<Item>,
+    /// Empty files.
+    pub(super) empty: Vec<Place>,
+    /// Problems with its hash lists, as whole sentences.
+    pub(super) remarks: Vec<String>,
+    pub(super) manifest: CardManifest,
+    /// Files and folders that are not uploaded.
+    pub(super) skipped: BTreeMap<PathBuf, Reason>,
+}
+
+/// Lists the files of a folder. Blocks on the disk.
+pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
+    let cannot = |error: std::io::Error| {
+        let message = format!("cannot read folder {}: {error}", root.display());
+        Error::new(Kind::Failed, message)
+    };
+    // Resolve `.` and `..`, which have no name of their own.
+    let whole = root.canonicalize().map_err(cannot)?;
+    let name = whole.file_name().unwrap_or_default().to_string_lossy();
+    let name = if name.is_empty() { "card" } else { &*name }.to_owned();
+    let Listing { files, skipped, .. } = listing::finished(root).map_err(cannot)?;
+    let mut named = Vec::with_capacity(files.len());
+    for (path, look) in &files {
+        let text = path.to_str().ok_or_else(|| {
+            let message = format!("the name of {} is not valid Unicode", path.display());
+            Error::new(Kind::Usage, message)
+        })?;
+        check_path(text).map_err(|error| {
+            Error::new(Kind::Usage, format!("{}: {error}", path.display()))
+                .hint("rename it, or upload the other files by name")
+        })?;
+        named.push((path, text, look));
+    }
+    if named.len() > card::FILES_MAX {
+        let message = format!(
+            "{} has {} files, but a card can have at most {}",
+            root.display(),
+            named.len(),
+            card::FILES_MAX
+        );
+        return Err(Error::new(Kind::Usage, message).hint("upload its subfolders one by one"));
+    }
+    let known = named.iter().map(|(_, text, look)| {
+        let modified_ms = i64::try_from(look.modified_ns / 1_000_000).unwrap_or_default();
+        (*text, look.size_bytes, modified_ms)
+    });
+    // Only for nodes that cannot identify a card by its content.
+    let card = CardId::of_key(&card::key(&name, known));
+    let clips = Clips::of(named.iter().map(|(_, text, _)| *text));
+    let mut lists = Lists::default();
+    let remarks = lists.refresh(root, &files);
+    let mut folder = Folder {
+        card,
+        name: name.clone(),
+        items: Vec::new(),
+        empty: Vec::new(),
+        remarks,
+        manifest: CardManifest {
+            name: name.clone(),
+            project: None,
+            files: Vec::new(),
+        },
+        skipped: (skipped.into_iter())
+            .map(|(path, reason)| (root.join(path), reason))
+            .collect(),
+    };
+    for (path, text, look) in named {
+        let place = Place {
+            card,
+            name: name.clone(),
+            path: text.to_owned(),
+        };
+        if look.size_bytes == 0 {
+            folder.empty.push(place);
+        } else {
+            // A file that cannot be read is reported when its upload fails.
+            let sampled = ManifestFile::read(root, text, look.size_bytes);
+            folder.manifest.files.extend(sampled);
+            folder.items.push(Item {
+                stored: None,
+                card: Some(card),
+                path: root.join(path),
+                place: Some(place),
+                wanted: lists.wanted(path),
+                is_kept: !card::is_video(text) && !clips.is_own_sound(text),
+            });
+        }
+    }
+    if folder.items.is_empty() {
+        let skipped = (folder.skipped.iter())
+            .map(|(path, reason)| format!("; {} was skipped: {}", path.display(), reason.text()));
+        let skipped = skipped.collect::<Vec<_>>().concat();
+        let message = format!("{} has no files to upload{skipped}", root.display());
+        return Err(Error::new(Kind::Refused, message));
+    }
+    Ok(folder)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn every_file_is_uploaded_or_reported() {
+        let dir = tempfile::tempdir().unwrap();
+        let root = dir.path();
+        let uploaded = ["a.mov.tmp", "taken/b.mov", "~day/c.mov"];
+        let others = [".DS_Store", "._a.mov", ".Trashes/d.mov", ".private/e.mov"];
+        for path in uploaded.into_iter().chain(others) {
+            fs::create_dir_all(root.join(path).parent().unwrap()).unwrap();
+            fs::write(root.join(path), "x").unwrap();
+        }
+        std::os::unix::fs::symlink("taken/b.mov", root.join("link.mov")).unwrap();
+        let folder = gather(root).unwrap();
+        let paths: Vec<_> = folder.items.into_iter().map(|item| item.path).collect();
+        assert_eq!(paths, uploaded.map(|path| root.join(path)));
+        let skipped = [(".private", Reason::Hidden), ("link.mov", Reason::Symlink)];
+        let skipped = skipped.map(|(path, reason)| (root.join(path), reason));
+        assert_eq!(folder.skipped, BTreeMap::from(skipped));
+    }
+
+    #[test]
+    fn a_folder_becomes_a_card_that_keeps_all_paths() {
+        let dir = tempfile::tempdir().unwrap();
+        let root = dir.path().join("A001");
+        fs::create_dir_all(root.join("CLIP")).unwrap();
+        for (path, bytes) in [
+            ("CLIP/C0001.MP4", "one"),
+            ("CLIP/C0001M01.XML", "<x/>"),
+            ("CLIP/EMPTY.TXT", ""),
+            (".DS_Store", "junk"),
+        ] {
+            fs::write(root.join(path), bytes).unwrap();
+        }
+        let folder = gather(&root.join("CLIP/..")).unwrap();
+        assert_eq!(folder.name, "A001");
+        let places: Vec<_> = (folder.items.iter())
+            .map(|item| item.place.as_ref().unwrap().path.as_str())
+            .collect();
+        assert_eq!(places, ["CLIP/C0001.MP4", "CLIP/C0001M01.XML"]);
+        assert_eq!(folder.empty[0].path, "CLIP/EMPTY.TXT");
+        // Files that are recorded later do not change the card's id.
+        fs::write(root.join("CLIP/C0002.MP4"), "two").unwrap();
+        assert_eq!(gather(&root).unwrap().card, folder.card);
+        assert!(gather(&dir.path().join("nowhere")).is_err());
+    }
+}

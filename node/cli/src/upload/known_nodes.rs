@@ -1,0 +1,519 @@
+//! Finds the nodes that could receive a file, queries them in parallel and chooses one.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::path::Path;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use node_base::authority;
+use node_base::config::Config;
+use node_base::upload_client;
+use protocol::cluster::alpn;
+use protocol::http::upload::quic::Quic;
+use protocol::upload::NodeOutlook;
+use quinn::{Connection, ConnectionError, Endpoint, TransportErrorCode};
+use tokio::sync::watch;
+use transport::nearest::{self, Sighting};
+use transport::router::CLOSE_SHUTDOWN;
+
+use super::super::client::{Client, addresses};
+use super::super::{Error, Kind, Shared};
+
+/// Longest wait for the response of a node.
+const ANSWER_WITHIN: Duration = Duration::from_secs(5);
+
+/// How long other nodes may still respond after the first one did; a slower one is not near.
+const GRACE: Duration = Duration::from_millis(250);
+
+/// Longest wait for connections to close at the end.
+const GOODBYE: Duration = Duration::from_millis(5);
+
+const NO_ANSWER: &str = "no answer in time";
+
+/// Largest number of nodes to query.
+const NODES_MAX: usize = 64;
+
+/// The nodes known so far. Clones share them.
+#[derive(Clone)]
+pub(crate) struct KnownNodes {
+    inner: Arc<Inner>,
+}
+
+struct Inner {
+    /// Certificate of the cluster's authority.
+    authority_pem: String,
+    server_name: String,
+    /// HTTP address of the node that named the certificate and the upload port.
+    page: String,
+    /// The same address as it was given, which may include a password.
+    base: String,
+    /// Whether `--to` chose the nodes.
+    is_fixed: bool,
+    endpoints: Mutex<BTreeMap<bool, Endpoint>>,
+    nodes: Mutex<BTreeMap<String, Entry>>,
+    /// Counts responses, to wake up waiting tasks.
+    answers: watch::Sender<u64>,
+}
+
+/// State of one node, stored by host and port.
+#[derive(Default)]
+struct Entry {
+    seen: Option<Seen>,
+    is_asked: bool,
+    /// Error of the last query.
+    trouble: Option<Trouble>,
+    /// Whether this is another address of a node that is already connected.
+    is_double: bool,
+}
+
+/// Why a node did not respond.
+struct Trouble {
+    text: String,
+    /// Whether it is there, but takes no connection now: it is being restarted, or has too many new ones.
+    is_refusing: bool,
+}
+
+impl Trouble {
+    fn new(text: &dyn ToString) -> Self {
+        Self {
+            text: text.to_string(),
+            is_refusing: false,
+        }
+    }
+
+    fn of(error: &ConnectionError) -> Self {
+        let is_refusing = match error {
+            ConnectionError::ConnectionClosed(close) => {
+                close.error_code == TransportErrorCode::CONNECTION_REFUSED
+            }
+            ConnectionError::ApplicationClosed(close) => close.error_code == CLOSE_SHUTDOWN,
+            _ => false,
+        };
+        Self {
+            text: error.to_string(),
+            is_refusing,
+        }
+    }
+}
+
+/// A node that responded.
+#[derive(Clone)]
+pub(crate) struct Seen {
+    pub(crate) address: String,
+    pub(crate) connection: Connection,
+    pub(crate) outlook: NodeOutlook,
+}
+
+impl Seen {
+    /// HTTP address of the node.
+    pub(crate) fn http(&self) -> Option<String> {
+        let host = match self.connection.remote_address() {
+            SocketAddr::V4(address) => address.ip().to_string(),
+            SocketAddr::V6(address) => format!("[{}]", address.ip()),
+        };
+        let port = self.outlook.http_port;
+        (port != 0).then(|| format!("http://{host}:{port}"))
+    }
+
+    fn sighting(&self) -> Sighting {
+        Sighting {
+            name: self.outlook.node.clone(),
+            rtt: self.connection.rtt(),
+            free_bytes: self.outlook.free_bytes,
+            cpu_permille: self.outlook.cpu_permille,
+            uploads: self.outlook.uploads,
+            is_closed: self.outlook.is_closed,
+        }
+    }
+}
+
+/// The node chosen for a file, with the reason.
+pub(crate) struct Chosen {
+    pub(crate) node: Seen,
+    pub(crate) why: String,
+}
+
+impl KnownNodes {
+    /// Reads the upload port and the certificate authority over HTTP from the first node that
+    /// responds: of those in `--to`, else those of the file, else those in `REELMESH_URL`.
+    pub(crate) async fn find(shared: &Shared, file: Option<&Path>) -> Result<Self, Error> {
+        let bases = bases(shared, file)?;
+        let mut asked: FuturesUnordered<_> = bases
+            .iter()
+            .map(|base| async move {
+                let client = Client::of(base, shared)?;
+                let quic: Quic = client.fetch("/quic", &[]).await?;
+                let address = quic.address(client.resolve(quic.port).await?);
+                Ok::<_, Error>((quic, address, (client.shown().to_owned(), base.clone())))
+            })
+            .collect();
+        let mut error = None;
+        while let Some(answer) = asked.next().await {
+            match answer {
+                Ok((quic, address, (page, base))) => {
+                    let fleet = Self {
+                        inner: Arc::new(Inner {
+                            authority_pem: quic.authority_pem,
+                            server_name: quic.server_name,
+                            page,
+                            base,
+                            is_fixed: shared.to.is_some(),
+                            endpoints: Mutex::default(),
+                            nodes: Mutex::default(),
+                            answers: watch::channel(0).0,
+                        }),
+                    };
+                    fleet.know(address.to_string());
+                    if fleet.inner.is_fixed {
+                        // No node will name the others in `--to`, because it may name more.
+                        let others = async {
+                            while let Some(answer) = asked.next().await {
+                                if let Ok((_, address, _)) = answer {
+                                    fleet.know(address.to_string());
+                                }
+                            }
+                        };
+                        let _in_time = tokio::time::timeout(GRACE, others).await;
+                    }
+                    return Ok(fleet);
+                }
+                Err(one) => error = error.or(Some(one)),
+            }
+        }
+        Err(error.unwrap_or_else(|| {
+            Error::new(
+                Kind::Usage,
+                "the configuration file has no node with an HTTP address",
+            )
+        }))
+    }
+
+    /// HTTP address of the node that responded first.
+    pub(crate) fn http(&self) -> &str {
+        &self.inner.base
+    }
+
+    /// Chooses the best node for a file of `size_bytes`. Queries all nodes in parallel and chooses
+    /// among those that respond in time; later responses count for the next file.
+    pub(crate) async fn choose(&self, size_bytes: u64) -> Result<Chosen, Error> {
+        let mut answers = self.inner.answers.subscribe();
+        self.refresh(size_bytes).await;
+        self.ask_all(size_bytes);
+        let wait = async {
+            while self.seen().is_empty() && self.is_waiting() {
+                if answers.changed().await.is_err() {
+                    return;
+                }
+            }
+            let others = async {
+                while self.is_waiting() {
+                    if answers.changed().await.is_err() {
+                        return;
+                    }
+                }
+            };
+            let _in_time = tokio::time::timeout(GRACE, others).await;
+        };
+        let _in_time = tokio::time::timeout(ANSWER_WITHIN, wait).await;
+        let seen = self.seen();
+        let sightings: Vec<Sighting> = seen.iter().map(Seen::sighting).collect();
+        let best = if self.inner.is_fixed && seen.len() == 1 {
+            // The user chose this node; it refuses the file itself if it has to.
+            Some(0)
+        } else {
+            nearest::choose(size_bytes, &sightings)
+        };
+        match best {
+            Some(at) => Ok(Chosen {
+                node: seen[at].clone(),
+                why: nearest::why(at, size_bytes, &sightings),
+            }),
+            None if seen.is_empty() => Err(self.unreachable()),
+            None => {
+                let why = nearest::why_none(size_bytes, &sightings);
+                Err(
+                    Error::new(Kind::Refused, format!("no node can store this file: {why}"))
+                        .hint("free space on a node, or choose another with --to URL"),
+                )
+            }
+        }
+    }
+
+    /// Connects to the node at `address`, which another node named.
+    pub(crate) async fn go_to(&self, address: &str, size_bytes: u64) -> Result<Seen, Error> {
+        let known = self.seen().into_iter().find(|seen| seen.address == address);
+        if let Some(known) = known {
+            return Ok(known);
+        }
+        self.know(address.to_owned());
+        match self.ask(address, size_bytes).await {
+            Ok(seen) => Ok(seen),
+            Err(trouble) => Err(Error::new(
+                Kind::Unreachable,
+                format!(
+                    "cannot reach a node at {address} over UDP: {}",
+                    trouble.text
+                ),
+            )),
+        }
+    }
+
+    /// Forgets a node whose connection broke, so that it is queried again.
+    pub(crate) fn lose(&self, node: &Seen) {
+        node.connection.close(0_u32.into(), b"lost");
+        for (address, entry) in self.nodes().iter_mut() {
+            if *address == node.address || entry.is_double {
+                *entry = Entry::default();
+            }
+        }
+    }
+
+    /// Closes all connections.
+    pub(crate) async fn close(&self) {
+        for seen in self.seen() {
+            seen.connection.close(0_u32.into(), b"done");
+        }
+        let endpoints: Vec<Endpoint> = self.endpoints().values().cloned().collect();
+        for endpoint in endpoints {
+            // Long enough to send the close frames, without waiting for their acknowledgement.
+            let idle = tokio::time::timeout(GOODBYE, endpoint.wait_idle());
+            let _in_time = idle.await;
+        }
+    }
+
+    /// Queries connected nodes again, because their load and free space change.
+    async fn refresh(&self, size_bytes: u64) {
+        let seen = self.seen();
+        let looks = seen.into_iter().map(|seen| async move {
+            let look = upload_client::look(&seen.connection, size_bytes);
+            let look = tokio::time::timeout(GRACE, look).await;
+            (seen, look)
+        });
+        for (seen, look) in futures::future::join_all(looks).await {
+            match look {
+                Ok(Ok(outlook)) => {
+                    let mut nodes = self.nodes();
+                    if let Some(known) = nodes
+                        .get_mut(&seen.address)
+                        .and_then(|entry| entry.seen.as_mut())
+                    {
+                        known.outlook = outlook;
+                    }
+                }
+                Ok(Err(_)) => self.lose(&seen),
+                // A slow response shows in the round trip time, which the choice considers.
+                Err(_) => {}
+            }
+        }
+        // A node that did not respond last time may do so now.
+        for entry in self.nodes().values_mut() {
+            if entry.trouble.take().is_some() {
+                entry.is_asked = false;
+            }
+        }
+    }
+
+    fn ask_all(&self, size_bytes: u64) {
+        let unasked: Vec<String> = {
+            let mut nodes = self.nodes();
+            let unasked = nodes.iter_mut().filter(|(_, entry)| !entry.is_asked);
+            unasked
+                .map(|(address, entry)| {
+                    entry.is_asked = true;
+                    address.clone()
+                })
+                .collect()
+        };
+        for address in unasked {
+            let fleet = self.clone();
+            tokio::spawn(async move {
+                let answer = fleet.ask(&address, size_bytes).await;
+                if let Err(trouble) = answer {
+                    if let Some(entry) = fleet.nodes().get_mut(&address) {
+                        entry.trouble = Some(trouble);
+                    }
+                } else {
+                    // The response may have named further nodes.
+                    fleet.ask_all(size_bytes);
+                }
+                fleet.inner.answers.send_modify(|count| *count += 1);
+            });
+        }
+    }
+
+    async fn ask(&self, address: &str, size_bytes: u64) -> Result<Seen, Trouble> {
+        let exchange = async {
+            let connection = self.connect(address).await?;
+            let outlook = upload_client::look(&connection, size_bytes)
+                .await
+                .map_err(|error| {
+                    let closed = connection.close_reason();
+                    closed.map_or_else(|| Trouble::new(&error), |reason| Trouble::of(&reason))
+                })?;
+            Ok::<_, Trouble>(Seen {
+                address: address.to_owned(),
+                connection,
+                outlook,
+            })
+        };
+        let seen = tokio::time::timeout(ANSWER_WITHIN, exchange)
+            .await
+            .unwrap_or_else(|_| Err(Trouble::new(&NO_ANSWER)))?;
+        if !self.inner.is_fixed {
+            for peer in &seen.outlook.peers {
+                self.know(peer.address.clone());
+            }
+        }
+        let mut nodes = self.nodes();
+        // A node may have two addresses: keep the first that responds.
+        let is_known = nodes.iter().any(|(other, entry)| {
+            other != address
+                && entry.seen.as_ref().is_some_and(|other| {
+                    other.outlook.node == seen.outlook.node
+                        && other.connection.close_reason().is_none()
+                })
+        });
+        let entry = nodes.entry(address.to_owned()).or_default();
+        entry.is_asked = true;
+        entry.is_double = is_known;
+        if is_known {
+            seen.connection.close(0_u32.into(), b"known");
+        } else {
+            entry.seen = Some(seen.clone());
+        }
+        Ok(seen)
+    }
+
+    async fn connect(&self, address: &str) -> Result<Connection, Trouble> {
+        let target = tokio::net::lookup_host(address)
+            .await
+            .ok()
+            .and_then(|mut found| found.next())
+            .ok_or_else(|| Trouble::new(&format!("cannot resolve host {address}")))?;
+        let endpoint = self
+            .endpoint(target)
+            .map_err(|error| Trouble::new(&error))?;
+        let connecting = endpoint.connect(target, &self.inner.server_name);
+        let connecting = connecting.map_err(|error| Trouble::new(&error))?;
+        connecting.await.map_err(|error| Trouble::of(&error))
+    }
+
+    fn endpoint(&self, target: SocketAddr) -> Result<Endpoint, String> {
+        let mut endpoints = self.endpoints();
+        if let Some(endpoint) = endpoints.get(&target.is_ipv4()) {
+            return Ok(endpoint.clone());
+        }
+        let tls = authority::client_config(&self.inner.authority_pem, alpn::UPLOAD.names())
+            .map_err(|error| error.to_string())?;
+        let endpoint = transport::bind_client(target, tls).map_err(|error| error.to_string())?;
+        endpoints.insert(target.is_ipv4(), endpoint.clone());
+        Ok(endpoint)
+    }
+
+    fn know(&self, address: String) {
+        let mut nodes = self.nodes();
+        if nodes.len() < NODES_MAX {
+            nodes.entry(address).or_default();
+        }
+    }
+
+    fn seen(&self) -> Vec<Seen> {
+        let nodes = self.nodes();
+        let seen = nodes.values().filter_map(|entry| entry.seen.clone());
+        seen.filter(|seen| seen.connection.close_reason().is_none())
+            .collect()
+    }
+
+    /// Whether a node was there, but took no connection.
+    pub(crate) fn is_any_refusing(&self) -> bool {
+        let nodes = self.nodes();
+        let mut troubles = nodes.values().filter_map(|entry| entry.trouble.as_ref());
+        troubles.any(|trouble| trouble.is_refusing)
+    }
+
+    fn is_waiting(&self) -> bool {
+        let nodes = self.nodes();
+        nodes.values().any(|entry| {
+            let is_told = entry.seen.is_some() || entry.trouble.is_some() || entry.is_double;
+            entry.is_asked && !is_told
+        })
+    }
+
+    fn unreachable(&self) -> Error {
+        let nodes = self.nodes();
+        let each = nodes.iter().map(|(address, entry)| {
+            let trouble = entry.trouble.as_ref();
+            let trouble = trouble.map_or(NO_ANSWER, |trouble| trouble.text.as_str());
+            format!("{address}: {trouble}")
+        });
+        let each = each.collect::<Vec<_>>().join("; ");
+        Error::new(
+            Kind::Unreachable,
+            format!("cannot reach the upload port of any node over UDP ({each})"),
+        )
+        .hint("files are sent over UDP: allow it to that port, and past a reverse proxy too")
+        .hint(format!(
+            "if only HTTP is possible, upload on the web page {}, or with a tus client at {}/api/v1/uploads",
+            self.inner.page, self.inner.page
+        ))
+    }
+
+    fn nodes(&self) -> MutexGuard<'_, BTreeMap<String, Entry>> {
+        self.inner.nodes.lock().expect("no holder panics")
+    }
+
+    fn endpoints(&self) -> MutexGuard<'_, BTreeMap<bool, Endpoint>> {
+        self.inner.endpoints.lock().expect("no holder panics")
+    }
+}
+
+/// HTTP addresses of the nodes to start from.
+fn bases(shared: &Shared, file: Option<&Path>) -> Result<Vec<String>, Error> {
+    let Some(file) = file.filter(|_| shared.to.is_none()) else {
+        return Ok(addresses(shared).map(str::to_owned).collect());
+    };
+    let config = Config::load(Some(file))
+        .map_err(|error| Error::new(Kind::Usage, format!("{}: {error}", file.display())))?;
+    Ok(config
+        .nodes
+        .iter()
+        .filter_map(node_base::config::Node::page_url)
+        .collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use node_base::authority::Identity;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_node_that_stops_at_this_moment_is_worth_waiting_for() {
+        let dir = tempfile::tempdir().unwrap();
+        let identity = Identity::open(&dir.path().join("tls")).unwrap();
+        let tls = identity.server_config(alpn::UPLOAD.names()).unwrap();
+        let local = ([127, 0, 0, 1], 0).into();
+        let endpoint = transport::bind(local, tls, identity.reset_secret()).unwrap();
+        let nodes = KnownNodes {
+            inner: Arc::new(Inner {
+                authority_pem: identity.authority_pem().to_owned(),
+                server_name: alpn::SERVER_NAME.to_owned(),
+                page: String::new(),
+                base: String::new(),
+                is_fixed: false,
+                endpoints: Mutex::default(),
+                nodes: Mutex::default(),
+                answers: watch::channel(0).0,
+            }),
+        };
+        nodes.know(endpoint.local_addr().unwrap().to_string());
+        endpoint.close(CLOSE_SHUTDOWN, b"the node is stopping");
+
+        let error = nodes.choose(1).await.err().unwrap();
+        assert_eq!(error.kind(), Kind::Unreachable);
+        assert!(nodes.is_any_refusing(), "{error}");
+    }
+}

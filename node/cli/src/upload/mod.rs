@@ -1,0 +1,427 @@
+//! `reelmesh upload`: sends files and folders, resumes interrupted uploads, and optionally waits
+//! for the result.
+
+pub(crate) mod cards;
+mod folder;
+mod identify;
+mod known_nodes;
+mod send;
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use folder::{Folder, Item};
+use futures::StreamExt;
+use known_nodes::KnownNodes;
+use node_base::checksum_files::{self, Wanted};
+use node_base::listing::skipped::Reason;
+use node_base::runtime::blocking;
+use node_base::upload_client::{self, Finished, Source};
+use protocol::api_token::Secret;
+use protocol::error_code::ErrorCode;
+use protocol::http::library::video::{Video, VideoStatus};
+use protocol::id::ProjectId;
+use serde_json::json;
+
+use super::client::{Client, addresses};
+use super::progress::{Bars, Progress};
+use super::{Error, Kind, Shared, table};
+use crate::access::login;
+use crate::access::projects::find_project;
+
+/// How long to retry after losing a node that was connected: it may restart, or a laptop may
+/// reconnect to its network.
+const AWAY_MAX: Duration = Duration::from_mins(2);
+
+/// Shortest and longest pause between two attempts; each pause doubles the previous one.
+const PAUSE_MIN: Duration = Duration::from_millis(200);
+const PAUSE_MAX: Duration = Duration::from_secs(5);
+
+/// Number of files sent in parallel.
+const FILES_AT_ONCE: usize = 4;
+
+/// Time between two polls of a video's status with `--wait`.
+const POLL_EVERY: Duration = Duration::from_millis(500);
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Files and folders to upload. A folder becomes one card, and its files keep their paths.
+    #[arg(required = true, value_name = "PATH")]
+    paths: Vec<PathBuf>,
+    /// Configuration file of the cluster, to find its nodes; the nearest one with enough free space
+    /// receives the file. Without it, one node is asked for the others. `--to` always uses the node
+    /// it names.
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// Wait until each video is ready to watch or has failed.
+    #[arg(long)]
+    wait: bool,
+    /// Project of the videos: its name or id. By default it is the library, or the first project in
+    /// which you may upload.
+    #[arg(long, value_name = "PROJECT")]
+    project: Option<String>,
+}
+
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let fleet = KnownNodes::find(shared, args.config.as_deref()).await?;
+    let result = all(shared, &fleet, &args).await;
+    fleet.close().await;
+    result
+}
+
+async fn all(shared: &Shared, fleet: &KnownNodes, args: &Args) -> Result<(), Error> {
+    let mut bars = Bars::new(shared);
+    let project = match &args.project {
+        Some(name) => Some(find_project(&Client::new(shared)?, name).await?.id),
+        None => None,
+    };
+    let (items, folders) = items(shared, fleet, args, project).await?;
+    for remark in folders.iter().flat_map(|folder| &folder.remarks) {
+        bars.say(remark);
+        bars.event("warning", json!({ "message": remark }));
+    }
+    let has_skipped = folders.iter().any(|folder| !folder.skipped.is_empty());
+    let is_one = items.len() == 1;
+    if !is_one {
+        bars.count(items.len());
+    }
+    let mut ends = FailedKinds::default();
+    // Send in parallel over one connection: small files do not wait for each other's round trips,
+    // and no file waits for a large one.
+    let mut running = futures::stream::iter(&items)
+        .map(|item| one(shared, fleet, &bars, item, project, args.wait))
+        .buffer_unordered(FILES_AT_ONCE);
+    while let Some(end) = running.next().await {
+        bars.one_more();
+        match end {
+            Ok(()) => {}
+            Err(error) if is_one && !has_skipped => return Err(error),
+            // The next file would fail for the same reason.
+            Err(error) if error.kind() == Kind::Unreachable => return Err(error),
+            Err(error) => {
+                ends.failed.push(error.kind());
+                // The exit code is that of the whole command, not of one file.
+                let _code_of_one = bars.suspend(|| error.report(shared));
+            }
+        }
+    }
+    drop(running);
+    for folder in &folders {
+        if let Err(error) = send::empty(fleet, &folder.empty, login::token(shared), project).await {
+            ends.failed.push(error.kind());
+            let _code_of_one = bars.suspend(|| error.report(shared));
+        }
+    }
+    bars.finish();
+    // Last, so that the list is not scrolled away by the uploads.
+    for (path, reason) in folders.iter().flat_map(|folder| &folder.skipped) {
+        report_skipped(&bars, path, *reason);
+        if *reason == Reason::Unreadable {
+            ends.failed.push(Kind::Failed);
+        }
+    }
+    if ends.failed.is_empty() {
+        for folder in &folders {
+            tell(&bars, folder);
+        }
+    }
+    ends.result(items.len())
+}
+
+/// The files to send, and the folders that some of them belong to.
+async fn items(
+    shared: &Shared,
+    fleet: &KnownNodes,
+    args: &Args,
+    project: Option<ProjectId>,
+) -> Result<(Vec<Item>, Vec<Folder>), Error> {
+    let (mut items, mut folders) = (Vec::new(), Vec::new());
+    for path in &args.paths {
+        if !path.is_dir() {
+            items.push(Item {
+                path: path.clone(),
+                place: None,
+                wanted: None,
+                is_kept: false,
+                stored: None,
+                card: None,
+            });
+            continue;
+        }
+        let owned = path.clone();
+        let mut folder = blocking(move || folder::gather(&owned)).await?;
+        // A node that requires a token does not look files up by their hash, and would store each
+        // file of a known card as a second video.
+        let finds_stored = login::token(shared).is_some();
+        let client = Client::of(fleet.http(), shared)?;
+        identify::identify(&client, &mut folder, project, finds_stored).await?;
+        items.extend(folder.items.iter().cloned());
+        folders.push(folder);
+    }
+    Ok((items, folders))
+}
+
+fn report_skipped(bars: &Bars, path: &Path, reason: Reason) {
+    let message = format!("{} was skipped: {}", path.display(), reason.text());
+    bars.say(&message);
+    let fields = json!({ "path": path.to_string_lossy(), "reason": reason, "message": message });
+    bars.event("skipped", fields);
+}
+
+/// Reports that a card is complete.
+fn tell(bars: &Bars, folder: &Folder) {
+    let videos = folder.items.iter().filter(|item| !item.is_kept).count();
+    let others = folder.items.len() - videos + folder.empty.len();
+    let skipped = folder.skipped.len();
+    let but = match skipped {
+        0 => String::new(),
+        _ => format!("; {skipped} skipped"),
+    };
+    bars.event(
+        "card",
+        json!({
+            "card": folder.card, "name": folder.name, "videos": videos, "other_files": others,
+            "skipped": skipped,
+        }),
+    );
+    bars.say(&format!(
+        "{} is uploaded as card {}: {} and {}{but}",
+        folder.name,
+        folder.card,
+        table::count(videos as u64, "video"),
+        table::count(others as u64, "other file"),
+    ));
+}
+
+/// The kinds of error of the files that failed.
+#[derive(Debug, Default)]
+struct FailedKinds {
+    failed: Vec<Kind>,
+}
+
+impl FailedKinds {
+    fn result(self, all: usize) -> Result<(), Error> {
+        let Some(&kind) = self.failed.first() else {
+            return Ok(());
+        };
+        let failed = self.failed.len();
+        let message = format!("{failed} of {all} files failed");
+        Err(Error::new(kind, message).hint("run the command again; it sends only what is missing"))
+    }
+}
+
+async fn one(
+    shared: &Shared,
+    fleet: &KnownNodes,
+    bars: &Bars,
+    item: &Item,
+    project: Option<ProjectId>,
+    wait: bool,
+) -> Result<(), Error> {
+    let path = item.path.as_path();
+    if let Some(wanted) = item.wanted.clone() {
+        let owned = item.path.clone();
+        let compared = blocking(move || checksum_files::compare(&owned, &wanted)).await;
+        compared.map_err(|error| {
+            Error::new(
+                Kind::Refused,
+                format!("{} was not sent: {error}", path.display()),
+            )
+            .hint(error.advice())
+        })?;
+    }
+    let source = open(item, login::token(shared), project).await?;
+    let is_kept = item.is_kept;
+    let progress = Progress::new(bars, path, source.filename(), source.size_bytes());
+    let result = match identify::find_stored(item).await {
+        Some(finished) => send::nothing(fleet, finished).await,
+        None => send::send(fleet, &source, &progress).await,
+    };
+    let sent = result.inspect_err(|_| progress.clear())?;
+    let (finished, node) = (sent.finished, sent.node);
+    let video = finished.video;
+    progress.event(
+        "uploaded",
+        json!({
+            "video": video, "blake3": finished.hash,
+            "size_bytes": source.size_bytes(), "was_there": finished.was_there,
+            "was_sent": finished.was_sent, "node": node.outlook.node,
+            "hash_list": item.wanted.as_ref().and_then(Wanted::compared),
+            "card": item.card, "is_video": !is_kept,
+        }),
+    );
+    if !wait || is_kept {
+        progress.clear();
+        let how = match (finished.was_there, finished.was_sent) {
+            (true, _) => "was uploaded before",
+            (false, true) => "is uploaded",
+            (false, false) => {
+                "was already in the cluster, so it did not have to be sent; it is available"
+            }
+        };
+        // A card has many small files, so only the complete card is reported.
+        if !is_kept {
+            progress.note(&format!("{} {how} as video {video}", path.display()));
+        }
+        return Ok(());
+    }
+    let client = match node.http() {
+        // The address in `--to` is reachable; the HTTP port of another node may not be. A token
+        // that was sent to one node over TLS must not go to another in plain text.
+        Some(base)
+            if shared.to.is_none() && !addresses(shared).any(|url| url.starts_with("https:")) =>
+        {
+            let near = Client::of(&base, shared)?;
+            if near.answers().await {
+                near
+            } else {
+                Client::new(shared)?
+            }
+        }
+        _ => Client::new(shared)?,
+    };
+    let result = watch(&client, &finished, &progress).await;
+    progress.clear();
+    let video = result?;
+    match video.error {
+        None => {
+            progress.note(&format!(
+                "{} is ready as video {}",
+                path.display(),
+                video.id
+            ));
+            Ok(())
+        }
+        Some(error) => Err(Error::new(
+            Kind::Failed,
+            format!("{} cannot be rendered: {}", path.display(), error.message),
+        )
+        .hint(format!("`reelmesh show {}` shows the details", video.id))),
+    }
+}
+
+async fn open(
+    item: &Item,
+    secret: Option<Secret>,
+    project: Option<ProjectId>,
+) -> Result<Arc<Source>, Error> {
+    let path = item.path.as_path();
+    let (owned, place) = (item.path.clone(), item.place.clone());
+    let opened = blocking(move || Source::open_of_card(&owned, place)).await;
+    match opened {
+        Ok(Some(mut source)) => {
+            (source.secret, source.project) = (secret, project);
+            Ok(Arc::new(source))
+        }
+        Ok(None) => {
+            let is_empty = path.metadata().is_ok_and(|metadata| metadata.len() == 0);
+            let what = if is_empty {
+                "is empty, so there is nothing to render"
+            } else {
+                "is larger than any file that can be uploaded"
+            };
+            Err(Error::new(
+                Kind::Refused,
+                format!("{} {what}", path.display()),
+            ))
+        }
+        Err(upload_client::Error::Read { source, .. }) => {
+            let kind = match source.kind() {
+                std::io::ErrorKind::NotFound => Kind::NotFound,
+                _ => Kind::Failed,
+            };
+            let message = format!("cannot read {}: {source}", path.display());
+            Err(Error::new(kind, message))
+        }
+        Err(error) => Err(Error::new(Kind::Failed, error.to_string())),
+    }
+}
+
+/// Converts a client error, with the matching exit code.
+fn told(error: &upload_client::Error) -> Error {
+    let kind = match error {
+        upload_client::Error::Broken(_) | upload_client::Error::Elsewhere { .. } => {
+            Kind::Unreachable
+        }
+        upload_client::Error::Refused(refused) => match refused.code {
+            ErrorCode::EmptyFile
+            | ErrorCode::InvalidName
+            | ErrorCode::NoSpace
+            | ErrorCode::Refused
+            | ErrorCode::TooLarge => Kind::Refused,
+            ErrorCode::CatalogueUnavailable | ErrorCode::ShuttingDown | ErrorCode::Busy => {
+                Kind::Unreachable
+            }
+            _ => Kind::Failed,
+        },
+        upload_client::Error::Read { .. }
+        | upload_client::Error::Changed(_)
+        | upload_client::Error::Protocol => Kind::Failed,
+    };
+    Error::new(kind, error.to_string())
+}
+
+/// Polls the video until it is ready or has failed.
+async fn watch(client: &Client, finished: &Finished, progress: &Progress) -> Result<Video, Error> {
+    let mut patience = RetryTimer::new();
+    loop {
+        let path = format!("/videos/{}", finished.video);
+        match client.fetch::<Video>(&path, &[]).await {
+            Ok(video) => {
+                patience = RetryTimer::new();
+                let status = json!(video.status);
+                let fields = json!({
+                    "video": video.id, "status": status,
+                    "progress_permille": video.progress_permille, "error": video.error,
+                });
+                if matches!(video.status, VideoStatus::Ready | VideoStatus::Failed) {
+                    progress.event("status", fields);
+                    return Ok(video);
+                }
+                progress.frequent("status", || fields);
+                progress.work(status.as_str().unwrap_or_default(), video.progress_permille);
+                tokio::time::sleep(POLL_EVERY).await;
+            }
+            Err(error) if error.kind() == Kind::Unreachable && patience.is_left() => {
+                if patience.is_first() {
+                    progress.note(&format!(
+                        "lost the connection to the node, trying again ({error})"
+                    ));
+                }
+                progress.event("retry", json!({ "message": error.to_string() }));
+                patience.pause().await;
+            }
+            Err(error) => return Err(error),
+        }
+    }
+}
+
+/// Limits how long, and how often, an unreachable node is tried again.
+#[derive(Debug)]
+struct RetryTimer {
+    since: Instant,
+    pause: Duration,
+}
+
+impl RetryTimer {
+    fn new() -> Self {
+        Self {
+            since: Instant::now(),
+            pause: PAUSE_MIN,
+        }
+    }
+
+    fn is_left(&self) -> bool {
+        self.since.elapsed() < AWAY_MAX
+    }
+
+    fn is_first(&self) -> bool {
+        self.pause == PAUSE_MIN
+    }
+
+    async fn pause(&mut self) {
+        tokio::time::sleep(self.pause).await;
+        self.pause = (self.pause * 2).min(PAUSE_MAX);
+    }
+}

@@ -1,0 +1,276 @@
+//! Uploads one file, with retries and changes of node until it is complete.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
+
+use node_base::upload_client::{self, Begin, Event, Finished, Source};
+use protocol::api_token::Secret;
+use protocol::error_code::ErrorCode;
+use protocol::id::ProjectId;
+use protocol::upload::card::Place;
+use serde_json::json;
+
+use super::super::progress::Progress;
+use super::super::{Error, table};
+use super::known_nodes::{KnownNodes, Seen};
+use super::{RetryTimer, told};
+
+/// A completed upload, with the node that received it.
+pub(super) struct Sent {
+    pub(super) finished: Finished,
+    pub(super) node: Seen,
+}
+
+/// State that is kept between attempts.
+#[derive(Default)]
+struct RetryState {
+    begin: Begin,
+    has_been_fresh: bool,
+    /// Whether the cluster was already asked if it has the file.
+    has_asked: bool,
+    /// Address of the node to use next, as named by another node.
+    target: Option<String>,
+    /// The node last shown to the user.
+    told: Option<String>,
+    /// Set after the first connection, or when a node refused one for now: only then are failures worth
+    /// retrying.
+    patience: Option<RetryTimer>,
+}
+
+/// Sends the file, and retries until it is complete or the retry time is over.
+pub(super) async fn send(
+    fleet: &KnownNodes,
+    source: &Arc<Source>,
+    progress: &Progress,
+) -> Result<Sent, Error> {
+    let mut course = RetryState::default();
+    loop {
+        let error = match reach(fleet, source, progress, &mut course).await {
+            Ok(node) => {
+                let alive = Arc::new(AtomicBool::new(false));
+                let result = attempt(&node, source, progress, &mut course, &alive).await;
+                if alive.load(Ordering::Relaxed) {
+                    course.begin = Begin::default();
+                    course.patience = None;
+                }
+                match result {
+                    Ok(finished) => return Ok(Sent { finished, node }),
+                    // The partial upload belongs to an older file of the same name and size: start
+                    // again.
+                    Err(upload_client::Error::Refused(refused))
+                        if refused.code == ErrorCode::FileMismatch && !course.has_been_fresh =>
+                    {
+                        (course.begin.is_fresh, course.has_been_fresh) = (true, true);
+                        continue;
+                    }
+                    Err(upload_client::Error::Elsewhere { node, address }) => {
+                        progress.event("elsewhere", json!({ "node": node }));
+                        course.target = Some(address);
+                        course.patience.get_or_insert_with(RetryTimer::new);
+                        continue;
+                    }
+                    Err(error) => {
+                        let is_gone = matches!(&error, upload_client::Error::Refused(refused)
+                            if refused.code == ErrorCode::UploadNotFound);
+                        // If the upload no longer exists, start again, which finds or creates it.
+                        if !error.is_retryable() && !is_gone {
+                            return Err(told(&error));
+                        }
+                        course.patience.get_or_insert_with(RetryTimer::new);
+                        if matches!(error, upload_client::Error::Broken(_)) {
+                            fleet.lose(&node);
+                        }
+                        told(&error)
+                    }
+                }
+            }
+            Err(error) => error,
+        };
+        if fleet.is_any_refusing() {
+            course.patience.get_or_insert_with(RetryTimer::new);
+        }
+        // Do not wait for a node that was never reachable.
+        let Some(patience) = &mut course.patience else {
+            return Err(error);
+        };
+        if !patience.is_left() {
+            return Err(error.hint("run the command again later; it resumes where it stopped"));
+        }
+        progress.say("lost the connection to the node, trying again");
+        if patience.is_first() {
+            progress.note(&format!(
+                "lost the connection to the node, trying again ({error})"
+            ));
+        }
+        progress.event("retry", json!({ "message": error.to_string() }));
+        patience.pause().await;
+    }
+}
+
+/// The result for a file that is already on its card.
+pub(super) async fn nothing(fleet: &KnownNodes, finished: Finished) -> Result<Sent, Error> {
+    let node = fleet.choose(0).await?.node;
+    Ok(Sent { finished, node })
+}
+
+/// Registers the empty files of a card, which have no content to send.
+pub(super) async fn empty(
+    fleet: &KnownNodes,
+    places: &[Place],
+    secret: Option<Secret>,
+    project: Option<ProjectId>,
+) -> Result<(), Error> {
+    if places.is_empty() {
+        return Ok(());
+    }
+    let node = fleet.choose(0).await?.node;
+    for place in places {
+        let filed =
+            upload_client::file_empty(&node.connection, place.clone(), secret, project).await;
+        filed.map_err(|error| told(&error))?;
+    }
+    Ok(())
+}
+
+/// Connects to the node that another one named, else to the best one.
+async fn reach(
+    fleet: &KnownNodes,
+    source: &Source,
+    progress: &Progress,
+    course: &mut RetryState,
+) -> Result<Seen, Error> {
+    if let Some(address) = course.target.take() {
+        match fleet.go_to(&address, source.size_bytes()).await {
+            Ok(node) => {
+                tell(progress, course, &node, "the node before referred to it");
+                return Ok(node);
+            }
+            Err(error) => {
+                // That node is unreachable from here: upload to another one instead.
+                progress.event("retry", json!({ "message": error.to_string() }));
+                course.begin.is_here = true;
+            }
+        }
+    }
+    let chosen = fleet.choose(source.size_bytes()).await?;
+    tell(progress, course, &chosen.node, &chosen.why);
+    Ok(chosen.node)
+}
+
+/// Shows the node and the reason for choosing it, unless it was shown before.
+fn tell(progress: &Progress, course: &mut RetryState, node: &Seen, why: &str) {
+    let name = &node.outlook.node;
+    progress.to(name);
+    if course.told.as_ref() == Some(name) {
+        return;
+    }
+    let is_first = course.told.replace(name.clone()).is_none();
+    let rtt_us = u64::try_from(node.connection.rtt().as_micros()).unwrap_or(u64::MAX);
+    progress.event(
+        "node",
+        json!({ "node": name, "site": node.outlook.site, "why": why, "rtt_us": rtt_us }),
+    );
+    // Do not explain the choice if there is only one node.
+    if !is_first || !node.outlook.peers.is_empty() {
+        progress.detail(&format!("to node {name}: {why}"));
+    }
+}
+
+async fn attempt(
+    node: &Seen,
+    source: &Arc<Source>,
+    progress: &Progress,
+    course: &mut RetryState,
+    alive: &Arc<AtomicBool>,
+) -> Result<Finished, upload_client::Error> {
+    let (shown, moved) = (progress.clone(), Arc::clone(alive));
+    let copies = Arc::new(AtomicU8::new(0));
+    let shared = Arc::clone(source);
+    let is_among_others = !node.outlook.peers.is_empty();
+    let on_event = move |event| {
+        // A node that takes the upload up again but none of its bytes is no reason to go on for ever.
+        if !matches!(event, Event::Opened { .. }) {
+            moved.store(true, Ordering::Relaxed);
+        }
+        show(&shown, event, &shared, is_among_others, &copies);
+    };
+    if node.outlook.has_twin && !course.has_asked {
+        let known = upload_client::known(&node.connection, source, on_event.clone()).await?;
+        course.has_asked = true;
+        if let Some(finished) = known {
+            return Ok(finished);
+        }
+    }
+    upload_client::upload(&node.connection, source, course.begin, on_event).await
+}
+
+fn show(
+    progress: &Progress,
+    event: Event,
+    source: &Source,
+    is_among_others: bool,
+    copies_said: &AtomicU8,
+) {
+    let size_bytes = source.size_bytes();
+    match event {
+        Event::Opened {
+            upload,
+            video,
+            resumed_bytes,
+            copies,
+        } => {
+            copies_said.store(copies, Ordering::Relaxed);
+            progress.resumed(resumed_bytes);
+            progress.event(
+                "opened",
+                json!({
+                    "upload": upload, "video": video, "size_bytes": size_bytes,
+                    "resumed_bytes": resumed_bytes, "copies": copies,
+                    "sent_bytes": source.sent_bytes(),
+                }),
+            );
+            if resumed_bytes > 0 {
+                progress.detail(&format!(
+                    "{} of {} were already uploaded",
+                    table::bytes(resumed_bytes),
+                    table::bytes(size_bytes)
+                ));
+            }
+            if copies > 1 {
+                progress.detail(&format!(
+                    "each part is stored on {copies} nodes before it is acknowledged: if one node is lost, nothing is sent again"
+                ));
+            } else if is_among_others {
+                progress
+                    .detail("each part is stored on one node: if that node is lost, its parts are sent again");
+            }
+        }
+        Event::Hashing { done_bytes } => {
+            progress.say("checking whether the cluster has this file");
+            progress.frequent(
+                "hashing",
+                || json!({ "done_bytes": done_bytes, "size_bytes": size_bytes }),
+            );
+        }
+        Event::Stored { bytes, copies } => {
+            let stored_bytes = progress.advance(bytes.into());
+            progress.frequent(
+                "progress",
+                || json!({ "stored_bytes": stored_bytes, "size_bytes": size_bytes, "copies": copies }),
+            );
+            if copies < copies_said.swap(copies, Ordering::Relaxed) {
+                progress.event("copies", json!({ "copies": copies }));
+                progress.detail(
+                    "the second node is lost: if this one is lost too, everything sent from now on is sent again",
+                );
+            }
+        }
+        Event::Verifying { done_bytes } => {
+            progress.say("verifying");
+            progress.frequent(
+                "verifying",
+                || json!({ "done_bytes": done_bytes, "size_bytes": size_bytes }),
+            );
+        }
+    }
+}

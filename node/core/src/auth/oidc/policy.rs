@@ -1,0 +1,146 @@
+//! Decides whether a user can sign in, and what their groups grant or revoke. Pure.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::collections::BTreeSet;
+
+use catalog::Catalog;
+use catalog::access::users::{EnterByDirectory, Identity, PeopleCommand, Person};
+use node_base::config::Oidc;
+use protocol::api_token::Secret;
+use protocol::id::{BlobHash, PersonId};
+use protocol::time::Timestamp;
+
+use super::{Account, Flow, Groups};
+
+/// A sign-in that the identity provider has authenticated.
+#[derive(Debug)]
+pub struct Attempt<'a> {
+    pub account: &'a Account,
+    pub flow: &'a Flow,
+    /// The user who is already signed in in this browser.
+    pub signed_in: Option<PersonId>,
+    /// The id to use if a user is created.
+    pub new_id: PersonId,
+    pub now: Timestamp,
+}
+
+#[derive(Debug)]
+pub enum Decision {
+    Allow(EnterByDirectory),
+    Deny {
+        reason: Denial,
+        /// Commands that revoke the access that the identity provider granted earlier.
+        revoke: Vec<PeopleCommand>,
+    },
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Denial {
+    NotInAllowedGroup,
+    GroupOverage,
+    UserInfoUnavailable,
+    InvitationExpired,
+    SignedOut,
+    ConnectedToOtherUser,
+}
+
+pub fn decide(catalog: &Catalog, settings: &Oidc, attempt: &Attempt<'_>) -> Decision {
+    let account = attempt.account;
+    let identity = account.identity();
+    let known = catalog.person_with(&identity);
+    let mapped = catalog.directory_groups();
+    let deny = |reason| Decision::Deny {
+        reason,
+        revoke: Vec::new(),
+    };
+    let none = BTreeSet::new();
+    let groups = match &account.groups {
+        Groups::Listed(groups) => groups,
+        // An outage says nothing about the user's groups, so it neither grants nor revokes.
+        Groups::Unavailable if settings.uses_groups() || !mapped.is_empty() => {
+            return deny(Denial::UserInfoUnavailable);
+        }
+        Groups::Overage | Groups::Unavailable => &none,
+    };
+    let is_in = |listed: &[String]| listed.iter().any(|group| groups.contains(group));
+    if !settings.allowed_groups.is_empty() && !is_in(&settings.allowed_groups) {
+        let reason = if account.groups == Groups::Overage {
+            Denial::GroupOverage
+        } else {
+            Denial::NotInAllowedGroup
+        };
+        let revoke = known.map_or_else(Vec::new, |user| revoke_all(user, &identity));
+        return Decision::Deny { reason, revoke };
+    }
+    let (join, invitation) = match user_to_connect(catalog, attempt, known) {
+        Ok(found) => found,
+        Err(reason) => return deny(reason),
+    };
+    // The name is only stored when the user is created, so a fallback would be permanent.
+    if account.name.is_none() && known.is_none() && join.is_none() {
+        return deny(Denial::UserInfoUnavailable);
+    }
+    let is_mapped = |group: &&String| mapped.contains(group.as_str());
+    Decision::Allow(EnterByDirectory {
+        identity,
+        join,
+        invitation,
+        new: attempt.new_id,
+        name: account.name.clone().unwrap_or_default(),
+        full_name: account.full_name.clone(),
+        groups: (account.groups != Groups::Unavailable)
+            .then(|| groups.iter().filter(is_mapped).cloned().collect()),
+        is_admin: (!settings.admin_groups.is_empty()).then(|| is_in(&settings.admin_groups)),
+    })
+}
+
+/// The existing user that the flow connects to the identity, and the hash of their invitation.
+fn user_to_connect(
+    catalog: &Catalog,
+    attempt: &Attempt<'_>,
+    known: Option<&Person>,
+) -> Result<(Option<PersonId>, Option<BlobHash>), Denial> {
+    let (user, invitation) = match &attempt.flow.invitation {
+        Some(code) => {
+            let hash = code.parse::<Secret>().ok().map(|secret| secret.hash());
+            let invited = hash.and_then(|hash| catalog.invited(&hash, attempt.now));
+            (invited.ok_or(Denial::InvitationExpired)?.id, hash)
+        }
+        None if attempt.flow.connects => (attempt.signed_in.ok_or(Denial::SignedOut)?, None),
+        None => return Ok((None, None)),
+    };
+    if known.is_some_and(|known| known.id != user) {
+        return Err(Denial::ConnectedToOtherUser);
+    }
+    Ok((Some(user), invitation))
+}
+
+/// Revokes the sessions, CLI tokens, groups and administrator role that came from the identity
+/// provider. The catalog keeps the role of the last administrator, and anything granted locally.
+fn revoke_all(user: &Person, identity: &Identity) -> Vec<PeopleCommand> {
+    // A disabled user has no sessions, and the catalog rejects `EnterByDirectory` for them.
+    if user.is_disabled {
+        return Vec::new();
+    }
+    let remove_grants = EnterByDirectory {
+        identity: identity.clone(),
+        join: None,
+        invitation: None,
+        new: user.id,
+        // An empty name is invalid, so this cannot recreate a user who was just removed.
+        name: String::new(),
+        full_name: String::new(),
+        groups: Some(BTreeSet::new()),
+        is_admin: Some(false),
+    };
+    let identity = identity.clone();
+    vec![
+        PeopleCommand::LeaveByDirectory { identity },
+        PeopleCommand::EnterByDirectory(remove_grants),
+    ]
+}

@@ -1,0 +1,319 @@
+//! Hashes and checks passwords with Argon2id, and slows down guessing.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::{Arc, LazyLock, Mutex, OnceLock, PoisonError, mpsc};
+use std::time::{Duration, Instant};
+
+use argon2::password_hash::phc::PasswordHash;
+use argon2::password_hash::{PasswordHasher as _, PasswordVerifier as _};
+use argon2::{Algorithm, Argon2, Params, Version};
+use protocol::cluster::node_status::{Vitals, WrongPasswords};
+use protocol::id::NodeId;
+use tokio::sync::{Semaphore, oneshot, watch};
+
+/// Memory in KiB, rounds and lanes: a check takes about 20 ms of one core.
+const COST: (u32, u32, u32) = (19 * 1024, 2, 1);
+/// Limits for stored hashes, so that none can exhaust the memory.
+const MEMORY_MAX_KIB: u32 = 256 * 1024;
+const ROUNDS_MAX: u32 = 16;
+/// Checks at once: each takes a core.
+const AT_ONCE: usize = 2;
+/// Requests that may wait for a check: a whole studio signs in within seconds.
+const WAITING_MAX: usize = 256;
+/// Length of a password in characters.
+pub const LENGTH: std::ops::RangeInclusive<usize> = 10..=200;
+
+/// Wrong passwords before the next try has to wait.
+const FREE_TRIES: u32 = 10;
+/// After this time without a try, a count begins anew.
+const FORGOTTEN_AFTER: Duration = Duration::from_mins(15);
+const WAIT_MAX: Duration = Duration::from_mins(1);
+/// Counts that are kept; above it the oldest are dropped.
+const COUNTS_MAX: usize = 10_000;
+
+/// Why a password was not checked.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum Error {
+    #[error("too many people are signing in at this moment")]
+    Busy,
+    #[error("too many wrong passwords; wait {0} s")]
+    Wait(u64),
+    #[error("the password cannot be hashed")]
+    Failed,
+}
+
+/// Largest number of counts that other nodes are told.
+const TOLD_MAX: usize = 64;
+
+/// Number of wrong passwords and time of the last one, by the hash of name and address.
+type Wrong = BTreeMap<u64, (u32, Instant)>;
+
+/// The newest report of each node.
+type Reports = watch::Receiver<Arc<BTreeMap<NodeId, Vitals>>>;
+
+/// Checks passwords; cheap to clone.
+#[derive(Debug, Clone)]
+pub struct Passwords {
+    waiting: Arc<Semaphore>,
+    wrong: Arc<Mutex<Wrong>>,
+    /// This node, and what all others have counted.
+    others: Option<(NodeId, Reports)>,
+}
+
+impl Default for Passwords {
+    fn default() -> Self {
+        Self {
+            waiting: Arc::new(Semaphore::new(WAITING_MAX)),
+            wrong: Arc::default(),
+            others: None,
+        }
+    }
+}
+
+impl Passwords {
+    /// Counts wrong passwords together with the other nodes, so that nobody gets new tries by going to
+    /// the next one.
+    pub fn among(self, me: NodeId, reports: Reports) -> Self {
+        Self {
+            others: Some((me, reports)),
+            ..self
+        }
+    }
+
+    /// The highest counts of this node, for the others.
+    pub fn wrong(&self) -> Vec<WrongPasswords> {
+        let wrong = self.wrong.lock().unwrap_or_else(PoisonError::into_inner);
+        let recent = wrong
+            .iter()
+            .filter(|(_, (_, at))| at.elapsed() < FORGOTTEN_AFTER);
+        let counts = recent.map(|(&of, &(count, _))| WrongPasswords { of, count });
+        let mut counts: Vec<_> = counts.collect();
+        counts.sort_by_key(|one| Reverse(one.count));
+        counts.truncate(TOLD_MAX);
+        counts
+    }
+
+    fn counted_elsewhere(&self, of: u64) -> u32 {
+        let Some((me, reports)) = &self.others else {
+            return 0;
+        };
+        let reports = reports.borrow();
+        let others = reports.values().filter(|report| report.node != *me);
+        let counts = others.flat_map(|report| report.wrong_passwords.iter());
+        let counts = counts.filter(|one| one.of == of).map(|one| one.count);
+        counts.fold(0, u32::saturating_add)
+    }
+
+    /// Hashes a new password.
+    ///
+    /// # Errors
+    /// [`Error::Busy`].
+    pub async fn hash(&self, password: String) -> Result<String, Error> {
+        let hash = self.work(move || hash(&password)).await?;
+        hash.ok_or(Error::Failed)
+    }
+
+    /// Whether `password` has the hash `stored`. An unknown person, without a hash, takes as long.
+    ///
+    /// Tries are counted by the name and the address from which they come, so that nobody can lock
+    /// somebody else out.
+    ///
+    /// # Errors
+    /// [`Error::Busy`], or [`Error::Wait`] after too many wrong ones.
+    pub async fn verify(
+        &self,
+        name: &str,
+        address: &str,
+        password: String,
+        stored: Option<String>,
+    ) -> Result<bool, Error> {
+        let key = hashed(name, address);
+        self.check_wait(key, Instant::now())?;
+        let is_right = self
+            .work(move || verify(&password, stored.as_deref()))
+            .await?;
+        let mut wrong = self.wrong.lock().unwrap_or_else(PoisonError::into_inner);
+        if is_right {
+            wrong.remove(&key);
+        } else {
+            let now = Instant::now();
+            wrong.retain(|_, (_, at)| now.duration_since(*at) < FORGOTTEN_AFTER);
+            if wrong.len() >= COUNTS_MAX {
+                let oldest = wrong.iter().min_by_key(|(_, (_, at))| *at);
+                if let Some(oldest) = oldest.map(|(key, _)| *key) {
+                    wrong.remove(&oldest);
+                }
+            }
+            let (count, at) = wrong.entry(key).or_insert((0, now));
+            *count += 1;
+            *at = now;
+        }
+        Ok(is_right)
+    }
+
+    fn check_wait(&self, key: u64, now: Instant) -> Result<(), Error> {
+        let elsewhere = self.counted_elsewhere(key);
+        let wrong = self.wrong.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some((count, at)) = wrong.get(&key) else {
+            return Ok(());
+        };
+        let count = count.saturating_add(elsewhere);
+        if count < FREE_TRIES {
+            return Ok(());
+        }
+        let doubled = 1_u64 << (count - FREE_TRIES).min(16);
+        let wait = Duration::from_secs(doubled).min(WAIT_MAX);
+        match wait.checked_sub(now.duration_since(*at)) {
+            Some(left) if !left.is_zero() => Err(Error::Wait(left.as_secs() + 1)),
+            _ => Ok(()),
+        }
+    }
+
+    /// Runs `work` on a thread for passwords. It keeps its place even if the client hangs up, since the
+    /// work goes on.
+    async fn work<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, Error> {
+        let place = Arc::clone(&self.waiting);
+        let place = place.try_acquire_owned().map_err(|_| Error::Busy)?;
+        let (tell, done) = oneshot::channel();
+        let task = Box::new(move || {
+            // Nobody may wait for the result any more.
+            drop(tell.send(work()));
+            drop(place);
+        });
+        THREADS.send(task).map_err(|_| Error::Failed)?;
+        done.await.map_err(|_| Error::Failed)
+    }
+}
+
+type Task = Box<dyn FnOnce() + Send>;
+
+/// Threads that only check passwords. On the threads of other blocking work, each would keep the memory
+/// of a check for a while.
+static THREADS: LazyLock<mpsc::Sender<Task>> = LazyLock::new(|| {
+    let (sender, tasks) = mpsc::channel::<Task>();
+    let tasks = Arc::new(Mutex::new(tasks));
+    for _ in 0..AT_ONCE {
+        let tasks = Arc::clone(&tasks);
+        std::thread::spawn(move || {
+            let next = || tasks.lock().unwrap_or_else(PoisonError::into_inner).recv();
+            while let Ok(task) = next() {
+                task();
+            }
+        });
+    }
+    sender
+});
+
+fn hashed(name: &str, address: &str) -> u64 {
+    let text = format!("{}\n{address}", name.to_lowercase());
+    let hash = *blake3::hash(text.as_bytes()).as_bytes();
+    hash.iter()
+        .take(8)
+        .fold(0, |all, byte| all << 8 | u64::from(*byte))
+}
+
+fn argon2() -> Argon2<'static> {
+    let (memory, rounds, lanes) = COST;
+    let params = Params::new(memory, rounds, lanes, None).expect("the parameters are valid");
+    Argon2::new(Algorithm::Argon2id, Version::V0x13, params)
+}
+
+fn hash(password: &str) -> Option<String> {
+    let hash = argon2().hash_password(password.as_bytes()).ok()?;
+    Some(hash.to_string())
+}
+
+fn verify(password: &str, stored: Option<&str>) -> bool {
+    static NOBODY: OnceLock<Option<String>> = OnceLock::new();
+    let nobody = NOBODY.get_or_init(|| hash("of no person"));
+    let Some(text) = stored.or(nobody.as_deref()) else {
+        return false;
+    };
+    let Ok(parsed) = PasswordHash::new(text) else {
+        return false;
+    };
+    let params = Params::try_from(&parsed);
+    let is_affordable = params
+        .is_ok_and(|params| params.m_cost() <= MEMORY_MAX_KIB && params.t_cost() <= ROUNDS_MAX);
+    let is_right = is_affordable
+        && argon2()
+            .verify_password(password.as_bytes(), &parsed)
+            .is_ok();
+    is_right && stored.is_some()
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::cluster::format_level::Since;
+    use protocol::time::Timestamp;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_password_has_its_hash_and_nobody_has_none() {
+        let passwords = Passwords::default();
+        let stored = passwords.hash("correct horse".to_owned()).await.unwrap();
+        assert!(
+            stored.starts_with("$argon2id$v=19$m=19456,t=2,p=1$"),
+            "{stored}"
+        );
+        let check = async |password: &str, stored: Option<&str>| {
+            let stored = stored.map(str::to_owned);
+            let checked = passwords.verify("ana", "::1", password.to_owned(), stored);
+            checked.await.unwrap()
+        };
+        assert!(check("correct horse", Some(&stored)).await);
+        assert!(!check("correct horses", Some(&stored)).await);
+        assert!(!check("of no person", None).await);
+        let costly = stored.replace("m=19456", "m=4000000");
+        assert!(!check("correct horse", Some(&costly)).await);
+        assert!(!check("x", Some("nonsense")).await);
+    }
+
+    #[test]
+    fn after_ten_wrong_passwords_the_next_try_waits_but_only_from_there() {
+        let passwords = Passwords::default();
+        let now = Instant::now();
+        let key = |address: &str| hashed("ana", address);
+        let wait = |count, after_s| {
+            let mut wrong = passwords.wrong.lock().unwrap();
+            wrong.insert(key("10.0.0.1"), (count, now));
+            drop(wrong);
+            passwords.check_wait(key("10.0.0.1"), now + Duration::from_secs(after_s))
+        };
+        assert_eq!(wait(9, 0), Ok(()));
+        assert!(matches!(wait(10, 0), Err(Error::Wait(_))));
+        assert_eq!(wait(10, 1), Ok(()));
+        assert!(matches!(wait(40, 59), Err(Error::Wait(_))));
+        assert_eq!(wait(40, 60), Ok(()), "never longer than a minute");
+        assert_eq!(passwords.check_wait(key("10.0.0.2"), now), Ok(()));
+    }
+
+    #[tokio::test]
+    async fn tries_at_other_nodes_count_too() {
+        let report = |node, count| {
+            let of = hashed("ana", "10.0.0.1");
+            let vitals = Vitals {
+                wrong_passwords: Since(vec![WrongPasswords { of, count }]),
+                ..Vitals::empty(node, Timestamp::default())
+            };
+            (node, vitals)
+        };
+        let reports = BTreeMap::from([report(NodeId(1), 50), report(NodeId(2), 9)]);
+        let (_told, reports) = watch::channel(Arc::new(reports));
+        let passwords = Passwords::default().among(NodeId(1), reports);
+        let attempt = async |address: &str| {
+            let wrong = passwords.verify("Ana", address, "wrong".to_owned(), None);
+            wrong.await
+        };
+        assert_eq!(attempt("10.0.0.1").await, Ok(false));
+        assert!(matches!(attempt("10.0.0.1").await, Err(Error::Wait(_))));
+        assert_eq!(attempt("10.0.0.2").await, Ok(false));
+        assert_eq!(attempt("10.0.0.2").await, Ok(false));
+        assert_eq!(passwords.wrong()[0].count, 2);
+    }
+}

@@ -1,0 +1,50 @@
+//! Test fixture: commands that fill a catalogue with nodes and originals.
+
+use catalog::Command;
+use catalog::cluster::node::{Node, Role};
+use catalog::command::CompleteUpload;
+use catalog::upload::OpenUpload;
+use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
+use protocol::time::Timestamp;
+
+/// Announces a voter named `n` and its id.
+pub fn announce(id: NodeId, address: &str) -> Command {
+    let node = Box::new(Node {
+        id,
+        name: format!("n{id}"),
+        site: String::new(),
+        role: Role::Voter,
+        version: String::new(),
+        slots: 1,
+        cpu_cores: 1,
+        encoders: Vec::new(),
+        sandbox: String::new(),
+        address: address.to_owned(),
+        draining: false,
+        announced_at: Timestamp::default(),
+        removed_at: None,
+        no_replica: protocol::cluster::format_level::Since(false),
+    });
+    Command::AnnounceNode { node }
+}
+
+/// Adds a video whose original is on `node`. Its ids are derived from `number`.
+pub fn upload(
+    number: u64,
+    blob: BlobHash,
+    size_bytes: u64,
+    node: NodeId,
+) -> (VideoId, [Command; 2]) {
+    let at = Timestamp::from_millis(1);
+    let upload = UploadId::derived(at, number, 1);
+    let video = VideoId::derived(at, number, 2);
+    let open = Command::OpenUpload(OpenUpload {
+        upload,
+        video,
+        filename: "a.mov".to_owned(),
+        size_bytes,
+        node,
+    });
+    let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });
+    (video, [open, complete])
+}

@@ -1,0 +1,74 @@
+//! Finds originals that stay on a studio's storage, in folders and buckets of this machine.
+
+use std::collections::BTreeMap;
+use std::fs::Metadata;
+use std::os::unix::fs::MetadataExt;
+use std::path::PathBuf;
+
+use catalog::library::in_place::FileState;
+use coordinator::raft::Handle;
+use protocol::id::BlobHash;
+
+use super::bucket::Object;
+use crate::origin::Origin;
+
+/// Folders and buckets by name, and the catalogue, which knows what lies in them.
+#[derive(Debug)]
+pub struct InPlace {
+    pub folders: BTreeMap<String, PathBuf>,
+    pub buckets: BTreeMap<String, Origin>,
+    pub catalog: Handle,
+}
+
+impl InPlace {
+    /// Path of the original with this hash, if its file is there and unchanged. Blocks on the disk.
+    pub fn find(&self, hash: &BlobHash) -> Option<PathBuf> {
+        let places: Vec<(PathBuf, FileState)> = self.catalog.read(|catalog| {
+            let videos = catalog.originals_of_blob(hash);
+            let places = videos.filter_map(|video| {
+                let place = video.in_place.as_deref()?;
+                let folder = self.folders.get(&place.folder)?;
+                Some((folder.join(&place.path), video.state_in_place()?))
+            });
+            places.collect()
+        });
+        let mut places = places.into_iter();
+        places.find_map(|(path, expected)| {
+            let found = path.metadata().ok()?;
+            (found.is_file() && state(&found) == expected).then_some(path)
+        })
+    }
+
+    /// The original with this hash in a bucket, as it was last listed.
+    pub fn object(&self, hash: &BlobHash) -> Option<Object> {
+        if self.buckets.is_empty() {
+            return None;
+        }
+        self.catalog.read(|catalog| {
+            let mut videos = catalog.originals_of_blob(hash);
+            videos.find_map(|video| {
+                let place = video.in_place.as_deref()?;
+                Some(Object {
+                    bucket: self.buckets.get(&place.folder)?.clone(),
+                    key: place.path.clone(),
+                    state: video.state_in_place()?,
+                })
+            })
+        })
+    }
+}
+
+/// What shows that a file has changed.
+pub fn state(metadata: &Metadata) -> FileState {
+    let modified_ns = i128::from(metadata.mtime()) * 1_000_000_000;
+    let modified_ns = modified_ns + i128::from(metadata.mtime_nsec());
+    FileState {
+        size_bytes: metadata.len(),
+        modified_ns: clamped(modified_ns),
+    }
+}
+
+/// Times that no clock shows are cut to the nearest that fits.
+pub fn clamped(modified_ns: i128) -> i64 {
+    i64::try_from(modified_ns).unwrap_or(if modified_ns < 0 { i64::MIN } else { i64::MAX })
+}

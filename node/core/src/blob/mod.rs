@@ -1,0 +1,33 @@
+//! Blob store for originals, addressed by the hash of their contents.
+//!
+//! A file is complete and verified when it enters, and is removed only when the catalogue no longer
+//! refers to it. Disks corrupt data silently, so every chunk is verified before it is sent.
+
+pub mod bucket;
+mod damage;
+mod digest;
+pub mod file_hash;
+pub mod gc;
+mod hash_lists;
+pub mod in_place;
+mod link_speed;
+mod partial;
+pub mod reading;
+pub mod register;
+pub mod replicate;
+pub mod scrub;
+mod server;
+pub mod store;
+pub mod sweep;
+pub mod transfer;
+
+pub use partial::Parts;
+pub use reading::Original;
+pub use server::Server;
+pub use store::{Error, Store};
+pub use transfer::Fetcher;
+
+#[cfg(any(test, feature = "testing"))]
+pub mod fixture;
+#[cfg(test)]
+mod tests;

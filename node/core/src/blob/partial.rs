@@ -1,0 +1,308 @@
+//! Originals of which this node has only what its renders read.
+//!
+//! A render of a few seconds needs a small part of a long film. Its chunks are fetched one by one
+//! into a file with holes, and verified by the chunk hashes of the original, which a node with
+//! a copy sends.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File};
+use std::os::unix::fs::FileExt as _;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::time::Duration;
+
+use node_base::runtime::blocking;
+use protocol::blob::PART_BYTES;
+use protocol::chunk_hashes::ChunkHashes;
+use protocol::id::BlobHash;
+use protocol::upload::{CHUNK_SIZE, Layout};
+use rustix::fs::FallocateFlags;
+use tokio::sync::OnceCell;
+use tokio::time::Instant;
+use tracing::debug;
+
+use super::transfer::{self, Error, Fetcher, io};
+
+/// Chunks of one original that stay on the disk although no render reads them: the next render may
+/// need the index of the file, or the chunk at which it begins.
+const SPARE_CHUNKS: usize = 256;
+/// How long the parts stay after the last render.
+const KEPT_FOR: Duration = Duration::from_mins(2);
+/// Extension of the files with holes.
+const EXTENSION: &str = "parts";
+
+/// Originals of which parts are here.
+pub(super) type Partials = tokio::sync::Mutex<BTreeMap<BlobHash, Arc<Partial>>>;
+
+/// Parts of one original.
+#[derive(Debug)]
+pub(super) struct Partial {
+    hash: BlobHash,
+    hashes: Arc<ChunkHashes>,
+    path: PathBuf,
+    file: File,
+    chunks: Mutex<Chunks>,
+}
+
+#[derive(Debug)]
+struct Chunks {
+    known: BTreeMap<u32, Chunk>,
+    /// Counts the renders, so that the chunks that were used last are known.
+    renders: u64,
+    left_at: Instant,
+}
+
+#[derive(Debug, Default)]
+struct Chunk {
+    /// Set once the chunk is on the disk.
+    arrived: Arc<OnceCell<()>>,
+    readers: u32,
+    used: u64,
+}
+
+/// Parts of an original for one render. The chunks that it asked for stay until it is dropped.
+#[derive(Debug)]
+pub struct Parts {
+    fetcher: Fetcher,
+    partial: Arc<Partial>,
+    render: u64,
+    held: Mutex<BTreeSet<u32>>,
+}
+
+/// Deletes what an earlier process left behind.
+pub(super) fn clean(folder: &Path) {
+    let files = fs::read_dir(folder).into_iter().flatten().flatten();
+    for path in files.map(|file| file.path()) {
+        if path.extension().is_some_and(|found| found == EXTENSION) {
+            remove(&path);
+        }
+    }
+}
+
+fn remove(path: &Path) {
+    if let Err(error) = fs::remove_file(path) {
+        debug!(path = %path.display(), %error, "parts of an original cannot be removed");
+    }
+}
+
+impl Fetcher {
+    /// Lets one render read parts of an original; `None` if the original is here, or if no node has
+    /// its chunk hashes.
+    ///
+    /// # Errors
+    /// No node supplies it, or this disk cannot store it.
+    pub async fn parts(&self, hash: BlobHash) -> Result<Option<Parts>, Error> {
+        let store = self.store().clone();
+        if blocking(move || store.contains(&hash)).await || self.is_unread(hash) {
+            return Ok(None);
+        }
+        let mut partials = self.partials().lock().await;
+        let partial = if let Some(partial) = partials.get(&hash) {
+            Arc::clone(partial)
+        } else {
+            let Some(hashes) = self.hashes_of(hash).await? else {
+                return Ok(None);
+            };
+            let partial = Arc::new(self.begin(hash, hashes).await?);
+            partials.insert(hash, Arc::clone(&partial));
+            self.forget_later(Arc::downgrade(&partial));
+            partial
+        };
+        let render = {
+            let mut chunks = partial.chunks();
+            chunks.renders += 1;
+            chunks.renders
+        };
+        Ok(Some(Parts {
+            fetcher: self.clone(),
+            partial,
+            render,
+            held: Mutex::default(),
+        }))
+    }
+
+    async fn begin(&self, hash: BlobHash, hashes: Arc<ChunkHashes>) -> Result<Partial, Error> {
+        let path = self.incoming(hash).with_extension(EXTENSION);
+        let size_bytes = hashes.layout().size_bytes();
+        let make = {
+            let path = path.clone();
+            move || {
+                let mut options = File::options();
+                let options = options.read(true).write(true).create(true).truncate(true);
+                let file = options.open(&path).map_err(io("cannot make", &path))?;
+                file.set_len(size_bytes).map_err(io("cannot make", &path))?;
+                Ok::<_, Error>(file)
+            }
+        };
+        Ok(Partial {
+            hash,
+            hashes,
+            file: blocking(make).await?,
+            path,
+            chunks: Mutex::new(Chunks {
+                known: BTreeMap::new(),
+                renders: 0,
+                left_at: Instant::now(),
+            }),
+        })
+    }
+
+    /// The chunk hashes of an original that is not here.
+    async fn hashes_of(&self, hash: BlobHash) -> Result<Option<Arc<ChunkHashes>>, Error> {
+        let (size_bytes, holders) = self.holders(hash)?;
+        let store = self.store().clone();
+        let known = blocking(move || store.chunk_hashes(&hash, size_bytes)).await;
+        let Some(layout) = Layout::new(size_bytes).filter(|_| known.is_none()) else {
+            return Ok(known);
+        };
+        let end = size_bytes.saturating_add(ChunkHashes::encoded_bytes(layout));
+        for (node, address) in holders {
+            let read = async {
+                let connection = self.connect(node, &address).await?;
+                let mut list = Vec::new();
+                let mut offset = size_bytes;
+                while offset < end {
+                    list.extend(transfer::read_part(&connection, hash, offset, end).await?);
+                    offset = offset.saturating_add(PART_BYTES);
+                }
+                Ok::<_, transfer::PeerError>(list)
+            };
+            match read.await {
+                Ok(list) => {
+                    if let Some(hashes) = ChunkHashes::decode(&list, &hash) {
+                        return Ok(Some(Arc::new(hashes)));
+                    }
+                }
+                Err(error) => {
+                    debug!(blob = %hash, from = %node, %error, "no chunk hashes from a node");
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// Deletes the parts some time after the last render.
+    fn forget_later(&self, partial: Weak<Partial>) {
+        let fetcher = self.clone();
+        tokio::spawn(async move {
+            loop {
+                tokio::time::sleep(KEPT_FOR).await;
+                let mut partials = fetcher.partials().lock().await;
+                let Some(partial) = partial.upgrade() else {
+                    return;
+                };
+                // One of them is that of the list.
+                let is_idle = Arc::strong_count(&partial) == 2;
+                if is_idle && partial.chunks().left_at.elapsed() >= KEPT_FOR {
+                    partials.remove(&partial.hash);
+                    return;
+                }
+            }
+        });
+    }
+}
+
+impl Partial {
+    fn chunks(&self) -> MutexGuard<'_, Chunks> {
+        self.chunks.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Frees the space of the chunks that nobody reads, but for those that were used last.
+    fn shrink(&self, chunks: &mut Chunks) {
+        let idle = chunks.known.iter().filter(|(_, chunk)| chunk.readers == 0);
+        let mut idle: Vec<(u64, u32)> = idle.map(|(index, chunk)| (chunk.used, *index)).collect();
+        let surplus = idle.len().saturating_sub(SPARE_CHUNKS);
+        idle.sort_unstable();
+        for (_, index) in idle.into_iter().take(surplus) {
+            let flags = FallocateFlags::PUNCH_HOLE | FallocateFlags::KEEP_SIZE;
+            let offset = self.hashes.layout().offset(index);
+            // Where the file system has no holes, the space is freed with the file.
+            let _ = rustix::fs::fallocate(&self.file, flags, offset, CHUNK_SIZE.into());
+            chunks.known.remove(&index);
+        }
+    }
+}
+
+impl Drop for Partial {
+    fn drop(&mut self) {
+        remove(&self.path);
+    }
+}
+
+impl Parts {
+    /// The file with the parts.
+    pub fn path(&self) -> &Path {
+        &self.partial.path
+    }
+
+    /// Returns once chunk `index` is on the disk.
+    ///
+    /// # Errors
+    /// No node supplies it, or this disk cannot store it.
+    pub async fn bring(&self, index: u32) -> Result<(), Error> {
+        let arrived = self.hold(index);
+        arrived.get_or_try_init(|| self.fetch(index)).await?;
+        Ok(())
+    }
+
+    fn hold(&self, index: u32) -> Arc<OnceCell<()>> {
+        let is_new = self.held().insert(index);
+        let mut chunks = self.partial.chunks();
+        let chunk = chunks.known.entry(index).or_default();
+        chunk.readers += u32::from(is_new);
+        chunk.used = self.render;
+        Arc::clone(&chunk.arrived)
+    }
+
+    fn held(&self) -> MutexGuard<'_, BTreeSet<u32>> {
+        self.held.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    async fn fetch(&self, index: u32) -> Result<(), Error> {
+        let (hash, hashes) = (self.partial.hash, Arc::clone(&self.partial.hashes));
+        let layout = hashes.layout();
+        if index >= layout.chunks() {
+            return Err(Error::NoHolder(format!("the file has no chunk {index}")));
+        }
+        let (offset, length) = (layout.offset(index), u64::from(layout.length(index)));
+        self.fetcher.check_space(length)?;
+        let prove = move |bytes: &[u8]| hashes.prove(index, bytes).then_some(());
+        let (store, copying) = (self.fetcher.store().clone(), self.fetcher.incoming(hash));
+        let prove_local = prove.clone();
+        // The whole file may arrive meanwhile, because this node is to keep a copy.
+        let local = blocking(move || {
+            let path = store.readable(&hash).unwrap_or(copying);
+            let mut bytes = vec![0; usize::try_from(length).ok()?];
+            let file = File::open(path).ok()?;
+            file.read_exact_at(&mut bytes, offset).ok()?;
+            prove_local(&bytes)?;
+            Some(bytes.into())
+        });
+        let bytes = if let Some(bytes) = local.await {
+            bytes
+        } else {
+            let read = self.fetcher.read_proven(hash, offset, length, prove);
+            read.await?.0
+        };
+        let partial = Arc::clone(&self.partial);
+        blocking(move || {
+            let written = partial.file.write_all_at(&bytes, offset);
+            written.map_err(io("cannot write", &partial.path))
+        })
+        .await
+    }
+}
+
+impl Drop for Parts {
+    fn drop(&mut self) {
+        let held = std::mem::take(&mut *self.held());
+        let mut chunks = self.partial.chunks();
+        for index in held {
+            if let Some(chunk) = chunks.known.get_mut(&index) {
+                chunk.readers -= 1;
+            }
+        }
+        chunks.left_at = Instant::now();
+        self.partial.shrink(&mut chunks);
+    }
+}

@@ -1,0 +1,296 @@
+//! Reads originals from this disk or from other nodes, and verifies each chunk before it is sent.
+//!
+//! A damaged chunk is replaced within the same answer by that of another node. If an original has
+//! no chunk hashes yet, because it has not been read as a whole since they were introduced, its
+//! last chunk is held back until the hash of the whole file is known to match, so a wrong answer is
+//! never complete.
+
+use std::fs::File;
+use std::io;
+use std::ops::Range;
+use std::os::unix::fs::FileExt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::stream::{self, BoxStream, StreamExt};
+use node_base::runtime::blocking;
+use protocol::chunk_hashes::ChunkHashes;
+use protocol::id::BlobHash;
+use protocol::upload::{CHUNK_SIZE, ChunkHash, Layout};
+
+use super::{Fetcher, Store, store, transfer};
+
+/// Chunks that are read in advance; each takes its size in memory.
+const AHEAD: usize = 2;
+/// Size of the slices sent to the client; small, so that a slow client shows progress.
+const PART_BYTES: usize = 256 << 10;
+/// How long a range request waits for the first complete read of an original.
+pub(super) const FIRST_READING_WITHIN: Duration = Duration::from_secs(20);
+
+/// Why an original cannot be read.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error(transparent)]
+    Away(#[from] transfer::Error),
+    #[error("it is damaged on this node's disk, and no other node can supply it")]
+    Damaged,
+    #[error("it is being verified as a whole before ranges of it can be served; try again later")]
+    Unread,
+    #[error(transparent)]
+    Store(#[from] store::Error),
+    #[error("it cannot be read to its end: {0}")]
+    Broken(#[from] io::Error),
+}
+
+/// An original that was found but not read yet.
+#[derive(Debug, Clone)]
+pub struct Original {
+    fetcher: Fetcher,
+    hash: BlobHash,
+    size_bytes: u64,
+    /// `None` if only other nodes have it.
+    file: Option<Arc<File>>,
+    /// It lies on a studio's storage, and its hash is not known yet.
+    is_unread: bool,
+}
+
+impl Fetcher {
+    /// Finds the original on this node, or a node that can supply it.
+    ///
+    /// # Errors
+    /// No reachable node has it, or the disk fails.
+    pub async fn open(&self, hash: BlobHash, size_bytes: u64) -> Result<Original, Error> {
+        let store = self.store().clone();
+        let file = match blocking(move || store.open_blob(&hash)).await {
+            Ok(file) => Some(Arc::new(file)),
+            Err(store::Error::NotFound(_)) => None,
+            Err(error) => return Err(error.into()),
+        };
+        if file.is_none() && size_bytes > 0 {
+            self.read(hash, 0, 1).await?;
+        }
+        Ok(Original {
+            fetcher: self.clone(),
+            hash,
+            size_bytes,
+            file,
+            is_unread: self.is_unread(hash),
+        })
+    }
+}
+
+impl Original {
+    pub fn size_bytes(&self) -> u64 {
+        self.size_bytes
+    }
+
+    /// Streams `range` of the original, no faster than the client reads. A stream that cannot
+    /// continue ends with an error.
+    ///
+    /// # Errors
+    /// The original is known to be damaged, or a range was requested that cannot be verified yet.
+    pub async fn bytes(
+        &self,
+        range: Range<u64>,
+    ) -> Result<BoxStream<'static, io::Result<Bytes>>, Error> {
+        let Some(layout) = Layout::new(self.size_bytes).filter(|_| !range.is_empty()) else {
+            return Ok(stream::empty().boxed());
+        };
+        let is_whole = range == (0..self.size_bytes);
+        let mut file = self.file.clone();
+        let store = self.fetcher.store();
+        let mut hashes = self.hashes().await;
+        if hashes.is_none() && file.is_some() && !is_whole && !self.is_unread {
+            if self.fetcher.read_through(self.hash).await? {
+                hashes = self.hashes().await;
+            } else {
+                store.report_damage(&self.hash);
+            }
+        }
+        if file.is_some() && store.is_damaged(&self.hash) && (is_whole || hashes.is_none()) {
+            let other = self.fetcher.read(self.hash, range.start, 1).await;
+            other.map_err(|_| Error::Damaged)?;
+            // Without chunk hashes, undamaged chunks cannot be told from damaged ones.
+            file = file.filter(|_| hashes.is_some());
+        }
+        let chunks = Chunks {
+            fetcher: self.fetcher.clone(),
+            hash: self.hash,
+            layout,
+            file,
+            hashes,
+        };
+        // Without a hash there is nothing to compare with.
+        Ok(chunks.stream(range, is_whole && !self.is_unread).boxed())
+    }
+
+    async fn hashes(&self) -> Option<Arc<ChunkHashes>> {
+        let (store, hash, size_bytes) = (self.fetcher.store().clone(), self.hash, self.size_bytes);
+        blocking(move || store.chunk_hashes(&hash, size_bytes)).await
+    }
+}
+
+/// Reader for the chunks of one original.
+#[derive(Clone)]
+struct Chunks {
+    fetcher: Fetcher,
+    hash: BlobHash,
+    layout: Layout,
+    file: Option<Arc<File>>,
+    hashes: Option<Arc<ChunkHashes>>,
+}
+
+impl Chunks {
+    fn stream(
+        self,
+        range: Range<u64>,
+        is_proven: bool,
+    ) -> impl stream::Stream<Item = io::Result<Bytes>> {
+        let size = u64::from(CHUNK_SIZE);
+        let number = |offset: u64| u32::try_from(offset / size).unwrap_or(u32::MAX);
+        let (first, last) = (number(range.start), number(range.end - 1));
+        async_stream::try_stream! {
+            let mut unproven = (is_proven && self.hashes.is_none()).then(Vec::new);
+            let chunks = stream::iter(first..=last)
+                .map(|index| self.clone().chunk(index))
+                .buffered(AHEAD);
+            tokio::pin!(chunks);
+            let mut offset = u64::from(first) * size;
+            while let Some(chunk) = chunks.next().await {
+                let (bytes, hash) = chunk?;
+                let end = offset + bytes.len() as u64;
+                if let Some(seen) = &mut unproven {
+                    seen.push(hash);
+                    if end == range.end {
+                        self.prove_whole(std::mem::take(seen)).await?;
+                    }
+                }
+                let within = |at: u64| usize::try_from(at - offset).unwrap_or(usize::MAX);
+                let mut wanted =
+                    bytes.slice(within(range.start.max(offset))..within(range.end.min(end)));
+                while !wanted.is_empty() {
+                    yield wanted.split_to(wanted.len().min(PART_BYTES));
+                }
+                offset = end;
+            }
+        }
+    }
+
+    /// Returns chunk `index` and its hash, from this disk if it is undamaged there.
+    async fn chunk(self, index: u32) -> io::Result<(Bytes, ChunkHash)> {
+        let (layout, hashes) = (self.layout, self.hashes.clone());
+        let prove = move |bytes: &[u8]| {
+            let found = ChunkHash::of(layout, index, bytes);
+            let is_right = hashes
+                .as_ref()
+                .is_none_or(|hashes| hashes.is(index, &found));
+            is_right.then_some(found)
+        };
+        if let Some(file) = self.file {
+            let prove = prove.clone();
+            let read = blocking(move || {
+                let bytes = read_chunk(&file, layout, index)?;
+                let found = prove(&bytes);
+                Ok(found.map(|found| (Bytes::from(bytes), found)))
+            });
+            match read.await {
+                Ok(Some(found)) => return Ok(found),
+                Err(error) if !is_loss(&error) => return Err(error),
+                Ok(None) | Err(_) => self.fetcher.store().report_damage(&self.hash),
+            }
+        }
+        let (offset, length) = (layout.offset(index), u64::from(layout.length(index)));
+        let read = self.fetcher.read_proven(self.hash, offset, length, prove);
+        read.await.map_err(io::Error::other)
+    }
+
+    /// Fails before the last chunk is sent if the whole file does not match its hash.
+    async fn prove_whole(&self, chunks: Vec<ChunkHash>) -> io::Result<()> {
+        let store = self.fetcher.store().clone();
+        if self.layout.root(&chunks) == Some(self.hash) {
+            let (hash, size_bytes) = (self.hash, self.layout.size_bytes());
+            blocking(move || store.keep_chunk_hashes(&hash, size_bytes, chunks)).await;
+            return Ok(());
+        }
+        if self.file.is_some() {
+            store.report_damage(&self.hash);
+        }
+        Err(io::Error::other("the original is damaged"))
+    }
+}
+
+/// Reads chunk `index` from disk, unverified.
+fn read_chunk(file: &File, layout: Layout, index: u32) -> io::Result<Vec<u8>> {
+    let mut bytes = vec![0; layout.length(index) as usize];
+    file.read_exact_at(&mut bytes, layout.offset(index))?;
+    Ok(bytes)
+}
+
+/// Whether the error means lost data rather than a failure of the whole disk.
+fn is_loss(error: &io::Error) -> bool {
+    error.kind() == io::ErrorKind::UnexpectedEof || error.raw_os_error() == Some(libc::EIO)
+}
+
+/// Chunks of a blob that are damaged on this disk; `None` without chunk hashes. Blocks.
+pub(super) fn lost_chunks(
+    store: &Store,
+    hash: &BlobHash,
+    hashes: &ChunkHashes,
+) -> Result<Vec<u32>, store::Error> {
+    let file = store.open_blob(hash)?;
+    let layout = hashes.layout();
+    let is_lost = |index: &u32| {
+        let bytes = read_chunk(&file, layout, *index);
+        !bytes.is_ok_and(|bytes| hashes.prove(*index, &bytes))
+    };
+    Ok((0..layout.chunks()).filter(is_lost).collect())
+}
+
+/// For another node: the size of a blob and at most `length` of its bytes; `None` if it is missing
+/// or damaged here. Without chunk hashes the bytes are sent unverified, and the other node verifies
+/// the whole file. Behind the last byte follow the chunk hashes; see [`protocol::blob`]. Blocks.
+pub(super) fn part(
+    store: &Store,
+    hash: &BlobHash,
+    offset: u64,
+    length: u64,
+) -> Option<(u64, Bytes)> {
+    let file = store.open_blob(hash).ok()?;
+    let size_bytes = file.metadata().ok()?.len();
+    if offset >= size_bytes && length > 0 {
+        let list = store.chunk_hashes(hash, size_bytes);
+        let list = list.map_or_else(Vec::new, |list| list.encode());
+        let begin = usize::try_from(offset - size_bytes).unwrap_or(usize::MAX);
+        let rest = list.get(begin..).unwrap_or_default();
+        let length = usize::try_from(length).unwrap_or(usize::MAX);
+        let part = rest.get(..length).unwrap_or(rest);
+        return Some((size_bytes, Bytes::copy_from_slice(part)));
+    }
+    let begin = offset.min(size_bytes);
+    let end = begin.saturating_add(length).min(size_bytes);
+    let place = |at: u64| usize::try_from(at).ok();
+    let Some(hashes) = store.chunk_hashes(hash, size_bytes).filter(|_| begin < end) else {
+        let mut bytes = vec![0; place(end - begin)?];
+        file.read_exact_at(&mut bytes, begin).ok()?;
+        return Some((size_bytes, bytes.into()));
+    };
+    let chunk = u64::from(CHUNK_SIZE);
+    let mut bytes = Vec::new();
+    for index in begin / chunk..=(end - 1) / chunk {
+        let index = u32::try_from(index).ok()?;
+        let read = read_chunk(&file, hashes.layout(), index);
+        match read {
+            Ok(read) if hashes.prove(index, &read) && bytes.is_empty() => bytes = read,
+            Ok(read) if hashes.prove(index, &read) => bytes.extend(read),
+            Err(error) if !is_loss(&error) => return None,
+            Ok(_) | Err(_) => {
+                store.report_damage(hash);
+                return None;
+            }
+        }
+    }
+    let skipped = place(begin % chunk)?;
+    let wanted = skipped..skipped + place(end - begin)?;
+    Some((size_bytes, Bytes::from(bytes).slice(wanted)))
+}

@@ -1,0 +1,97 @@
+//! Serves ranges of the originals on this node's disk to other nodes.
+
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use node_base::runtime::blocking;
+use protocol::blob::{Have, MESSAGE_MAX, PART_BYTES, ReadRange};
+use quinn::{Connection, RecvStream, SendStream};
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+use tracing::debug;
+use transport::{Admit, Handler, stream as frames};
+
+use super::transfer::{FRAME_TIMEOUT, PART_TIMEOUT};
+use super::{Store, reading};
+
+/// Bytes written to a stream at once.
+const WRITE_BYTES: usize = 256 << 10;
+
+/// Serves originals to other nodes.
+pub struct Server {
+    pub store: Store,
+    pub admit: Admit,
+}
+
+impl std::fmt::Debug for Server {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Server").finish_non_exhaustive()
+    }
+}
+
+impl Server {
+    async fn serve(&self, connection: Connection) {
+        let Some(node) = (self.admit)(&connection) else {
+            return;
+        };
+        let tasks = TaskTracker::new();
+        while let Ok((send, receive)) = connection.accept_bi().await {
+            let store = self.store.clone();
+            tasks.spawn(async move {
+                if let Err(error) = send_range(store, send, receive).await {
+                    debug!(%node, %error, "cannot send a range of an original");
+                }
+            });
+        }
+    }
+}
+
+impl Handler for Server {
+    fn accept(&self, connection: Connection, shutdown: CancellationToken) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            shutdown.run_until_cancelled(self.serve(connection)).await;
+        })
+    }
+}
+
+/// A range of an original that lies in a bucket which this node can read.
+async fn of_bucket(store: &Store, want: &ReadRange, length: u64) -> Option<(u64, Bytes)> {
+    let object = store.object(&want.blob)?;
+    let size_bytes = object.state.size_bytes;
+    let begin = want.offset.min(size_bytes);
+    let end = begin.saturating_add(length).min(size_bytes);
+    let read = object.read(begin..end).await;
+    let read = read.inspect_err(|error| debug!(key = object.key, %error, "cannot read a bucket"));
+    Some((size_bytes, read.ok()?))
+}
+
+/// Answers one request for a range of an original.
+async fn send_range(
+    store: Store,
+    mut send: SendStream,
+    mut receive: RecvStream,
+) -> Result<(), frames::Error> {
+    let want: ReadRange = frames::read_frame(&mut receive, MESSAGE_MAX, FRAME_TIMEOUT).await?;
+    let length = want.length.min(PART_BYTES);
+    let own = store.clone();
+    let read = move || reading::part(&own, &want.blob, want.offset, length);
+    let found = match blocking(read).await {
+        None => of_bucket(&store, &want, length).await,
+        found => found,
+    };
+    let Some((size_bytes, mut bytes)) = found else {
+        frames::write_frame(&mut send, &Have::Missing, FRAME_TIMEOUT).await?;
+        drop(send.finish());
+        return Ok(());
+    };
+    let length = bytes.len() as u64;
+    let have = Have::Found { size_bytes, length };
+    frames::write_frame(&mut send, &have, FRAME_TIMEOUT).await?;
+    while !bytes.is_empty() {
+        let next = bytes.split_to(bytes.len().min(WRITE_BYTES));
+        tokio::time::timeout(PART_TIMEOUT, send.write_chunk(next))
+            .await
+            .map_err(|_| frames::Error::Deadline)??;
+    }
+    drop(send.finish());
+    Ok(())
+}

@@ -1,0 +1,489 @@
+//! The store on disk: read-only files `ab/abcdef…`, named by their BLAKE3 hash.
+//!
+//! A file is synced first and then renamed into the store, so every file in it is complete.
+//! Temporary files that a crash leaves behind are outside the folder.
+//!
+//! The chunk hashes of the originals and the list of damaged ones are stored beside the folder.
+
+use std::collections::BTreeSet;
+use std::fs::{self, File, Permissions};
+use std::io;
+use std::num::NonZeroU64;
+use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
+use std::time::{Duration, SystemTime};
+
+use catalog::library::video::Video;
+use protocol::chunk_hashes::{self, ChunkHashes};
+use protocol::id::BlobHash;
+use protocol::upload::{ChunkHash, Layout};
+use rustix::fs::{Advice, CWD, RenameFlags};
+use rustix::io::Errno;
+use tokio::sync::watch;
+use tracing::error;
+
+use super::bucket::Object;
+use super::damage::Damage;
+use super::file_hash::{FileHasher, hash_file};
+use super::hash_lists::HashLists;
+use super::in_place::InPlace;
+
+/// Bytes read at once when a file is verified: enough for BLAKE3 to use wide instructions.
+const READ_BYTES: usize = 256 << 10;
+
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error("{action} {path}: {source}")]
+    Io {
+        action: &'static str,
+        path: PathBuf,
+        source: io::Error,
+    },
+    /// The existing file does not match its name. Nothing was changed.
+    #[error("{path} has the wrong size: expected {expected_bytes} bytes, got {found_bytes}")]
+    Damaged {
+        path: PathBuf,
+        found_bytes: u64,
+        expected_bytes: u64,
+    },
+    #[error("there is no blob {0}")]
+    NotFound(BlobHash),
+}
+
+impl Error {
+    fn io(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
+        move |source| Self::Io {
+            action,
+            path: path.to_owned(),
+            source,
+        }
+    }
+}
+
+/// Space on the disk that holds the store.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Space {
+    /// Space that is available to this process.
+    pub free_bytes: u64,
+    pub total_bytes: u64,
+}
+
+/// Handle to the store. Cheap to clone.
+#[derive(Debug, Clone)]
+pub struct Store {
+    root: PathBuf,
+    /// Held while a blob is added, and while the garbage collector checks and removes one.
+    entrance: Arc<Mutex<()>>,
+    lists: HashLists,
+    damage: Damage,
+    /// Originals that stay on a studio's storage; empty until the catalogue is open.
+    in_place: Arc<OnceLock<InPlace>>,
+}
+
+impl Store {
+    /// Opens the store in `root`, and creates the folder if it does not exist.
+    ///
+    /// # Errors
+    /// The folder cannot be created.
+    pub fn open(root: impl Into<PathBuf>) -> Result<Self, Error> {
+        let root = root.into();
+        fs::create_dir_all(&root).map_err(Error::io("cannot make", &root))?;
+        if let Some(parent) = root.parent() {
+            sync_dir(parent)?;
+        }
+        // Outside `root`, where older versions expect only blobs.
+        let beside = root.with_file_name(chunk_hashes::FOLDER);
+        fs::create_dir_all(&beside).map_err(Error::io("cannot make", &beside))?;
+        let damaged = beside.join("damaged");
+        let damage = Damage::open(damaged.clone()).map_err(Error::io("cannot read", &damaged))?;
+        Ok(Self {
+            root,
+            entrance: Arc::default(),
+            lists: HashLists::new(beside),
+            damage,
+            in_place: Arc::default(),
+        })
+    }
+
+    /// Also reads originals that lie in folders of this machine. They are never written.
+    pub fn read_in_place(&self, in_place: InPlace) {
+        // Set once, when the node starts.
+        drop(self.in_place.set(in_place));
+    }
+
+    /// Moves the file at `from`, whose verified hash is `hash`, into the store: synced, made
+    /// read-only, renamed. `from` must be on the same file system.
+    ///
+    /// Idempotent: if the blob exists, it is verified, and `from` replaces it only if it is damaged.
+    /// An intact file stays, because a sandboxed worker may open only the inode that it started with.
+    /// Its age for the garbage collector starts again.
+    ///
+    /// # Errors
+    /// The disk fails, or the existing file under this name has a different size and a different
+    /// hash.
+    pub fn adopt(&self, from: &Path, hash: &BlobHash) -> Result<PathBuf, Error> {
+        let to = self.path(hash);
+        let folder = to.parent().expect("a blob is in a subfolder");
+        let file = File::open(from).map_err(Error::io("cannot open", from))?;
+        let size_bytes = file
+            .metadata()
+            .map_err(Error::io("cannot read the state of", from))?
+            .len();
+        file.set_permissions(Permissions::from_mode(0o444))
+            .map_err(Error::io("cannot make read-only", from))?;
+        file.sync_all().map_err(Error::io("cannot sync", from))?;
+        drop(file);
+        if !folder.exists() {
+            fs::create_dir_all(folder).map_err(Error::io("cannot make", folder))?;
+            sync_dir(&self.root)?;
+        }
+        let mut entrance = self.entrance();
+        match rename_new(from, &to) {
+            Ok(()) => {}
+            Err(Errno::EXIST) => {
+                let found_bytes = fs::metadata(&to)
+                    .map_err(Error::io("cannot read the state of", &to))?
+                    .len();
+                if found_bytes != size_bytes && hash_of(from)? != *hash {
+                    return Err(Error::Damaged {
+                        path: to,
+                        found_bytes,
+                        expected_bytes: size_bytes,
+                    });
+                }
+                // Reading a large file must not hold up other blobs.
+                drop(entrance);
+                let is_intact = self.verify(hash).unwrap_or(false);
+                entrance = self.entrance();
+                // Renewing fails if the garbage collector has removed the blob meanwhile.
+                if is_intact && self.renew(hash).is_ok() {
+                    fs::remove_file(from).map_err(Error::io("cannot remove", from))?;
+                } else {
+                    fs::rename(from, &to).map_err(Error::io("cannot adopt", from))?;
+                }
+            }
+            Err(errno) => return Err(Error::io("cannot adopt", from)(errno.into())),
+        }
+        drop(entrance);
+        sync_dir(folder)?;
+        if let Some(parent) = from.parent() {
+            sync_dir(parent)?;
+        }
+        self.damage.note(hash, false);
+        Ok(to)
+    }
+
+    /// Stores the chunk hashes that were computed when the whole blob was read.
+    pub fn keep_chunk_hashes(&self, hash: &BlobHash, size_bytes: u64, chunks: Vec<ChunkHash>) {
+        if chunks.len() > 1
+            && let Some(list) = ChunkHashes::new(hash, size_bytes, chunks)
+        {
+            self.lists.put(hash, list);
+        }
+    }
+
+    /// Returns the chunk hashes of a blob of `size_bytes`; `None` if it has not been read as a
+    /// whole since chunk hashes were introduced. Blocks on the disk.
+    pub fn chunk_hashes(&self, hash: &BlobHash, size_bytes: u64) -> Option<Arc<ChunkHashes>> {
+        if Layout::new(size_bytes)?.chunks() == 1 {
+            return ChunkHashes::of_one_chunk(hash, size_bytes).map(Arc::new);
+        }
+        self.lists.get(hash)
+    }
+
+    /// Drops all chunk hashes from memory.
+    #[cfg(test)]
+    pub(super) fn forget_lists(&self) {
+        self.lists.forget();
+    }
+
+    /// Records that the blob is damaged on this disk.
+    pub fn report_damage(&self, hash: &BlobHash) {
+        if self.damage.note(hash, true) {
+            error!(blob = %hash, "an original on this node's disk is damaged; check the disk");
+        }
+    }
+
+    pub fn is_damaged(&self, hash: &BlobHash) -> bool {
+        self.damage.contains(hash)
+    }
+
+    /// Blobs that are damaged on this disk and not repaired yet.
+    pub fn damaged(&self) -> watch::Receiver<BTreeSet<BlobHash>> {
+        self.damage.watch()
+    }
+
+    /// Records that the blob is undamaged again.
+    pub(super) fn forget_damage(&self, hash: &BlobHash) {
+        self.damage.note(hash, false);
+    }
+
+    /// Overwrites chunk `index` with bytes that the caller has verified.
+    pub(super) fn overwrite_chunk(
+        &self,
+        hash: &BlobHash,
+        layout: Layout,
+        index: u32,
+        bytes: &[u8],
+    ) -> Result<(), Error> {
+        let path = self.path(hash);
+        let failed = |source| Error::io("cannot mend", &path)(source);
+        let set_mode = |mode| fs::set_permissions(&path, Permissions::from_mode(mode));
+        set_mode(0o644).map_err(failed)?;
+        let write = || {
+            let file = File::options().write(true).open(&path)?;
+            file.write_all_at(bytes, layout.offset(index))?;
+            file.set_len(layout.size_bytes())?;
+            file.sync_all()
+        };
+        let written = write();
+        set_mode(0o444).and(written).map_err(failed)
+    }
+
+    /// Prevents blobs from being added, so that a decision about one holds until it is removed.
+    pub(super) fn entrance(&self) -> MutexGuard<'_, ()> {
+        self.entrance.lock().expect("no holder panics")
+    }
+
+    pub fn root(&self) -> &Path {
+        &self.root
+    }
+
+    /// Path of the blob, whether it exists or not.
+    pub fn path(&self, hash: &BlobHash) -> PathBuf {
+        let name = hash.to_string();
+        self.root.join(&name[..2]).join(name)
+    }
+
+    /// Whether the blob can be read on this node, here or where it lies.
+    pub fn contains(&self, hash: &BlobHash) -> bool {
+        self.readable(hash).is_some()
+    }
+
+    /// Whether the blob is in the store itself.
+    pub fn stores(&self, hash: &BlobHash) -> bool {
+        self.path(hash).is_file()
+    }
+
+    /// Path of an original that stays on a studio's storage, as this machine has it mounted.
+    pub fn place(&self, video: &Video) -> Option<PathBuf> {
+        let place = video.in_place.as_deref()?;
+        let folder = self.in_place.get()?.folders.get(&place.folder)?;
+        Some(folder.join(&place.path))
+    }
+
+    /// Path at which the blob can be read: in the store, or where it lies on a studio's storage.
+    pub fn readable(&self, hash: &BlobHash) -> Option<PathBuf> {
+        let path = self.path(hash);
+        if path.is_file() {
+            return Some(path);
+        }
+        self.in_place.get()?.find(hash)
+    }
+
+    /// The original in a bucket from which it can be fetched.
+    pub fn object(&self, hash: &BlobHash) -> Option<Object> {
+        self.in_place.get()?.object(hash)
+    }
+
+    /// Size of the blob in bytes.
+    ///
+    /// # Errors
+    /// The blob does not exist, or the disk fails.
+    pub fn size(&self, hash: &BlobHash) -> Result<u64, Error> {
+        let path = self.readable(hash).ok_or(Error::NotFound(*hash))?;
+        match fs::metadata(&path) {
+            Ok(metadata) => Ok(metadata.len()),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Err(Error::NotFound(*hash)),
+            Err(error) => Err(Error::io("cannot read the state of", &path)(error)),
+        }
+    }
+
+    /// Opens the blob for reading.
+    ///
+    /// # Errors
+    /// The blob does not exist, or the disk fails.
+    pub fn open_blob(&self, hash: &BlobHash) -> Result<File, Error> {
+        let path = self.readable(hash).ok_or(Error::NotFound(*hash))?;
+        match File::open(&path) {
+            Ok(file) => Ok(file),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Err(Error::NotFound(*hash)),
+            Err(error) => Err(Error::io("cannot open", &path)(error)),
+        }
+    }
+
+    /// Time at which the blob was added or renewed, in whole seconds; `None` if it does not exist.
+    ///
+    /// This is the inode change time: adoption sets it, and neither reading nor a copied
+    /// modification time changes it.
+    pub fn entered_at(&self, hash: &BlobHash) -> Option<SystemTime> {
+        let seconds = self.path(hash).metadata().ok()?.ctime();
+        Some(SystemTime::UNIX_EPOCH + Duration::from_secs(u64::try_from(seconds).ok()?))
+    }
+
+    /// Reads the whole blob from disk, bypassing the page cache, and returns whether it matches its
+    /// hash. Stores the chunk hashes. Blocks for as long as the disk takes.
+    ///
+    /// # Errors
+    /// The blob does not exist, or the disk fails for another reason than lost data.
+    pub fn verify(&self, hash: &BlobHash) -> Result<bool, Error> {
+        let file = self.open_blob(hash)?;
+        // Pages in the cache prove nothing about the disk. Where the kernel cannot drop them, they
+        // are verified instead.
+        let forget = |offset, length| {
+            let _ = rustix::fs::fadvise(&file, offset, NonZeroU64::new(length), Advice::DontNeed);
+        };
+        forget(0, 0);
+        let path = self.path(hash);
+        let size_bytes = file
+            .metadata()
+            .map_err(Error::io("cannot read the state of", &path))?
+            .len();
+        let mut hasher = FileHasher::new(size_bytes);
+        let mut buffer = vec![0; READ_BYTES];
+        let mut offset = 0;
+        loop {
+            let read = match file.read_at(&mut buffer, offset) {
+                Ok(0) => break,
+                Ok(read) => read,
+                // An unreadable sector.
+                Err(error) if error.raw_os_error() == Some(libc::EIO) => return Ok(false),
+                Err(error) => return Err(Error::io("cannot read", &path)(error)),
+            };
+            hasher.update(&buffer[..read]);
+            // Otherwise reading all originals would evict everything else from the page cache.
+            forget(offset, read as u64);
+            offset += read as u64;
+        }
+        match hasher.finish() {
+            Some((found, chunks)) if found == *hash => {
+                self.keep_chunk_hashes(hash, size_bytes, chunks);
+                Ok(true)
+            }
+            _ => Ok(false),
+        }
+    }
+
+    /// Removes the blob if it exists. Only for the garbage collector, once the catalogue no longer
+    /// refers to it.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn remove(&self, hash: &BlobHash) -> Result<(), Error> {
+        let path = self.path(hash);
+        self.lists.remove(hash);
+        self.damage.note(hash, false);
+        match fs::remove_file(&path) {
+            Ok(()) => sync_dir(path.parent().expect("a blob is in a subfolder")),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            Err(error) => Err(Error::io("cannot remove", &path)(error)),
+        }
+    }
+
+    /// Restarts the age of the blob for the garbage collector.
+    ///
+    /// # Errors
+    /// The blob does not exist, or the disk fails.
+    pub fn renew(&self, hash: &BlobHash) -> Result<(), Error> {
+        let path = self.path(hash);
+        // Updates the inode change time, which the garbage collector uses.
+        fs::set_permissions(&path, Permissions::from_mode(0o444))
+            .map_err(Error::io("cannot renew", &path))
+    }
+
+    /// Moves the blob into `folder` on the same file system, and returns its new path.
+    ///
+    /// # Errors
+    /// The blob does not exist, or the disk fails.
+    pub(super) fn put_aside(&self, hash: &BlobHash, folder: &Path) -> Result<PathBuf, Error> {
+        let (from, to) = (self.path(hash), folder.join(hash.to_string()));
+        fs::create_dir_all(folder).map_err(Error::io("cannot make", folder))?;
+        fs::rename(&from, &to).map_err(Error::io("cannot move aside", &from))?;
+        self.lists.remove(hash);
+        self.damage.note(hash, false);
+        sync_dir(folder)?;
+        sync_dir(from.parent().expect("a blob is in a subfolder"))?;
+        Ok(to)
+    }
+
+    /// Lists every blob in order of hash. Files whose name is not a hash are ignored.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn list(&self) -> Result<Vec<BlobHash>, Error> {
+        let mut hashes = Vec::new();
+        for folder in entries(&self.root)? {
+            if !folder.is_dir() {
+                continue;
+            }
+            for path in entries(&folder)? {
+                let name = path.file_name().and_then(|name| name.to_str());
+                if let Some(hash) = name.and_then(|name| name.parse().ok()) {
+                    hashes.push(hash);
+                }
+            }
+        }
+        hashes.sort_unstable();
+        Ok(hashes)
+    }
+
+    /// Space on the disk.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn space(&self) -> Result<Space, Error> {
+        let stat = rustix::fs::statvfs(&self.root)
+            .map_err(|errno| Error::io("cannot measure", &self.root)(errno.into()))?;
+        Ok(Space {
+            free_bytes: stat.f_bavail.saturating_mul(stat.f_frsize),
+            total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize),
+        })
+    }
+}
+
+fn hash_of(path: &Path) -> Result<BlobHash, Error> {
+    let mut file = File::open(path).map_err(Error::io("cannot open", path))?;
+    let hashed = hash_file(&mut file).map_err(Error::io("cannot read", path));
+    Ok(hashed?.0)
+}
+
+/// Renames unless the target exists.
+fn rename_new(from: &Path, to: &Path) -> Result<(), Errno> {
+    match rustix::fs::renameat_with(CWD, from, CWD, to, RenameFlags::NOREPLACE) {
+        // Not supported by the file system: check first. This is safe, because only this process
+        // adopts files, and two files with the same hash are equal.
+        Err(Errno::INVAL | Errno::NOSYS) => {
+            if to.exists() {
+                return Err(Errno::EXIST);
+            }
+            rustix::fs::renameat(CWD, from, CWD, to)
+        }
+        result => result,
+    }
+}
+
+fn entries(dir: &Path) -> Result<Vec<PathBuf>, Error> {
+    fs::read_dir(dir)
+        .and_then(|entries| {
+            entries
+                .map(|entry| entry.map(|entry| entry.path()))
+                .collect()
+        })
+        .map_err(Error::io("cannot list", dir))
+}
+
+fn sync_dir(dir: &Path) -> Result<(), Error> {
+    // The parent of a relative path of one component is the empty path.
+    let dir = if dir.as_os_str().is_empty() {
+        Path::new(".")
+    } else {
+        dir
+    };
+    File::open(dir)
+        .and_then(|dir| dir.sync_all())
+        .map_err(Error::io("cannot sync", dir))
+}
+
+#[cfg(test)]
+mod tests;

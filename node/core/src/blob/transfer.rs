@@ -1,0 +1,589 @@
+//! Fetches originals from other nodes, whole or in ranges.
+//!
+//! Ranges of 4 MiB are requested on parallel streams and written in order, so that an interrupted
+//! transfer resumes where it stopped. The hash of the whole file is computed from disk before it
+//! enters the store, so wrong data from a peer is never accepted.
+//!
+//! If an original is damaged on this disk, only its damaged chunks are fetched again.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File};
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, Mutex, Weak};
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use coordinator::raft;
+use futures::future::{BoxFuture, FutureExt, Shared};
+use futures::stream::{self, StreamExt};
+use node_base::runtime::blocking;
+use protocol::blob::{Have, MESSAGE_MAX, PART_BYTES, ReadRange};
+use protocol::cluster::alpn::peer_name;
+use protocol::id::{BlobHash, ClusterId, NodeId};
+use quinn::Connection;
+use tracing::{debug, info, warn};
+use transport::{DialError, Pool, stream as frames};
+
+use super::file_hash::hash_file;
+use super::link_speed::LinkSpeeds;
+use super::partial::{self, Partials};
+use super::reading::{self, lost_chunks};
+use super::{Store, store};
+use crate::telemetry::metrics;
+
+/// Ranges requested at once: a single stream is limited by its flow-control window.
+const PARTS_AT_ONCE: usize = 4;
+/// Time limit for a request, and for the header of its answer.
+pub(super) const FRAME_TIMEOUT: Duration = Duration::from_secs(10);
+/// Time limit for one range; allows for slow links.
+pub(super) const PART_TIMEOUT: Duration = Duration::from_mins(1);
+
+/// Why an original could not be fetched.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error("no video uses the original {0} any more")]
+    Unwanted(BlobHash),
+    #[error("no node that has the original can be reached: {0}")]
+    NoHolder(String),
+    #[error("no other node has the original")]
+    Alone,
+    #[error("the original is damaged on this node's disk, and {0}")]
+    Damaged(Box<Self>),
+    #[error(
+        "the original has {size_bytes} bytes, but only {free_bytes} bytes are free on this node"
+    )]
+    NoSpace { size_bytes: u64, free_bytes: u64 },
+    #[error("the original lies on a storage that this node cannot read, and has no hash yet")]
+    Unread,
+    #[error(transparent)]
+    Store(#[from] store::Error),
+    #[error("{action} {path}: {source}")]
+    Io {
+        action: &'static str,
+        path: PathBuf,
+        source: std::io::Error,
+    },
+}
+
+/// Why one node did not supply an original.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum PeerError {
+    #[error(transparent)]
+    Dial(#[from] DialError),
+    #[error(transparent)]
+    Connection(#[from] quinn::ConnectionError),
+    #[error(transparent)]
+    Frame(#[from] frames::Error),
+    #[error("does not have the original")]
+    Missing,
+    #[error("sent wrong data")]
+    Wrong,
+    #[error("did not respond in time")]
+    Timeout,
+    /// This node itself failed, so asking another one does not help.
+    #[error(transparent)]
+    Local(#[from] Error),
+}
+
+/// Fetches originals from other nodes. Cheap to clone.
+#[derive(Debug, Clone)]
+pub struct Fetcher {
+    inner: Arc<Inner>,
+}
+
+#[derive(Debug)]
+struct Inner {
+    store: Store,
+    catalog: raft::Handle,
+    peers: Option<(ClusterId, Pool)>,
+    /// Folder for incomplete transfers, on the store's file system.
+    folder: PathBuf,
+    reserve_bytes: u64,
+    speeds: LinkSpeeds,
+    /// A lock for each original that is being fetched, so that it is fetched only once.
+    in_progress: Mutex<BTreeMap<BlobHash, Weak<tokio::sync::Mutex<()>>>>,
+    /// Originals that are being verified as a whole because a range of them was requested.
+    verifications: Mutex<BTreeMap<BlobHash, Verification>>,
+    /// Nodes that sent wrong data; they are asked last.
+    distrusted: Mutex<BTreeSet<(NodeId, BlobHash)>>,
+    partials: Partials,
+}
+
+/// Resolves to whether the original is undamaged; `None` if the disk fails.
+type Verification = Shared<BoxFuture<'static, Option<bool>>>;
+
+impl Fetcher {
+    /// Creates a fetcher that leaves `reserve_bytes` free on the disk.
+    ///
+    /// # Errors
+    /// The folder for incomplete transfers cannot be created.
+    pub fn new(
+        store: Store,
+        catalog: raft::Handle,
+        cluster: ClusterId,
+        pool: Pool,
+        reserve_bytes: u64,
+    ) -> Result<Self, Error> {
+        let folder = store.root().join("incoming");
+        fs::create_dir_all(&folder).map_err(io("cannot make", &folder))?;
+        partial::clean(&folder);
+        Ok(Self::with(
+            store,
+            catalog,
+            Some((cluster, pool)),
+            folder,
+            reserve_bytes,
+        ))
+    }
+
+    /// Creates a fetcher without peers, which can only use local originals.
+    pub fn alone(store: Store, catalog: raft::Handle) -> Self {
+        let folder = store.root().join("incoming");
+        Self::with(store, catalog, None, folder, 0)
+    }
+
+    fn with(
+        store: Store,
+        catalog: raft::Handle,
+        peers: Option<(ClusterId, Pool)>,
+        folder: PathBuf,
+        reserve_bytes: u64,
+    ) -> Self {
+        Self {
+            inner: Arc::new(Inner {
+                store,
+                catalog,
+                peers,
+                folder,
+                reserve_bytes,
+                speeds: LinkSpeeds::default(),
+                in_progress: Mutex::default(),
+                verifications: Mutex::default(),
+                distrusted: Mutex::default(),
+                partials: Partials::default(),
+            }),
+        }
+    }
+
+    /// Measured speed of transfers from other nodes in bytes per second; 0 before the first one.
+    pub fn link(&self) -> Arc<AtomicU64> {
+        self.inner.speeds.overall()
+    }
+
+    /// Measured speed by source node.
+    pub fn speeds(&self) -> Arc<Mutex<BTreeMap<NodeId, u64>>> {
+        self.inner.speeds.by_source()
+    }
+
+    pub fn store(&self) -> &Store {
+        &self.inner.store
+    }
+
+    pub(super) fn partials(&self) -> &Partials {
+        &self.inner.partials
+    }
+
+    /// Ensures that the original is on this node, complete and verified.
+    ///
+    /// # Errors
+    /// No node supplies it, or this disk cannot store it.
+    pub async fn ensure(&self, hash: BlobHash) -> Result<(), Error> {
+        if self.has_undamaged(hash).await {
+            return Ok(());
+        }
+        if self.is_unread(hash) {
+            return Err(Error::Unread);
+        }
+        let lock = self.lock(hash);
+        let _guard = lock.lock().await;
+        if self.has_undamaged(hash).await {
+            return Ok(());
+        }
+        if self.inner.store.contains(&hash) {
+            let repaired = self.repair(hash).await;
+            return repaired.map_err(|error| Error::Damaged(Box::new(error)));
+        }
+        self.fetch(hash).await
+    }
+
+    /// As [`Self::ensure`], for an original that the node is to keep: a file that lies on a studio's
+    /// storage is copied.
+    ///
+    /// # Errors
+    /// No node supplies it, or this disk cannot store it.
+    pub async fn keep(&self, hash: BlobHash) -> Result<(), Error> {
+        let store = self.inner.store.clone();
+        let lies = blocking(move || (!store.stores(&hash)).then(|| store.readable(&hash)));
+        let Some(Some(from)) = lies.await else {
+            return self.ensure(hash).await;
+        };
+        if self.is_unread(hash) {
+            return Err(Error::Unread);
+        }
+        let lock = self.lock(hash);
+        let _guard = lock.lock().await;
+        let to = self.incoming(hash);
+        let (size_bytes, _) = self.holders(hash)?;
+        self.check_space(size_bytes)?;
+        let path = to.clone();
+        blocking(move || fs::copy(&from, &path).map_err(io("cannot copy to", &path))).await?;
+        if self.adopt(hash, size_bytes, to).await? {
+            return Ok(());
+        }
+        self.inner.store.report_damage(&hash);
+        Err(Error::Alone)
+    }
+
+    /// Held while the original is fetched.
+    fn lock(&self, hash: BlobHash) -> Arc<tokio::sync::Mutex<()>> {
+        let mut in_progress = self.inner.in_progress.lock().expect("never poisoned");
+        in_progress.retain(|_, lock| lock.strong_count() > 0);
+        let known = in_progress.get(&hash).and_then(Weak::upgrade);
+        let lock = known.unwrap_or_default();
+        in_progress.insert(hash, Arc::downgrade(&lock));
+        lock
+    }
+
+    /// Whether the original lies on a studio's storage, and its hash is not known yet.
+    pub(super) fn is_unread(&self, hash: BlobHash) -> bool {
+        self.inner.catalog.read(|catalog| {
+            let mut videos = catalog.originals_of_blob(&hash);
+            videos.any(catalog::library::video::Video::is_unread)
+        })
+    }
+
+    /// Whether the original can be read here without known damage.
+    async fn has_undamaged(&self, hash: BlobHash) -> bool {
+        let store = self.inner.store.clone();
+        blocking(move || store.contains(&hash) && !store.is_damaged(&hash)).await
+    }
+
+    /// Fetches the damaged chunks of an original.
+    async fn repair(&self, hash: BlobHash) -> Result<(), Error> {
+        let (size_bytes, _) = self.holders(hash)?;
+        // Check that another node can help before reading the whole original, which may take long.
+        self.read(hash, 0, 1).await?;
+        let store = self.inner.store.clone();
+        let found = blocking(move || {
+            let Some(hashes) = store.chunk_hashes(&hash, size_bytes) else {
+                return Ok::<_, Error>(None);
+            };
+            let lost = lost_chunks(&store, &hash, &hashes)?;
+            Ok(Some((hashes, lost)))
+        });
+        let Some((hashes, lost)) = found.await? else {
+            // Without chunk hashes the damaged chunks are unknown: fetch the whole file.
+            return self.fetch(hash).await;
+        };
+        let layout = hashes.layout();
+        for &index in &lost {
+            let hashes = Arc::clone(&hashes);
+            let prove = move |bytes: &[u8]| hashes.prove(index, bytes).then_some(());
+            let (offset, length) = (layout.offset(index), u64::from(layout.length(index)));
+            let (bytes, ()) = self.read_proven(hash, offset, length, prove).await?;
+            let store = self.inner.store.clone();
+            blocking(move || store.overwrite_chunk(&hash, layout, index, &bytes)).await?;
+        }
+        self.inner.store.forget_damage(&hash);
+        info!(blob = %hash, chunks = lost.len(), "repaired a damaged original");
+        Ok(())
+    }
+
+    /// Reads a whole original to compute its chunk hashes; returns whether it is undamaged.
+    pub(super) async fn read_through(&self, hash: BlobHash) -> Result<bool, reading::Error> {
+        let verification = {
+            let mut verifications = self.inner.verifications.lock().expect("never poisoned");
+            verifications.retain(|_, verification| verification.peek().is_none());
+            let begin = || {
+                let store = self.inner.store.clone();
+                let verify = blocking(move || store.verify(&hash).ok());
+                let verification = verify.boxed().shared();
+                // Continues if the caller is dropped, so that the next request finds the result.
+                tokio::spawn(verification.clone());
+                verification
+            };
+            verifications.entry(hash).or_insert_with(begin).clone()
+        };
+        match tokio::time::timeout(reading::FIRST_READING_WITHIN, verification).await {
+            Ok(Some(is_whole)) => Ok(is_whole),
+            Ok(None) | Err(_) => Err(reading::Error::Unread),
+        }
+    }
+
+    /// Fetches the whole original from the first node that supplies it.
+    async fn fetch(&self, hash: BlobHash) -> Result<(), Error> {
+        let (size_bytes, holders) = self.holders(hash)?;
+        let object = self.inner.store.object(&hash);
+        if holders.is_empty() && object.is_none() {
+            return Err(Error::Alone);
+        }
+        self.check_space(size_bytes)?;
+        let mut failed = Vec::new();
+        for (node, address) in holders {
+            match self.fetch_from(hash, size_bytes, node, &address).await {
+                Ok(()) => {
+                    info!(blob = %hash, from = %node, size_bytes, "fetched an original");
+                    return Ok(());
+                }
+                Err(PeerError::Local(error)) => return Err(error),
+                Err(error) => {
+                    debug!(blob = %hash, from = %node, %error, "cannot fetch an original from a node");
+                    failed.push(format!("node {node}: {error}"));
+                }
+            }
+        }
+        if let Some(object) = object {
+            let path = self.incoming(hash);
+            match self.download(&object, &path).await {
+                Err(error) => failed.push(error.to_string()),
+                Ok(()) if self.adopt(hash, size_bytes, path).await? => return Ok(()),
+                Ok(()) => failed.push("the file in the bucket has another content".to_owned()),
+            }
+        }
+        Err(Error::NoHolder(failed.join("; ")))
+    }
+
+    /// Path of the file of an original that is being fetched.
+    pub(super) fn incoming(&self, hash: BlobHash) -> PathBuf {
+        self.inner.folder.join(format!("{hash}.part"))
+    }
+
+    pub(super) fn check_space(&self, size_bytes: u64) -> Result<(), Error> {
+        let free_bytes = self.inner.store.space()?.free_bytes;
+        if size_bytes.saturating_add(self.inner.reserve_bytes) > free_bytes {
+            return Err(Error::NoSpace {
+                size_bytes,
+                free_bytes: free_bytes.saturating_sub(self.inner.reserve_bytes),
+            });
+        }
+        Ok(())
+    }
+
+    /// Size of the original and the nodes that have it, those of this site first. Of nodes that would
+    /// read it from a bucket, only those with a copy are listed if this node can read it there too.
+    pub(super) fn holders(&self, hash: BlobHash) -> Result<(u64, Vec<(NodeId, String)>), Error> {
+        let me = self.inner.catalog.node();
+        let is_in_bucket = self.inner.store.object(&hash).is_some();
+        self.inner.catalog.read(|catalog| {
+            let video = catalog
+                .originals_of_blob(&hash)
+                .next()
+                .ok_or(Error::Unwanted(hash))?;
+            let distrusted = self.inner.distrusted.lock().expect("never poisoned");
+            let site = catalog.node(me).map(|node| node.site.clone());
+            let mut holders: Vec<_> = (catalog.holders(video).into_iter())
+                .filter(|&holder| holder != me)
+                .filter(|holder| !is_in_bucket || video.copies.contains(holder))
+                .filter_map(|holder| catalog.node(holder))
+                .filter(|node| !node.address.is_empty())
+                .collect();
+            holders.sort_by_key(|node| {
+                let is_wrong = distrusted.contains(&(node.id, hash));
+                (is_wrong, Some(&node.site) != site.as_ref(), node.id)
+            });
+            let holders = holders.iter().map(|node| (node.id, node.address.clone()));
+            Ok((video.size_bytes, holders.collect()))
+        })
+    }
+
+    async fn fetch_from(
+        &self,
+        hash: BlobHash,
+        size_bytes: u64,
+        node: NodeId,
+        address: &str,
+    ) -> Result<(), PeerError> {
+        let connection = self.connect(node, address).await?;
+        let path = self.incoming(hash);
+        let resumed_at = {
+            let path = path.clone();
+            blocking(move || resume(&path, size_bytes)).await?
+        };
+        let started = Instant::now();
+        let offsets = (resumed_at..size_bytes).step_by(usize::try_from(PART_BYTES).expect("4 MiB"));
+        let parts = stream::iter(offsets)
+            .map(|offset| read_part(&connection, hash, offset, size_bytes))
+            .buffered(PARTS_AT_ONCE);
+        tokio::pin!(parts);
+        while let Some(bytes) = parts.next().await {
+            let bytes = bytes?;
+            let path = path.clone();
+            blocking(move || {
+                let mut file = File::options()
+                    .append(true)
+                    .open(&path)
+                    .map_err(io("cannot open", &path))?;
+                file.write_all(&bytes).map_err(io("cannot write", &path))
+            })
+            .await?;
+        }
+        let received = size_bytes.saturating_sub(resumed_at);
+        self.inner.speeds.record(node, received, started.elapsed());
+        if self.adopt(hash, size_bytes, path).await? {
+            return Ok(());
+        }
+        warn!(blob = %hash, from = %node, "discarded an original that does not match its hash");
+        self.distrust(node, hash);
+        Err(PeerError::Wrong)
+    }
+
+    /// Moves a complete file into the store; removes it and returns false if it has another hash.
+    async fn adopt(&self, hash: BlobHash, size_bytes: u64, path: PathBuf) -> Result<bool, Error> {
+        let store = self.inner.store.clone();
+        let entered = blocking(move || {
+            let mut file = File::open(&path).map_err(io("cannot open", &path))?;
+            let (found, chunks) = hash_file(&mut file).map_err(io("cannot read", &path))?;
+            if found == hash {
+                store.adopt(&path, &hash)?;
+                store.keep_chunk_hashes(&hash, size_bytes, chunks);
+                return Ok(true);
+            }
+            fs::remove_file(&path).map_err(io("cannot remove", &path))?;
+            Ok(false)
+        });
+        entered.await
+    }
+
+    pub(super) async fn connect(
+        &self,
+        node: NodeId,
+        address: &str,
+    ) -> Result<Connection, PeerError> {
+        let (cluster, pool) = self.inner.peers.as_ref().ok_or(PeerError::Missing)?;
+        let name = peer_name(node, *cluster);
+        Ok(pool.connection(address, &name).await?)
+    }
+
+    /// Reads a range of an original from a node that has it.
+    ///
+    /// # Errors
+    /// No node supplies it.
+    pub async fn read(&self, hash: BlobHash, offset: u64, length: u64) -> Result<Bytes, Error> {
+        let any = |_: &[u8]| Some(());
+        let (bytes, ()) = self.read_proven(hash, offset, length, any).await?;
+        Ok(bytes)
+    }
+
+    /// As [`Self::read`], with a check of the data; a node whose data fails `prove` is skipped.
+    pub(super) async fn read_proven<T: Send + 'static>(
+        &self,
+        hash: BlobHash,
+        offset: u64,
+        length: u64,
+        prove: impl Fn(&[u8]) -> Option<T> + Clone + Send + 'static,
+    ) -> Result<(Bytes, T), Error> {
+        let (size_bytes, holders) = self.holders(hash)?;
+        let object = self.inner.store.object(&hash);
+        if holders.is_empty() && object.is_none() {
+            return Err(Error::Alone);
+        }
+        let end = size_bytes.min(offset.saturating_add(length.min(PART_BYTES)));
+        let mut failed = Vec::new();
+        for (node, address) in holders {
+            let read = async {
+                let connection = self.connect(node, &address).await?;
+                let started = Instant::now();
+                let bytes = read_part(&connection, hash, offset, end).await?;
+                let received = bytes.len() as u64;
+                self.inner.speeds.record(node, received, started.elapsed());
+                let (prove, read) = (prove.clone(), bytes.clone());
+                let proof = blocking(move || prove(&read)).await;
+                let Some(proof) = proof else {
+                    self.distrust(node, hash);
+                    return Err(PeerError::Wrong);
+                };
+                Ok((bytes, proof))
+            };
+            match read.await {
+                Ok(found) => return Ok(found),
+                Err(error) => failed.push(format!("node {node}: {error}")),
+            }
+        }
+        if let Some(object) = object {
+            match object.read(offset..end).await {
+                Ok(bytes) => {
+                    let read = bytes.clone();
+                    if let Some(proof) = blocking(move || prove(&read)).await {
+                        return Ok((bytes, proof));
+                    }
+                    failed.push("the file in the bucket has another content".to_owned());
+                }
+                Err(error) => failed.push(error.to_string()),
+            }
+        }
+        Err(Error::NoHolder(failed.join("; ")))
+    }
+
+    fn distrust(&self, node: NodeId, hash: BlobHash) {
+        let mut distrusted = self.inner.distrusted.lock().expect("never poisoned");
+        distrusted.insert((node, hash));
+    }
+}
+
+/// Prepares the file of an interrupted transfer, and returns the offset to continue from: it keeps
+/// the complete parts, or nothing if the file is too long.
+pub(super) fn resume(path: &Path, size_bytes: u64) -> Result<u64, Error> {
+    let file = File::options()
+        .create(true)
+        .append(true)
+        .open(path)
+        .map_err(io("cannot make", path))?;
+    let found = file
+        .metadata()
+        .map_err(io("cannot read the state of", path))?
+        .len();
+    let whole = found - found % PART_BYTES;
+    let keep = if found > size_bytes { 0 } else { whole };
+    if keep != found {
+        file.set_len(keep).map_err(io("cannot cut", path))?;
+    }
+    Ok(keep)
+}
+
+/// Reads the part of an original at `offset`, which ends at `end` at the latest.
+pub(super) async fn read_part(
+    connection: &Connection,
+    blob: BlobHash,
+    offset: u64,
+    end: u64,
+) -> Result<Bytes, PeerError> {
+    let wanted = PART_BYTES.min(end - offset);
+    let exchange = async {
+        let (mut send, mut receive) = connection.open_bi().await?;
+        let want = ReadRange {
+            blob,
+            offset,
+            length: wanted,
+        };
+        frames::write_frame(&mut send, &want, FRAME_TIMEOUT).await?;
+        drop(send.finish());
+        let have: Have = frames::read_frame(&mut receive, MESSAGE_MAX, FRAME_TIMEOUT).await?;
+        match have {
+            Have::Missing => return Err(PeerError::Missing),
+            Have::Found { length, .. } if length != wanted => return Err(PeerError::Wrong),
+            Have::Found { .. } => {}
+        }
+        let limit = usize::try_from(wanted).expect("at most a part");
+        match receive.read_to_end(limit).await {
+            Ok(bytes) if bytes.len() == limit => {
+                metrics::fetched(wanted);
+                Ok(Bytes::from(bytes))
+            }
+            _ => Err(PeerError::Wrong),
+        }
+    };
+    match tokio::time::timeout(PART_TIMEOUT, exchange).await {
+        Ok(result) => result,
+        Err(_) => Err(PeerError::Timeout),
+    }
+}
+
+pub(super) fn io(action: &'static str, path: &Path) -> impl FnOnce(std::io::Error) -> Error {
+    move |source| Error::Io {
+        action,
+        path: path.to_owned(),
+        source,
+    }
+}

@@ -1,0 +1,140 @@
+//! Task of the leader: raises the level of the cluster once all nodes have run a program that
+//! supports the next one for a while.
+
+use std::time::Duration;
+
+use catalog::Catalog;
+use coordinator::raft::{Error, Handle, is_unused};
+use protocol::cluster::format_level::Level;
+use protocol::time::{Span, Timestamp};
+use tokio::sync::watch;
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
+use tracing::{debug, info, warn};
+
+/// Longest pause between two checks.
+const PAUSE: Duration = Duration::from_secs(2);
+
+/// When the next level begins by itself: `after` has passed since all nodes support it. `None` if
+/// some do not, or if it is only raised by command.
+pub fn begins_at(catalog: &Catalog, after: Option<Span>) -> Option<Timestamp> {
+    let next = catalog.level().next();
+    if next > Level::NEWEST {
+        return None;
+    }
+    let since = catalog.supports_since(next)?;
+    if is_unused(catalog) {
+        return Some(since);
+    }
+    Some(since + after?)
+}
+
+/// Waits until the next check. Every change is a reason for one while the cluster is unused: only then
+/// does the level rise without a delay.
+async fn pause(catalog: &Handle, changes: &mut watch::Receiver<u64>) {
+    let is_new = catalog.read(|catalog| catalog.level() < Level::NEWEST && is_unused(catalog));
+    if is_new && matches!(timeout(PAUSE, changes.changed()).await, Ok(Ok(())) | Err(_)) {
+        return;
+    }
+    tokio::time::sleep(PAUSE).await;
+}
+
+/// Raises the format level to the newest that all nodes support. The delay applies once: a restart or
+/// a first upload between two steps must not start it again.
+async fn raise_fully(catalog: &Handle) -> Result<(), Error> {
+    loop {
+        catalog.raise_level(catalog.level().next()).await?;
+        if catalog.level() == Level::NEWEST || !catalog.obstacles().is_empty() {
+            return Ok(());
+        }
+    }
+}
+
+/// Runs until `shutdown`. Without `after`, only a command raises the level.
+pub async fn run(catalog: Handle, after: Option<Span>, shutdown: CancellationToken) {
+    let work = async {
+        let mut announced = None;
+        let mut changes = catalog.changes();
+        changes.mark_changed();
+        loop {
+            pause(&catalog, &mut changes).await;
+            if !catalog.is_leader() {
+                continue;
+            }
+            let next = catalog.level().next();
+            let Some(at) = catalog.read(|catalog| begins_at(catalog, after)) else {
+                continue;
+            };
+            let is_due = at <= catalog.now();
+            if !is_due && announced != Some(at) {
+                announced = Some(at);
+                info!(level = %next, %at, "all nodes support the next level, which begins then; from then on they cannot go back to the older version");
+            }
+            if !is_due || !catalog.obstacles().is_empty() {
+                continue;
+            }
+            match raise_fully(&catalog).await {
+                Ok(()) => {
+                    info!(level = %catalog.level(), "the cluster is at a new level; older versions can no longer read its data");
+                }
+                Err(Error::Closed) => return,
+                Err(Error::Rejected(why)) => debug!(%why, "the level stays"),
+                Err(error) => warn!(%error, "cannot raise the level of the cluster yet"),
+            }
+        }
+    };
+    shutdown.run_until_cancelled(work).await;
+}
+
+#[cfg(test)]
+mod tests {
+    use catalog::Command;
+    use catalog::access::users::{CreatePerson, PeopleCommand};
+    use catalog::cluster::node::{Node, Role};
+    use catalog::snapshot::Record;
+    use protocol::cluster::format_level::{Only, Since};
+    use protocol::id::{NodeId, PersonId};
+
+    use super::*;
+
+    const HOUR: Span = Span::from_millis(3_600_000);
+
+    #[test]
+    fn a_cluster_with_users_but_no_videos_can_still_roll_back() {
+        let announced = Timestamp::from_millis(1000);
+        let node = Node {
+            id: NodeId(1),
+            name: String::new(),
+            site: String::new(),
+            role: Role::Voter,
+            version: "0.1.0 (levels 1-3)".to_owned(),
+            slots: 0,
+            cpu_cores: 0,
+            encoders: Vec::new(),
+            sandbox: String::new(),
+            address: String::new(),
+            draining: false,
+            announced_at: announced,
+            removed_at: None,
+            no_replica: Since(false),
+        };
+        let records = [Record::Level(Only(Level::SECOND)), Record::Node(node)];
+        let mut catalog = Catalog::from_records(records);
+        assert_eq!(begins_at(&catalog, Some(HOUR)), Some(announced));
+        let create = PeopleCommand::CreatePerson(CreatePerson {
+            person: PersonId::derived(announced, 1, 0),
+            name: "ana@studio.example".to_owned(),
+            full_name: String::new(),
+            is_admin: true,
+            invitation: None,
+        });
+        let stamp = catalog::Stamp {
+            index: 1,
+            sequence: 0,
+            at: announced,
+        };
+        let applied = catalog.apply(stamp, Command::People(Only(create)));
+        applied.reply.unwrap();
+        assert_eq!(begins_at(&catalog, Some(HOUR)), Some(announced + HOUR));
+    }
+}

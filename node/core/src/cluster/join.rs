@@ -1,0 +1,260 @@
+//! Joining the cluster: a machine with a join token gets a node number and a certificate, and the
+//! token is used up.
+
+use std::fmt;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use catalog::access::caller::Caller;
+use catalog::cluster::membership::{AdmitNode, ClusterCommand};
+use catalog::cluster::node::Role;
+use catalog::{Command, Rejection, Reply};
+use coordinator::raft::{Error as RaftError, Handle};
+use futures::future::BoxFuture;
+use node_base::authority::{self, Identity};
+use protocol::cluster::alpn::{JOIN, SERVER_NAME};
+use protocol::cluster::format_level::{Level, Levels, Since};
+use protocol::cluster::join::{
+    Admission, Answer, CLOCKS_DIFFER_MAX_MS, MESSAGE_MAX, Request, Token,
+};
+use protocol::id::{BlobHash, NodeId};
+use protocol::time::Timestamp;
+use quinn::Connection;
+use tokio_util::sync::CancellationToken;
+use tracing::{info, warn};
+use transport::{DialError, Handler, Pool, bind_client, stream};
+
+/// Time limit for a frame. Long, because the answer waits for the catalogue.
+const FRAME_WITHIN: Duration = Duration::from_secs(30);
+/// Time for the machine to read the answer before the connection is closed.
+const LINGER: Duration = Duration::from_secs(5);
+
+/// Admits machines to the cluster.
+pub struct Server {
+    pub identity: Arc<Identity>,
+    pub catalog: Handle,
+}
+
+impl fmt::Debug for Server {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Server").finish_non_exhaustive()
+    }
+}
+
+impl Server {
+    async fn serve(&self, connection: Connection, shutdown: CancellationToken) {
+        let exchange = async {
+            let (mut send, mut receive) = connection.accept_bi().await.ok()?;
+            let request: Request = stream::read_frame(&mut receive, MESSAGE_MAX, FRAME_WITHIN)
+                .await
+                .ok()?;
+            let name = request.name.clone();
+            let answer = match self.admit(request).await {
+                Ok(admission) => {
+                    info!(node = %admission.node, name, "a machine has joined");
+                    Answer::Admitted(Box::new(admission))
+                }
+                Err(why) => {
+                    warn!(name, remote = %connection.remote_address(), "refused to admit a machine: {why}");
+                    Answer::Refused(why)
+                }
+            };
+            let level = transport::level(&connection);
+            stream::write_frame_at(level, &mut send, &answer, FRAME_WITHIN)
+                .await
+                .ok()?;
+            send.finish().ok()?;
+            // The machine closes the connection once it has read the answer.
+            drop(tokio::time::timeout(LINGER, connection.closed()).await);
+            Some(())
+        };
+        shutdown.run_until_cancelled(exchange).await;
+    }
+
+    async fn admit(&self, request: Request) -> Result<Admission, String> {
+        check_clocks(self.catalog.time_of_day(), request.at)?;
+        // Before the token is used up, so that a failure does not waste it.
+        self.identity
+            .authority_key_pem()
+            .map_err(|error| error.to_string())?;
+        authority::check_public_key(&request.public_key).map_err(|error| error.to_string())?;
+        let admit = Command::Cluster(ClusterCommand::AdmitNode(AdmitNode {
+            token: BlobHash::of(&request.secret),
+            key: BlobHash::of(&request.public_key),
+            name: request.name,
+            site: request.site,
+            address: request.address,
+            // The command has no such field at the first level, at which every program can join.
+            levels: Since(if self.catalog.level() > Level::FIRST {
+                request.levels.0
+            } else {
+                Levels::default()
+            }),
+        }));
+        let (node, role) = match self.catalog.propose(Caller::Node, admit).await {
+            Ok(Reply::NodeAdmitted { node, role }) => (node, role),
+            Ok(reply) => return Err(format!("unexpected answer of the catalogue: {reply:?}")),
+            Err(error @ RaftError::NotLeader { .. }) => {
+                return Err(format!("{error}; then try again"));
+            }
+            // This rejection concerns the token, and its text says what to do.
+            Err(RaftError::Rejected(Rejection::WrongState { what, state })) => {
+                return Err(format!("{what} is {state}"));
+            }
+            Err(error) => return Err(error.to_string()),
+        };
+        self.admission(node, role, &request.public_key)
+            .map_err(|error| error.to_string())
+    }
+
+    fn admission(
+        &self,
+        node: NodeId,
+        role: Role,
+        public_key: &[u8],
+    ) -> Result<Admission, authority::Error> {
+        let authority_key_pem = match role {
+            Role::Voter => Some(self.identity.authority_key_pem()?.to_owned()),
+            Role::Learner | Role::Worker => None,
+        };
+        Ok(Admission {
+            node,
+            certificate_pem: self.identity.certify(node, public_key)?,
+            authority_pem: self.identity.authority_pem().to_owned(),
+            authority_key_pem,
+            level: Since(self.catalog.level()),
+        })
+    }
+}
+
+/// A wrong clock breaks leases, and makes logs hard to compare.
+fn check_clocks(ours: Timestamp, theirs: Timestamp) -> Result<(), String> {
+    let (ahead, behind) = (theirs.since(ours), ours.since(theirs));
+    let differ = ahead.max(behind);
+    if differ.as_millis() <= CLOCKS_DIFFER_MAX_MS {
+        return Ok(());
+    }
+    let way = if ahead > behind { "ahead of" } else { "behind" };
+    Err(format!(
+        "this machine's clock is {} s {way} the cluster's; correct it, preferably with NTP, and try again",
+        differ.as_millis() / 1000
+    ))
+}
+
+impl Handler for Server {
+    fn accept(&self, connection: Connection, shutdown: CancellationToken) -> BoxFuture<'_, ()> {
+        Box::pin(self.serve(connection, shutdown))
+    }
+}
+
+/// Why a machine could not join.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error(
+        "the token expired at {0} by this machine's clock; make another with `reelmesh token create`, or set the clock if it is wrong"
+    )]
+    Expired(Timestamp),
+    #[error("the cluster refused to admit this machine: {0}")]
+    Refused(String),
+    #[error("no node of the cluster could be reached: {0}")]
+    Unreachable(String),
+    #[error(transparent)]
+    Keys(#[from] authority::Error),
+    #[error(transparent)]
+    Transport(#[from] transport::Error),
+}
+
+/// Properties of the machine that joins.
+#[derive(Debug, Clone)]
+pub struct Machine {
+    pub name: String,
+    pub site: String,
+    pub address: String,
+}
+
+/// Asks the nodes that `token` lists in turn, and stores the received identity in `tls`. Returns it
+/// with the level of the cluster.
+///
+/// # Errors
+/// No node responds, or the cluster refuses; the message says what to do.
+pub async fn join(
+    tls: &Path,
+    token: &Token,
+    machine: &Machine,
+    now: Timestamp,
+) -> Result<(Identity, Level), Error> {
+    if token.expires_at <= now {
+        return Err(Error::Expired(token.expires_at));
+    }
+    let request = Request {
+        secret: token.secret,
+        name: machine.name.clone(),
+        site: machine.site.clone(),
+        address: machine.address.clone(),
+        public_key: authority::candidate_key(tls)?,
+        at: now,
+        levels: Since(Levels::OWN),
+    };
+    let mut silent = Vec::new();
+    for address in &token.addresses {
+        match ask(address, token.authority, &request).await {
+            Ok(Answer::Admitted(admission)) => {
+                Identity::keep(tls, &admission)?;
+                info!(node = %admission.node, "joined the cluster");
+                return Ok((Identity::open(tls)?, admission.level.0));
+            }
+            Ok(Answer::Refused(why)) => return Err(Error::Refused(why)),
+            Err(why) => silent.push(why),
+        }
+    }
+    Err(Error::Unreachable(silent.join("; ")))
+}
+
+async fn ask(address: &str, authority: BlobHash, request: &Request) -> Result<Answer, String> {
+    let text = |error: &dyn fmt::Display| error.to_string();
+    let no_host = || DialError::NoHost {
+        address: address.to_owned(),
+    };
+    let mut found = tokio::net::lookup_host(address)
+        .await
+        .map_err(|_| no_host().to_string())?;
+    let target = found.next().ok_or_else(|| no_host().to_string())?;
+    let tls = authority::pinned_config(authority, JOIN.names()).map_err(|e| text(&e))?;
+    let endpoint = bind_client(target, tls.clone()).map_err(|e| text(&e))?;
+    let pool = Pool::new(endpoint.clone(), tls).map_err(|e| text(&e))?;
+    let connection = pool
+        .connection(address, SERVER_NAME)
+        .await
+        .map_err(|e| text(&e))?;
+    let exchange = async {
+        let (mut send, mut receive) = connection.open_bi().await.map_err(|e| text(&e))?;
+        let level = transport::level(&connection);
+        stream::write_frame_at(level, &mut send, request, FRAME_WITHIN)
+            .await
+            .map_err(|e| text(&e))?;
+        drop(send.finish());
+        stream::read_frame(&mut receive, MESSAGE_MAX, FRAME_WITHIN)
+            .await
+            .map_err(|e| text(&e))
+    };
+    let answer = exchange.await;
+    connection.close(0_u32.into(), b"done");
+    endpoint.wait_idle().await;
+    answer
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_wrong_clock_is_reported_with_its_offset() {
+        let at = Timestamp::from_millis;
+        assert_eq!(check_clocks(at(0), at(30_000)), Ok(()));
+        let ahead = check_clocks(at(0), at(3_600_000)).unwrap_err();
+        assert!(ahead.contains("3600 s ahead"), "{ahead}");
+        let behind = check_clocks(at(3_600_000), at(0)).unwrap_err();
+        assert!(behind.contains("3600 s behind"), "{behind}");
+    }
+}

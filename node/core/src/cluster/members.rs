@@ -1,0 +1,118 @@
+//! Task of the leader: changes the Raft membership step by step until it matches the catalogue.
+//!
+//! The catalogue holds the desired membership, so a new leader continues where the last one
+//! stopped.
+
+use std::time::Duration;
+
+use catalog::access::caller::Caller;
+use catalog::cluster::node::Role;
+use catalog::{Catalog, Command};
+use coordinator::raft::{Change, Error, Handle, Member, Refusal};
+use protocol::id::NodeId;
+use tokio_util::sync::CancellationToken;
+use tracing::{debug, info, warn};
+
+/// Pause between two steps, and between two checks.
+const PAUSE: Duration = Duration::from_millis(500);
+
+/// Largest number of times that the record of a node with a new address is written again.
+const WRITES_AFTER_MOVE: u32 = 5;
+
+pub async fn run(catalog: Handle, shutdown: CancellationToken) {
+    let work = async {
+        loop {
+            tokio::time::sleep(PAUSE).await;
+            if !catalog.is_leader() {
+                continue;
+            }
+            let members = catalog.members();
+            let Some(change) = catalog.read(|catalog| next_step(catalog, &members)) else {
+                continue;
+            };
+            match catalog.change(change.clone()).await {
+                Ok(()) => {
+                    info!(?change, "changed the membership of the cluster");
+                    if let Change::Move { node, .. } = change {
+                        write_after_move(&catalog, node).await;
+                    }
+                }
+                Err(Error::Membership(
+                    refusal @ (Refusal::NotCaughtUp { .. } | Refusal::InProgress),
+                )) => debug!(?change, %refusal, "membership waits"),
+                Err(Error::Closed) => return,
+                Err(error) => {
+                    warn!(?change, %error, "cannot change the membership of the cluster yet");
+                }
+            }
+        }
+    };
+    shutdown.run_until_cancelled(work).await;
+}
+
+/// A node with a new address receives missed entries only with the next entry, which may take long.
+/// So its own record is written again until it responds.
+async fn write_after_move(catalog: &Handle, node: NodeId) {
+    for _ in 0..WRITES_AFTER_MOVE {
+        tokio::time::sleep(2 * PAUSE).await;
+        let known = catalog.read(|catalog| catalog.node(node).cloned());
+        let Some(known) = known else { return };
+        let node = Box::new((*known).clone());
+        if let Err(error) = catalog
+            .propose(Caller::Node, Command::AnnounceNode { node })
+            .await
+        {
+            warn!(%error, "the node with a new address may lag until the next change");
+        }
+        let members = catalog.members();
+        if (members.iter()).any(|member| member.node == known.id && member.answers == Some(true)) {
+            return;
+        }
+    }
+}
+
+/// The next step from `members` to the membership in the catalogue. Steps that add responding nodes
+/// come before steps that remove some.
+fn next_step(catalog: &Catalog, members: &[Member]) -> Option<Change> {
+    let find = |id| members.iter().find(|member| member.node == id);
+    let mut promotion = None;
+    let mut demotion = None;
+    let in_raft = catalog.members().filter(|node| !*node.no_replica);
+    for node in in_raft.filter(|node| !node.address.is_empty()) {
+        let id = node.id;
+        let wants_vote = node.role == Role::Voter;
+        let Some(member) = find(id) else {
+            return Some(Change::AddLearner {
+                node: id,
+                address: node.address.clone(),
+            });
+        };
+        if member.address != node.address {
+            return Some(Change::Move {
+                node: id,
+                address: node.address.clone(),
+            });
+        }
+        if wants_vote && !member.voter {
+            // A node that lags must not delay the promotion of another one.
+            let caught_up = member.answers == Some(true);
+            if promotion.is_none() || caught_up {
+                promotion = Some(Change::Promote { node: id });
+            }
+        } else if !wants_vote && member.voter {
+            demotion = Some(Change::Demote { node: id });
+        }
+    }
+    if promotion.is_some() || demotion.is_some() {
+        return promotion.or(demotion);
+    }
+    let gone = members.iter().find(|member| {
+        let node = catalog.node(member.node);
+        node.is_some_and(|node| node.removed_at.is_some() || *node.no_replica)
+    })?;
+    Some(if gone.voter {
+        Change::Demote { node: gone.node }
+    } else {
+        Change::Remove { node: gone.node }
+    })
+}

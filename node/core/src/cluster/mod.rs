@@ -1,0 +1,14 @@
+//! Raft over QUIC between nodes, and joining the cluster.
+
+pub mod format_level;
+pub mod join;
+pub mod members;
+mod peer;
+mod raft_client;
+mod raft_server;
+pub mod restart;
+pub mod settings;
+
+pub use peer::Peers;
+pub use raft_client::{ANY, Client, RefusalReason};
+pub use raft_server::Server;

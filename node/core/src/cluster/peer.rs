@@ -1,0 +1,68 @@
+//! Identifies the node at the other end of a connection, and checks that it belongs to the cluster.
+
+use coordinator::raft::Handle;
+use node_base::authority::peers;
+use protocol::id::{ClusterId, NodeId};
+use quinn::Connection;
+use tracing::warn;
+use transport::pool::CLOSE_UNWANTED;
+use transport::router::peer_certificates;
+
+/// Checks the cluster membership of peers. Cheap to clone.
+#[derive(Debug, Clone)]
+pub struct Peers {
+    pub cluster: ClusterId,
+    pub catalog: Handle,
+}
+
+impl Peers {
+    /// Returns the node at the other end. A node that is not a member gets the reason, and the
+    /// connection is closed.
+    pub fn admit(&self, connection: &Connection) -> Option<NodeId> {
+        let judged = self.identify(connection);
+        turn_away(connection, judged.and_then(|node| self.judge(node)))
+    }
+
+    /// Whether `node`, admitted earlier on this connection, is still a member; otherwise as above.
+    pub fn keep(&self, connection: &Connection, node: NodeId) -> bool {
+        turn_away(connection, self.judge(node)).is_some()
+    }
+
+    fn identify(&self, connection: &Connection) -> Result<NodeId, String> {
+        let chain = peer_certificates(connection)
+            .ok_or("this is for nodes of the cluster; join it first, with a token")?;
+        let (node, cluster) = peers::identify(&chain)
+            .ok_or("the certificate does not say which node it is; let the machine join again")?;
+        if cluster != self.cluster {
+            return Err(format!(
+                "this is cluster {}, not cluster {cluster}; correct the addresses in cluster.toml",
+                self.cluster
+            ));
+        }
+        Ok(node)
+    }
+
+    fn judge(&self, node: NodeId) -> Result<NodeId, String> {
+        // A new replica of the catalogue is still empty, so an unknown node is admitted; only one
+        // that is listed as removed is refused.
+        let removed = self.catalog.read(|catalog| {
+            let node = catalog.node(node)?;
+            node.removed_at.map(|at| (node.name.clone(), at))
+        });
+        match removed {
+            None => Ok(node),
+            Some((name, at)) => Err(format!(
+                "node {node} ({name}) was removed from the cluster at {at}; move its data folder away and let the machine join as a new node, with a new token"
+            )),
+        }
+    }
+}
+
+fn turn_away(connection: &Connection, judged: Result<NodeId, String>) -> Option<NodeId> {
+    judged
+        .inspect_err(|why| {
+            warn!(remote = %connection.remote_address(), "refused a peer: {why}");
+            connection.close(CLOSE_UNWANTED, why.as_bytes());
+        })
+        .ok()
+}

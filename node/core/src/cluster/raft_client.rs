@@ -1,0 +1,118 @@
+//! Sends Raft requests to peers, each on a stream of its own, so that none waits for another.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use coordinator::raft::{CallError, Network, Peer};
+use futures::future::BoxFuture;
+use protocol::cluster::alpn::{SERVER_NAME, peer_name};
+use protocol::cluster::raft::{Answer, MESSAGE_MAX, Request};
+use protocol::id::{ClusterId, NodeId};
+use tokio::sync::watch;
+use tokio::time::timeout;
+use tracing::error;
+
+use transport::pool::refusal;
+use transport::{DialError, Pool, stream};
+
+/// Why the cluster refuses this node; `None` while it does not.
+pub type RefusalReason = watch::Receiver<Option<String>>;
+
+/// Stands for whichever node of the cluster has an address.
+pub const ANY: NodeId = NodeId(0);
+
+/// Client for all peers. Cheap to clone.
+#[derive(Debug, Clone)]
+pub struct Client {
+    pool: Pool,
+    cluster: ClusterId,
+    trouble: Arc<watch::Sender<Option<String>>>,
+}
+
+impl Client {
+    pub fn new(pool: Pool, cluster: ClusterId) -> (Self, RefusalReason) {
+        let (trouble, seen) = watch::channel(None);
+        let client = Self {
+            pool,
+            cluster,
+            trouble: Arc::new(trouble),
+        };
+        (client, seen)
+    }
+
+    async fn exchange(
+        &self,
+        peer: &Peer,
+        request: &Request,
+        deadline: Duration,
+        sent: &AtomicBool,
+    ) -> Result<Answer, CallError> {
+        let name = match peer.node {
+            ANY => SERVER_NAME.to_owned(),
+            node => peer_name(node, self.cluster),
+        };
+        let connection = self
+            .pool
+            .connection(&peer.address, &name)
+            .await
+            .map_err(|error| self.unreachable(&error))?;
+        let opened = connection.open_bi().await;
+        let (mut send, mut receive) = opened.map_err(|error| match refusal(&error) {
+            Some(refused) => self.unreachable(&refused),
+            None => CallError::Unreachable(error.to_string()),
+        })?;
+        sent.store(true, Ordering::Relaxed);
+        let lost = |error: stream::Error| match connection.close_reason().as_ref().and_then(refusal)
+        {
+            Some(refused) => self.unreachable(&refused),
+            None => CallError::Lost(error.to_string()),
+        };
+        stream::write_frame(&mut send, request, deadline)
+            .await
+            .map_err(lost)?;
+        // Errors are ignored: if the stream was reset, reading the answer fails.
+        drop(send.finish());
+        stream::read_frame(&mut receive, MESSAGE_MAX, deadline)
+            .await
+            .map_err(lost)
+    }
+
+    fn unreachable(&self, error: &DialError) -> CallError {
+        if let DialError::Unwanted { why } = error {
+            self.trouble.send_if_modified(|known| {
+                let news = known.as_ref() != Some(why);
+                if news {
+                    error!("the cluster refuses this node: {why}");
+                    *known = Some(why.clone());
+                }
+                news
+            });
+        }
+        CallError::Unreachable(error.to_string())
+    }
+}
+
+impl Network for Client {
+    fn call(
+        &self,
+        peer: Peer,
+        request: Request,
+        deadline: Duration,
+    ) -> BoxFuture<'static, Result<Answer, CallError>> {
+        let client = self.clone();
+        Box::pin(async move {
+            let sent = AtomicBool::new(false);
+            match timeout(deadline, client.exchange(&peer, &request, deadline, &sent)).await {
+                Ok(result) => result,
+                Err(_) if sent.load(Ordering::Relaxed) => {
+                    Err(CallError::Lost("no answer in time".to_owned()))
+                }
+                Err(_) => Err(CallError::Unreachable(format!(
+                    "no connection to {} in time",
+                    peer.address
+                ))),
+            }
+        })
+    }
+}

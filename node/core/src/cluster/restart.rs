@@ -1,0 +1,88 @@
+//! Task of the leader: restarts the nodes whose program was replaced, one after another.
+//!
+//! It keeps no state that another leader would need: a node that does not come back does not answer,
+//! and then no other one is restarted.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use catalog::Catalog;
+use catalog::render::job::Work;
+use coordinator::raft::{Error, Handle};
+use protocol::id::NodeId;
+use protocol::time::Span;
+use tokio::sync::watch;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+use tracing::{info, warn};
+
+use crate::node_status::Table;
+
+/// Pause between two checks.
+const PAUSE: Duration = Duration::from_secs(2);
+/// How long a node must have run well before the next one is restarted.
+const SETTLED_AFTER: Span = Span::from_secs(20);
+/// How long a node may finish work that would have to begin anew.
+const PATIENCE: Duration = Duration::from_mins(10);
+
+/// Runs until `shutdown`.
+pub async fn run(catalog: Handle, fleet: watch::Receiver<Table>, shutdown: CancellationToken) {
+    let work = async {
+        let mut waiting_since = BTreeMap::new();
+        let mut said = None;
+        loop {
+            tokio::time::sleep(PAUSE).await;
+            let table = fleet.borrow().clone();
+            waiting_since.retain(|node, _| {
+                table
+                    .get(node)
+                    .is_some_and(|report| report.installed.is_some())
+            });
+            if !catalog.is_leader() {
+                continue;
+            }
+            let Some(node) = next(&table, catalog.node()) else {
+                continue;
+            };
+            if let Some((_, why)) = catalog.unwell().into_iter().next() {
+                if said.as_ref() != Some(&why) {
+                    warn!(%node, "the upgrade waits: {why}");
+                    said = Some(why);
+                }
+                continue;
+            }
+            let now = catalog.now();
+            let has_settled = |catalog: &Catalog| {
+                let mut members = catalog.members();
+                members.all(|member| now.since(member.announced_at) >= SETTLED_AFTER)
+            };
+            let since = *waiting_since.entry(node).or_insert_with(Instant::now);
+            let is_busy =
+                since.elapsed() < PATIENCE && catalog.read(|catalog| is_busy(catalog, node));
+            if is_busy || !catalog.read(has_settled) {
+                continue;
+            }
+            match catalog.restart(node).await {
+                Ok(()) => info!(%node, "restarting a node with its new version"),
+                Err(Error::Closed) => return,
+                Err(error) => {
+                    warn!(%node, %error, "cannot restart a node with its new version yet");
+                }
+            }
+        }
+    };
+    shutdown.run_until_cancelled(work).await;
+}
+
+/// The node to restart next. The leader is the last, so that leadership moves only once.
+fn next(fleet: &Table, leader: NodeId) -> Option<NodeId> {
+    let waiting = fleet.values().filter(|report| report.installed.is_some());
+    let waiting = waiting.map(|report| report.node);
+    waiting.min_by_key(|&node| (node == leader, node))
+}
+
+/// Whether the node does work that takes long and would have to begin anew.
+fn is_busy(catalog: &Catalog, node: NodeId) -> bool {
+    let mut jobs = catalog.jobs_running_on(node);
+    jobs.any(|job| matches!(job.kind.work(), Work::Clip | Work::Proxy))
+}

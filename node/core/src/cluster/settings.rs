@@ -1,0 +1,207 @@
+//! Compares the cluster-wide settings of a configuration file with the cluster's, and applies them.
+
+use catalog::access::caller::Caller;
+use catalog::editing::proxy::ProxyCommand;
+use catalog::{Catalog, Command};
+use coordinator::raft::{self, Handle};
+use node_base::config::shared::{self, RULES, Shared};
+use node_base::config::{self, rule};
+use protocol::cluster::format_level::Only;
+use protocol::name::folded;
+use serde_json::Value;
+
+/// Largest number of differences that a warning lists.
+const NAMED_MAX: usize = 3;
+
+/// Why the settings could not be applied.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error(transparent)]
+    File(#[from] config::Error),
+    #[error(transparent)]
+    Catalog(#[from] raft::Error),
+}
+
+/// A key with different values in the file and in the cluster.
+struct Difference {
+    key: String,
+    file: Value,
+    /// `None` for a preset that the cluster does not have.
+    cluster: Option<Value>,
+}
+
+fn differences(catalog: &Catalog, file: &Shared) -> Vec<Difference> {
+    let mut cluster = shared::of_cluster(catalog);
+    let differs = |(key, value): (&String, &Value)| {
+        let found = cluster.remove(key);
+        let known = found.as_ref().unwrap_or(&Value::Null);
+        (!is_same(value, known)).then(|| Difference {
+            key: key.clone(),
+            file: value.clone(),
+            cluster: found,
+        })
+    };
+    file.iter().filter_map(differs).collect()
+}
+
+/// Whether two values mean the same: the project of a rule may be written in any case.
+fn is_same(one: &Value, other: &Value) -> bool {
+    let plain = |value: &Value| {
+        let mut value = value.clone();
+        if let Some(Value::String(project)) = value.get_mut("project") {
+            *project = folded(project);
+        }
+        value
+    };
+    one == other || plain(one) == plain(other)
+}
+
+/// Applies the settings of `file` to the cluster; settings missing in the file are kept. Returns a
+/// sentence for each change.
+///
+/// A command carries all settings. So two clients that change different settings within one round
+/// trip can revert each other's change; `/readyz` then reports the difference.
+///
+/// # Errors
+/// A value is out of bounds, or the cluster has no leader.
+pub async fn apply(catalog: &Handle, caller: Caller, file: &Shared) -> Result<Vec<String>, Error> {
+    catalog.linearize().await?;
+    let (found, before) =
+        catalog.read(|catalog| (differences(catalog, file), catalog.settings().clone()));
+    let changes = found.iter().map(|one| (one.key.clone(), one.file.clone()));
+    let is_rule = |(key, _): &(String, Value)| key.starts_with(RULES);
+    let (rules, changes): (Vec<_>, Vec<_>) = changes.partition(is_rule);
+    let (settings, presets) = shared::change(&before, &changes.into_iter().collect())?;
+    if settings != before {
+        let command = Command::SetSettings { settings };
+        catalog.propose(caller, command).await?;
+    }
+    for preset in presets {
+        let command = Command::Proxy(ProxyCommand::SavePreset { preset });
+        catalog.propose(caller, command).await?;
+    }
+    // Last, since a rule may use a preset of the same file.
+    for (key, value) in rules {
+        let name = key.strip_prefix(RULES).unwrap_or_default();
+        let command = catalog.read(|catalog| rule::command(catalog, name, &value))?;
+        if let Some(command) = command {
+            catalog
+                .propose(caller, Command::Rule(Only(command)))
+                .await?;
+        }
+    }
+    Ok(found.iter().map(Difference::made).collect())
+}
+
+impl Difference {
+    /// Describes the change after it was applied.
+    fn made(&self) -> String {
+        let (key, now) = (&self.key, shared::text(&self.file));
+        match &self.cluster {
+            Some(_) if self.file.is_null() && key.starts_with(RULES) => {
+                format!("{key} is deleted.")
+            }
+            Some(before) => format!("{key} is now {now}; it was {}.", shared::text(before)),
+            None => format!("{key} is new: {now}."),
+        }
+    }
+
+    fn standing(&self) -> String {
+        let (key, file) = (&self.key, shared::text(&self.file));
+        match &self.cluster {
+            Some(cluster) => format!(
+                "{key} is {file} in the file and {} in the cluster",
+                shared::text(cluster)
+            ),
+            None => format!("{key} is in the file and not in the cluster"),
+        }
+    }
+}
+
+/// A warning about differences between `file` and the cluster's settings, with the fix.
+pub fn warning(catalog: &Handle, file: &Shared) -> Option<String> {
+    let found = catalog.read(|catalog| differences(catalog, file));
+    if found.is_empty() {
+        return None;
+    }
+    let mut named: Vec<String> = found
+        .iter()
+        .take(NAMED_MAX)
+        .map(Difference::standing)
+        .collect();
+    if found.len() > NAMED_MAX {
+        named.push(format!("{} more differ", found.len() - NAMED_MAX));
+    }
+    Some(format!(
+        "This node's file and the cluster have different settings: {}. Run `reelmesh apply FILE` to apply the file to the cluster, or replace the file if it is outdated.",
+        named.join("; ")
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use node_base::config::Config;
+    use protocol::id::NodeId;
+
+    use super::*;
+
+    const FILE: &str = r#"
+        [[node]]
+        name = "a"
+        [[rule]]
+        name = "Dailies"
+        filter = { camera = "ARRI*", tags = ["Take 1", "good"], bits = 10, hdr = false, rate = 29.97 }
+        [[rule]]
+        name = "All"
+        preset = "dnxhr-lb"
+        past = true
+    "#;
+
+    fn read(text: &str) -> Config {
+        let config: Config = toml::from_str(text).unwrap();
+        config.check().unwrap();
+        config
+    }
+
+    #[tokio::test]
+    async fn the_rules_of_a_file_reach_the_cluster_once() {
+        let catalog = Handle::in_memory(NodeId(1));
+        let defaults = Config::default().shared();
+        apply(&catalog, Caller::Node, &defaults).await.unwrap();
+        let file = read(FILE).shared();
+        let told = apply(&catalog, Caller::Node, &file).await.unwrap();
+        assert_eq!(told.len(), 2, "{told:?}");
+        assert_eq!(apply(&catalog, Caller::Node, &file).await.unwrap(), [""; 0]);
+        catalog.read(|catalog| {
+            let rule = catalog.rule_called("dailies").unwrap();
+            let filter: Vec<String> = (rule.filter.iter())
+                .map(|(name, value)| format!("{name}={value}"))
+                .collect();
+            let expected = "bits=10 camera=ARRI* hdr=false rate=29.97 tags=Take 1,good";
+            assert_eq!(filter.join(" "), expected);
+            assert!(rule.since.is_some());
+        });
+        let other = FILE.replace("ARRI*", "Sony*");
+        let told = apply(&catalog, Caller::Node, &read(&other).shared())
+            .await
+            .unwrap();
+        assert!(told[0].starts_with("rule.Dailies is now"), "{told:?}");
+    }
+
+    #[tokio::test]
+    async fn a_rule_that_cannot_work_is_refused_with_its_name() {
+        let catalog = Handle::in_memory(NodeId(1));
+        for (wrong, expected) in [
+            ("filter = { lens = \"50 mm\" }", "lens"),
+            ("project = \"Feature\"", "Feature"),
+        ] {
+            let text = format!("[[node]]\nname = \"a\"\n[[rule]]\nname = \"x\"\n{wrong}");
+            let refused = apply(&catalog, Caller::Node, &read(&text).shared()).await;
+            let refused = refused.unwrap_err().to_string();
+            assert!(
+                refused.contains("rule \"x\"") && refused.contains(expected),
+                "{refused}"
+            );
+        }
+    }
+}

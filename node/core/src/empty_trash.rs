@@ -1,0 +1,167 @@
+//! Deletes videos in the trash for good: when their time is over, and earlier when a disk runs full.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use catalog::access::caller::Caller;
+use catalog::library::trash::{TrashCommand, Trashed};
+use catalog::{Catalog, Command};
+use coordinator::raft::{self, Handle};
+use protocol::cluster::format_level::Only;
+use protocol::cluster::node_status::Vitals;
+use protocol::id::{NodeId, VideoId};
+use protocol::time::Timestamp;
+use tokio::sync::watch;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+use tracing::{info, warn};
+
+use crate::node_status::Table;
+
+/// Time between two checks.
+const EVERY: Duration = Duration::from_mins(1);
+/// Time that the sweep of originals needs to free the disk space of deleted videos.
+const SWEPT_WITHIN: Duration = Duration::from_mins(30);
+
+pub async fn run(catalog: Handle, fleet: watch::Receiver<Table>, shutdown: CancellationToken) {
+    let mut freed_at: Option<Instant> = None;
+    while shutdown
+        .run_until_cancelled(tokio::time::sleep(EVERY))
+        .await
+        .is_some()
+    {
+        if !catalog.is_leader() || !catalog.is_clock_right() {
+            continue;
+        }
+        let table = fleet.borrow().clone();
+        let now = catalog.now();
+        let frees = freed_at.is_none_or(|at| at.elapsed() >= SWEPT_WITHIN);
+        let (over, early) = catalog.read(|catalog| {
+            let early = if frees {
+                for_space(catalog, &table, now)
+            } else {
+                BTreeSet::new()
+            };
+            (over(catalog, now), early)
+        });
+        if !early.is_empty() {
+            freed_at = Some(Instant::now());
+            warn!(
+                videos = early.len(),
+                "a disk is almost full, so the oldest videos in the trash are deleted early"
+            );
+        }
+        let early = early
+            .into_iter()
+            .map(|video| TrashCommand::Delete { video });
+        for item in over.into_iter().chain(early) {
+            let delete = Command::Trash(Only(item));
+            match catalog.propose(Caller::Node, delete).await {
+                Ok(_) => info!(?item, "permanently deleted from the trash"),
+                // Restored meanwhile, or its project is locked.
+                Err(raft::Error::Rejected(_)) => {}
+                Err(error) => warn!(?item, %error, "cannot delete from the trash now"),
+            }
+        }
+    }
+}
+
+/// The commands that delete the videos and comments whose time is over.
+fn over(catalog: &Catalog, now: Timestamp) -> Vec<TrashCommand> {
+    let is_over = |kept_until, video| kept_until <= now && !is_locked(catalog, video, now);
+    let videos = catalog
+        .trash()
+        .filter(|one| is_over(one.kept_until, one.video.id));
+    let threads = catalog
+        .trashed_threads()
+        .filter(|one| is_over(one.kept_until, one.marker.video));
+    let threads =
+        threads.map(|one| TrashCommand::DeleteThread(Only((one.marker.video, one.marker.id))));
+    threads
+        .chain(videos.map(|one| TrashCommand::Delete {
+            video: one.video.id,
+        }))
+        .collect()
+}
+
+fn is_locked(catalog: &Catalog, video: VideoId, now: Timestamp) -> bool {
+    let until = catalog
+        .original(video)
+        .and_then(|video| catalog.locked_until(video));
+    until.is_some_and(|until| now < until)
+}
+
+/// The oldest videos in the trash whose originals take up the space that full disks lack.
+fn for_space(
+    catalog: &Catalog,
+    fleet: &BTreeMap<NodeId, Vitals>,
+    now: Timestamp,
+) -> BTreeSet<VideoId> {
+    let mut oldest: Vec<&Trashed> = catalog.trash().collect();
+    oldest.retain(|one| !is_locked(catalog, one.video.id, now));
+    oldest.sort_by_key(|one| one.deleted_at);
+    let mut chosen = BTreeSet::new();
+    for vitals in fleet.values() {
+        // Below the reserve a node takes no uploads, so some room above it is kept free.
+        let wanted_bytes = vitals.disk_reserve_bytes.saturating_mul(2);
+        let mut missing_bytes = wanted_bytes.saturating_sub(vitals.disk_free_bytes);
+        for one in &oldest {
+            if missing_bytes == 0 {
+                break;
+            }
+            if one.video.copies.contains(&vitals.node) {
+                missing_bytes = missing_bytes.saturating_sub(one.video.size_bytes);
+                chosen.insert(one.video.id);
+            }
+        }
+    }
+    chosen
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::id::BlobHash;
+    use protocol::time::Span;
+
+    use super::*;
+    use crate::blob::fixture;
+
+    fn vitals(node: u64, free_bytes: u64) -> (NodeId, Vitals) {
+        let node = NodeId(node);
+        let vitals = Vitals {
+            disk_total_bytes: 1000,
+            disk_free_bytes: free_bytes,
+            disk_reserve_bytes: 100,
+            ..Vitals::empty(node, Timestamp::default())
+        };
+        (node, vitals)
+    }
+
+    #[tokio::test]
+    async fn a_full_disk_loses_the_oldest_and_no_more_than_it_needs() {
+        let catalog = Handle::in_memory(NodeId(1));
+        for number in 1..=3 {
+            let blob = BlobHash::of(&[number]);
+            let (video, commands) = fixture::upload(number.into(), blob, 60, NodeId(1));
+            for command in commands {
+                catalog.propose(Caller::Node, command).await.unwrap();
+            }
+            let put = TrashCommand::Put { video };
+            catalog
+                .propose(Caller::Node, Command::Trash(Only(put)))
+                .await
+                .unwrap();
+        }
+        let chosen = |free_bytes| {
+            let fleet = BTreeMap::from([vitals(1, free_bytes), vitals(2, 0)]);
+            catalog.read(|catalog| for_space(catalog, &fleet, Timestamp::default()).len())
+        };
+        assert_eq!(chosen(200), 0);
+        assert_eq!(chosen(150), 1);
+        assert_eq!(chosen(100), 2);
+        assert_eq!(chosen(0), 3);
+        let end = Timestamp::default() + catalog::library::trash::KEPT_FOR;
+        let at = |now| catalog.read(|catalog| over(catalog, now).len());
+        assert_eq!((at(end - Span::from_millis(1)), at(end)), (0, 3));
+    }
+}

@@ -1,0 +1,137 @@
+//! Pure: decides whether this node accepts jobs now, from the settings and the use of the machine.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use node_base::config::Work;
+use protocol::cluster::node_status::PauseReason;
+use protocol::time::{Span, Timestamp};
+
+/// Use of the machine by anything but renders since the previous check.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct MachineUse {
+    /// Processor load, in thousandths.
+    pub processors_permille: u16,
+    /// Load of the busiest hardware encoder, in thousandths.
+    pub encoder_permille: u16,
+    /// Whether there was keyboard or mouse input.
+    pub touched: bool,
+}
+
+impl MachineUse {
+    fn is_work(self) -> bool {
+        self.touched || self.processors_permille.max(self.encoder_permille) > IN_USE_PERMILLE
+    }
+}
+
+/// Load by other programs, in thousandths, above which the machine counts as in use.
+const IN_USE_PERMILLE: u16 = 250;
+/// The machine must be unused for this long to count as idle, since users pause to think.
+const IDLE_AFTER: Span = Span::from_secs(60);
+const MINUTES_A_DAY: i64 = 24 * 60;
+
+/// Tracks when the machine was last in use.
+#[derive(Debug)]
+pub(super) struct IdleTime {
+    work: Work,
+    used_at: Option<Timestamp>,
+}
+
+impl IdleTime {
+    pub(super) fn new(work: Work) -> Self {
+        Self {
+            work,
+            used_at: None,
+        }
+    }
+
+    /// Returns why the node accepts no jobs now, given its use by others since the last call.
+    pub(super) fn look(&mut self, now: Timestamp, others: MachineUse) -> Option<PauseReason> {
+        match self.work {
+            Work::Always => None,
+            Work::Idle => {
+                if others.is_work() {
+                    self.used_at = Some(now);
+                }
+                let used = self.used_at.is_some_and(|at| at + IDLE_AFTER > now);
+                used.then_some(PauseReason::InUse)
+            }
+            Work::Hours { from, to } => {
+                let minute = now.as_millis().div_euclid(60_000).rem_euclid(MINUTES_A_DAY);
+                let (from, to) = (i64::from(from), i64::from(to));
+                let open = if from <= to {
+                    (from..to).contains(&minute)
+                } else {
+                    minute >= from || minute < to
+                };
+                (!open).then_some(PauseReason::OffHours)
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(secs: i64) -> Timestamp {
+        Timestamp::from_millis(secs * 1000)
+    }
+
+    #[test]
+    fn a_machine_in_use_gets_jobs_after_a_minute_of_idling() {
+        let mut resting = IdleTime::new(Work::Idle);
+        let looks = [(0, 100), (2, 400), (4, 0), (61, 0), (62, 0), (64, 251)];
+        let rests = looks.map(|(secs, processors_permille)| {
+            let others = MachineUse {
+                processors_permille,
+                ..MachineUse::default()
+            };
+            resting.look(at(secs), others).is_some()
+        });
+        assert_eq!(rests, [false, true, true, true, false, true]);
+    }
+
+    #[test]
+    fn mouse_input_and_other_encodes_count_as_use() {
+        let touched = MachineUse {
+            touched: true,
+            ..MachineUse::default()
+        };
+        let encodes = MachineUse {
+            encoder_permille: 300,
+            ..MachineUse::default()
+        };
+        for others in [touched, encodes] {
+            let mut resting = IdleTime::new(Work::Idle);
+            assert_eq!(resting.look(at(0), others), Some(PauseReason::InUse));
+            assert_eq!(
+                resting.look(at(59), MachineUse::default()),
+                Some(PauseReason::InUse)
+            );
+            assert_eq!(resting.look(at(60), MachineUse::default()), None);
+            assert_eq!(IdleTime::new(Work::Always).look(at(0), others), None);
+        }
+    }
+
+    #[test]
+    fn hours_may_span_midnight() {
+        let open = |from, to, minute: i64| {
+            let mut resting = IdleTime::new(Work::Hours { from, to });
+            resting
+                .look(at(minute * 60), MachineUse::default())
+                .is_none()
+        };
+        let night = [21 * 60 + 59, 22 * 60, 23 * 60, 0, 5 * 60 + 59, 6 * 60];
+        let open_at_night = night.map(|minute| open(22 * 60, 6 * 60, minute));
+        assert_eq!(open_at_night, [false, true, true, true, true, false]);
+        let day = [7 * 60 + 59, 8 * 60, 16 * 60 + 59, 17 * 60];
+        assert_eq!(
+            day.map(|minute| open(480, 1020, minute)),
+            [false, true, true, false]
+        );
+    }
+}

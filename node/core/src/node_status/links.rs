@@ -1,0 +1,168 @@
+//! Measures the round-trip time to other nodes by sending them this node's report regularly.
+//!
+//! As a side effect every node has their status, even while there is no leader.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use catalog::cluster::node::Role;
+use coordinator::raft;
+use futures::future::join_all;
+use node_base::runtime::now;
+use protocol::cluster::node_status::{Link, Vitals};
+use protocol::id::{ClusterId, NodeId};
+use tokio_util::sync::CancellationToken;
+use tracing::{debug, info, warn};
+use transport::Pool;
+
+use super::neighbours::{self, Peer};
+use super::{Handle, report};
+
+/// Interval between measurements of the links.
+const PERIOD: Duration = Duration::from_secs(2);
+/// Delay before trying again while there is no report to send.
+const SOON: Duration = Duration::from_millis(100);
+/// A link with a longer round trip counts as down.
+const WITHIN: Duration = Duration::from_secs(2);
+/// Most links in one report.
+const LINKS_MAX: usize = 64;
+
+/// Transfer speed from each node in bytes per second.
+pub type Speeds = Arc<Mutex<BTreeMap<NodeId, u64>>>;
+
+/// Measurements of the links from this node.
+#[derive(Debug)]
+pub(super) struct Links {
+    speeds: Speeds,
+    trips: Mutex<BTreeMap<NodeId, Option<u32>>>,
+}
+
+impl Links {
+    pub(super) fn new(speeds: Speeds) -> Self {
+        Self {
+            speeds,
+            trips: Mutex::default(),
+        }
+    }
+
+    /// The links in the format of a report.
+    pub(super) fn all(&self) -> Vec<Link> {
+        let speeds = self.speeds.lock().expect("no holder panics");
+        let trips = self.trips.lock().expect("no holder panics");
+        let link = |(&to, &rtt_us): (&NodeId, &Option<u32>)| Link {
+            to,
+            rtt_us,
+            bytes_per_s: speeds.get(&to).copied().unwrap_or(0),
+        };
+        trips.iter().take(LINKS_MAX).map(link).collect()
+    }
+
+    /// Measures every link until `shutdown`.
+    pub(super) async fn run(
+        &self,
+        catalog: &raft::Handle,
+        cluster: ClusterId,
+        pool: &Pool,
+        handle: &Handle,
+        shutdown: &CancellationToken,
+    ) {
+        let me = catalog.node();
+        let mut pause = Duration::ZERO;
+        loop {
+            tokio::select! {
+                () = tokio::time::sleep(pause) => {}
+                () = shutdown.cancelled() => return,
+            }
+            let Some(vitals) = handle.of(me) else {
+                pause = SOON;
+                continue;
+            };
+            let others: Vec<Peer> = catalog.read(|catalog| {
+                let others = catalog.members().filter(|node| node.id != me);
+                let others = others.filter(|node| !node.address.is_empty());
+                let peers = others.map(|node| Peer {
+                    id: node.id,
+                    address: node.address.clone(),
+                    is_voter: node.role == Role::Voter,
+                });
+                peers.collect()
+            });
+            let others = neighbours::measured(me, others);
+            let looks = others.iter().map(|Peer { id, address, .. }| {
+                let vitals = &vitals;
+                let look = look(catalog, cluster, pool, handle, *id, address, vitals);
+                async move { (*id, look.await) }
+            });
+            let Some(trips) = shutdown.run_until_cancelled(join_all(looks)).await else {
+                return;
+            };
+            pause = PERIOD;
+            let now: BTreeMap<_, _> = trips.into_iter().collect();
+            let mut known = self.trips.lock().expect("no holder panics");
+            for (node, answers) in turned(&known, &now) {
+                let name = catalog.read(|catalog| catalog.node(node).map(|node| node.name.clone()));
+                let name = name.unwrap_or_else(|| node.to_string());
+                if answers {
+                    info!("node {name} answers again");
+                } else {
+                    warn!("node {name} does not respond");
+                }
+            }
+            *known = now;
+        }
+    }
+}
+
+/// Nodes that have started or stopped responding since the last measurement.
+fn turned(
+    known: &BTreeMap<NodeId, Option<u32>>,
+    now: &BTreeMap<NodeId, Option<u32>>,
+) -> Vec<(NodeId, bool)> {
+    let before = |node| known.get(node).is_none_or(Option::is_some);
+    now.iter()
+        .map(|(node, trip)| (node, trip.is_some()))
+        .filter(|(node, answers)| before(node) != *answers)
+        .map(|(node, answers)| (*node, answers))
+        .collect()
+}
+
+/// Round-trip time to one node; `None` if it does not respond.
+async fn look(
+    catalog: &raft::Handle,
+    cluster: ClusterId,
+    pool: &Pool,
+    handle: &Handle,
+    to: NodeId,
+    address: &str,
+    vitals: &Vitals,
+) -> Option<u32> {
+    let exchange = report::exchange(catalog, cluster, pool, to, address, vitals);
+    match tokio::time::timeout(WITHIN, exchange).await {
+        Ok(Ok((fleet, trip))) => {
+            handle.merge(vitals.node, fleet, now());
+            Some(u32::try_from(trip.as_micros()).unwrap_or(u32::MAX))
+        }
+        Ok(Err(error)) => {
+            debug!(%to, %error, "a node does not respond");
+            None
+        }
+        Err(_) => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_change_of_a_node_is_reported_once() {
+        let trips =
+            |trips: [Option<u32>; 2]| -> BTreeMap<_, _> { (1..).map(NodeId).zip(trips).collect() };
+        let (both, one) = (trips([Some(90), Some(80)]), trips([Some(90), None]));
+        assert_eq!(turned(&BTreeMap::new(), &both), []);
+        assert_eq!(turned(&both, &one), [(NodeId(2), false)]);
+        assert_eq!(turned(&one, &one), []);
+        assert_eq!(turned(&one, &both), [(NodeId(2), true)]);
+    }
+}

@@ -1,0 +1,290 @@
+//! Node status reports: load, memory, disk space and progress of replication.
+//!
+//! Each node reports to the leader every two seconds and receives those that it needs. Reports
+//! do not go through the Raft log: a lost report is replaced by the next one.
+
+mod availability;
+mod encoders;
+mod links;
+mod neighbours;
+mod report;
+pub mod sample;
+mod user_activity;
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use availability::IdleTime;
+pub use availability::MachineUse;
+use coordinator::raft;
+use links::Links;
+pub use links::Speeds;
+use node_base::config::Work;
+use node_base::runtime::{Reading, now};
+use protocol::cluster::format_level::Since;
+use protocol::cluster::node_status::{PauseReason, Vitals, VitalsReply, WrongPasswords};
+use protocol::id::{ClusterId, NodeId};
+use protocol::time::Timestamp;
+pub use report::Server;
+use sample::Sampler;
+use tokio::sync::watch;
+use tokio::time::MissedTickBehavior;
+use tokio_util::sync::CancellationToken;
+use tracing::{debug, info, warn};
+use transport::Pool;
+
+/// Interval between samples.
+const PERIOD: Duration = Duration::from_secs(2);
+
+/// Latest report of each node.
+pub type Table = Arc<BTreeMap<NodeId, Vitals>>;
+
+/// Inputs of the status reports.
+#[derive(Debug, Clone)]
+pub struct Options {
+    pub catalog: raft::Handle,
+    pub cluster: ClusterId,
+    pub pool: Pool,
+    /// Data folder, whose disk is reported.
+    pub data_dir: PathBuf,
+    /// Free space that is reserved on that disk.
+    pub reserve_bytes: u64,
+    /// Speed of transfers from other nodes in bytes per second.
+    pub link: Arc<AtomicU64>,
+    /// Transfer speed by source node.
+    pub speeds: Speeds,
+    /// Disk and memory use of the edge cache.
+    pub cache: Reading<u64>,
+    /// When the node accepts jobs.
+    pub work: Work,
+    /// Version of the installed program, while it is not the one that runs.
+    pub installed: watch::Receiver<Option<String>>,
+    pub wrong_passwords: Reading<Vec<WrongPasswords>>,
+}
+
+/// Background task that samples and reports.
+#[derive(Debug)]
+pub struct Service {
+    options: Options,
+    handle: Handle,
+    rest: watch::Sender<Option<PauseReason>>,
+}
+
+/// Handle to the latest reports. Cheap to clone.
+#[derive(Debug, Clone)]
+pub struct Handle {
+    table: Arc<watch::Sender<Table>>,
+    rest: watch::Receiver<Option<PauseReason>>,
+}
+
+impl Handle {
+    pub fn watch(&self) -> watch::Receiver<Table> {
+        self.table.subscribe()
+    }
+
+    /// Why this node must not render now. The leader has received it before the value changes.
+    pub fn rest(&self) -> watch::Receiver<Option<PauseReason>> {
+        self.rest.clone()
+    }
+
+    /// Stores a report with a timestamp of this node's clock.
+    fn take(&self, mut vitals: Vitals, now: Timestamp) {
+        vitals.at = now;
+        self.table.send_modify(|table| {
+            Arc::make_mut(table).insert(vitals.node, vitals);
+        });
+    }
+
+    fn of(&self, node: NodeId) -> Option<Vitals> {
+        self.table.borrow().get(&node).cloned()
+    }
+
+    /// All reports that this node has.
+    fn fleet(&self, now: Timestamp) -> VitalsReply {
+        VitalsReply {
+            now,
+            reports: self.table.borrow().values().cloned().collect(),
+        }
+    }
+
+    /// What this node tells `asker` in return for its report.
+    fn answer(&self, catalog: &raft::Handle, asker: NodeId, now: Timestamp) -> VitalsReply {
+        let is_member = || catalog.members().iter().any(|member| member.node == asker);
+        let reports = self.table.borrow().len();
+        if neighbours::passes_all_on(reports, || catalog.is_leader() && is_member()) {
+            return self.fleet(now);
+        }
+        let reports = self.of(catalog.node()).into_iter().collect();
+        VitalsReply { now, reports }
+    }
+
+    /// Merges the reports of another node, converted to this node's clock. Reports about this node
+    /// are ignored.
+    fn merge(&self, me: NodeId, fleet: VitalsReply, now: Timestamp) {
+        self.table.send_modify(|table| {
+            let table = Arc::make_mut(table);
+            for mut report in fleet.reports {
+                if report.node == me {
+                    continue;
+                }
+                let age = fleet.now.since(report.at);
+                report.at = now - age;
+                // Timestamps in the future date from before this machine's clock was set back.
+                let newer = table
+                    .get(&report.node)
+                    .is_none_or(|known| known.at < report.at || known.at > now);
+                if newer {
+                    table.insert(report.node, report);
+                }
+            }
+        });
+    }
+}
+
+impl Service {
+    pub fn new(options: Options) -> (Self, Handle) {
+        let (rest, seen) = watch::channel(None);
+        let handle = Handle {
+            table: Arc::new(watch::channel(Table::default()).0),
+            rest: seen,
+        };
+        let service = Self {
+            options,
+            handle: handle.clone(),
+            rest,
+        };
+        (service, handle)
+    }
+
+    /// Samples and reports until `shutdown`.
+    pub async fn run(self, shutdown: CancellationToken) {
+        let Options {
+            catalog,
+            cluster,
+            pool,
+            data_dir,
+            reserve_bytes,
+            link,
+            speeds,
+            cache,
+            work,
+            installed,
+            wrong_passwords,
+        } = self.options;
+        let links = Links::new(speeds);
+        let looks = links.run(&catalog, cluster, &pool, &self.handle, &shutdown);
+        tokio::pin!(looks);
+        let mut resting = IdleTime::new(work);
+        let me = catalog.node();
+        let mut sampler = Sampler::new(me, data_dir, work == Work::Idle);
+        let mut tick = tokio::time::interval(PERIOD);
+        tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        loop {
+            tokio::select! {
+                _ = tick.tick() => {}
+                // Ends with the shutdown.
+                () = &mut looks => return,
+            }
+            // Reads a few small kernel files; the data disk may be a slow network mount.
+            let sampled = tokio::task::spawn_blocking(move || {
+                let sample = sampler.sample();
+                (sampler, sample)
+            });
+            let (back, sample) = sampled.await.expect("a sample does not panic");
+            sampler = back;
+            let (mut vitals, others) = match sample {
+                Ok(sample) => sample,
+                Err(error) => {
+                    warn!(%error, "cannot sample the state of this machine");
+                    continue;
+                }
+            };
+            vitals.applied = *catalog.changes().borrow();
+            vitals.disk_reserve_bytes = reserve_bytes;
+            vitals.link_bytes_per_s = link.load(Ordering::Relaxed);
+            vitals.links = links.all();
+            vitals.cache_bytes = cache.read();
+            vitals.installed = Since(installed.borrow().clone());
+            vitals.wrong_passwords = Since(wrong_passwords.read());
+            let rest = resting.look(vitals.at, others);
+            vitals.rest = rest;
+            self.handle.take(vitals.clone(), vitals.at);
+            let told = report::report(&catalog, cluster, &pool, &vitals);
+            let told = tokio::select! {
+                told = told => Some(told),
+                () = &mut looks => None,
+            };
+            match told {
+                None => return,
+                Some(Ok(Some(fleet))) => self.handle.merge(me, fleet, now()),
+                Some(Ok(None)) => {}
+                Some(Err(error)) => debug!(%error, "cannot report to the leader"),
+            }
+            if *self.rest.borrow() != rest {
+                info!(?rest, "the availability of this node changed");
+                self.rest.send_replace(rest);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn vitals(node: u64, at: i64) -> Vitals {
+        Vitals {
+            applied: 7,
+            ..Vitals::empty(NodeId(node), Timestamp::from_millis(at))
+        }
+    }
+
+    #[tokio::test]
+    async fn in_a_farm_only_members_get_the_reports_of_all_nodes() {
+        let handle = Handle {
+            table: Arc::new(watch::channel(Table::default()).0),
+            rest: watch::channel(None).1,
+        };
+        // It leads, and is the only member.
+        let (catalog, now) = (raft::Handle::in_memory(NodeId(1)), Timestamp::default());
+        let told = |asker| handle.answer(&catalog, NodeId(asker), now).reports.len();
+        (1..=3).for_each(|node| handle.take(vitals(node, 0), now));
+        assert_eq!((told(1), told(2)), (3, 3));
+        (4..=300).for_each(|node| handle.take(vitals(node, 0), now));
+        assert_eq!((told(1), told(2)), (300, 1));
+    }
+
+    #[test]
+    fn reports_are_dated_by_the_clock_of_the_reading_node() {
+        let handle = Handle {
+            table: Arc::new(watch::channel(Table::default()).0),
+            rest: watch::channel(None).1,
+        };
+        let at = Timestamp::from_millis;
+        handle.take(vitals(1, 100), at(5_000));
+        // The leader's clock is an hour ahead.
+        let fleet = VitalsReply {
+            now: at(3_600_000),
+            reports: vec![vitals(1, 0), vitals(2, 3_599_000)],
+        };
+        handle.merge(NodeId(1), fleet, at(6_000));
+        let table = handle.watch().borrow().clone();
+        assert_eq!(
+            table[&NodeId(1)].at,
+            at(5_000),
+            "a node's own report takes precedence"
+        );
+        assert_eq!(table[&NodeId(2)].at, at(5_000));
+        assert_eq!(handle.fleet(at(9_000)).reports.len(), 2);
+        // The clock was an hour ahead and has been corrected.
+        let fleet = VitalsReply {
+            now: at(1_000),
+            reports: vec![vitals(2, 900)],
+        };
+        handle.merge(NodeId(1), fleet, at(3_000));
+        assert_eq!(handle.watch().borrow()[&NodeId(2)].at, at(2_900));
+    }
+}

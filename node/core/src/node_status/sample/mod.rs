@@ -1,0 +1,224 @@
+//! Samples the load, memory and disk space of this machine.
+
+pub mod memory;
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use memory::Memory;
+use node_base::runtime::now;
+use protocol::cluster::node_status::Vitals;
+use protocol::id::NodeId;
+use sysinfo::System;
+
+use super::availability::MachineUse;
+use super::encoders::Encoders;
+use super::user_activity::UserActivity;
+
+/// Why sampling failed.
+#[derive(Debug, thiserror::Error)]
+#[error("cannot read the free space of the disk that holds {path}: {source}")]
+pub struct Error {
+    path: PathBuf,
+    source: io::Error,
+}
+
+/// Most files that are counted for the size of unfinished work.
+const FILES_MAX: usize = 20_000;
+
+/// Sampler with the counters of the previous sample, from which the load is computed.
+#[derive(Debug)]
+pub struct Sampler {
+    node: NodeId,
+    data_dir: PathBuf,
+    system: System,
+    /// Processor times at the previous sample.
+    ticks: Option<Ticks>,
+    /// Detectors of other use; `None` unless the node pauses for other users of the machine.
+    manners: Option<(UserActivity, Encoders)>,
+}
+
+/// Time of all processors, in kernel ticks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Ticks {
+    /// Time of processes with normal priority, and kernel time. Workers run with reduced priority
+    /// (`nice`).
+    others: u64,
+    all: u64,
+}
+
+impl Ticks {
+    /// Parses the first line of `/proc/stat`: user, nice, system, idle and further fields.
+    fn parse(stat: &str) -> Option<Self> {
+        let line = stat.lines().next()?.strip_prefix("cpu ")?;
+        let numbers: Option<Vec<u64>> = line.split_whitespace().map(|n| n.parse().ok()).collect();
+        let numbers = numbers?;
+        Some(Self {
+            others: numbers.first()?.saturating_add(*numbers.get(2)?),
+            // Guest time, from the ninth field on, is already included in the first two.
+            all: numbers.iter().take(8).sum(),
+        })
+    }
+
+    fn others_permille_since(self, before: Self) -> u16 {
+        let all = self.all.saturating_sub(before.all);
+        let others = self.others.saturating_sub(before.others).min(all);
+        u16::try_from(others.saturating_mul(1000) / all.max(1)).unwrap_or(1000)
+    }
+}
+
+impl Sampler {
+    /// `polite`: also detect whether other users need the machine.
+    pub fn new(node: NodeId, data_dir: PathBuf, polite: bool) -> Self {
+        let mut system = System::new();
+        system.refresh_cpu_usage();
+        Self {
+            node,
+            data_dir,
+            system,
+            ticks: None,
+            manners: polite.then(|| (UserActivity::new(), Encoders::new())),
+        }
+    }
+
+    /// Processor load of processes with normal priority since the last call.
+    fn others_permille(&mut self) -> u16 {
+        let stat = std::fs::read_to_string("/proc/stat").unwrap_or_default();
+        let ticks = Ticks::parse(&stat);
+        let before = std::mem::replace(&mut self.ticks, ticks);
+        match (ticks, before) {
+            (Some(ticks), Some(before)) => ticks.others_permille_since(before),
+            _ => 0,
+        }
+    }
+
+    /// Load since the previous sample, current memory and disk space, and the use of the machine by
+    /// others since then.
+    ///
+    /// # Errors
+    /// The free space of the data folder's disk cannot be read.
+    pub fn sample(&mut self) -> Result<(Vitals, MachineUse), Error> {
+        self.system.refresh_cpu_usage();
+        self.system.refresh_memory();
+        let disk = rustix::fs::statvfs(&self.data_dir).map_err(|errno| Error {
+            path: self.data_dir.clone(),
+            source: errno.into(),
+        })?;
+        let processors_permille = self.others_permille();
+        let others = match &mut self.manners {
+            None => MachineUse {
+                processors_permille,
+                ..MachineUse::default()
+            },
+            Some((hands, encoders)) => MachineUse {
+                processors_permille,
+                encoder_permille: encoders.others_permille(),
+                touched: hands.moved(),
+            },
+        };
+        let memory = memory::available(Memory {
+            total_bytes: self.system.total_memory(),
+            used_bytes: self.system.used_memory(),
+        });
+        let vitals = Vitals {
+            cpu_permille: permille(self.system.global_cpu_usage()),
+            memory_total_bytes: memory.total_bytes,
+            memory_used_bytes: memory.used_bytes,
+            disk_total_bytes: disk.f_blocks.saturating_mul(disk.f_frsize),
+            // Without the reserve for root.
+            disk_free_bytes: disk.f_bavail.saturating_mul(disk.f_frsize),
+            scratch_bytes: size_of(&self.data_dir.join("scratch")),
+            ..Vitals::empty(self.node, now())
+        };
+        Ok((vitals, others))
+    }
+}
+
+/// Total size of a folder with one subfolder of files for each render attempt.
+fn size_of(folder: &Path) -> u64 {
+    let mut sum = 0_u64;
+    let mut left = FILES_MAX;
+    let mut folders = vec![folder.to_owned()];
+    while let Some(folder) = folders.pop() {
+        // An attempt may end in the meantime.
+        let Ok(entries) = std::fs::read_dir(folder) else {
+            continue;
+        };
+        for entry in entries.flatten() {
+            if left == 0 {
+                return sum;
+            }
+            left -= 1;
+            match entry.metadata() {
+                Ok(of) if of.is_dir() => folders.push(entry.path()),
+                Ok(of) => sum = sum.saturating_add(of.len()),
+                Err(_) => {}
+            }
+        }
+    }
+    sum
+}
+
+/// Converts a percentage from the library to whole thousandths.
+#[expect(
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "clamped to 0..=1000 before"
+)]
+fn permille(percent: f32) -> u16 {
+    (percent * 10.0).clamp(0.0, 1000.0).round() as u16
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn memory_and_disk_space_are_sampled() {
+        let mut sampler = Sampler::new(NodeId(1), std::env::temp_dir(), true);
+        let (vitals, others) = sampler.sample().unwrap();
+        assert!(others.processors_permille <= 1000);
+        assert!(vitals.cpu_permille <= 1000);
+        assert!(vitals.memory_used_bytes <= vitals.memory_total_bytes);
+        assert!(vitals.memory_total_bytes > 0);
+        assert!(vitals.disk_free_bytes <= vitals.disk_total_bytes);
+        assert!(vitals.disk_total_bytes > 0);
+        let mut lost = Sampler::new(NodeId(1), "/nowhere/at/all".into(), false);
+        assert!(lost.sample().is_err());
+    }
+
+    #[test]
+    fn the_size_of_unfinished_work_is_counted() {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::create_dir(folder.path().join("a")).unwrap();
+        std::fs::write(folder.path().join("a/1"), [0; 7]).unwrap();
+        std::fs::write(folder.path().join("2"), [0; 5]).unwrap();
+        assert_eq!(size_of(folder.path()), 12);
+        assert_eq!(size_of(Path::new("/nowhere/at/all")), 0);
+    }
+
+    #[test]
+    fn renders_do_not_count_as_use_by_others() {
+        let ticks = |stat: &str| Ticks::parse(stat).expect("as the kernel writes it");
+        let before = ticks("cpu  100 50 30 800 20 0 0 0 9 9\ncpu0 1 2 3\n");
+        let after = ticks("cpu  120 130 50 860 40 0 0 0 9 9\n");
+        assert_eq!(
+            before,
+            Ticks {
+                others: 130,
+                all: 1000
+            }
+        );
+        assert_eq!(after.others_permille_since(before), 200);
+        assert_eq!(before.others_permille_since(after), 0);
+        assert_eq!(Ticks::parse("cpu  1 x"), None);
+        assert_eq!(Ticks::parse(""), None);
+    }
+
+    #[test]
+    fn load_stays_within_its_bounds() {
+        assert_eq!(permille(12.34), 123);
+        assert_eq!(permille(101.0), 1000);
+        assert_eq!(permille(f32::NAN), 0);
+    }
+}

@@ -1,0 +1,137 @@
+//! Checks that the store supports all operations that nodes need, with a remedy for each failure.
+//!
+//! Writes to a folder of its own below `check/`, and deletes everything afterwards. A sweep removes
+//! what an interrupted check left behind.
+
+mod browser;
+mod operations;
+mod report;
+
+use std::path::Path;
+use std::time::Instant;
+
+use node_base::config;
+use uuid::Uuid;
+
+use self::report::Finding;
+pub use self::report::{Outcome, Report, Step};
+use super::{Environment, Headers, Origin};
+
+/// Folder of the checks' objects.
+pub const FOLDER: &str = "check";
+
+/// The headers of segments: cached for a year.
+const HEADERS: Headers = Headers {
+    content_type: "video/mp4",
+    cache_control: "public, max-age=31536000, immutable",
+};
+
+/// Checks the store that `section` describes. `web_origin` is the page whose scripts would read it.
+pub async fn run(
+    section: &config::Origin,
+    data_dir: &Path,
+    environment: Environment<'_>,
+    web_origin: &str,
+) -> Report {
+    let mut report = Report {
+        url: section.url.clone(),
+        steps: Vec::new(),
+        class: None,
+    };
+    let began = Instant::now();
+    let origin = match Origin::from_section(section, data_dir, environment) {
+        Ok(origin) => origin,
+        Err(error) => {
+            report.add("settings", began, Finding::from(error));
+            return report;
+        }
+    };
+    let settings = Finding::ok(settings(section, &origin));
+    report.add("settings", began, settings);
+    let check = Check {
+        folder: format!("{FOLDER}/{}", Uuid::now_v7()),
+        origin,
+        web_origin: web_origin.to_owned(),
+    };
+    let began = Instant::now();
+    let mut put = check.put().await;
+    let reached = put.outcome != Outcome::Failed;
+    if !reached && let Some(mend) = check.other_style(section, environment).await {
+        put.mend = Some(mend);
+    }
+    report.add("put", began, put);
+    if !reached {
+        return report;
+    }
+    macro_rules! run_checks {
+        ($($name:ident),+) => {$(
+            let began = Instant::now();
+            let finding = check.$name().await.unwrap_or_else(Finding::from);
+            report.add(stringify!($name), began, finding);
+        )+};
+    }
+    run_checks!(
+        mark,
+        look,
+        read,
+        range,
+        list,
+        headers,
+        create_once,
+        stale_update,
+        multipart,
+        abort,
+        unfinished,
+        clock,
+        public,
+        cors_preflight,
+        cors_get,
+        delete,
+        delete_missing,
+        versions
+    );
+    // Objects that failed checks left behind.
+    if let Ok(left) = check.origin.list(&check.folder).await {
+        drop(check.origin.delete_all(left.into_keys()).await);
+    }
+    report
+}
+
+/// Summary of the configuration.
+fn settings(section: &config::Origin, origin: &Origin) -> String {
+    match section.store() {
+        Ok(config::Store::S3(s3)) => format!(
+            "{}, bucket {}, {}, region {}, addressing by {}, conditions {}",
+            s3.provider,
+            s3.bucket,
+            s3.endpoint()
+                .as_deref()
+                .unwrap_or("the provider's default endpoint"),
+            s3.region.as_deref().unwrap_or("from the environment"),
+            if s3.host_style { "host" } else { "path" },
+            if s3.conditional_put {
+                "used"
+            } else {
+                "not used"
+            },
+        ),
+        Ok(config::Store::Gcs { bucket, .. }) => format!("Google Cloud Storage, bucket {bucket}"),
+        Ok(config::Store::Azure { container, .. }) => format!("Azure, container {container}"),
+        _ => match &origin.inner.folder {
+            Some(folder) => format!("the folder {}", folder.display()),
+            None => origin.url().to_owned(),
+        },
+    }
+}
+
+/// What the checks share.
+struct Check {
+    /// Prefix of the test objects.
+    folder: String,
+    origin: Origin,
+    /// The page whose scripts would read the store.
+    web_origin: String,
+}
+
+#[cfg(test)]
+mod tests;

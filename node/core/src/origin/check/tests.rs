@@ -1,0 +1,57 @@
+//! Tests of the whole check, with a folder and with an unreachable store.
+
+use std::path::{Path, PathBuf};
+
+use node_base::config;
+
+use super::{Report, run};
+use crate::origin::{Class, fake_store};
+
+async fn checked(url: &str, endpoint: &str, data: &Path) -> Report {
+    let section = config::Origin {
+        url: url.to_owned(),
+        endpoint: endpoint.to_owned(),
+        retries: 0,
+        ..config::Origin::default()
+    };
+    run(&section, data, &fake_store::keys, "https://page.example").await
+}
+
+#[tokio::test]
+async fn a_folder_passes_and_is_left_empty() {
+    let data = tempfile::tempdir().unwrap();
+    let report = checked("file://./origin", "auto", data.path()).await;
+    assert_eq!(
+        (report.failures(), report.warnings()),
+        (0, 0),
+        "{report:#?}"
+    );
+    assert!(report.steps.len() > 15);
+    let left = walk(&data.path().join("origin"));
+    assert!(left.is_empty(), "{left:?}");
+}
+
+fn walk(folder: &Path) -> Vec<PathBuf> {
+    let entries = std::fs::read_dir(folder)
+        .unwrap()
+        .map(|entry| entry.unwrap().path());
+    let (folders, mut files): (Vec<_>, Vec<_>) = entries.partition(|path| path.is_dir());
+    files.extend(folders.iter().flat_map(|folder| walk(folder)));
+    files
+}
+
+#[tokio::test]
+async fn an_unreachable_store_is_reported_once() {
+    let data = tempfile::tempdir().unwrap();
+    let report = checked("s3://films", "http://127.0.0.1:9", data.path()).await;
+    assert_eq!(
+        (report.steps.len(), report.failures()),
+        (2, 1),
+        "{report:#?}"
+    );
+    assert_eq!(report.class, Some(Class::Away));
+    let mend = report.steps[1].mend.as_deref().unwrap_or_default();
+    assert!(mend.contains("start the store"), "{report:#?}");
+    let report = checked("s3://", "auto", data.path()).await;
+    assert_eq!((report.steps[0].name, report.failures()), ("settings", 1));
+}

@@ -1,0 +1,223 @@
+//! Marks the cluster's origin, to detect one that is not mounted or not the same.
+//!
+//! An unmounted folder looks like an empty origin, and another bucket like a new one. Marks
+//! increase over time: an older mark than this node has seen means that a folder below the mount
+//! point was written to by mistake.
+
+use std::io;
+use std::path::PathBuf;
+use std::sync::{Mutex, PoisonError};
+
+use bytes::Bytes;
+use protocol::id::ClusterId;
+use serde::{Deserialize, Serialize};
+use tokio::sync::watch;
+use tracing::{info, warn};
+use uuid::Uuid;
+
+use super::{Error, Headers, Origin};
+
+/// Largest object that is read as a mark.
+const BYTES_MAX: u64 = 4096;
+
+/// First line of the mark in an origin that was accepted although objects may be missing.
+const INCOMPLETE: &str = "What is missing here is to be rendered again.\n";
+
+const HEADERS: Headers = Headers {
+    content_type: "text/plain",
+    cache_control: "no-store",
+};
+
+/// The last mark that this node has seen.
+#[derive(Debug, Default)]
+pub(super) struct Memory {
+    /// File that keeps it across restarts; `None` in tests.
+    file: Option<PathBuf>,
+    seen: Mutex<Option<Seen>>,
+    doubt: watch::Sender<Option<String>>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct Seen {
+    cluster: String,
+    url: String,
+    mark: Uuid,
+}
+
+impl Memory {
+    /// An unreadable file counts as missing: the mark is then judged by the other objects in the
+    /// origin.
+    pub(super) fn open(file: PathBuf) -> Self {
+        let text = std::fs::read(&file).ok();
+        let seen = text.and_then(|text| serde_json::from_slice(&text).ok());
+        Self {
+            file: Some(file),
+            seen: Mutex::new(seen),
+            doubt: watch::Sender::default(),
+        }
+    }
+
+    fn keep(&self, seen: Seen) {
+        let mut standing = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        if standing.as_ref() == Some(&seen) {
+            return;
+        }
+        if let Some(file) = &self.file
+            && let Err(error) = write(file, &seen)
+        {
+            warn!(%error, file = %file.display(), "cannot note the mark of the origin");
+        }
+        *standing = Some(seen);
+    }
+}
+
+fn write(file: &std::path::Path, seen: &Seen) -> io::Result<()> {
+    let mut draft = tempfile::NamedTempFile::new_in(file.parent().unwrap_or(file))?;
+    serde_json::to_writer(&mut draft, seen)?;
+    draft.as_file().sync_all()?;
+    draft.persist(file)?;
+    Ok(())
+}
+
+impl Origin {
+    /// Reads the mark of `cluster`.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub async fn mark(&self, cluster: ClusterId) -> Result<Option<Uuid>, Error> {
+        match self.get(&key(cluster), BYTES_MAX).await {
+            Ok(bytes) => {
+                let text = String::from_utf8_lossy(&bytes);
+                let word = text.split_whitespace().next_back();
+                Ok(word.and_then(|word| word.parse().ok()))
+            }
+            Err(Error::NotFound { .. } | Error::TooLarge { .. }) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// The newest mark of `cluster` that this node has seen at this URL.
+    pub fn remembered(&self, cluster: ClusterId) -> Option<Uuid> {
+        let seen = self.inner.memory.seen.lock();
+        let seen = seen.unwrap_or_else(PoisonError::into_inner);
+        let seen = seen.as_ref()?;
+        let here = seen.cluster == cluster.to_string() && seen.url == self.inner.url;
+        here.then_some(seen.mark)
+    }
+
+    /// Remembers that this is the origin of `cluster`, and has that mark.
+    pub fn remember(&self, cluster: ClusterId, mark: Uuid) {
+        self.inner.memory.keep(Seen {
+            cluster: cluster.to_string(),
+            url: self.inner.url.clone(),
+            mark,
+        });
+        self.set_doubt(None);
+    }
+
+    /// Writes the mark of `cluster`. Everything that the cluster has published must be in this
+    /// origin.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub async fn leave_mark(&self, cluster: ClusterId) -> Result<(), Error> {
+        let mark = self.newer_mark(cluster);
+        self.put_mark(cluster, mark, "").await?;
+        self.remember(cluster, mark);
+        Ok(())
+    }
+
+    /// Makes this the origin of `cluster` although published objects may be missing. The other
+    /// nodes find the mark, and the leader schedules missing renditions again.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub async fn accept(&self, cluster: ClusterId) -> Result<(), Error> {
+        let mark = self.newer_mark(cluster);
+        self.put_mark(cluster, mark, INCOMPLETE).await
+    }
+
+    /// Whether the origin was accepted and has not been checked for missing objects yet.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub async fn is_incomplete(&self, cluster: ClusterId) -> Result<bool, Error> {
+        match self.get(&key(cluster), BYTES_MAX).await {
+            Ok(bytes) => Ok(bytes.starts_with(INCOMPLETE.as_bytes())),
+            Err(error) if error.is_not_found() => Ok(false),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Records that all missing objects are known to the catalogue.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub async fn set_complete(&self, cluster: ClusterId) -> Result<(), Error> {
+        match self.remembered(cluster) {
+            Some(mark) => self.put_mark(cluster, mark, "").await,
+            None => Ok(()),
+        }
+    }
+
+    /// Creates a mark that is newer than all that this node has seen.
+    fn newer_mark(&self, cluster: ClusterId) -> Uuid {
+        let after = self
+            .remembered(cluster)
+            .map_or(0, |mark| mark.as_u128() + 1);
+        // A clock that was ahead once would otherwise cause older marks for a long time.
+        Uuid::from_u128(Uuid::now_v7().as_u128().max(after))
+    }
+
+    async fn put_mark(&self, cluster: ClusterId, mark: Uuid, front: &str) -> Result<(), Error> {
+        let text =
+            format!("{front}Cluster {cluster} publishes here, and knows it by this mark: {mark}\n");
+        self.put_with(&key(cluster), Bytes::from(text), HEADERS)
+            .await
+            .map(drop)
+    }
+
+    /// Why this may not be the cluster's origin, as whole sentences without the last full stop.
+    /// While this is set, nothing is published to it or deleted from it.
+    pub fn doubt(&self) -> Option<String> {
+        self.inner.memory.doubt.borrow().clone()
+    }
+
+    pub fn set_doubt(&self, doubt: Option<String>) {
+        self.inner.memory.doubt.send_if_modified(|standing| {
+            let changes = *standing != doubt;
+            if changes {
+                if let Some(doubt) = &doubt {
+                    warn!("{doubt}");
+                } else {
+                    info!(url = self.url(), "the origin has the cluster's mark again");
+                }
+                self.inner.trouble.send_replace(doubt.clone());
+            }
+            *standing = doubt;
+            changes
+        });
+    }
+
+    /// Whether the origin still has the last mark that this node has seen, or a newer one; `None`
+    /// if it has seen none.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub(super) async fn has_its_mark(&self) -> Result<Option<bool>, Error> {
+        let seen = self.inner.memory.seen.lock();
+        let seen = seen.unwrap_or_else(PoisonError::into_inner).clone();
+        let Some(seen) = seen.filter(|seen| seen.url == self.inner.url) else {
+            return Ok(None);
+        };
+        let Ok(cluster) = seen.cluster.parse() else {
+            return Ok(None);
+        };
+        let mark = self.mark(cluster).await?;
+        Ok(Some(mark.is_some_and(|mark| mark >= seen.mark)))
+    }
+}
+
+fn key(cluster: ClusterId) -> String {
+    format!("nodes/{cluster}/origin.txt")
+}

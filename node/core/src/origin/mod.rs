@@ -1,0 +1,280 @@
+//! The object store for everything that is derived from originals.
+//!
+//! Temporary failures are retried in one layer only, the HTTP client's ([`open`]). Callers wait and
+//! try again later, or report the failure.
+
+mod adopt;
+pub mod check;
+mod client;
+mod credentials;
+mod error;
+mod explain;
+mod flow;
+mod mark;
+mod open;
+mod read;
+mod unfinished;
+mod write;
+
+use std::path::{Path as FilePath, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::time::{Duration, Instant};
+
+pub use error::Error;
+pub use explain::Class;
+use node_base::config;
+use node_base::config::Provider;
+use object_store::ObjectStore;
+use object_store::multipart::MultipartStore;
+use object_store::path::Path;
+use object_store::signer::Signer;
+pub use open::Environment;
+use open::Opened;
+pub use read::{Found, Reading, Stored};
+use tokio::sync::{Semaphore, watch};
+pub use unfinished::{Unfinished, UnfinishedList};
+pub use write::{Headers, Written};
+
+use crate::telemetry::metrics;
+
+/// Concurrent reads per allowed write: there are many viewers, and they mostly wait for the store.
+const READS_FOR_A_WRITE: usize = 4;
+
+/// How long a signed request is valid.
+const SIGNED_FOR: Duration = Duration::from_mins(2);
+
+/// Handle to the store; cheap to clone.
+#[derive(Debug, Clone)]
+pub struct Origin {
+    inner: Arc<Inner>,
+}
+
+struct Inner {
+    store: Arc<dyn ObjectStore>,
+    /// Prefix of all keys; empty for a folder.
+    prefix: Path,
+    /// The configured URL, for messages.
+    url: String,
+    signer: Option<Arc<dyn Signer>>,
+    client: Option<reqwest::Client>,
+    multiparts: Option<Arc<dyn MultipartStore>>,
+    /// Deletes objects with one request each, which all S3-compatible stores support.
+    single_deletes: Option<Arc<dyn ObjectStore>>,
+    /// Whether the store has rejected a request that deletes several objects.
+    rejects_bulk_deletes: AtomicBool,
+    keeps_headers: bool,
+    conditional_put: bool,
+    folder: Option<PathBuf>,
+    provider: Option<Provider>,
+    /// Why configured credentials are not used.
+    unused_credentials: Option<String>,
+    part_bytes: u64,
+    writes: Semaphore,
+    reads: Semaphore,
+    /// Why the store is currently unavailable.
+    trouble: watch::Sender<Option<String>>,
+    memory: mark::Memory,
+}
+
+impl std::fmt::Debug for Inner {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Origin")
+            .field("url", &self.url)
+            .finish_non_exhaustive()
+    }
+}
+
+impl Origin {
+    /// Opens the store at `url` with default settings, for a folder.
+    ///
+    /// # Errors
+    /// The scheme is unknown, or the folder cannot be created.
+    pub fn open(url: &str, data_dir: &FilePath) -> Result<Self, Error> {
+        let section = config::Origin {
+            url: url.to_owned(),
+            ..config::Origin::default()
+        };
+        Self::from_section(&section, data_dir, &|_| None)
+    }
+
+    /// Opens the store that `section` describes, with credentials from `environment`. Sends no
+    /// request yet.
+    ///
+    /// # Errors
+    /// The section is invalid, the credentials cannot be read, or the folder cannot be created.
+    pub fn from_section(
+        section: &config::Origin,
+        data_dir: &FilePath,
+        environment: Environment<'_>,
+    ) -> Result<Self, Error> {
+        let opened = open::open(section, data_dir, environment)?;
+        let url = section.url.clone();
+        let part_bytes = section.part_size.as_bytes();
+        Ok(Self::new(
+            opened,
+            url,
+            part_bytes,
+            section.requests_at_once as usize,
+            mark::Memory::open(data_dir.join("origin.json")),
+        ))
+    }
+
+    /// An in-memory origin for tests.
+    pub fn in_memory() -> Self {
+        Self::over(Arc::new(object_store::memory::InMemory::new()), true)
+    }
+
+    /// An origin over any store, for tests.
+    pub fn over(store: Arc<dyn ObjectStore>, conditional_put: bool) -> Self {
+        let opened = Opened {
+            store,
+            prefix: Path::default(),
+            signer: None,
+            client: None,
+            multiparts: None,
+            single_deletes: None,
+            keeps_headers: true,
+            conditional_put,
+            folder: None,
+            provider: None,
+            unused_credentials: None,
+        };
+        let memory = mark::Memory::default();
+        Self::new(opened, "memory".to_owned(), 8 << 20, 16, memory)
+    }
+
+    fn new(
+        opened: Opened,
+        url: String,
+        part_bytes: u64,
+        requests_at_once: usize,
+        memory: mark::Memory,
+    ) -> Self {
+        Self {
+            inner: Arc::new(Inner {
+                store: opened.store,
+                prefix: opened.prefix,
+                url,
+                signer: opened.signer,
+                client: opened.client,
+                multiparts: opened.multiparts,
+                single_deletes: opened.single_deletes,
+                rejects_bulk_deletes: AtomicBool::new(false),
+                keeps_headers: opened.keeps_headers,
+                conditional_put: opened.conditional_put,
+                folder: opened.folder,
+                provider: opened.provider,
+                unused_credentials: opened.unused_credentials,
+                part_bytes,
+                writes: Semaphore::new(requests_at_once),
+                reads: Semaphore::new(requests_at_once * READS_FOR_A_WRITE),
+                trouble: watch::Sender::new(None),
+                memory,
+            }),
+        }
+    }
+
+    /// The configured URL of the store.
+    pub fn url(&self) -> &str {
+        &self.inner.url
+    }
+
+    /// Why the store is currently unavailable, according to recent requests.
+    pub fn trouble(&self) -> watch::Receiver<Option<String>> {
+        self.inner.trouble.subscribe()
+    }
+
+    /// Objects larger than this are uploaded in parts.
+    pub fn part_bytes(&self) -> u64 {
+        self.inner.part_bytes
+    }
+
+    /// Whether the store supports conditional puts.
+    pub fn has_conditional_put(&self) -> bool {
+        self.inner.conditional_put
+    }
+
+    /// Sends a request that changes the store. Limits how many are sent at once.
+    async fn write_request<T, F>(
+        &self,
+        action: &'static str,
+        key: &str,
+        call: impl FnOnce() -> F,
+    ) -> Result<T, Error>
+    where
+        F: Future<Output = Result<T, object_store::Error>>,
+    {
+        let _permit = self.inner.writes.acquire().await;
+        let began = Instant::now();
+        let done = call().await.map_err(Error::of(action, key));
+        self.record("write", began, done)
+    }
+
+    /// Like [`Self::write_request`], for one that only reads.
+    async fn read_request<T, F>(
+        &self,
+        action: &'static str,
+        key: &str,
+        call: impl FnOnce() -> F,
+    ) -> Result<T, Error>
+    where
+        F: Future<Output = Result<T, object_store::Error>>,
+    {
+        let _permit = self.inner.reads.acquire().await;
+        let began = Instant::now();
+        let done = call().await.map_err(Error::of(action, key));
+        self.record("read", began, done)
+    }
+
+    /// Adds a request to the metrics, and updates whether the store is available.
+    fn record<T>(
+        &self,
+        kind: &'static str,
+        began: Instant,
+        done: Result<T, Error>,
+    ) -> Result<T, Error> {
+        let done = done.map_err(|error| match &self.inner.unused_credentials {
+            Some(why) => error.without_credentials(why),
+            None => error,
+        });
+        let trouble = match &done {
+            Err(error) if error.is_outage() => Some(error.to_string()),
+            // Any response shows that the store is available.
+            _ => None,
+        };
+        let fine = trouble.is_none();
+        let trouble = trouble.or_else(|| self.doubt());
+        metrics::origin(kind, fine, began.elapsed());
+        self.inner.trouble.send_if_modified(|standing| {
+            let changes = standing.is_some() != trouble.is_some();
+            *standing = trouble;
+            changes
+        });
+        done
+    }
+
+    /// The path of an object in the store, which includes the configured prefix.
+    fn path(&self, key: &str) -> Result<Path, Error> {
+        let path = Path::parse(key).map_err(|source| Error::Key {
+            key: key.chars().take(200).collect(),
+            source,
+        })?;
+        Ok(self.inner.prefix.parts().chain(path.parts()).collect())
+    }
+
+    /// The inverse of [`Self::path`].
+    fn key(&self, path: &Path) -> String {
+        match path.prefix_match(&self.inner.prefix) {
+            Some(parts) => parts.collect::<Path>().to_string(),
+            None => path.to_string(),
+        }
+    }
+}
+
+#[cfg(any(test, feature = "testing"))]
+pub mod fake_store;
+#[cfg(test)]
+mod stores;
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,257 @@
+//! Pure: writes the playlists of a generation, complete or still being rendered.
+//!
+//! While a generation is rendered, its playable part is the run of pieces up to the first missing
+//! one. The catalogue records which units are in the origin, so every file in a playlist exists.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::collections::BTreeMap;
+
+use catalog::Catalog;
+use catalog::render::generation::{Generation, Stage, UnitState};
+use media::hls::playlist::{self, Awaited, Captions, Ending, Lists, Planned, Rendition, Variants};
+use media::hls::{names, scrub, subtitles};
+use protocol::job::Unit;
+use protocol::media::manifest::Manifest;
+use protocol::media::{FrameRate, Rendition as Rung, SHORTEST_SEGMENT_MS, SUBTITLE_SEGMENT_MS};
+
+/// Audio is cut at the AAC frame nearest to a video cut, so an audio segment may be one AAC frame
+/// longer than the video segment: 1024 samples at 48 kHz.
+const SOUND_LONGER_NS: u64 = 21_333_334;
+
+/// The units that are playable now; none until the first piece and its audio are published.
+pub fn playable(generation: &Generation) -> Vec<Unit> {
+    let published = |unit: &Unit| is_published(generation, *unit);
+    if generation.stage == Stage::Retired || generation.is_file() {
+        return Vec::new();
+    }
+    let (audio, heard) = sound_so_far(generation);
+    let pieces: Vec<Unit> = (0..)
+        .zip(&generation.pieces)
+        .take_while(|(_, range)| range.end <= heard)
+        .map(|(number, _)| Unit::Piece(number))
+        .take_while(published)
+        .collect();
+    if pieces.is_empty() {
+        return pieces;
+    }
+    // Subtitles are optional: playback starts without them if they are not ready.
+    let subtitles = Some(Unit::Subtitles).filter(&published);
+    pieces.into_iter().chain(audio).chain(subtitles).collect()
+}
+
+/// The sound that is published from the first frame on, and the frame at which it ends.
+pub fn sound_so_far(generation: &Generation) -> (Vec<Unit>, u64) {
+    let pieces = (0..).zip(&generation.sound);
+    let pieces = pieces.map(|(number, range)| (Unit::Audio(number), range.end));
+    let pieces = pieces.take_while(|(unit, _)| is_published(generation, *unit));
+    let (units, ends): (Vec<Unit>, Vec<u64>) = pieces.unzip();
+    // Without audio the video alone decides.
+    let silent = if generation.sound.is_empty() {
+        u64::MAX
+    } else {
+        0
+    };
+    (units, ends.last().copied().unwrap_or(silent))
+}
+
+/// Whether `unit` is in the origin.
+pub fn is_published(generation: &Generation, unit: Unit) -> bool {
+    let state = generation.units.get(&unit);
+    matches!(state, Some(UnitState::Published { .. }))
+}
+
+/// Whether the waveform is available; it is published with the last audio piece.
+pub fn has_outline(generation: &Generation) -> bool {
+    let last = generation.sound.len().checked_sub(1);
+    let last = last.and_then(|last| u32::try_from(last).ok());
+    let state = last.and_then(|last| generation.units.get(&Unit::Audio(last)));
+    matches!(state, Some(UnitState::Published { .. }))
+}
+
+/// Names and texts of all playlists, the multivariant playlist last, from the manifests of all
+/// units.
+///
+/// # Errors
+/// The units are inconsistent.
+pub fn whole(
+    generation: &Generation,
+    manifests: &BTreeMap<Unit, Manifest>,
+) -> Result<Vec<(String, String)>, playlist::Error> {
+    if generation.is_file() {
+        // A single file for download has no playlists.
+        return Ok(Vec::new());
+    }
+    write(generation, manifests, None)
+}
+
+/// What is known of a video before it is fully rendered.
+#[derive(Debug, Clone, Copy)]
+pub struct Building {
+    /// Average bit rate of the source video, and so of its copy.
+    pub source_kbps: u32,
+}
+
+impl Building {
+    pub fn of(catalog: &Catalog, generation: &Generation) -> Self {
+        let video = catalog.video(generation.video);
+        let probe = video.and_then(|video| video.probe.as_ref());
+        Self {
+            source_kbps: probe.map_or(0, |probe| probe.web.kbps),
+        }
+    }
+
+    /// `begun`: renditions with a segment, with frames at `rate`.
+    fn planned(self, generation: &Generation, begun: &[Rendition<'_>], rate: FrameRate) -> Planned {
+        let rungs = || generation.renditions.iter();
+        let kbps = |(index, rung): (usize, &Rung)| match index {
+            0 if generation.keeps_top() => (rung.name.clone(), u64::from(self.source_kbps) * 1000),
+            _ => (rung.name.clone(), u64::from(rung.video_kbps) * 1000),
+        };
+        let is_awaited = |rung: &&Rung| begun.iter().all(|video| video.name() != rung.name);
+        let awaited = |rung: &Rung| Awaited {
+            name: rung.name.clone(),
+            resolution: rung.resolution,
+            frame_rate: rung.frame_rate(rate),
+            codec: *rung.codec,
+        };
+        Planned {
+            videos: rungs().enumerate().map(kbps).collect(),
+            sound: u64::from(generation.audio_kbps) * 1000,
+            awaited: rungs().filter(is_awaited).map(awaited).collect(),
+        }
+    }
+}
+
+/// As [`whole`], from the manifests of the units in [`playable`]: playlists that keep growing.
+///
+/// # Errors
+/// The units are inconsistent.
+pub fn growing(
+    generation: &Generation,
+    manifests: &BTreeMap<Unit, Manifest>,
+    building: Building,
+) -> Result<Vec<(String, String)>, playlist::Error> {
+    write(generation, manifests, Some(building))
+}
+
+/// Duration of the longest segment in whole seconds, computed before any segment exists, because it
+/// must not change while a playlist grows (RFC 8216, 4.3.3.1).
+fn target_duration(generation: &Generation, rate: FrameRate) -> u64 {
+    let frames = generation.pieces.last().map_or(0, |piece| piece.end);
+    let segment = u64::from(generation.segment_frames.max(1));
+    let longest = if generation.keeps_top() {
+        let ends = generation.cuts.iter().skip(1).chain([&frames]);
+        let lengths = generation.cuts.iter().zip(ends).map(|(a, b)| b - a);
+        lengths.max().unwrap_or(0)
+    } else {
+        match (frames / segment, frames % segment) {
+            (0, _) => frames,
+            // A short tail is merged into the segment before it.
+            (_, tail) if tail < rate.frames_in_ms(SHORTEST_SEGMENT_MS) => segment + tail,
+            _ => segment,
+        }
+    };
+    let mut longest_ns = rate.frame_to_ns(longest);
+    if !generation.sound.is_empty() {
+        longest_ns += SOUND_LONGER_NS;
+    }
+    if generation.has_subtitles {
+        let all_ns = rate.frame_to_ns(frames);
+        longest_ns = longest_ns.max(all_ns.min(SUBTITLE_SEGMENT_MS * 1_000_000));
+    }
+    ((longest_ns + 500_000_000) / 1_000_000_000).max(1)
+}
+
+fn write(
+    generation: &Generation,
+    manifests: &BTreeMap<Unit, Manifest>,
+    building: Option<Building>,
+) -> Result<Vec<(String, String)>, playlist::Error> {
+    // Units are ordered by piece number, which is the order of presentation.
+    let pieces = || {
+        let is_piece = |unit: &Unit| matches!(unit, Unit::Piece(_));
+        let pieces = manifests.iter().filter(move |(unit, _)| is_piece(unit));
+        pieces.map(|(_, manifest)| manifest)
+    };
+    let mut videos = Vec::new();
+    for rendition in &generation.renditions {
+        let mut parts = Vec::new();
+        let has_begun = pieces().any(|piece| {
+            let mut tracks = piece.tracks.iter();
+            tracks.any(|track| track.name == rendition.name)
+        });
+        if !has_begun && building.is_some() {
+            continue;
+        }
+        for piece in pieces() {
+            let mut tracks = piece.tracks.iter();
+            let part = tracks.find(|track| track.name == rendition.name);
+            parts.push(part.ok_or_else(|| playlist::Error::Differ {
+                track: rendition.name.clone(),
+                what: "their renditions",
+            })?);
+        }
+        videos.push(Rendition::join(parts)?);
+    }
+    let sound = playlist::sound(manifests)
+        .into_iter()
+        .map(Rendition::join)
+        .collect::<Result<Vec<_>, _>>()?;
+    let first = videos.first().ok_or(playlist::Error::Empty)?;
+    let listed_ns = first.duration_ns();
+    let planned_s = first
+        .frame_rate()
+        .map(|rate| target_duration(generation, rate));
+    let longest = videos.iter().chain(&sound).map(Rendition::longest_s);
+    let lists = Lists {
+        target_s: longest.chain(planned_s).max().unwrap_or(1),
+        ending: match building {
+            None => Ending::Grown,
+            // Audio is ahead of the video, but players treat a playlist with an end tag as
+            // complete.
+            Some(_) => Ending::Open { listed_ns },
+        },
+    };
+    let mut texts = Vec::new();
+    for rendition in videos.iter().chain(&sound) {
+        let name = names::media_playlist(rendition.name());
+        texts.push((name, playlist::media(rendition, lists)));
+    }
+    for rendition in &videos {
+        if let Some(text) = playlist::iframes(rendition, lists) {
+            texts.push((names::iframe_playlist(rendition.name()), text));
+        }
+    }
+    texts.extend(scrub::indexes(manifests, listed_ns));
+    let texted = manifests.get(&Unit::Subtitles);
+    let texted = texted.map_or(&[][..], |manifest| &manifest.subtitles);
+    for track in texted {
+        let name = names::media_playlist(&track.name);
+        texts.push((name, subtitles::playlist(track, lists)));
+    }
+    let captions = playlist::captions(manifests);
+    let planned = building
+        .zip(first.frame_rate())
+        .map(|(building, rate)| building.planned(generation, &videos, rate));
+    let master = playlist::multivariant(&Variants {
+        videos: &videos,
+        sound: &sound,
+        texts: texted,
+        captions: match building {
+            Some(_) => Captions::Unknown,
+            None => Captions::Known(&captions),
+        },
+        target_s: lists.target_s,
+        planned: &planned.unwrap_or_default(),
+    })?;
+    texts.push((names::MASTER.to_owned(), master));
+    Ok(texts)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,417 @@
+//! Defines all metrics with name, unit and help text, and the functions that record them.
+//!
+//! Labels have few possible values, so an id or a path is never a label.
+
+use std::time::Duration;
+
+use catalog::render::job::Work;
+use metrics::{
+    Counter, Unit, counter, describe_counter, describe_gauge, describe_histogram, gauge, histogram,
+};
+use metrics_exporter_prometheus::{BuildError, Matcher, PrometheusBuilder, PrometheusHandle};
+use protocol::cluster::format_level::Level;
+use protocol::cluster::node_status::Vitals;
+use protocol::time::Timestamp;
+
+pub const BACKUP_TIME: &str = "reelmesh_backup_timestamp_seconds";
+pub const BUILD_INFO: &str = "reelmesh_build_info";
+pub const CERTIFICATE_END: &str = "reelmesh_certificate_not_after_timestamp_seconds";
+pub const EDGE_BYTES: &str = "reelmesh_edge_cached_bytes";
+pub const EDGE_READS: &str = "reelmesh_edge_reads_total";
+pub const HTTP_DURATION: &str = "http_server_request_duration_seconds";
+pub const HTTP_EVENT_STREAMS: &str = "reelmesh_event_streams_open";
+pub const JOBS: &str = "reelmesh_jobs";
+pub const JOB_ATTEMPTS: &str = "reelmesh_job_attempts_total";
+pub const NODE_CPU: &str = "reelmesh_node_cpu_ratio";
+pub const NODE_DISK_FREE: &str = "reelmesh_node_disk_free_bytes";
+pub const NODE_DISK_TOTAL: &str = "reelmesh_node_disk_total_bytes";
+pub const NODE_MEMORY_USED: &str = "reelmesh_node_memory_used_bytes";
+pub const ORIGIN_FAILURES: &str = "reelmesh_origin_failures_total";
+pub const ORIGIN_DURATION: &str = "reelmesh_origin_request_duration_seconds";
+pub const ORIGIN_UP: &str = "reelmesh_origin_up";
+pub const ORIGINALS_DAMAGED: &str = "reelmesh_originals_damaged";
+pub const ORIGINALS_UNDER_REPLICATED: &str = "reelmesh_originals_under_replicated";
+pub const FETCHED_BYTES: &str = "reelmesh_originals_fetched_bytes_total";
+pub const PUBLISHED_BYTES: &str = "reelmesh_published_bytes_total";
+pub const PUBLISH_DURATION: &str = "reelmesh_publish_unit_duration_seconds";
+pub const PUBLISH_FAILURES: &str = "reelmesh_publish_failures_total";
+pub const PUBLISH_WAITING: &str = "reelmesh_publish_waiting_units";
+pub const RAFT_APPLIED: &str = "reelmesh_raft_applied_index";
+pub const CLUSTER_LEVEL: &str = "reelmesh_cluster_level";
+pub const PROGRAM_LEVEL: &str = "reelmesh_program_level";
+pub const RAFT_IS_LEADER: &str = "reelmesh_raft_is_leader";
+pub const RAFT_VOTERS: &str = "reelmesh_raft_voters";
+pub const READY: &str = "reelmesh_ready";
+pub const UPLOADED_BYTES: &str = "reelmesh_upload_bytes_total";
+pub const UPLOADS_OPEN: &str = "reelmesh_uploads_open";
+pub const VIDEOS: &str = "reelmesh_videos";
+pub const WORKER_SLOTS: &str = "reelmesh_worker_slots";
+pub const WORKER_SLOTS_BUSY: &str = "reelmesh_worker_slots_busy";
+
+/// Where the edge cache found an object.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum EdgeSource {
+    Memory,
+    Disk,
+    Joined,
+    Origin,
+}
+
+/// How an attempt at a job ended on this node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum AttemptEnd {
+    Done,
+    Failed,
+    /// Stopped by the node, which is no fault of the job.
+    Stopped,
+}
+
+/// Counts an attempt that ended.
+pub fn attempt_ended(work: Work, end: AttemptEnd) {
+    attempts(work, end).increment(1);
+}
+
+fn attempts(work: Work, end: AttemptEnd) -> Counter {
+    let kind = match work {
+        Work::Probe => "probe",
+        Work::Piece => "piece",
+        Work::Audio => "audio",
+        Work::Stills => "stills",
+        Work::Clip => "clip",
+        Work::Proxy => "proxy",
+        Work::Subtitles => "subtitles",
+    };
+    let outcome = match end {
+        AttemptEnd::Done => "done",
+        AttemptEnd::Failed => "failed",
+        AttemptEnd::Stopped => "stopped",
+    };
+    counter!(JOB_ATTEMPTS, "kind" => kind, "outcome" => outcome)
+}
+
+/// Records that a backup was downloaded completely from this node.
+pub fn backed_up(at: Timestamp) {
+    gauge!(BACKUP_TIME).set(seconds(at));
+}
+
+/// Records when the certificate for browsers expires.
+pub fn certificate(until: Timestamp) {
+    gauge!(CERTIFICATE_END).set(seconds(until));
+}
+
+/// Counts a read through the edge cache.
+pub fn edge_read(from: EdgeSource) {
+    let from = match from {
+        EdgeSource::Memory => "memory",
+        EdgeSource::Disk => "disk",
+        EdgeSource::Joined => "joined",
+        EdgeSource::Origin => "origin",
+    };
+    counter!(EDGE_READS, "from" => from).increment(1);
+}
+
+/// Records the size of the edge cache.
+#[expect(clippy::cast_precision_loss, reason = "gauges are floats")]
+pub fn edge_used(memory_bytes: u64, disk_bytes: u64) {
+    gauge!(EDGE_BYTES, "in" => "memory").set(memory_bytes as f64);
+    gauge!(EDGE_BYTES, "in" => "disk").set(disk_bytes as f64);
+}
+
+/// Bucket bounds for the duration of HTTP requests, in seconds.
+const HTTP_BUCKETS: [f64; 10] = [0.001, 0.002, 0.005, 0.01, 0.05, 0.2, 1.0, 5.0, 30.0, 300.0];
+
+/// Bucket bounds for the duration of publishing, in seconds.
+const PUBLISH_BUCKETS: [f64; 8] = [0.05, 0.2, 0.5, 1.0, 5.0, 20.0, 60.0, 300.0];
+
+/// Bucket bounds for the duration of requests to the origin, in seconds.
+const ORIGIN_BUCKETS: [f64; 8] = [0.005, 0.02, 0.05, 0.2, 1.0, 5.0, 20.0, 60.0];
+
+/// Starts recording for the whole process. The returned handle formats the output of `/metrics`.
+///
+/// # Errors
+/// A recorder was already installed.
+pub fn install() -> Result<PrometheusHandle, BuildError> {
+    let handle = PrometheusBuilder::new()
+        .set_buckets_for_metric(Matcher::Full(HTTP_DURATION.to_owned()), &HTTP_BUCKETS)?
+        .set_buckets_for_metric(Matcher::Full(PUBLISH_DURATION.to_owned()), &PUBLISH_BUCKETS)?
+        .set_buckets_for_metric(Matcher::Full(ORIGIN_DURATION.to_owned()), &ORIGIN_BUCKETS)?
+        .install_recorder()?;
+    describe();
+    Ok(handle)
+}
+
+#[expect(clippy::too_many_lines, reason = "a single list of all metrics")]
+fn describe() {
+    describe_gauge!(
+        BACKUP_TIME,
+        Unit::Seconds,
+        "Time of the last backup from this node, in seconds since 1970; 0 if there was none since its start."
+    );
+    describe_gauge!(BUILD_INFO, "Always 1; the version is a label.");
+    describe_gauge!(
+        CERTIFICATE_END,
+        Unit::Seconds,
+        "Expiry time of the certificate for browsers, in seconds since 1970."
+    );
+    describe_gauge!(
+        EDGE_BYTES,
+        Unit::Bytes,
+        "Size of the edge cache, in memory and on disk."
+    );
+    describe_counter!(
+        EDGE_READS,
+        "Reads through the edge cache, by where the object was found; joined: shared with another viewer's read."
+    );
+    describe_histogram!(
+        HTTP_DURATION,
+        Unit::Seconds,
+        "Time from the header of a request to the header of its response."
+    );
+    describe_gauge!(
+        HTTP_EVENT_STREAMS,
+        "Clients connected to server-sent events."
+    );
+    describe_gauge!(JOBS, "Jobs in the catalogue, by state.");
+    describe_counter!(
+        JOB_ATTEMPTS,
+        "Attempts at jobs that ended on this node, by kind of work and outcome."
+    );
+    describe_gauge!(NODE_CPU, "Busy share of all cores, 0 to 1.");
+    describe_gauge!(
+        NODE_DISK_FREE,
+        Unit::Bytes,
+        "Free space on the file system of the data folder."
+    );
+    describe_gauge!(
+        NODE_DISK_TOTAL,
+        Unit::Bytes,
+        "Size of the file system of the data folder."
+    );
+    describe_gauge!(
+        NODE_MEMORY_USED,
+        Unit::Bytes,
+        "Memory in use on the machine."
+    );
+    describe_counter!(
+        ORIGIN_FAILURES,
+        "Requests to the origin that failed because it is unavailable or refuses access."
+    );
+    describe_histogram!(
+        ORIGIN_DURATION,
+        Unit::Seconds,
+        "Duration of a request to the origin, including retries."
+    );
+    describe_gauge!(
+        ORIGIN_UP,
+        "1 if this node can use the origin; 0 if it does not answer, refuses access or is not mounted."
+    );
+    describe_gauge!(
+        ORIGINALS_DAMAGED,
+        "Originals that are damaged on this node's disk and not repaired yet."
+    );
+    describe_gauge!(
+        ORIGINALS_UNDER_REPLICATED,
+        "Originals in the catalogue with fewer copies than cluster.copies asks for."
+    );
+    describe_counter!(
+        PUBLISHED_BYTES,
+        Unit::Bytes,
+        "Bytes of units that this node wrote to the origin."
+    );
+    describe_histogram!(
+        PUBLISH_DURATION,
+        Unit::Seconds,
+        "Time to write a unit to the origin."
+    );
+    describe_counter!(
+        PUBLISH_FAILURES,
+        "Failed attempts to publish a unit, which are retried."
+    );
+    describe_gauge!(
+        RAFT_APPLIED,
+        "Newest log index that this node's catalogue holds."
+    );
+    describe_gauge!(
+        PUBLISH_WAITING,
+        "Finished units of this node that are not in the origin yet."
+    );
+    describe_gauge!(
+        CLUSTER_LEVEL,
+        "Level of the cluster, which rises after an upgrade."
+    );
+    describe_gauge!(
+        PROGRAM_LEVEL,
+        "Newest level that the program of this node supports."
+    );
+    describe_gauge!(RAFT_IS_LEADER, "1 on the leader, 0 on other nodes.");
+    describe_gauge!(
+        RAFT_VOTERS,
+        "Voters of the cluster, by whether this node has heard of them recently: up or away."
+    );
+    describe_gauge!(
+        READY,
+        "1 if this node should get requests, as /readyz says, else 0."
+    );
+    describe_counter!(
+        FETCHED_BYTES,
+        Unit::Bytes,
+        "Bytes of originals that this node fetched from others, for renders and copies."
+    );
+    describe_counter!(
+        UPLOADED_BYTES,
+        Unit::Bytes,
+        "Uploaded bytes acknowledged by this node."
+    );
+    describe_gauge!(UPLOADS_OPEN, "Unfinished uploads.");
+    describe_gauge!(VIDEOS, "Videos in the catalogue, by status.");
+    describe_gauge!(
+        WORKER_SLOTS,
+        "Largest number of parallel jobs on this node."
+    );
+    describe_gauge!(WORKER_SLOTS_BUSY, "Jobs running on this node.");
+    gauge!(BUILD_INFO, "version" => env!("CARGO_PKG_VERSION")).set(1);
+    gauge!(BACKUP_TIME).set(0);
+    // A counter that begins with its first event hides that event from `rate` and `increase`.
+    for work in [
+        Work::Probe,
+        Work::Piece,
+        Work::Audio,
+        Work::Stills,
+        Work::Clip,
+        Work::Proxy,
+        Work::Subtitles,
+    ] {
+        for end in [AttemptEnd::Done, AttemptEnd::Failed, AttemptEnd::Stopped] {
+            attempts(work, end).absolute(0);
+        }
+    }
+}
+
+/// Records a unit of `size_bytes` written to the origin.
+pub fn published(size_bytes: u64, took: Duration) {
+    counter!(PUBLISHED_BYTES).increment(size_bytes);
+    histogram!(PUBLISH_DURATION).record(took);
+}
+
+/// Records how many units of this node wait to be published.
+pub fn publish_waiting(units: usize) {
+    gauge!(PUBLISH_WAITING).set(u32::try_from(units).unwrap_or(u32::MAX));
+}
+
+/// Records a request to the origin; `fine` if there was a response, whatever it was.
+pub fn origin(kind: &'static str, fine: bool, took: Duration) {
+    histogram!(ORIGIN_DURATION, "kind" => kind).record(took);
+    if !fine {
+        counter!(ORIGIN_FAILURES, "kind" => kind).increment(1);
+    }
+}
+
+/// Records whether this node can use the origin.
+pub fn origin_up(up: bool) {
+    gauge!(ORIGIN_UP).set(u32::from(up));
+}
+
+pub fn publish_failed() {
+    counter!(PUBLISH_FAILURES).increment(1);
+}
+
+/// Counts bytes of an original that came from another node.
+pub fn fetched(size_bytes: u64) {
+    counter!(FETCHED_BYTES).increment(size_bytes);
+}
+
+/// Counts acknowledged bytes of an upload.
+pub fn uploaded(size_bytes: u64) {
+    counter!(UPLOADED_BYTES).increment(size_bytes);
+}
+
+/// Records the response to an HTTP request. `route` is the pattern, not the path.
+pub fn http_answered(route: &str, method: &'static str, status: u16, took: Duration) {
+    let class = match status / 100 {
+        1 => "1xx",
+        2 => "2xx",
+        3 => "3xx",
+        4 => "4xx",
+        _ => "5xx",
+    };
+    histogram!(HTTP_DURATION, "route" => route.to_owned(), "method" => method, "status_class" => class)
+        .record(took);
+}
+
+/// The current contents of the catalogue. Includes all states, so that the gauge of an empty state
+/// falls to zero instead of keeping its last value.
+#[derive(Debug)]
+pub struct Counts {
+    pub jobs: [(&'static str, u64); 5],
+    pub videos: [(&'static str, u64); 5],
+    pub uploads_open: usize,
+    pub originals_under_replicated: u64,
+}
+
+pub fn counted(counts: &Counts) {
+    for (state, count) in counts.jobs {
+        gauge!(JOBS, "state" => state).set(float(count));
+    }
+    for (status, count) in counts.videos {
+        gauge!(VIDEOS, "status" => status).set(float(count));
+    }
+    gauge!(UPLOADS_OPEN).set(float(counts.uploads_open as u64));
+    gauge!(ORIGINALS_UNDER_REPLICATED).set(float(counts.originals_under_replicated));
+}
+
+pub fn originals_damaged(count: usize) {
+    gauge!(ORIGINALS_DAMAGED).set(float(count as u64));
+}
+
+/// Records the level of the cluster, and the newest one that this program supports.
+pub fn levels(cluster: Level, program: Level) {
+    gauge!(CLUSTER_LEVEL).set(cluster.number());
+    gauge!(PROGRAM_LEVEL).set(program.number());
+}
+
+/// Records whether this node should get requests.
+pub fn ready(is_ready: bool) {
+    gauge!(READY).set(u32::from(is_ready));
+}
+
+pub fn raft(leader: bool, applied: u64) {
+    gauge!(RAFT_IS_LEADER).set(f64::from(u8::from(leader)));
+    gauge!(RAFT_APPLIED).set(float(applied));
+}
+
+/// Records how many voters there are, and how many of them are up.
+pub fn voters(up: usize, all: usize) {
+    gauge!(RAFT_VOTERS, "state" => "up").set(float(up as u64));
+    gauge!(RAFT_VOTERS, "state" => "away").set(float(all.saturating_sub(up) as u64));
+}
+
+pub fn slots(slots: u16, busy: u16) {
+    gauge!(WORKER_SLOTS).set(slots);
+    gauge!(WORKER_SLOTS_BUSY).set(busy);
+}
+
+pub fn vitals(vitals: &Vitals) {
+    gauge!(NODE_CPU).set(f64::from(vitals.cpu_permille) / 1000.0);
+    gauge!(NODE_DISK_FREE).set(float(vitals.disk_free_bytes));
+    gauge!(NODE_DISK_TOTAL).set(float(vitals.disk_total_bytes));
+    gauge!(NODE_MEMORY_USED).set(float(vitals.memory_used_bytes));
+}
+
+/// Counts clients connected to the event stream: `change` is 1 or -1.
+pub fn event_streams(change: i8) {
+    gauge!(HTTP_EVENT_STREAMS).increment(f64::from(change));
+}
+
+#[expect(clippy::cast_precision_loss, reason = "gauges are floats")]
+fn seconds(at: Timestamp) -> f64 {
+    (at.as_millis() / 1000) as f64
+}
+
+/// Gauges are floats; above 2^53 a count is slightly off, which does not matter.
+#[expect(
+    clippy::cast_precision_loss,
+    reason = "a gauge needs no more than 53 bits"
+)]
+fn float(count: u64) -> f64 {
+    count as f64
+}

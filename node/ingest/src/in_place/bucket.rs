@@ -1,0 +1,194 @@
+//! Lists a bucket of a studio, and says what reading it takes.
+
+use std::collections::BTreeMap;
+
+use catalog::library::in_place::FileState;
+use futures::StreamExt;
+use node_base::config::ByteSize;
+use node_base::listing::stable_files::is_unfinished;
+use node_core::blob::Fetcher;
+use node_core::origin::{Error, Origin};
+use protocol::id::VideoId;
+use protocol::upload::card::Clips;
+
+use super::compare::{Found, Known, Listing};
+use super::{FILES_MAX, is_entry};
+
+/// Objects that one request lists.
+const PER_REQUEST: usize = 1000;
+
+/// A bucket, and how much of it may be read.
+#[derive(Debug, Clone)]
+pub struct Bucket {
+    pub origin: Origin,
+    /// Most bytes that are read, of all files together.
+    pub read_at_most_bytes: u64,
+    pub originals: Fetcher,
+}
+
+impl Bucket {
+    /// Whether it can be listed.
+    pub(super) async fn reach(&self) -> Result<(), Error> {
+        self.origin.walk("")?.next().await.transpose().map(drop)
+    }
+
+    /// The videos that lie there now.
+    pub(super) async fn list(&self) -> Result<Listing, Error> {
+        let (files, _) = videos(&self.origin).await?;
+        // An object appears when it is complete.
+        let found = |(path, state)| {
+            let is_steady = true;
+            (path, Found { state, is_steady })
+        };
+        Ok(Listing {
+            files: files.into_iter().map(found).collect(),
+            ..Listing::default()
+        })
+    }
+}
+
+/// The videos in a bucket by path, and how many requests it takes to list them.
+///
+/// # Errors
+/// The bucket cannot be listed, or has too many objects.
+pub async fn videos(bucket: &Origin) -> Result<(BTreeMap<String, FileState>, usize), Error> {
+    let mut files = BTreeMap::new();
+    let mut found = bucket.walk("")?;
+    while let Some(object) = found.next().await {
+        let object = object?;
+        let state = FileState {
+            size_bytes: object.size_bytes,
+            modified_ns: object.modified_ms.saturating_mul(1_000_000),
+        };
+        files.insert(object.key, state);
+        if files.len() > FILES_MAX {
+            let text = format!("it has more than {FILES_MAX} files; name one of its folders");
+            return Err(Error::Described { text });
+        }
+    }
+    let requests = files.len() / PER_REQUEST + 1;
+    let clips = Clips::of(files.keys().map(String::as_str));
+    files.retain(|path, state| {
+        state.size_bytes > 0 && !path.split('/').any(is_unfinished) && is_entry(&clips, path)
+    });
+    Ok((files, requests))
+}
+
+/// A video in a bucket.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct File {
+    pub(super) video: VideoId,
+    pub(super) state: FileState,
+    pub(super) is_read: bool,
+}
+
+/// Files, and their bytes.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Amount {
+    pub files: u64,
+    pub size_bytes: u64,
+}
+
+impl Amount {
+    pub fn add(&mut self, size_bytes: u64) {
+        self.files += 1;
+        self.size_bytes += size_bytes;
+    }
+
+    /// What reading it takes, for a sentence.
+    pub fn price(self) -> String {
+        let size = whole(self.size_bytes);
+        format!("takes {size} of traffic and one request for each, once")
+    }
+}
+
+/// A size in whole GiB, or MiB, as `cluster.toml` has it.
+fn whole(size_bytes: u64) -> ByteSize {
+    let unit: u64 = if size_bytes < 10 << 30 {
+        1 << 20
+    } else {
+        1 << 30
+    };
+    ByteSize::from_bytes(size_bytes.div_ceil(unit) * unit)
+}
+
+/// The files that are to be read, the newest first, and how much is left out. What was read counts
+/// towards the limit.
+pub(super) fn choose(files: &[File], read_at_most_bytes: u64) -> (Vec<File>, Amount) {
+    let read = files.iter().filter(|file| file.is_read);
+    let read: u64 = read.map(|file| file.state.size_bytes).sum();
+    let mut left_bytes = read_at_most_bytes.saturating_sub(read);
+    let mut unread: Vec<File> = files.iter().filter(|file| !file.is_read).copied().collect();
+    unread.sort_by_key(|file| (std::cmp::Reverse(file.state.modified_ns), file.video));
+    let mut left_out = Amount::default();
+    unread.retain(|file| {
+        let size_bytes = file.state.size_bytes;
+        let fits = size_bytes <= left_bytes;
+        if fits {
+            left_bytes -= size_bytes;
+        } else {
+            left_out.add(size_bytes);
+        }
+        fits
+    });
+    (unread, left_out)
+}
+
+/// What the administrator has to decide, if anything.
+pub(super) fn question(bucket: &Bucket, known: &BTreeMap<String, Known>) -> Option<String> {
+    let there = known.values().filter(|one| !one.is_missing);
+    let files = there.map(|one| File {
+        video: one.video,
+        state: one.state,
+        is_read: one.hash.is_some(),
+    });
+    let files: Vec<File> = files.collect();
+    let (_, left_out) = choose(&files, bucket.read_at_most_bytes);
+    if left_out.files == 0 {
+        return None;
+    }
+    let all = files.iter().map(|file| file.state.size_bytes).sum();
+    Some(format!(
+        "Videos in the bucket {} that are only listed: {} of {}. To read and render them {}. If you want that, set read_at_most = \"{}\" for this bucket in cluster.toml.",
+        bucket.origin.url(),
+        left_out.files,
+        files.len(),
+        left_out.price(),
+        whole(all),
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::time::Timestamp;
+
+    use super::*;
+
+    #[test]
+    fn the_newest_files_are_read_up_to_the_limit() {
+        let file = |(number, size_bytes, is_read): (u64, u64, bool)| File {
+            video: VideoId::derived(Timestamp::default(), number, 0),
+            state: FileState {
+                size_bytes,
+                modified_ns: i64::try_from(number).expect("small"),
+            },
+            is_read,
+        };
+        let files = [
+            (1, 10, true),
+            (2, 20, false),
+            (3, 500, false),
+            (4, 30, false),
+        ]
+        .map(file);
+        let chosen = |limit| {
+            let (chosen, left_out) = choose(&files, limit);
+            let sizes: Vec<_> = chosen.iter().map(|file| file.state.size_bytes).collect();
+            (sizes, left_out.files, left_out.size_bytes)
+        };
+        assert_eq!(chosen(0), (vec![], 3, 550));
+        assert_eq!(chosen(59), (vec![30], 2, 520));
+        assert_eq!(chosen(60), (vec![30, 20], 1, 500));
+        assert_eq!(chosen(560), (vec![30, 500, 20], 0, 0));
+    }
+}

@@ -1,0 +1,271 @@
+//! Pure: compares the files of a folder with the videos that the catalogue has of them.
+//!
+//! A file that was moved is recognised by its size and time, which moving keeps, and one with another
+//! time by its content.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use catalog::library::in_place::FileState;
+use protocol::id::{BlobHash, VideoId};
+
+/// A file as the catalogue has it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Known {
+    pub(super) video: VideoId,
+    pub(super) state: FileState,
+    /// Hash of its content, if that was read.
+    pub(super) hash: Option<BlobHash>,
+    pub(super) is_missing: bool,
+}
+
+/// A file as it was found.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Found {
+    pub(super) state: FileState,
+    /// Whether it has stopped changing.
+    pub(super) is_steady: bool,
+}
+
+/// The folder as it was found, by path.
+#[derive(Debug, Default)]
+pub(super) struct Listing {
+    pub(super) files: BTreeMap<String, Found>,
+    /// Subfolders of whose files nothing is known.
+    pub(super) unreadable: Vec<String>,
+    /// Contents that were read because of an earlier comparison.
+    pub(super) read: BTreeMap<String, (FileState, BlobHash)>,
+}
+
+/// What the catalogue does not know yet.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Changes {
+    /// Files that are the original of a known video.
+    pub(super) moved: Vec<(String, FileState, VideoId)>,
+    pub(super) new: Vec<(String, FileState)>,
+    pub(super) lost: Vec<VideoId>,
+    /// Files that may be a known one: their content has to be read.
+    pub(super) unsure: Vec<(String, FileState)>,
+}
+
+/// Finds what has changed since the catalogue was told.
+pub(super) fn compare(known: &BTreeMap<String, Known>, listing: &Listing) -> Changes {
+    let mut changes = Changes::default();
+    // Videos whose path has no file, or another one, by the size of their file.
+    let mut free: BTreeMap<u64, Vec<(&str, &Known)>> = BTreeMap::new();
+    for (path, one) in known {
+        match listing.files.get(path) {
+            Some(file) if file.state == one.state => {
+                if one.is_missing {
+                    changes.moved.push((path.clone(), file.state, one.video));
+                }
+            }
+            None if is_below(path, &listing.unreadable) => {}
+            Some(_) | None => {
+                let alike = free.entry(one.state.size_bytes).or_default();
+                alike.push((path, one));
+            }
+        }
+    }
+    let mut taken: BTreeSet<VideoId> = BTreeSet::new();
+    let is_known = |path: &String, file: &Found| {
+        let known = known.get(path);
+        known.is_some_and(|known| known.state == file.state)
+    };
+    for (path, file) in &listing.files {
+        if is_known(path, file) {
+            continue;
+        }
+        let alike = free.get(&file.state.size_bytes).into_iter().flatten();
+        let alike: Vec<(&str, &Known)> = (alike.copied())
+            .filter(|(_, one)| !taken.contains(&one.video))
+            .collect();
+        let read = listing.read.get(path).filter(|read| read.0 == file.state);
+        let read = read.map(|(_, hash)| *hash);
+        match choose(path, file.state, read, &alike) {
+            Choice::Is(video) => {
+                taken.insert(video);
+                changes.moved.push((path.clone(), file.state, video));
+            }
+            // A file that was moved is complete, others may still be written.
+            Choice::New | Choice::Unsure if !file.is_steady => {}
+            Choice::New => changes.new.push((path.clone(), file.state)),
+            Choice::Unsure => changes.unsure.push((path.clone(), file.state)),
+        }
+    }
+    let free = free.into_values().flatten();
+    let lost = free.filter(|(path, one)| {
+        // If another file has the path, the catalogue sees that when it learns of that file.
+        !one.is_missing && !taken.contains(&one.video) && !listing.files.contains_key(*path)
+    });
+    changes.lost = lost.map(|(_, one)| one.video).collect();
+    changes
+}
+
+enum Choice {
+    Is(VideoId),
+    New,
+    Unsure,
+}
+
+/// Which of the videos without a file, all of its size, a file belongs to.
+fn choose(
+    path: &str,
+    state: FileState,
+    read: Option<BlobHash>,
+    alike: &[(&str, &Known)],
+) -> Choice {
+    if let Some(hash) = read {
+        let same = alike.iter().find(|(_, one)| one.hash == Some(hash));
+        return same.map_or(Choice::New, |(_, one)| Choice::Is(one.video));
+    }
+    let moved: Vec<_> = alike.iter().filter(|(_, one)| one.state == state).collect();
+    let same_name = moved.iter().find(|(other, _)| name(other) == name(path));
+    match (same_name, moved.as_slice()) {
+        (Some((_, one)), _) | (None, [(_, one)]) => Choice::Is(one.video),
+        _ if alike.iter().any(|(_, one)| one.hash.is_some()) => Choice::Unsure,
+        _ => Choice::New,
+    }
+}
+
+fn name(path: &str) -> &str {
+    path.rsplit('/').next().unwrap_or(path)
+}
+
+fn is_below(path: &str, folders: &[String]) -> bool {
+    let mut folders = folders.iter();
+    folders.any(|folder| {
+        let rest = path.strip_prefix(folder.as_str());
+        rest.is_some_and(|rest| rest.starts_with('/'))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::time::Timestamp;
+
+    use super::*;
+
+    fn video(number: u64) -> VideoId {
+        VideoId::derived(Timestamp::default(), number, 0)
+    }
+
+    fn state(size_bytes: u64, modified_ns: i64) -> FileState {
+        FileState {
+            size_bytes,
+            modified_ns,
+        }
+    }
+
+    /// Files by path, size and time; each is the video of its position, and was read.
+    fn known(files: &[(&str, u64, i64)]) -> BTreeMap<String, Known> {
+        let known = |(number, (path, size, time)): (u64, &(&str, u64, i64))| {
+            let one = Known {
+                video: video(number),
+                state: state(*size, *time),
+                hash: Some(BlobHash::of(&number.to_be_bytes())),
+                is_missing: false,
+            };
+            ((*path).to_owned(), one)
+        };
+        (0..).zip(files).map(known).collect()
+    }
+
+    fn listing(files: &[(&str, u64, i64)]) -> Listing {
+        let found = |(path, size, time): &(&str, u64, i64)| {
+            let found = Found {
+                state: state(*size, *time),
+                is_steady: true,
+            };
+            ((*path).to_owned(), found)
+        };
+        Listing {
+            files: files.iter().map(found).collect(),
+            ..Listing::default()
+        }
+    }
+
+    #[test]
+    fn a_moved_tree_is_recognised_without_reading() {
+        let before = known(&[("1/a.mov", 7, 1), ("1/b.mov", 7, 1), ("c.mov", 8, 2)]);
+        let mut after = listing(&[("2/a.mov", 7, 1), ("2/b.mov", 7, 1), ("d.mov", 8, 2)]);
+        for file in after.files.values_mut() {
+            file.is_steady = false;
+        }
+        let changes = compare(&before, &after);
+        let moved: Vec<_> = (changes.moved.iter())
+            .map(|(path, _, video)| (path.as_str(), *video))
+            .collect();
+        assert_eq!(
+            moved,
+            [
+                ("2/a.mov", video(0)),
+                ("2/b.mov", video(1)),
+                ("d.mov", video(2))
+            ]
+        );
+        assert!(changes.new.is_empty() && changes.lost.is_empty() && changes.unsure.is_empty());
+    }
+
+    #[test]
+    fn what_did_not_change_is_not_told_again() {
+        let files = [("a.mov", 7, 1), ("b.mov", 8, 2)];
+        assert_eq!(
+            compare(&known(&files), &listing(&files)),
+            Changes::default()
+        );
+    }
+
+    #[test]
+    fn a_file_with_another_time_is_recognised_by_its_content() {
+        let before = known(&[("a.mov", 7, 1)]);
+        let mut after = listing(&[("b.mov", 7, 9)]);
+        let changes = compare(&before, &after);
+        assert_eq!(changes.unsure, [("b.mov".to_owned(), state(7, 9))]);
+        assert_eq!(changes.lost, [video(0)]);
+        for (content, moved, new) in [(0_u64, 1, 0), (5, 0, 1)] {
+            let hash = BlobHash::of(&content.to_be_bytes());
+            after.read = [("b.mov".to_owned(), (state(7, 9), hash))].into();
+            let changes = compare(&before, &after);
+            assert_eq!((changes.moved.len(), changes.new.len()), (moved, new));
+        }
+    }
+
+    #[test]
+    fn a_file_that_changes_is_waited_for_and_then_new() {
+        let before = known(&[("a.mov", 7, 1)]);
+        let mut after = listing(&[("a.mov", 9, 5)]);
+        assert_eq!(compare(&before, &after).new.len(), 1);
+        for file in after.files.values_mut() {
+            file.is_steady = false;
+        }
+        assert_eq!(compare(&before, &after), Changes::default());
+    }
+
+    #[test]
+    fn files_below_an_unreadable_folder_are_not_lost() {
+        let before = known(&[("1/a.mov", 7, 1), ("10/a.mov", 8, 1)]);
+        let after = Listing {
+            unreadable: vec!["1".to_owned()],
+            ..Listing::default()
+        };
+        assert_eq!(compare(&before, &after).lost, [video(1)]);
+    }
+
+    #[test]
+    fn a_file_that_is_back_has_its_video_again() {
+        let files = [("a.mov", 7, 1)];
+        let mut before = known(&files);
+        for one in before.values_mut() {
+            one.is_missing = true;
+        }
+        assert_eq!(compare(&before, &Listing::default()), Changes::default());
+        let moved = compare(&before, &listing(&files)).moved;
+        assert_eq!(moved, [("a.mov".to_owned(), state(7, 1), video(0))]);
+    }
+}

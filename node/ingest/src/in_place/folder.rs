@@ -1,0 +1,98 @@
+//! Lists a folder of this machine.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::PathBuf;
+
+use catalog::library::in_place::FileState;
+use node_base::listing;
+use node_base::listing::deliveries::Deliveries;
+use node_base::listing::stable_files::{self, Steady};
+use node_base::runtime::blocking;
+use node_core::blob::in_place::clamped;
+use protocol::time::{Span, Timestamp};
+use protocol::upload::card::Clips;
+
+use super::compare::{Found, Listing};
+use super::{FILES_MAX, is_entry};
+
+/// A new file is taken when it has not changed for this long.
+const STABLE_FOR: Span = Span::from_secs(10);
+
+/// A folder, as this machine has it mounted.
+#[derive(Debug)]
+pub struct Folder {
+    pub(super) root: PathBuf,
+    /// Most bytes that are read in a second to hash files.
+    pub(super) speed_bytes: u64,
+    steady: Steady,
+    deliveries: Deliveries,
+}
+
+impl Folder {
+    pub fn new(root: PathBuf, speed_bytes: u64) -> Self {
+        Self {
+            root,
+            speed_bytes,
+            steady: Steady::default(),
+            deliveries: Deliveries::default(),
+        }
+    }
+
+    /// Whether anything is in it, as it is in a folder that is mounted.
+    pub(super) async fn has_entries(&self) -> io::Result<bool> {
+        let root = self.root.clone();
+        let first = blocking(move || std::fs::read_dir(root)?.next().transpose());
+        Ok(first.await?.is_some())
+    }
+
+    /// The videos that lie there now.
+    pub(super) async fn list(&mut self, now: Timestamp) -> io::Result<Listing> {
+        let root = self.root.clone();
+        let mut deliveries = std::mem::take(&mut self.deliveries);
+        let mut steady = std::mem::take(&mut self.steady);
+        let listed;
+        (listed, self.deliveries, self.steady) = blocking(move || {
+            let listed = listing::list(&root, FILES_MAX, &mut deliveries).map(|mut found| {
+                let clips = Clips::of(found.files.keys().filter_map(|path| path.to_str()));
+                found.files.retain(|path, look| {
+                    let path = path.to_str();
+                    look.size_bytes > 0 && path.is_some_and(|path| is_entry(&clips, path))
+                });
+                listing_of(found, &mut steady, now)
+            });
+            (listed, deliveries, steady)
+        })
+        .await;
+        listed
+    }
+}
+
+fn listing_of(found: listing::Listing, steady: &mut Steady, now: Timestamp) -> Listing {
+    let listing::Listing {
+        files, unreadable, ..
+    } = found;
+    let state = |look: &stable_files::Look| FileState {
+        size_bytes: look.size_bytes,
+        modified_ns: clamped(look.modified_ns),
+    };
+    let text = |path: PathBuf| path.into_os_string().into_string().ok();
+    let mut found: BTreeMap<String, Found> = BTreeMap::new();
+    for (path, look) in &files {
+        let one = Found {
+            state: state(look),
+            is_steady: false,
+        };
+        found.extend(text(path.clone()).map(|path| (path, one)));
+    }
+    for (path, _) in steady.handle(now, STABLE_FOR, files) {
+        if let Some(one) = text(path).and_then(|path| found.get_mut(&path)) {
+            one.is_steady = true;
+        }
+    }
+    Listing {
+        files: found,
+        unreadable: unreadable.into_iter().filter_map(text).collect(),
+        read: BTreeMap::new(),
+    }
+}

@@ -1,0 +1,199 @@
+//! Reads the files of a folder in the background to hash them, slowly enough for the people who work on
+//! the same storage.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io;
+use std::num::NonZeroU64;
+use std::os::unix::fs::FileExt;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::library::in_place::{AT_ONCE, FileState, HashedFile, InPlaceCommand};
+use catalog::library::video::Video;
+use catalog::render::job::Phase;
+use coordinator::raft::Handle;
+use node_base::runtime::{blocking, now};
+use node_core::blob::Store;
+use node_core::blob::file_hash::FileHasher;
+use node_core::blob::in_place::state;
+use protocol::cluster::format_level::Only;
+use protocol::id::{BlobHash, VideoId};
+use protocol::upload::ChunkHash;
+use rustix::fs::Advice;
+use tokio::time::Instant;
+use tracing::debug;
+
+use super::work_sharing::Turn;
+
+/// Bytes read before a pause.
+const SLICE_BYTES: usize = 8 << 20;
+/// Longest time until the hashes of small files are recorded, many at once.
+const TELL_EVERY: Duration = Duration::from_secs(5);
+/// Pause when there is nothing to read.
+const IDLE: Duration = Duration::from_secs(20);
+/// Videos looked at in one read of the catalogue, which blocks `apply`.
+const PER_LOOK: usize = 2_000;
+
+/// Files that may be known ones, and what their content turned out to be.
+#[derive(Debug, Default)]
+pub(super) struct Questions {
+    pub(super) open: BTreeMap<String, FileState>,
+    pub(super) answers: BTreeMap<String, (FileState, BlobHash)>,
+}
+
+impl Questions {
+    /// A file whose content is to be read.
+    pub(super) fn next(&self) -> Option<(String, FileState)> {
+        let first = self.open.first_key_value();
+        first.map(|(path, state)| (path.clone(), *state))
+    }
+
+    /// Notes what was read of a file; `None` if that failed.
+    pub(super) fn answer(&mut self, path: String, state: FileState, content: Option<BlobHash>) {
+        self.open.remove(&path);
+        let answer = content.map(|hash| (path, (state, hash)));
+        self.answers.extend(answer);
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Hasher {
+    pub(super) folder: String,
+    pub(super) root: PathBuf,
+    /// Most bytes in a second.
+    pub(super) speed_bytes: u64,
+    pub(super) catalog: Handle,
+    pub(super) blobs: Store,
+    pub(super) turn: Turn,
+    pub(super) questions: Arc<Mutex<Questions>>,
+}
+
+/// What was read of a file.
+#[derive(Debug)]
+pub(super) struct Content {
+    pub(super) hash: BlobHash,
+    chunks: Vec<ChunkHash>,
+}
+
+impl Hasher {
+    /// Never returns.
+    pub(super) async fn run(self) {
+        let mut after = None;
+        let mut read = Vec::new();
+        let mut told_at = Instant::now();
+        loop {
+            let question = self.questions.lock().expect("no holder panics").next();
+            if let Some((path, state)) = question {
+                let content = self.read(&path, state).await;
+                let mut questions = self.questions.lock().expect("no holder panics");
+                questions.answer(path, state, content.map(|content| content.hash));
+                continue;
+            }
+            let next = self.next(&mut after);
+            let is_last = next.is_none() && after.is_none();
+            if let Some((video, path, state)) = next {
+                let content = self.read(&path, state).await;
+                read.extend(content.map(|content| (video, state, content)));
+            }
+            let is_due = is_last || read.len() >= AT_ONCE || told_at.elapsed() > TELL_EVERY;
+            if is_due && !read.is_empty() {
+                self.tell(std::mem::take(&mut read)).await;
+                told_at = Instant::now();
+            }
+            if is_last {
+                tokio::time::sleep(IDLE).await;
+            }
+        }
+    }
+
+    /// The next file that this node reads. `after` is where the search goes on, `None` at its end.
+    pub(super) fn next(&self, after: &mut Option<String>) -> Option<(VideoId, String, FileState)> {
+        let share = self.turn.share(now())?;
+        self.catalog.read(|catalog| {
+            let videos = catalog.videos_in_folder(&self.folder, after.as_deref());
+            let mut last = None;
+            let found = videos.take(PER_LOOK).find_map(|video| {
+                let path = &video.in_place.as_deref()?.path;
+                last = Some(path.clone());
+                let is_busy = |video: &Video| {
+                    let mut jobs = catalog.jobs_of_video(video.id);
+                    jobs.any(|job| matches!(job.state.phase(), Phase::Waiting | Phase::Running))
+                };
+                // A job refers to the original by what stands for its hash.
+                if !video.is_unread() || !share.has(video.id) || is_busy(video) {
+                    return None;
+                }
+                Some((video.id, path.clone(), video.state_in_place()?))
+            });
+            *after = last;
+            found
+        })
+    }
+
+    pub(super) async fn tell(&self, read: Vec<(VideoId, FileState, Content)>) {
+        let hashed = |(video, state, content): &(VideoId, FileState, Content)| HashedFile {
+            video: *video,
+            state: *state,
+            hash: content.hash,
+        };
+        let files = read.iter().map(hashed).collect();
+        let command = Command::InPlace(Only(InPlaceCommand::Hashed { files }));
+        if let Err(error) = self.catalog.propose(Caller::Node, command).await {
+            // They are read again later.
+            debug!(%error, "cannot record the hashes of files");
+            return;
+        }
+        let blobs = self.blobs.clone();
+        let keep = move || {
+            for (_, state, Content { hash, chunks }) in read {
+                blobs.keep_chunk_hashes(&hash, state.size_bytes, chunks);
+            }
+        };
+        blocking(keep).await;
+    }
+
+    /// Reads a file as it was in `state`; `None` if it changes or cannot be read.
+    pub(super) async fn read(&self, path: &str, expected: FileState) -> Option<Content> {
+        let whole = self.root.join(path);
+        let open = blocking(move || File::open(whole));
+        let file = open.await.ok().map(Arc::new)?;
+        let mut hasher = FileHasher::new(expected.size_bytes);
+        let mut offset = 0;
+        while offset < expected.size_bytes {
+            let began = Instant::now();
+            let slice = Arc::clone(&file);
+            let read = blocking(move || read_slice(&slice, offset, hasher));
+            let (length, rest) = match read.await {
+                Ok((0, _)) => return None,
+                Ok(read) => read,
+                Err(error) => {
+                    debug!(path, %error, "cannot read a file");
+                    return None;
+                }
+            };
+            hasher = rest;
+            offset += length;
+            let due = Duration::from_millis(length * 1000 / self.speed_bytes.max(1));
+            tokio::time::sleep_until(began + due).await;
+        }
+        let (hash, chunks) = hasher.finish()?;
+        let is_same = blocking(move || file.metadata().is_ok_and(|now| state(&now) == expected));
+        is_same.await.then_some(Content { hash, chunks })
+    }
+}
+
+/// Hashes the next bytes, without leaving them in the page cache.
+fn read_slice(file: &File, offset: u64, mut hasher: FileHasher) -> io::Result<(u64, FileHasher)> {
+    let mut buffer = vec![0; SLICE_BYTES];
+    let length = file.read_at(&mut buffer, offset)?;
+    hasher.update(&buffer[..length]);
+    let length = length as u64;
+    if let Some(length) = NonZeroU64::new(length) {
+        let _ = rustix::fs::fadvise(file, offset, Some(length), Advice::DontNeed);
+    }
+    Ok((length, hasher))
+}

@@ -1,0 +1,515 @@
+//! Makes the files of a studio's storage videos of the library, without copying or changing them.
+//!
+//! Of the nodes that can read a folder, one lists its files and tells the catalogue what has changed.
+//! All of them read the files, to render and to hash them.
+
+mod bucket;
+mod compare;
+mod folder;
+mod hash;
+mod reader;
+mod source;
+mod work_sharing;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+pub use bucket::{Amount, Bucket, videos};
+use catalog::access::caller::Caller;
+use catalog::access::users::LIBRARY_NAME;
+use catalog::library::in_place::{
+    AT_ONCE, FileState, FoundFile, FoundFiles, InPlaceCommand, Mount,
+};
+use catalog::render::job::Phase;
+use catalog::{Catalog, Command};
+use compare::{Changes, Known, Listing, compare};
+use coordinator::raft::{self, Handle};
+pub use folder::Folder;
+use futures::future::BoxFuture;
+use hash::{Hasher, Questions};
+use node_base::runtime::{blocking, now};
+use node_core::blob::Store;
+use node_core::node_status::Table;
+use node_core::origin;
+use protocol::cluster::format_level::{Level, Only};
+use protocol::id::{ProjectId, VideoId};
+use protocol::name::is_same;
+use protocol::time::Timestamp;
+use protocol::upload::card::{Clips, check_path, is_video};
+use reader::Reader;
+pub use source::Source;
+use tokio::sync::watch;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+use tracing::{info, warn};
+use work_sharing::Turn;
+
+/// Most files in one folder.
+const FILES_MAX: usize = 2_000_000;
+/// Time between two steps: videos that wait for their turn are rendered a few at a time.
+const STEP_EVERY: Duration = Duration::from_secs(2);
+/// Time until the next attempt if the folder or the catalogue was away.
+const RETRY_AFTER: Duration = Duration::from_secs(5);
+/// Time in which a cluster that was just founded is expected to be complete.
+const SETTLED_WITHIN: Duration = Duration::from_mins(1);
+/// Videos are analysed while fewer jobs than this wait: uploads and rules must not queue behind a whole
+/// archive.
+const WAITING_MAX: u64 = 200;
+/// Most bytes of paths in one command: an entry of the log has 64 KiB.
+const PATHS_MAX_BYTES: usize = 40 << 10;
+/// Files read from the catalogue at once: reading it blocks `apply`.
+const PER_READ: usize = 2_000;
+
+/// Settings of one storage.
+#[derive(Debug)]
+pub struct Options {
+    /// Unique in the cluster.
+    pub name: String,
+    pub source: Source,
+    /// Name of the project of new videos; the library if there is none.
+    pub project: Option<String>,
+    /// Whether this machine is expected to have the folder; workers may be elsewhere.
+    pub is_expected: bool,
+}
+
+/// Why the files of a folder are not up to date in the catalogue. A full sentence with the folder
+/// before it.
+#[derive(Debug, thiserror::Error)]
+enum Error {
+    #[error(
+        "cannot be read: {0}. Check that it is mounted and that the user of the node may read it"
+    )]
+    Unreadable(#[from] io::Error),
+    #[error("cannot be listed: {}", .0.reason())]
+    Unreachable(#[from] origin::Error),
+    #[error("is empty, although it had files. If it is a mount point, mount it")]
+    Empty,
+    #[error(
+        "has new files that wait, because there is no project {0:?}. Create it, or correct `project` of this [[in_place]] in cluster.toml"
+    )]
+    NoProject(String),
+    #[error("is not followed now: {0}")]
+    Catalog(#[from] raft::Error),
+}
+
+/// Follows one folder.
+#[derive(Debug)]
+pub struct Service {
+    options: Options,
+    catalog: Handle,
+    blobs: Store,
+    turn: Turn,
+    questions: Arc<Mutex<Questions>>,
+    began: Instant,
+    /// What was wrong when the files were last listed.
+    problem: Option<String>,
+    /// What the administrator has to decide about a bucket.
+    question: Option<String>,
+    /// When the files are listed next.
+    due: Option<Instant>,
+    /// Videos that were not analysed, the newest file last.
+    waiting: Vec<VideoId>,
+    /// Files with names that no video can have.
+    refused: BTreeSet<String>,
+    told: watch::Sender<Vec<String>>,
+}
+
+impl Service {
+    /// Also returns the sentences about what is wrong.
+    pub fn new(
+        options: Options,
+        catalog: Handle,
+        blobs: Store,
+        fleet: watch::Receiver<Table>,
+    ) -> (Self, watch::Receiver<Vec<String>>) {
+        let (told, receiver) = watch::channel(Vec::new());
+        let turn = Turn {
+            folder: options.name.clone(),
+            catalog: catalog.clone(),
+            fleet,
+        };
+        let service = Self {
+            options,
+            catalog,
+            blobs,
+            turn,
+            questions: Arc::default(),
+            began: Instant::now(),
+            problem: None,
+            question: None,
+            due: None,
+            waiting: Vec::new(),
+            refused: BTreeSet::new(),
+            told,
+        };
+        (service, receiver)
+    }
+
+    /// Runs until `shutdown`.
+    pub async fn run(mut self, shutdown: CancellationToken) {
+        let reading = self.reading();
+        let work = async {
+            loop {
+                self.step(now()).await;
+                tokio::time::sleep(STEP_EVERY).await;
+            }
+        };
+        let both = async { tokio::join!(work, reading) };
+        Box::pin(shutdown.run_until_cancelled(both)).await;
+    }
+
+    /// Reads the files, to hash them. Never ends.
+    fn reading(&self) -> BoxFuture<'static, ()> {
+        let folder = self.options.name.clone();
+        let (catalog, turn) = (self.catalog.clone(), self.turn.clone());
+        let questions = Arc::clone(&self.questions);
+        match &self.options.source {
+            Source::Folder(Folder {
+                root, speed_bytes, ..
+            }) => Box::pin(
+                Hasher {
+                    folder,
+                    root: root.clone(),
+                    speed_bytes: *speed_bytes,
+                    catalog,
+                    blobs: self.blobs.clone(),
+                    turn,
+                    questions,
+                }
+                .run(),
+            ),
+            Source::Bucket(bucket) => {
+                Box::pin(Reader::new(folder, bucket.clone(), catalog, turn, questions).run())
+            }
+        }
+    }
+
+    /// Does what is due, and reports what is wrong.
+    pub async fn step(&mut self, now: Timestamp) {
+        let is_listed = self.is_due();
+        let result = self.try_step(now).await;
+        // What is wrong with the folder holds until it is listed again.
+        if is_listed || result.is_err() {
+            let name = self.options.source.name();
+            self.problem = result.err().map(|error| format!("{name} {error}."));
+        }
+        let refused = self.refused.first().map(|first| {
+            let (name, count) = (self.options.source.name(), self.refused.len());
+            format!("{name} has {count} files that are left out, because no video can have their names, such as {first:?}.")
+        });
+        let told = self.problem.iter().chain(&self.question).cloned();
+        let told: Vec<String> = told.chain(refused).collect();
+        self.told.send_if_modified(|before| {
+            if *before == told {
+                return false;
+            }
+            for sentence in told.iter().filter(|sentence| !before.contains(sentence)) {
+                warn!("{sentence}");
+            }
+            *before = told;
+            true
+        });
+    }
+
+    fn is_due(&self) -> bool {
+        self.due.is_none_or(|due| due <= Instant::now())
+    }
+
+    async fn try_step(&mut self, now: Timestamp) -> Result<(), Error> {
+        // A new cluster reaches the level that this needs within seconds.
+        let is_old = self.catalog.read(Catalog::level) < Level::new(2);
+        if is_old && self.began.elapsed() < SETTLED_WITHIN {
+            return Ok(());
+        }
+        if self.is_due() {
+            let began = Instant::now();
+            let listed = self.list(now).await;
+            let pause = if listed.is_ok() {
+                self.options.source.list_every().max(began.elapsed() * 5)
+            } else {
+                RETRY_AFTER
+            };
+            self.due = Some(Instant::now() + pause);
+            listed?;
+        }
+        match self.options.source {
+            Source::Folder(_) => self.render_next().await,
+            // What was read is rendered.
+            Source::Bucket(_) => Ok(()),
+        }
+    }
+
+    /// Tells the catalogue whether this node can read the folder, and what has changed there.
+    async fn list(&mut self, now: Timestamp) -> Result<(), Error> {
+        let name = &self.options.name;
+        let had_files =
+            (self.catalog).read(|all| all.videos_in_folder(name, None).next().is_some());
+        let found = self.options.source.check(had_files).await;
+        self.mount(found.is_ok()).await?;
+        if found.is_err() && !self.options.is_expected {
+            return Ok(());
+        }
+        found?;
+        if self
+            .turn
+            .share(now)
+            .is_some_and(work_sharing::Share::is_first)
+        {
+            self.compare(now).await
+        } else {
+            self.waiting.clear();
+            Ok(())
+        }
+    }
+
+    async fn mount(&self, is_mounted: bool) -> Result<(), Error> {
+        let node = self.catalog.node();
+        let folder = &self.options.name;
+        let is_known = self.catalog.read(|all| {
+            let folder = all.folder(folder);
+            folder.is_some_and(|folder| folder.nodes.contains(&node))
+        });
+        if is_known != is_mounted {
+            let folder = folder.clone();
+            self.tell(InPlaceCommand::Mount(Mount {
+                folder,
+                node,
+                is_mounted,
+            }))
+            .await?;
+        }
+        Ok(())
+    }
+
+    async fn tell(&self, command: InPlaceCommand) -> Result<(), raft::Error> {
+        let told = self
+            .catalog
+            .propose(Caller::Node, Command::InPlace(Only(command)));
+        told.await.map(drop)
+    }
+
+    async fn compare(&mut self, now: Timestamp) -> Result<(), Error> {
+        // A node that has just started may lack the newest videos, and would add them again.
+        self.catalog.linearize().await?;
+        let known = self.known().await;
+        let listing = self.look(now).await?;
+        let compared = blocking(move || (compare(&known, &listing), known, listing));
+        let (changes, mut known, listing) = compared.await;
+        {
+            let mut questions = self.questions.lock().expect("no holder panics");
+            questions.open = changes.unsure.iter().cloned().collect();
+            questions.answers.retain(|path, (state, _)| {
+                let found = listing.files.get(path);
+                found.is_some_and(|found| found.state == *state)
+            });
+        }
+        let has_new = !changes.new.is_empty();
+        self.tell_changes(changes).await?;
+        if has_new {
+            // Notes what is to be analysed.
+            known = self.known().await;
+        }
+        if let Source::Bucket(bucket) = &self.options.source {
+            self.question = bucket::question(bucket, &known);
+        }
+        Ok(())
+    }
+
+    /// What the catalogue has of the folder. Also notes what is to be analysed.
+    async fn known(&mut self) -> BTreeMap<String, Known> {
+        let mut known = BTreeMap::new();
+        let mut waiting: Vec<(i64, VideoId)> = Vec::new();
+        let mut after: Option<String> = None;
+        loop {
+            let count = known.len();
+            self.catalog.read(|catalog| {
+                let videos = catalog.videos_in_folder(&self.options.name, after.as_deref());
+                for video in videos.take(PER_READ) {
+                    let Some(place) = video.in_place.as_deref() else {
+                        continue;
+                    };
+                    let state = FileState {
+                        size_bytes: video.size_bytes,
+                        modified_ns: place.modified_ns,
+                    };
+                    let is_missing = place.missing.is_some();
+                    if video.probe.is_none() && video.failure.is_none() && !is_missing {
+                        waiting.push((place.modified_ns, video.id));
+                    }
+                    let one = Known {
+                        video: video.id,
+                        state,
+                        hash: video.blob.filter(|_| place.is_hashed),
+                        is_missing,
+                    };
+                    known.insert(place.path.clone(), one);
+                }
+            });
+            if known.len() == count {
+                break;
+            }
+            after = known.last_key_value().map(|(path, _)| path.clone());
+            tokio::task::yield_now().await;
+        }
+        waiting.sort_unstable();
+        self.waiting = waiting.into_iter().map(|(_, video)| video).collect();
+        known
+    }
+
+    /// The videos that lie there now, and what was read of them.
+    async fn look(&mut self, now: Timestamp) -> Result<Listing, Error> {
+        let mut listing = self.options.source.list(now).await?;
+        let questions = self.questions.lock().expect("no holder panics");
+        listing.read.clone_from(&questions.answers);
+        Ok(listing)
+    }
+
+    async fn tell_changes(&mut self, changes: Changes) -> Result<(), Error> {
+        let Changes {
+            moved, new, lost, ..
+        } = changes;
+        let folder = self.options.name.clone();
+        let count = (moved.len(), new.len(), lost.len());
+        // First what was moved, as its old path may have a new file.
+        let moved = moved
+            .into_iter()
+            .map(|(path, state, video)| FoundFile { video, path, state });
+        self.found(Caller::Node, moved.collect()).await?;
+        for videos in lost.chunks(AT_ONCE) {
+            let (folder, videos) = (folder.clone(), videos.to_vec());
+            self.tell(InPlaceCommand::Lost { folder, videos }).await?;
+        }
+        let new = new.into_iter().map(|(path, state)| FoundFile {
+            video: VideoId::from_uuid(uuid::Uuid::now_v7()),
+            path,
+            state,
+        });
+        let new = self.without_left_out(new.collect()).await;
+        if !new.is_empty() {
+            let project = self.project()?;
+            let node = self.catalog.node();
+            let files = new.clone();
+            self.found(Caller::Node.in_project(node, project), files)
+                .await?;
+            self.note_refused(&new);
+        }
+        if count != (0, 0, 0) {
+            let (moved, _, lost) = count;
+            info!(
+                folder,
+                moved,
+                new = new.len(),
+                lost,
+                "files in place have changed"
+            );
+        }
+        Ok(())
+    }
+
+    async fn found(&self, caller: Caller, mut files: Vec<FoundFile>) -> Result<(), raft::Error> {
+        while !files.is_empty() {
+            let mut bytes = 0;
+            let fits = files.iter().take(AT_ONCE).take_while(|file| {
+                bytes += file.path.len();
+                bytes <= PATHS_MAX_BYTES
+            });
+            let count = fits.count().max(1);
+            let files = files.drain(..count).collect();
+            let folder = self.options.name.clone();
+            let found = FoundFiles { folder, files };
+            let found = Command::InPlace(Only(InPlaceCommand::Found(found)));
+            self.catalog.propose(caller, found).await?;
+        }
+        Ok(())
+    }
+
+    /// Without the files whose videos were deleted.
+    async fn without_left_out(&self, mut files: Vec<FoundFile>) -> Vec<FoundFile> {
+        let mut wanted = Vec::new();
+        while !files.is_empty() {
+            let some: Vec<FoundFile> = files.drain(..files.len().min(PER_READ)).collect();
+            self.catalog.read(|catalog| {
+                let name = &self.options.name;
+                let is_wanted = |file: &FoundFile| {
+                    !self.refused.contains(&file.path)
+                        && catalog.left_out(name, &file.path) != Some(file.state)
+                };
+                wanted.extend(some.into_iter().filter(is_wanted));
+            });
+            tokio::task::yield_now().await;
+        }
+        wanted
+    }
+
+    /// The catalogue skips files with names that no video can have.
+    fn note_refused(&mut self, files: &[FoundFile]) {
+        for some in files.chunks(PER_READ) {
+            let refused = self.catalog.read(|catalog| {
+                let is_there = |file: &&FoundFile| {
+                    let name = &self.options.name;
+                    catalog.video_in_folder(name, &file.path).is_some()
+                };
+                let refused = some.iter().filter(|file| !is_there(file));
+                refused.map(|file| file.path.clone()).collect::<Vec<_>>()
+            });
+            self.refused.extend(refused);
+        }
+    }
+
+    fn project(&self) -> Result<ProjectId, Error> {
+        match &self.options.project {
+            None => Ok(ProjectId::LIBRARY),
+            Some(name) if is_same(name, LIBRARY_NAME) => Ok(ProjectId::LIBRARY),
+            Some(name) => {
+                let found = self.catalog.read(|all| Some(all.project_called(name)?.id));
+                found.ok_or_else(|| Error::NoProject(name.clone()))
+            }
+        }
+    }
+
+    /// Has the next videos analysed if there is little else to do, the newest files first.
+    async fn render_next(&mut self) -> Result<(), Error> {
+        let waiting = self.catalog.read(|all| all.count_of_jobs(Phase::Waiting));
+        if self.waiting.is_empty() || waiting >= WAITING_MAX {
+            return Ok(());
+        }
+        let rest = self.waiting.len().saturating_sub(AT_ONCE / 2);
+        let mut videos = self.waiting.split_off(rest);
+        videos.reverse();
+        self.tell(InPlaceCommand::Render { videos }).await?;
+        Ok(())
+    }
+}
+
+/// Whether the file at `path` becomes a video; `clips` are those of the whole storage.
+fn is_entry(clips: &Clips, path: &str) -> bool {
+    (is_video(path) || clips.is_own_sound(path)) && check_path(path).is_ok()
+}
+
+/// Tells the catalogue that this node no longer has folders that are not in its configuration.
+///
+/// # Errors
+/// The cluster has no leader.
+pub async fn forget_others(catalog: &Handle, names: &BTreeSet<String>) -> Result<(), raft::Error> {
+    let node = catalog.node();
+    let others: Vec<String> = catalog.read(|all| {
+        let folders = all.folders().filter(|one| one.nodes.contains(&node));
+        let others = folders.filter(|one| !names.contains(&one.name));
+        others.map(|folder| folder.name.clone()).collect()
+    });
+    for folder in others {
+        let mount = Mount {
+            folder,
+            node,
+            is_mounted: false,
+        };
+        let command = Command::InPlace(Only(InPlaceCommand::Mount(mount)));
+        catalog.propose(Caller::Node, command).await?;
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,62 @@
+//! Shares the work on a folder among the nodes that can read it.
+
+use catalog::cluster::node::Role;
+use coordinator::raft::Handle;
+use node_core::node_status::Table;
+use protocol::id::{NodeId, VideoId};
+use protocol::time::{Span, Timestamp};
+use tokio::sync::watch;
+
+/// A node that has not reported for this long is taken for stopped.
+const FRESH_FOR: Span = Span::from_secs(30);
+
+#[derive(Debug, Clone)]
+pub(super) struct Turn {
+    pub(super) folder: String,
+    pub(super) catalog: Handle,
+    pub(super) fleet: watch::Receiver<Table>,
+}
+
+/// The part of the videos that this node works on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Share {
+    position: u128,
+    nodes: u128,
+}
+
+impl Share {
+    pub(super) fn has(self, video: VideoId) -> bool {
+        video.as_uuid().as_u128() % self.nodes == self.position
+    }
+
+    /// Whether this node lists the files, which one node does for all.
+    pub(super) fn is_first(self) -> bool {
+        self.position == 0
+    }
+}
+
+impl Turn {
+    /// The share of this node; `None` if it cannot read the folder, or is a worker.
+    pub(super) fn share(&self, now: Timestamp) -> Option<Share> {
+        let me = self.catalog.node();
+        let table = self.fleet.borrow().clone();
+        let is_fresh = |id: &NodeId| {
+            let report = table.get(id);
+            *id == me || report.is_some_and(|report| now.since(report.at) < FRESH_FOR)
+        };
+        let nodes: Vec<NodeId> = self.catalog.read(|catalog| {
+            let nodes = catalog.folder(&self.folder).map(|folder| &folder.nodes);
+            let nodes = nodes.into_iter().flatten().copied();
+            let is_able = |id: &NodeId| {
+                let node = catalog.node(*id);
+                node.is_some_and(|node| node.role != Role::Worker) && is_fresh(id)
+            };
+            nodes.filter(is_able).collect()
+        });
+        let position = nodes.iter().position(|id| *id == me)?;
+        Some(Share {
+            position: position as u128,
+            nodes: nodes.len() as u128,
+        })
+    }
+}

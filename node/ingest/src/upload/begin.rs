@@ -1,0 +1,347 @@
+//! Opens an upload, or finds the one that a client resumes.
+
+use std::sync::Arc;
+
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::upload::{OpenUpload, Upload};
+use node_base::runtime::{blocking, now};
+use protocol::id::{BlobHash, UploadId, VideoId};
+use protocol::name;
+use protocol::time::Timestamp;
+use protocol::upload::card::Place;
+use protocol::upload::{ChunkHash, FileKey, Layout, display_name};
+use tracing::{info, warn};
+
+use super::Error;
+use super::active_upload::{ActiveUpload, WriterToken};
+use super::registry::Handle;
+use super::session::{Meta, Session, Stage};
+use super::shape::Shape;
+
+/// A client's request to upload a file.
+#[derive(Debug, Clone, Default)]
+pub struct Begin<'a> {
+    /// Finds an earlier upload with the same key.
+    pub key: Option<FileKey>,
+    /// Hash of the first chunk: finds an upload that was begun without a key.
+    pub first: Option<ChunkHash>,
+    /// File name as the client sent it.
+    pub filename: &'a str,
+    pub size_bytes: u64,
+    /// Ignore earlier uploads of this file.
+    pub is_fresh: bool,
+    /// Continue on this node even if the node that holds the upload is up, because the client
+    /// cannot reach that node.
+    pub is_here: bool,
+    /// Opaque metadata, stored with the upload and returned to clients.
+    pub metadata: Option<String>,
+    pub shape: Shape,
+    /// API token whose quota the upload counts against.
+    pub owner: Option<BlobHash>,
+    /// The request comes from this machine, so it needs no token.
+    pub is_trusted: bool,
+    /// Path of the file on its card, if it belongs to one.
+    pub place: Option<Place>,
+}
+
+/// An upload that was opened or found again.
+#[derive(Debug)]
+pub struct Opened {
+    pub live: Arc<ActiveUpload>,
+    /// Permission to write; `None` if nothing is left to write.
+    pub ticket: Option<WriterToken>,
+    /// Hash of the original if the upload is already complete.
+    pub finished: Option<BlobHash>,
+    pub expires_at: Timestamp,
+}
+
+impl Handle {
+    /// Opens an upload, or finds the earlier one with the same key, and makes the caller its
+    /// writer.
+    ///
+    /// # Errors
+    /// The file cannot be accepted; the error says why.
+    pub async fn begin(&self, caller: Caller, mut begin: Begin<'_>) -> Result<Opened, Error> {
+        let place = begin.place.take();
+        if let Some(place) = &place {
+            Self::check_place(place)?;
+        }
+        let (first, is_trusted) = (begin.first, begin.is_trusted);
+        let opened = self.begin_file(caller, begin).await?;
+        // A private upload has no video in the catalogue yet that could be registered on the card.
+        if let Some(place) = place
+            && !opened.live.is_private()
+        {
+            let video = opened.live.video();
+            // A watched folder has compared the whole card, and may replace an incomplete copy.
+            let place = if is_trusted {
+                Some(place)
+            } else {
+                self.destination(video, first, place).await
+            };
+            if let Some(place) = place {
+                self.file(caller, Some(video), &place).await?;
+            }
+        }
+        Ok(opened)
+    }
+
+    async fn begin_file(&self, caller: Caller, begin: Begin<'_>) -> Result<Opened, Error> {
+        let chars_max = self.inner().options.filename_chars as usize;
+        let filename = display_name(begin.filename, chars_max)?;
+        self.check_begin(&begin)?;
+        if !begin.is_trusted {
+            self.check_quota(begin.owner, begin.size_bytes)?;
+        }
+        let _one_at_a_time = self.inner().opening.lock().await;
+        let mut begin = begin;
+        // Never resume an upload that belongs to another API token.
+        begin.key = begin.key.filter(|key| self.is_free(key, begin.owner));
+        if let Some(live) = begin.key.and_then(|key| self.by_key(&key)) {
+            if begin.is_fresh {
+                self.abort(live.upload()).await?;
+            } else if self.is_stale(&live).await? {
+                self.remove(&live).await?;
+            } else {
+                return self.go_on(live, begin.is_here).await;
+            }
+        }
+        if let Some(open) = begin.key.and_then(|key| self.begun(&key)) {
+            if begin.is_fresh {
+                let upload = open.id;
+                self.propose(Caller::Node, Command::AbortUpload { upload })
+                    .await?;
+            } else {
+                return self.bring(&open, begin.is_here).await;
+            }
+        }
+        if !begin.is_fresh
+            && let Some(live) = self.keyless(&begin, &filename).await?
+        {
+            return self.resume(live).await;
+        }
+        self.check_drained(&begin)?;
+        let live = self.create(caller, begin, filename).await?;
+        self.resume(live).await
+    }
+
+    /// Finds an upload and makes the caller its writer. When this returns, the previous writer has
+    /// stopped and everything it received is on disk. An upload that is held by another node moves
+    /// to this one, since the client has chosen this node.
+    ///
+    /// # Errors
+    /// [`Error::NotFound`], or [`Error::Superseded`] if a newer writer took over meanwhile.
+    pub async fn take_over(&self, upload: UploadId) -> Result<Opened, Error> {
+        match self.find(upload) {
+            // It was finished on another node, and the copy here is about to be removed.
+            Ok(live)
+                if live.meta().stage == Stage::Receiving
+                    && !live.is_private()
+                    && self.is_stale(&live).await? =>
+            {
+                Err(Error::NotFound(upload))
+            }
+            Ok(live) => self.go_on(live, true).await,
+            Err(error) => {
+                let _one_at_a_time = self.inner().opening.lock().await;
+                let catalogue = &self.inner().catalogue;
+                let open = catalogue.read(|catalogue| catalogue.upload(upload).cloned());
+                match open {
+                    Some(open) if open.node != catalogue.node() => self.bring(&open, true).await,
+                    _ => Err(error),
+                }
+            }
+        }
+    }
+
+    /// Resumes an upload that has data on this node, unless another node should continue it.
+    async fn go_on(&self, live: Arc<ActiveUpload>, is_here: bool) -> Result<Opened, Error> {
+        let catalogue = &self.inner().catalogue;
+        let open = catalogue.read(|catalogue| catalogue.upload(live.upload()).cloned());
+        if let Some(open) = open
+            && open.node != catalogue.node()
+        {
+            if !is_here
+                && self.is_up(open.node)
+                && let Some(elsewhere) = self.holder(&open)
+            {
+                return Err(elsewhere);
+            }
+            self.claim(&open, &live).await?;
+        }
+        self.resume(live).await
+    }
+
+    /// Resumes an upload that has no data on this node, unless a node that holds some of it is up.
+    async fn bring(&self, open: &Upload, is_here: bool) -> Result<Opened, Error> {
+        if !is_here && let Some(elsewhere) = self.holder(open) {
+            return Err(elsewhere);
+        }
+        let live = self.copy_session(open).await?;
+        if let Err(error) = self.claim(open, &live).await {
+            self.remove(&live).await?;
+            return Err(error);
+        }
+        self.mark_announced(live.upload());
+        self.resume(live).await
+    }
+
+    pub(super) async fn resume(&self, live: Arc<ActiveUpload>) -> Result<Opened, Error> {
+        live.touch();
+        let finished = match live.meta().stage {
+            Stage::Finished(hash) => Some(hash),
+            Stage::Receiving | Stage::Adopting(_) => None,
+        };
+        let ticket = if finished.is_some() {
+            None
+        } else {
+            if !live.is_private() {
+                self.note_progress(&live);
+            }
+            Some(live.take_over().await?)
+        };
+        let expires_at = live.session().expires_at(self.inner().options.expiry);
+        Ok(Opened {
+            live,
+            ticket,
+            finished,
+            expires_at,
+        })
+    }
+
+    async fn create(
+        &self,
+        caller: Caller,
+        begin: Begin<'_>,
+        filename: String,
+    ) -> Result<Arc<ActiveUpload>, Error> {
+        let size_bytes = begin.size_bytes;
+        let layout = begin.shape.layout(size_bytes).ok_or(Error::Empty)?;
+        let meta = Meta {
+            upload: UploadId::from_uuid(uuid::Uuid::now_v7()),
+            video: VideoId::from_uuid(uuid::Uuid::now_v7()),
+            key: begin.key,
+            filename,
+            metadata: begin.metadata,
+            size_bytes,
+            created_at: now(),
+            stage: Stage::Receiving,
+            shape: begin.shape,
+            owner: begin.owner,
+        };
+        // A file made of parts reuses the disk space of those parts.
+        if !matches!(meta.shape, Shape::Joined { .. }) {
+            self.check_space(size_bytes)?;
+        }
+        // In a task of its own: the client may disconnect half-way, and an upload that is on disk
+        // by then must still be registered.
+        let handle = self.clone();
+        let task = tokio::spawn(async move { handle.make(caller, meta, layout).await });
+        task.await.unwrap_or(Err(Error::ShuttingDown))
+    }
+
+    /// Reserves disk space, then registers the upload in the catalogue.
+    async fn make(
+        &self,
+        caller: Caller,
+        meta: Meta,
+        layout: Layout,
+    ) -> Result<Arc<ActiveUpload>, Error> {
+        let (spool, on_disk) = (self.inner().spool.clone(), meta.clone());
+        let folder = blocking(move || spool.create(&on_disk)).await?;
+        // Disk first, catalogue second: the reconciler gives up catalogue entries that have no data
+        // on any node.
+        let session = Session::new(layout, meta.created_at);
+        let live = self.insert(meta.clone(), session, folder, false);
+        if meta.shape.is_private() {
+            return Ok(live);
+        }
+        if let Err(error) = self.announce(caller, &meta).await {
+            if let Err(error) = self.remove(&live).await {
+                warn!(upload = %meta.upload, %error, "refused upload left on disk");
+            }
+            return Err(error);
+        }
+        self.mark_announced(meta.upload);
+        Ok(live)
+    }
+
+    /// Registers the upload in the catalogue; doing so again has no effect.
+    pub(super) async fn announce(&self, caller: Caller, meta: &Meta) -> Result<(), Error> {
+        let (upload, video, filename) = (meta.upload, meta.video, meta.filename.clone());
+        let (size_bytes, node) = (meta.size_bytes, self.inner().catalogue.node());
+        let open = OpenUpload {
+            upload,
+            video,
+            filename,
+            size_bytes,
+            node,
+        };
+        self.propose(caller, open.into_command(meta.key, meta.owner))
+            .await?;
+        info!(%upload, %video, size_bytes, "upload opened");
+        Ok(())
+    }
+
+    /// Whether the earlier upload with this key, if there is one, belongs to the same API token.
+    fn is_free(&self, key: &FileKey, owner: Option<BlobHash>) -> bool {
+        let is_own = |live: Arc<ActiveUpload>| live.meta().owner == owner;
+        let is_own_here = self.by_key(key).is_none_or(is_own);
+        is_own_here
+            && self.inner().catalogue.read(|catalogue| {
+                let open = catalogue.upload_by_key(key);
+                open.is_none_or(|open| catalogue.owner(open.video) == owner)
+            })
+    }
+
+    /// Finds an upload that was begun over HTTP with the same name, length and first chunk, and
+    /// gives it this key. If it is a different file after all, the hash of the whole file shows
+    /// that at the end.
+    async fn keyless(
+        &self,
+        begin: &Begin<'_>,
+        filename: &str,
+    ) -> Result<Option<Arc<ActiveUpload>>, Error> {
+        let (Some(key), Some(first)) = (begin.key, begin.first) else {
+            return Ok(None);
+        };
+        let found = self.open_uploads().into_iter().find(|live| {
+            let meta = live.meta();
+            meta.key.is_none()
+                && meta.shape == Shape::Whole
+                && meta.stage == Stage::Receiving
+                && meta.size_bytes == begin.size_bytes
+                && meta.owner == begin.owner
+                && name::is_same(&meta.filename, filename)
+                && live.session().hash(0) == Some(&first)
+        });
+        let Some(live) = found else { return Ok(None) };
+        let shared = Arc::clone(&live);
+        blocking(move || shared.change_meta(|meta| meta.key = Some(key))).await?;
+        self.know_by(key, live.upload());
+        info!(upload = %live.upload(), "resuming over QUIC an upload that was begun over HTTP");
+        Ok(Some(live))
+    }
+
+    /// Whether an earlier upload of the same file no longer counts: its video has been deleted, its
+    /// original is damaged, or it was given up or finished on another node.
+    async fn is_stale(&self, live: &ActiveUpload) -> Result<bool, Error> {
+        let catalogue = &self.inner().catalogue;
+        let is_gone = || match live.meta().stage {
+            // Sending a damaged original again repairs it.
+            Stage::Finished(hash) => {
+                self.inner().blobs.is_damaged(&hash)
+                    || catalogue.read(|all| all.video(live.video()).is_none())
+            }
+            Stage::Receiving => catalogue.read(|all| all.upload(live.upload()).is_none()),
+            Stage::Adopting(_) => false,
+        };
+        if !is_gone() {
+            return Ok(false);
+        }
+        // Absence from a stale replica of the catalogue proves nothing.
+        catalogue.linearize().await?;
+        Ok(is_gone())
+    }
+}

@@ -1,0 +1,230 @@
+//! Decides by content which card a folder, or a single file of it, belongs to.
+//!
+//! A folder belongs to a stored card if both have the same name, share a recording, and have no path
+//! with different recordings. Clients that choose their own card key get a check per file instead.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use catalog::Catalog;
+use catalog::library::video::Video;
+use coordinator::raft;
+use node_base::card_manifest::{
+    CardManifest, CardMatch, ID_PREFIX, ManifestFile, is_recording, sample_ranges,
+};
+use node_core::blob;
+use protocol::id::{BlobHash, CardId, ProjectId, VideoId};
+use protocol::name::is_same;
+use protocol::upload::card::Place;
+use protocol::upload::{ChunkHash, Layout};
+use tracing::warn;
+
+use super::known_files::read_ranges;
+
+/// The id under which `card` is stored in `project`. An existing card of the project keeps its id.
+pub fn stored_id(catalog: &Catalog, card: CardId, project: ProjectId) -> CardId {
+    if is_in_project(catalog, card, project) {
+        card
+    } else {
+        card.in_project(project)
+    }
+}
+
+fn is_in_project(catalog: &Catalog, card: CardId, project: ProjectId) -> bool {
+    let mut files = catalog.files_of_card(card);
+    files.any(|(_, file)| *file.project == project)
+}
+
+/// The file that is stored at `path` on a card.
+pub fn file_at(catalog: &Catalog, card: CardId, path: &str) -> Option<Arc<Video>> {
+    let mut files = catalog.files_of_card(card);
+    let found = files.find(|(stored, _)| *stored == path);
+    found.map(|(_, file)| Arc::clone(file))
+}
+
+/// The id that is used when `card` is taken by other recordings.
+fn successor(card: CardId) -> CardId {
+    CardId::of_key(&format!("after {card}"))
+}
+
+/// What a watched folder knows about a card beyond its manifest.
+#[derive(Debug, Default)]
+pub struct History {
+    /// Cards that are candidates under any name, because the folder may have been renamed.
+    pub renamed: BTreeSet<CardId>,
+    /// A card that matches without a shared recording, because its files were just moved away.
+    pub continued: Option<CardId>,
+    /// Stored originals that are incomplete copies of the folder's files.
+    pub incomplete: BTreeSet<BlobHash>,
+}
+
+/// What is known about a file that is being added to a card.
+#[derive(Debug, Clone, Copy)]
+pub struct Incoming {
+    pub video: Option<VideoId>,
+    pub size_bytes: u64,
+    pub blob: Option<BlobHash>,
+    pub first_chunk: Option<ChunkHash>,
+}
+
+/// Compares folders and files with the cards of one project.
+#[derive(Debug)]
+pub struct Matcher<'a> {
+    pub catalog: &'a raft::Handle,
+    pub blobs: &'a blob::Store,
+    /// Reads originals that are stored on other nodes.
+    pub remote: Option<&'a blob::Fetcher>,
+    pub project: ProjectId,
+}
+
+impl Matcher<'_> {
+    /// Finds the card of a folder, or chooses the id for a new one. Changes nothing.
+    pub async fn identify(&self, manifest: &CardManifest, history: &History) -> CardMatch {
+        let files = manifest.identifying();
+        let mut best: Option<(usize, CardId, Vec<String>)> = None;
+        for card in self.candidates(&manifest.name, history) {
+            let Some((shared, stored)) = self.compare(card, &files, history).await else {
+                continue;
+            };
+            if shared > best.as_ref().map_or(0, |(most, ..)| *most) {
+                best = Some((shared, card, stored));
+            }
+        }
+        if let Some((_, card, stored)) = best {
+            return self.matched(card, stored);
+        }
+        if let Some(card) = history.continued
+            && let Some((_, stored)) = self.compare(card, &files, history).await
+        {
+            return self.matched(card, stored);
+        }
+        let mut card = manifest.new_id();
+        loop {
+            if let Some((_, stored)) = self.compare(card, &files, history).await {
+                return self.matched(card, stored);
+            }
+            card = successor(card);
+        }
+    }
+
+    /// Returns where a file goes so that it displaces no recording: `place`, or the same path on a
+    /// successor of its card. Returns `None` if the card already has this content as another video.
+    pub async fn destination(&self, place: Place, file: Incoming) -> Option<Place> {
+        let is_protected = is_recording(&place.path);
+        let mut card = place.card;
+        loop {
+            let next = successor(card);
+            let (occupant, has_next) = self.catalog.read(|all| {
+                let occupant = file_at(all, stored_id(all, card, self.project), &place.path);
+                (occupant, all.card(next.in_project(self.project)).is_some())
+            });
+            let stays = match occupant {
+                Some(occupant) if Some(occupant.id) == file.video => true,
+                _ if !is_protected && !has_next => true,
+                Some(occupant) => {
+                    let is_same = self.has_content(&occupant, file).await;
+                    // The existing video may have comments and delivered proxies.
+                    if is_same && occupant.blob.is_some() && !occupant.is_kept {
+                        return None;
+                    }
+                    is_same
+                }
+                None => !has_next,
+            };
+            if stays {
+                return Some(Place { card, ..place });
+            }
+            card = next;
+        }
+    }
+
+    /// The cards of the project that may match, newest first.
+    fn candidates(&self, name: &str, history: &History) -> Vec<CardId> {
+        self.catalog.read(|all| {
+            let renamed = history.renamed.iter();
+            let renamed: BTreeSet<_> = renamed
+                .map(|card| stored_id(all, *card, self.project))
+                .collect();
+            let mut cards: Vec<_> = (all.cards())
+                .filter(|card| is_same(&card.name, name.trim()) || renamed.contains(&card.id))
+                .filter(|card| is_in_project(all, card.id, self.project))
+                .collect();
+            cards.sort_by_key(|card| Reverse(card.created_at));
+            cards.into_iter().map(|card| card.id).collect()
+        })
+    }
+
+    /// Returns the number of `files` that the card has, and the paths of those that are complete
+    /// recordings. Returns `None` if it has different content at one of the paths.
+    async fn compare(
+        &self,
+        card: CardId,
+        files: &[&ManifestFile],
+        history: &History,
+    ) -> Option<(usize, Vec<String>)> {
+        let pairs: Vec<(&ManifestFile, Arc<Video>)> = self.catalog.read(|all| {
+            let stored: BTreeMap<_, _> =
+                (all.files_of_card(stored_id(all, card, self.project))).collect();
+            (files.iter())
+                .filter_map(|file| Some((*file, Arc::clone(stored.get(file.path.as_str())?))))
+                .collect()
+        });
+        let shared = pairs.len();
+        let is_incomplete =
+            |video: &Video| (video.blob).is_some_and(|blob| history.incomplete.contains(&blob));
+        let mut stored = Vec::new();
+        for (file, video) in pairs {
+            if is_incomplete(&video) {
+                continue;
+            }
+            if file.size_bytes != video.size_bytes {
+                return None;
+            }
+            // An unfinished upload can only be compared by its size.
+            let Some(blob) = video.blob else { continue };
+            // So can an original whose node is down; `destination` still protects it.
+            let sample = self.read(blob, sample_ranges(file.size_bytes)).await;
+            if sample.is_some_and(|bytes| BlobHash::of(&bytes) != file.sample) {
+                return None;
+            }
+            if is_recording(&file.path) {
+                stored.push(file.path.clone());
+            }
+        }
+        Some((shared, stored))
+    }
+
+    fn matched(&self, card: CardId, stored_paths: Vec<String>) -> CardMatch {
+        CardMatch {
+            id: self.catalog.read(|all| stored_id(all, card, self.project)),
+            key: format!("{ID_PREFIX}{card}"),
+            stored_paths,
+        }
+    }
+
+    /// Whether `occupant` has the content of `file`. Content that cannot be compared is different.
+    async fn has_content(&self, occupant: &Video, file: Incoming) -> bool {
+        if occupant.size_bytes != file.size_bytes {
+            return false;
+        }
+        // An unfinished upload of the same size is being started again.
+        let Some(blob) = occupant.blob else {
+            return true;
+        };
+        if let Some(incoming) = file.blob {
+            return incoming == blob;
+        }
+        let (Some(first), Some(layout)) = (file.first_chunk, Layout::new(file.size_bytes)) else {
+            return false;
+        };
+        let stored = self.read(blob, vec![(0, layout.length(0))]).await;
+        stored.is_some_and(|bytes| ChunkHash::of(layout, 0, &bytes) == first)
+    }
+
+    async fn read(&self, blob: BlobHash, ranges: Vec<(u64, u32)>) -> Option<Vec<u8>> {
+        let read = read_ranges(self.blobs, self.remote, blob, ranges).await;
+        read.inspect_err(|error| warn!(%blob, %error, "cannot read an original to identify a card"))
+            .ok()
+    }
+}

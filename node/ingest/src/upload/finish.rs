@@ -1,0 +1,128 @@
+//! Finishes an upload: verifies it, moves it into the blob store, and registers it in the
+//! catalogue.
+//!
+//! Every step is idempotent, so after a crash all of them are simply repeated.
+
+use std::sync::Arc;
+
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::command::CompleteUpload;
+use node_base::runtime::blocking;
+use protocol::id::BlobHash;
+use tracing::{info, warn};
+
+use super::Error;
+use super::active_upload::ActiveUpload;
+use super::registry::{Handle, is_not_found};
+use super::session::{Record, Stage};
+
+/// Does the remaining steps of an upload whose chunks have all been received.
+pub(super) async fn finish(
+    handle: &Handle,
+    live: &Arc<ActiveUpload>,
+    expected: Option<BlobHash>,
+) -> Result<BlobHash, Error> {
+    let _once = live.finishing.lock().await;
+    let hash = match live.meta().stage {
+        Stage::Finished(hash) => return agree(hash, expected),
+        Stage::Adopting(hash) => hash,
+        Stage::Receiving => {
+            live.gathered().await;
+            let hash = verify(handle, live, expected).await?;
+            let shared = Arc::clone(live);
+            blocking(move || shared.set_stage(Stage::Adopting(hash))).await?;
+            hash
+        }
+    };
+    agree(hash, expected)?;
+    adopt(handle, live, hash).await?;
+    announce(handle, live, hash).await?;
+    let shared = Arc::clone(live);
+    blocking(move || shared.set_stage(Stage::Finished(hash))).await?;
+    live.folder().close();
+    handle.forget_progress(live.upload());
+    info!(
+        upload = %live.upload(),
+        video = %live.video(),
+        size_bytes = live.layout().size_bytes(),
+        "upload complete"
+    );
+    Ok(hash)
+}
+
+fn agree(hash: BlobHash, expected: Option<BlobHash>) -> Result<BlobHash, Error> {
+    match expected {
+        Some(expected) if expected != hash => Err(Error::FileMismatch),
+        _ => Ok(hash),
+    }
+}
+
+/// Returns the hash of the whole file, once every chunk is known to match its recorded hash. Chunks
+/// that an earlier process wrote are read back for this.
+///
+/// The chunk hashes are subtrees of the file's BLAKE3 tree, so hashing each chunk once verifies the
+/// whole file.
+async fn verify(
+    handle: &Handle,
+    live: &Arc<ActiveUpload>,
+    expected: Option<BlobHash>,
+) -> Result<BlobHash, Error> {
+    let (missing, root) = {
+        let session = live.session();
+        (session.missing(), session.root())
+    };
+    let Some(hash) = root else {
+        return Err(Error::Incomplete { missing });
+    };
+    agree(hash, expected)?;
+    // Stops all writers; all chunks are present, so a new one has nothing to write.
+    live.take_over().await?;
+    let _turn = handle.inner().verifying.acquire().await;
+    let shared = Arc::clone(live);
+    let lost = blocking(move || shared.verify()).await?;
+    if lost.is_empty() {
+        return Ok(hash);
+    }
+    warn!(upload = %live.upload(), chunks = lost.len(), "damaged chunks found on disk, requesting them again");
+    let missing = u32::try_from(lost.len()).unwrap_or(u32::MAX);
+    for index in lost {
+        live.commit(Record::Lost { index }).await?;
+    }
+    Err(Error::Incomplete { missing })
+}
+
+async fn adopt(handle: &Handle, live: &Arc<ActiveUpload>, hash: BlobHash) -> Result<(), Error> {
+    let (blobs, shared) = (handle.inner().blobs.clone(), Arc::clone(live));
+    blocking(move || {
+        let from = shared.folder().data_path();
+        if from.exists() {
+            blobs.adopt(&from, &hash)?;
+            shared.keep_chunk_hashes(&blobs, &hash);
+        }
+        // Missing in both places: the file was removed by hand.
+        blobs.size(&hash)?;
+        Ok(())
+    })
+    .await
+}
+
+async fn announce(handle: &Handle, live: &Arc<ActiveUpload>, hash: BlobHash) -> Result<(), Error> {
+    let catalogue = &handle.inner().catalogue;
+    let complete = Command::CompleteUpload(CompleteUpload {
+        upload: live.upload(),
+        blob: hash,
+        node: catalogue.node(),
+    });
+    match handle.propose(Caller::Node, complete).await {
+        // A completed upload is no longer in the catalogue.
+        Err(error) if is_not_found(&error) => {
+            let is_known = catalogue.read(|catalogue| {
+                let video = catalogue.video(live.video());
+                video.is_some_and(|video| video.blob == Some(hash))
+            });
+            if is_known { Ok(()) } else { Err(error) }
+        }
+        result => result,
+    }
+}

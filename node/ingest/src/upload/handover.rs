@@ -1,0 +1,329 @@
+//! Moves an upload here from a node that is still up: its chunks are fetched from that node, and
+//! the client does not send them again.
+//!
+//! The other node first lists the chunks that it has. They count as received from then on, so that
+//! the client sends only the rest, while this module fetches them one by one. If fetching fails,
+//! they are missing again. Meanwhile the catalogue names the other node as donor, which keeps that
+//! node from deleting its chunks.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::upload::Upload;
+use catalog::upload::resume::{Gathered, IngestCommand, MoveUpload};
+use futures::{StreamExt, stream};
+use node_base::runtime::blocking;
+use protocol::cluster::alpn::peer_name;
+use protocol::id::NodeId;
+use protocol::upload::spool::{ANSWER_MAX, Answer, LISTED_MAX, Request};
+use protocol::upload::{CHUNK_SIZE, ChunkHash, Refused};
+use tracing::{debug, info};
+use transport::DialError;
+use transport::stream::{read_frame, write_frame};
+
+use super::Error;
+use super::active_upload::ActiveUpload;
+use super::registry::Handle;
+use super::session::Record;
+
+/// Time limit for the list of chunks. Short, because a client waits for it.
+const LIST_WITHIN: Duration = Duration::from_secs(5);
+/// Time limit for one chunk.
+const FETCH_WITHIN: Duration = Duration::from_secs(30);
+const FRAME_WITHIN: Duration = Duration::from_secs(10);
+
+/// Chunks fetched at once.
+const AT_ONCE: usize = 4;
+
+/// Attempts to fetch one chunk; the delay between them grows.
+const ATTEMPTS: u32 = 5;
+const PAUSE: Duration = Duration::from_millis(200);
+
+/// Time before a donor that failed is asked again.
+const SPARED_FOR: Duration = Duration::from_secs(30);
+
+/// Progress of the transfer for one upload.
+#[derive(Debug, Default, Clone, Copy)]
+pub(super) struct State {
+    pub(super) is_running: bool,
+    failed_at: Option<Instant>,
+}
+
+/// A node that has chunks of an upload.
+#[derive(Debug, Clone)]
+struct Donor {
+    node: NodeId,
+    address: String,
+}
+
+/// Why chunks could not be fetched from a donor.
+#[derive(Debug, thiserror::Error)]
+enum Failed {
+    #[error(transparent)]
+    Dial(#[from] DialError),
+    #[error(transparent)]
+    Connection(#[from] quinn::ConnectionError),
+    #[error(transparent)]
+    Frame(#[from] transport::stream::Error),
+    #[error(transparent)]
+    Read(#[from] quinn::ReadToEndError),
+    #[error(transparent)]
+    Refused(#[from] Refused),
+    #[error(transparent)]
+    Here(#[from] Error),
+    #[error("the node sent an answer that does not match the request")]
+    Wrong,
+    #[error("the node did not respond in time")]
+    Silent,
+}
+
+impl Handle {
+    /// Moves `open` to this node, and starts to fetch its chunks if the previous node is up.
+    pub(super) async fn claim(&self, open: &Upload, live: &Arc<ActiveUpload>) -> Result<(), Error> {
+        let me = self.inner().catalogue.node();
+        let mirror = open.mirror.map(|mirror| mirror.node);
+        let mut found = None;
+        for node in [Some(open.node), mirror, open.donor].into_iter().flatten() {
+            found = match self.donor(node) {
+                Some(donor) if node != me => self.listed(live, donor).await,
+                _ => None,
+            };
+            if found.is_some() {
+                break;
+            }
+        }
+        let claim = IngestCommand::Move(MoveUpload {
+            upload: open.id,
+            from: open.node,
+            to: me,
+            donor: found.as_ref().map(|(donor, _)| donor.node),
+        });
+        self.propose(Caller::Node, Command::Ingest(claim)).await?;
+        info!(upload = %open.id, from = %open.node, "upload moved to this node");
+        if let Some((donor, chunks)) = found {
+            self.gather(live, donor, chunks);
+        }
+        Ok(())
+    }
+
+    /// Resumes a transfer that was interrupted by a crash of this node or of the donor.
+    pub(super) async fn gather_on(&self, live: &Arc<ActiveUpload>, donor: NodeId) {
+        let state = *live.gathering.borrow();
+        let is_spared = state.failed_at.is_some_and(|at| at.elapsed() < SPARED_FOR);
+        if state.is_running || is_spared {
+            return;
+        }
+        let Some(donor) = self.donor(donor) else {
+            return;
+        };
+        match self.listed(live, donor).await {
+            Some((donor, chunks)) => self.gather(live, donor, chunks),
+            None => live
+                .gathering
+                .send_modify(|state| state.failed_at = Some(Instant::now())),
+        }
+    }
+
+    /// The donor `node`, if it is up.
+    fn donor(&self, node: NodeId) -> Option<Donor> {
+        if !self.is_up(node) {
+            return None;
+        }
+        let address = self.inner().catalogue.read(|catalogue| {
+            let node = catalogue.node(node)?;
+            let is_there = node.removed_at.is_none() && !node.address.is_empty();
+            is_there.then(|| node.address.clone())
+        })?;
+        Some(Donor { node, address })
+    }
+
+    async fn listed(
+        &self,
+        live: &ActiveUpload,
+        donor: Donor,
+    ) -> Option<(Donor, Vec<(u32, ChunkHash)>)> {
+        let list = tokio::time::timeout(LIST_WITHIN, self.list(live, &donor)).await;
+        match list.unwrap_or(Err(Failed::Silent)) {
+            Ok(chunks) => Some((donor, chunks)),
+            Err(error) => {
+                debug!(upload = %live.upload(), node = %donor.node, %error, "cannot list the chunks of a donor");
+                None
+            }
+        }
+    }
+
+    async fn list(
+        &self,
+        live: &ActiveUpload,
+        donor: &Donor,
+    ) -> Result<Vec<(u32, ChunkHash)>, Failed> {
+        let mut chunks: Vec<(u32, ChunkHash)> = Vec::new();
+        loop {
+            let from = chunks.last().map_or(0, |&(index, _)| index + 1);
+            let upload = live.upload();
+            let (answer, _) = self.ask(donor, Request::List { upload, from }).await?;
+            let Answer::Listed(some) = answer else {
+                return Err(Failed::Wrong);
+            };
+            let is_last = some.len() < LISTED_MAX;
+            for (index, hash) in some {
+                // Indexes must ascend and lie within the file, so this loop ends.
+                let is_next = chunks.last().is_none_or(|&(last, _)| index > last);
+                if !is_next || index >= live.layout().chunks() {
+                    return Err(Failed::Wrong);
+                }
+                chunks.push((index, hash));
+            }
+            if is_last {
+                return Ok(chunks);
+            }
+        }
+    }
+
+    /// Counts `chunks` as received and fetches them in the background.
+    fn gather(&self, live: &Arc<ActiveUpload>, donor: Donor, chunks: Vec<(u32, ChunkHash)>) {
+        let is_first = live
+            .gathering
+            .send_if_modified(|state| !std::mem::replace(&mut state.is_running, true));
+        if !is_first {
+            return;
+        }
+        let wanted = live.session().promise(chunks);
+        let (handle, live) = (self.clone(), Arc::clone(live));
+        tokio::spawn(async move {
+            let count = wanted.len();
+            let result = handle.fetch_all(&live, &donor, wanted).await;
+            let failed_at = result.is_err().then(Instant::now);
+            live.session().break_promises();
+            live.gathering.send_replace(State {
+                is_running: false,
+                failed_at,
+            });
+            let (upload, node) = (live.upload(), donor.node);
+            match result {
+                Ok(()) => {
+                    info!(%upload, from = %node, chunks = count, "fetched the chunks of an upload from its previous node");
+                    let node = handle.inner().catalogue.node();
+                    let gathered = IngestCommand::Gathered(Gathered { upload, node });
+                    if let Err(error) = handle
+                        .propose(Caller::Node, Command::Ingest(gathered))
+                        .await
+                    {
+                        // The donor keeps its chunks until the upload is finished.
+                        debug!(%upload, %error, "cannot record that all chunks were fetched");
+                    }
+                }
+                Err(error) => {
+                    info!(%upload, from = %node, %error, "cannot fetch chunks, the client sends them again");
+                }
+            }
+        });
+    }
+
+    async fn fetch_all(
+        &self,
+        live: &Arc<ActiveUpload>,
+        donor: &Donor,
+        wanted: Vec<(u32, ChunkHash)>,
+    ) -> Result<(), Failed> {
+        let mut fetches = stream::iter(wanted)
+            .map(|(index, hash)| self.fetch(live, donor, index, hash))
+            .buffer_unordered(AT_ONCE);
+        while let Some(fetched) = fetches.next().await {
+            fetched?;
+        }
+        Ok(())
+    }
+
+    async fn fetch(
+        &self,
+        live: &Arc<ActiveUpload>,
+        donor: &Donor,
+        index: u32,
+        hash: ChunkHash,
+    ) -> Result<(), Failed> {
+        let mut attempt = 1;
+        loop {
+            // Fails if the upload was given up, finished or moved to another node meanwhile.
+            self.find(live.upload())?;
+            let once =
+                tokio::time::timeout(FETCH_WITHIN, self.fetch_once(live, donor, index, hash));
+            match once.await.unwrap_or(Err(Failed::Silent)) {
+                Ok(()) => return Ok(()),
+                Err(Failed::Refused(refused)) => return Err(refused.into()),
+                Err(error) if attempt == ATTEMPTS => return Err(error),
+                Err(error) => {
+                    debug!(upload = %live.upload(), index, %error, "cannot fetch a chunk");
+                }
+            }
+            tokio::time::sleep(PAUSE * attempt * attempt).await;
+            attempt += 1;
+        }
+    }
+
+    async fn fetch_once(
+        &self,
+        live: &Arc<ActiveUpload>,
+        donor: &Donor,
+        index: u32,
+        hash: ChunkHash,
+    ) -> Result<(), Failed> {
+        if live.session().has(index) {
+            return Ok(());
+        }
+        let upload = live.upload();
+        let (answer, bytes) = self.ask(donor, Request::Fetch { upload, index }).await?;
+        match answer {
+            Answer::Found { length } if length as usize == bytes.len() => {
+                place(live, index, hash, bytes).await?;
+                Ok(())
+            }
+            _ => Err(Failed::Wrong),
+        }
+    }
+
+    /// Sends one request; returns the answer and the data that follows it.
+    async fn ask(&self, donor: &Donor, request: Request) -> Result<(Answer, Vec<u8>), Failed> {
+        let Some(peers) = &self.inner().peers else {
+            return Err(Failed::Wrong);
+        };
+        let name = peer_name(donor.node, peers.cluster);
+        let connection = peers.pool.connection(&donor.address, &name).await?;
+        let (mut send, mut receive) = connection.open_bi().await?;
+        write_frame(&mut send, &request, FRAME_WITHIN).await?;
+        drop(send.finish());
+        match read_frame(&mut receive, ANSWER_MAX, FRAME_WITHIN).await? {
+            Answer::Refused(refused) => Err(refused.into()),
+            answer => Ok((answer, receive.read_to_end(CHUNK_SIZE as usize).await?)),
+        }
+    }
+}
+
+/// Writes a chunk beside the current writer, unless it has been received meanwhile.
+async fn place(
+    live: &Arc<ActiveUpload>,
+    index: u32,
+    hash: ChunkHash,
+    bytes: Vec<u8>,
+) -> Result<(), Error> {
+    let leave = live.enter_beside().await?;
+    if live.session().has(index) {
+        return Ok(());
+    }
+    let (claim, shared) = (live.claim(index)?, Arc::clone(live));
+    // The claim is held until the bytes are written and recorded, even if the caller is dropped.
+    let held = blocking(move || {
+        let layout = shared.layout();
+        if ChunkHash::of(layout, index, &bytes) != hash {
+            return Err(Error::ChunkMismatch { index });
+        }
+        shared.folder().write_at(&bytes, layout.offset(index))?;
+        Ok((claim, leave))
+    })
+    .await?;
+    live.commit(Record::Chunk { index, hash }).await?;
+    drop(held);
+    Ok(())
+}

@@ -1,0 +1,186 @@
+//! Detects files that the cluster already has, so that they need not be sent again.
+
+use std::os::unix::fs::FileExt;
+use std::sync::Arc;
+
+use catalog::access::caller::Caller;
+use catalog::library::video::Video;
+use catalog::upload::resume::{AdoptOriginal, IngestCommand};
+use catalog::{Command, Rejection, Reply};
+use coordinator::raft;
+use futures::{StreamExt, TryStreamExt};
+use node_base::runtime::blocking;
+use node_core::blob;
+use protocol::id::{BlobHash, ProjectId, VideoId};
+use protocol::name::is_same;
+use protocol::upload::card::Place;
+use protocol::upload::{Known, Proof, display_name};
+use tracing::{info, warn};
+
+use super::Error;
+use super::card_identity::Incoming;
+use super::registry::Handle;
+
+/// Ranges of an original that are requested from another node at once.
+const PARTS_AT_ONCE: usize = 8;
+
+impl Handle {
+    /// Creates a video from an original that the cluster already has, for a client that proves that
+    /// it has the file too.
+    ///
+    /// `secret` is known only to the two ends of the connection. Returns `None` both for an unknown
+    /// hash and for a wrong proof, so that a client cannot tell which hashes exist.
+    ///
+    /// # Errors
+    /// The catalogue or the disk fails.
+    pub async fn known(
+        &self,
+        known: &Known,
+        secret: &[u8; 32],
+    ) -> Result<Option<(VideoId, bool)>, Error> {
+        // The client has not shown a token yet. It will upload with `Open`, which carries one.
+        if self.requires_account() {
+            return Ok(None);
+        }
+        if let Some(place) = &known.place {
+            Self::check_place(place)?;
+        }
+        if !self.has_original(&known.hash, known.size_bytes) || !self.proves(known, secret).await {
+            return Ok(None);
+        }
+        let Known {
+            hash,
+            size_bytes,
+            filename,
+            place,
+            ..
+        } = known;
+        let file = Incoming {
+            video: None,
+            size_bytes: *size_bytes,
+            blob: Some(*hash),
+            first_chunk: None,
+        };
+        // Without accounts, these files go to the library.
+        let matcher = self.matcher(ProjectId::LIBRARY);
+        let place = match place.clone() {
+            Some(place) => matcher.destination(place, file).await,
+            None => None,
+        };
+        self.adopt(Caller::Node, *hash, *size_bytes, filename, place.as_ref())
+            .await
+    }
+
+    /// Whether the cluster has this original, and this node has no damaged copy: storing the file
+    /// again repairs that.
+    fn has_original(&self, hash: &BlobHash, size_bytes: u64) -> bool {
+        let inner = self.inner();
+        let exists = inner.catalogue.read(|catalogue| {
+            let mut videos = catalogue.originals_of_blob(hash);
+            videos.any(|video| video.size_bytes == size_bytes && !video.copies.is_empty())
+        });
+        exists && !inner.blobs.is_damaged(hash)
+    }
+
+    /// Returns the video of a file on this machine if the cluster has the original, and whether the
+    /// video was there before: under a name that has these bytes already it is that video, otherwise
+    /// a new one. `None` if the file has to be stored.
+    pub async fn adopt(
+        &self,
+        caller: Caller,
+        blob: BlobHash,
+        size_bytes: u64,
+        filename: &str,
+        place: Option<&Place>,
+    ) -> Result<Option<(VideoId, bool)>, Error> {
+        if !self.has_original(&blob, size_bytes) {
+            return Ok(None);
+        }
+        let filename = display_name(filename, self.options().filename_chars as usize)?;
+        let catalogue = &self.inner().catalogue;
+        // The catalogue compares names byte by byte, so take the spelling that it has.
+        let filename = catalogue.read(|catalogue| {
+            let alike = |video: &&Arc<Video>| is_same(&video.filename, &filename);
+            let alike = catalogue.videos_of_blob(&blob).filter(alike);
+            // An equal name first.
+            let known = alike.max_by_key(|video| video.filename == filename);
+            known.map_or_else(|| filename.clone(), |video| video.filename.clone())
+        });
+        let video = VideoId::from_uuid(uuid::Uuid::now_v7());
+        let adopt = IngestCommand::Adopt(AdoptOriginal {
+            video,
+            filename,
+            size_bytes,
+            blob,
+        });
+        let Reply::UploadCompleted { video: made } =
+            catalogue.propose(caller, Command::Ingest(adopt)).await?
+        else {
+            return Ok(None);
+        };
+        if let Some(place) = place {
+            match self.file(caller, Some(made), place).await {
+                // Every card of some cameras has the same small files, more than one record may be
+                // on.
+                Err(Error::Catalogue(raft::Error::Rejected(Rejection::Limit { .. })))
+                    if made != video =>
+                {
+                    return Ok(None);
+                }
+                filed => filed?,
+            }
+        }
+        info!(video = %made, %blob, "video of an original that the cluster already had");
+        Ok(Some((made, made != video)))
+    }
+
+    async fn proves(&self, known: &Known, secret: &[u8; 32]) -> bool {
+        if known.size_bytes == 0 {
+            return false;
+        }
+        let parts = Proof::parts(secret, known.size_bytes);
+        let inner = self.inner();
+        let remote = inner.peers.as_ref().map(|peers| &peers.originals);
+        match read_ranges(&inner.blobs, remote, known.hash, parts).await {
+            Ok(bytes) => Proof::new(secret, &known.hash, &bytes) == known.proof,
+            Err(error) => {
+                warn!(blob = %known.hash, %error, "cannot read an original to check the proof, the client sends the file again");
+                false
+            }
+        }
+    }
+}
+
+/// Reads ranges of an original, from this disk or from a node that has it.
+pub(super) async fn read_ranges(
+    blobs: &blob::Store,
+    remote: Option<&blob::Fetcher>,
+    hash: BlobHash,
+    parts: Vec<(u64, u32)>,
+) -> Result<Vec<u8>, Error> {
+    if blobs.contains(&hash) {
+        let blobs = blobs.clone();
+        return blocking(move || {
+            let file = blobs.open_blob(&hash)?;
+            let mut bytes = Vec::new();
+            for (offset, length) in parts {
+                let at = bytes.len();
+                bytes.resize(at + length as usize, 0);
+                file.read_exact_at(&mut bytes[at..], offset)
+                    .map_err(|error| Error::Invalid(error.to_string()))?;
+            }
+            Ok(bytes)
+        })
+        .await;
+    }
+    let Some(remote) = remote else {
+        return Err(Error::Blob(blob::Error::NotFound(hash)));
+    };
+    let parts: Vec<_> = futures::stream::iter(parts)
+        .map(|(offset, length)| remote.read(hash, offset, length.into()))
+        .buffered(PARTS_AT_ONCE)
+        .try_collect()
+        .await
+        .map_err(|error| Error::Invalid(error.to_string()))?;
+    Ok(parts.concat())
+}

@@ -1,0 +1,198 @@
+//! Upload limits: file size, free disk space, draining nodes, and the quota of the API token.
+
+use catalog::Catalog;
+use catalog::access::api_token::ApiToken;
+use catalog::access::caller::{By, Caller, Who};
+use catalog::access::users::Rights;
+use catalog::cluster::node::{Node, Role};
+use node_base::runtime::now;
+use node_core::node_status;
+use protocol::api_token::Secret;
+use protocol::id::{BlobHash, ProjectId};
+use protocol::time::Span;
+use tokio::sync::watch;
+
+use super::Error;
+use super::begin::Begin;
+use super::registry::Handle;
+use super::shape::Shape;
+
+/// Disk reports of other nodes that are older than this are ignored.
+const REPORT_AGE_MAX: Span = Span::from_secs(30);
+
+impl Handle {
+    pub(super) fn check_begin(&self, begin: &Begin<'_>) -> Result<(), Error> {
+        if begin.shape.is_private() {
+            self.check_private(begin.size_bytes)
+        } else {
+            self.check_size(begin.size_bytes)
+        }
+    }
+
+    /// Largest file that is accepted.
+    pub fn size_max_bytes(&self) -> u64 {
+        let options = &self.inner().options;
+        options.size_max_bytes.min(protocol::upload::FILE_SIZE_MAX)
+    }
+
+    pub(super) fn check_size(&self, size_bytes: u64) -> Result<(), Error> {
+        let max_bytes = self.size_max_bytes();
+        match size_bytes {
+            0 => Err(Error::Empty),
+            _ if size_bytes > max_bytes => Err(Error::TooLarge {
+                size_bytes,
+                max_bytes,
+            }),
+            _ => Ok(()),
+        }
+    }
+
+    /// Bytes on this disk that uploads may still use.
+    pub(super) fn free_bytes(&self) -> Result<u64, Error> {
+        let space = self.inner().blobs.space()?;
+        let reserve_bytes = self.inner().options.reserve_bytes;
+        Ok(space.free_bytes.saturating_sub(reserve_bytes))
+    }
+
+    pub(super) fn check_space(&self, size_bytes: u64) -> Result<(), Error> {
+        let free_bytes = self.free_bytes()?;
+        if size_bytes <= free_bytes {
+            return Ok(());
+        }
+        Err(Error::NoSpace {
+            size_bytes,
+            free_bytes,
+            elsewhere: self.elsewhere(size_bytes).map(|node| node.name),
+        })
+    }
+
+    /// Refuses new uploads on a draining node, since their files would have to be copied to other
+    /// nodes before this one can be removed. Uploads that were begun before, and files made of
+    /// parts that are stored here, are still finished.
+    pub(super) fn check_drained(&self, begin: &Begin<'_>) -> Result<(), Error> {
+        let catalogue = &self.inner().catalogue;
+        let is_draining = catalogue.read(|all| {
+            let node = all.node(catalogue.node());
+            node.is_some_and(|node| node.draining)
+        });
+        if !is_draining || matches!(begin.shape, Shape::Joined { .. }) {
+            return Ok(());
+        }
+        match self.elsewhere(begin.size_bytes) {
+            // A QUIC client goes to the named node by itself, unless that node has sent it here.
+            Some(node) if begin.key.is_some() && !begin.is_here && !node.address.is_empty() => {
+                Err(Error::Elsewhere {
+                    node: node.name,
+                    address: node.address,
+                })
+            }
+            other => Err(Error::Draining {
+                elsewhere: other.map(|node| node.name),
+            }),
+        }
+    }
+
+    /// The node with the most free space that takes uploads and has at least `size_bytes` free.
+    fn elsewhere(&self, size_bytes: u64) -> Option<Node> {
+        let fleet = self.inner().fleet.get()?.borrow().clone();
+        let reserve_bytes = self.inner().options.reserve_bytes;
+        let me = self.inner().catalogue.node();
+        let recent = now() - REPORT_AGE_MAX;
+        let mut others: Vec<_> = fleet
+            .values()
+            .filter(|vitals| vitals.node != me && vitals.at >= recent)
+            .filter(|vitals| vitals.disk_free_bytes.saturating_sub(reserve_bytes) >= size_bytes)
+            .collect();
+        others.sort_by_key(|vitals| std::cmp::Reverse(vitals.disk_free_bytes));
+        self.inner().catalogue.read(|catalogue| {
+            let mut nodes = others
+                .iter()
+                .filter_map(|vitals| catalogue.node(vitals.node));
+            let node = nodes.find(|node| node.role != Role::Worker && !node.draining)?;
+            Some(Node::clone(node))
+        })
+    }
+
+    /// Sets the source of node reports, from which a full node recommends another one.
+    pub fn watch_fleet(&self, fleet: watch::Receiver<node_status::Table>) {
+        drop(self.inner().fleet.set(fleet));
+    }
+
+    /// The hash that identifies the token of a client. That of an invalid secret belongs to no token.
+    pub(super) fn token_of(&self, secret: &Secret) -> BlobHash {
+        let (hash, now) = (secret.hash(), self.inner().catalogue.now());
+        let found =
+            self.inner()
+                .catalogue
+                .read(|catalogue| match catalogue.authenticate(&hash, now) {
+                    Some(token) => Some(token),
+                    // An expired secret must not lead to its token.
+                    None => catalogue
+                        .api_token(&hash)
+                        .map(|_| BlobHash::of(hash.as_bytes())),
+                });
+        found.unwrap_or(hash)
+    }
+
+    /// Whether every upload needs an API token or a person.
+    pub(super) fn requires_account(&self) -> bool {
+        let inner = self.inner();
+        inner.options.require_token || inner.catalogue.read(Catalog::has_people)
+    }
+
+    /// Who asks for an upload over QUIC, and for which project. `None` for the library while nobody
+    /// has to sign in.
+    pub(super) fn caller(
+        &self,
+        owner: Option<BlobHash>,
+        project: Option<ProjectId>,
+    ) -> Result<Caller, Error> {
+        let catalogue = &self.inner().catalogue;
+        let machine = Who::Machine(catalogue.node());
+        catalogue.read(|catalogue| {
+            let owner = owner.filter(|_| catalogue.has_people());
+            let rights = owner.map_or(Rights::ALL, |owner| catalogue.rights(&owner));
+            if let Some(project) = project
+                && !(catalogue.project(project).is_some() && rights.sees(project))
+            {
+                return Err(Error::Invalid(format!("there is no project {project}")));
+            }
+            let home = || catalogue.home(&rights).unwrap_or_default();
+            if owner.is_none() && project.is_none() {
+                return Ok(Caller::Node);
+            }
+            Ok(Caller::Client(By {
+                who: owner.map_or(machine, Who::Account),
+                project: project.unwrap_or_else(home),
+            }))
+        })
+    }
+
+    /// Checks the quota of an API token. The catalogue checks it again when the upload is
+    /// registered.
+    pub(super) fn check_quota(
+        &self,
+        owner: Option<BlobHash>,
+        size_bytes: u64,
+    ) -> Result<(), Error> {
+        let Some(owner) = owner else {
+            return if self.requires_account() {
+                Err(Error::Unauthorized)
+            } else {
+                Ok(())
+            };
+        };
+        let left_bytes = self.inner().catalogue.read(|catalogue| {
+            let token = catalogue.api_token(&owner);
+            token.map(ApiToken::left_bytes)
+        });
+        match left_bytes {
+            None => Err(Error::Unauthorized),
+            Some(left_bytes) if size_bytes > left_bytes => Err(Error::Quota {
+                size_bytes,
+                left_bytes,
+            }),
+            Some(_) => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,230 @@
+//! Uploads: chunks in any order, acknowledged once they are on disk.
+//!
+//! QUIC and tus share the same sessions. A session stays in the spool until every chunk has been
+//! received and verified; then the file moves into the blob store and is registered in the
+//! catalogue. This module never calls the render code, which finds new videos in the catalogue.
+
+pub mod session;
+pub mod shape;
+
+pub mod spool;
+
+pub mod active_upload;
+pub mod begin;
+mod buffers;
+mod limits;
+pub mod registry;
+pub mod writer;
+
+mod card;
+pub mod card_identity;
+pub mod cluster;
+mod handover;
+mod known_files;
+pub mod replica_server;
+pub mod replicate;
+
+pub mod finish;
+pub mod parts;
+pub mod reconcile;
+
+pub mod quic;
+
+use protocol::error_code::ErrorCode;
+use protocol::id::UploadId;
+use protocol::time::Span;
+use protocol::upload::card::PathError;
+use protocol::upload::{NameError, Refused};
+
+pub use begin::{Begin, Opened};
+pub use cluster::Peers;
+pub use reconcile::Service;
+pub use registry::{Handle, Progress};
+
+/// Settings of the operator.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Options {
+    /// Largest file that is accepted.
+    pub size_max_bytes: u64,
+    /// An upload without activity for this long is removed.
+    pub expiry: Span,
+    /// Longer file names are cut to this many characters.
+    pub filename_chars: u32,
+    /// Free space that an upload must leave on the disk.
+    pub reserve_bytes: u64,
+    /// Number of nodes that must store a chunk before it is acknowledged: 1 or 2.
+    pub copies: u8,
+    /// Web origins other than the node's own that may upload over tus, such as
+    /// `https://review.example.org`.
+    pub cors_origins: Vec<String>,
+    /// Whether every upload needs an API token.
+    pub require_token: bool,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self {
+            size_max_bytes: 1 << 40,
+            expiry: Span::from_secs(7 * 86_400),
+            filename_chars: 255,
+            reserve_bytes: 1 << 30,
+            copies: 1,
+            cors_origins: Vec::new(),
+            require_token: false,
+        }
+    }
+}
+
+/// Why an upload is refused or stops.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error("there is no upload {0} here")]
+    NotFound(UploadId),
+    #[error("the file is empty, so there is nothing to render")]
+    Empty,
+    #[error("the file has {size_bytes} bytes, this node accepts at most {max_bytes}")]
+    TooLarge { size_bytes: u64, max_bytes: u64 },
+    #[error("the file has {size_bytes} bytes, but only {free_bytes} bytes are free for uploads on this node{}", room(elsewhere.as_deref()))]
+    NoSpace {
+        size_bytes: u64,
+        free_bytes: u64,
+        /// Name of a node with enough free space.
+        elsewhere: Option<String>,
+    },
+    #[error("this node is draining and takes no new uploads{}", instead(elsewhere.as_deref()))]
+    Draining {
+        /// Name of a node that accepts the upload.
+        elsewhere: Option<String>,
+    },
+    #[error(
+        "checksum mismatch: the received bytes do not match the announced checksum; send them again"
+    )]
+    ChecksumMismatch,
+    #[error("upload {upload} is not a finished part that could be joined: {problem}")]
+    Part {
+        upload: UploadId,
+        problem: &'static str,
+    },
+    #[error("uploads to this node need an API token of its cluster")]
+    Unauthorized,
+    #[error(
+        "the file has {size_bytes} bytes, but the API token may keep only {left_bytes} bytes more"
+    )]
+    Quota { size_bytes: u64, left_bytes: u64 },
+    #[error(transparent)]
+    Checksum(#[from] node_base::checksum_files::Error),
+    #[error(
+        "this node already holds {max} unfinished uploads, the maximum; finish or delete some of them"
+    )]
+    TooMany { max: usize },
+    #[error(transparent)]
+    Name(#[from] NameError),
+    #[error(transparent)]
+    Path(#[from] PathError),
+    #[error("a newer connection has taken over this upload")]
+    Superseded,
+    #[error("checksum mismatch: chunk {index} does not match its announced hash")]
+    ChunkMismatch { index: u32 },
+    #[error("hash mismatch: the received file does not match the announced hash")]
+    FileMismatch,
+    #[error("{missing} chunks are missing")]
+    Incomplete { missing: u32 },
+    #[error("offset mismatch: expected {expected}, got {given}")]
+    Offset { expected: u64, given: u64 },
+    #[error("more data was sent than the {size_bytes} bytes that were announced")]
+    TooMuch { size_bytes: u64 },
+    #[error("the upload belongs to node {node}, which is up")]
+    Elsewhere { node: String, address: String },
+    #[error("chunk {index} is being written by another stream")]
+    Busy { index: u32 },
+    #[error("{0}")]
+    Invalid(String),
+    #[error("the upload was interrupted: {0}")]
+    Gone(String),
+    #[error("an earlier disk error stopped this upload; restart the node")]
+    Poisoned,
+    #[error(transparent)]
+    Spool(#[from] spool::Error),
+    #[error(transparent)]
+    Blob(#[from] node_core::blob::Error),
+    #[error("the catalogue refused the upload: {0}")]
+    Catalogue(#[from] coordinator::raft::Error),
+    #[error("the node is stopping")]
+    ShuttingDown,
+}
+
+impl Error {
+    /// Error code that the client receives.
+    pub fn code(&self) -> ErrorCode {
+        match self {
+            Self::NotFound(_) => ErrorCode::UploadNotFound,
+            Self::Empty => ErrorCode::EmptyFile,
+            Self::TooLarge { .. } | Self::TooMuch { .. } => ErrorCode::TooLarge,
+            Self::NoSpace { .. } | Self::Spool(spool::Error::NoSpace { .. }) => ErrorCode::NoSpace,
+            Self::Name(_) | Self::Path(_) => ErrorCode::InvalidName,
+            Self::Superseded => ErrorCode::Superseded,
+            Self::ChunkMismatch { .. } => ErrorCode::ChunkMismatch,
+            Self::FileMismatch => ErrorCode::FileMismatch,
+            Self::Incomplete { .. } => ErrorCode::Incomplete,
+            // Bytes received so far are kept; a client that is still connected asks for the offset.
+            Self::Offset { .. } | Self::Gone(_) => ErrorCode::OffsetConflict,
+            Self::Busy { .. } | Self::Elsewhere { .. } => ErrorCode::Busy,
+            Self::ChecksumMismatch => ErrorCode::ChecksumMismatch,
+            Self::Part { .. } => ErrorCode::PartUnusable,
+            Self::TooMany { .. } => ErrorCode::Overloaded,
+            Self::Unauthorized => ErrorCode::Unauthorized,
+            Self::Checksum(node_base::checksum_files::Error::Read(_)) => ErrorCode::OffsetConflict,
+            Self::Checksum(_) => ErrorCode::HashListMismatch,
+            Self::Quota { .. } => ErrorCode::QuotaExceeded,
+            Self::Catalogue(coordinator::raft::Error::Rejected(why)) if why.is_over_quota() => {
+                ErrorCode::QuotaExceeded
+            }
+            Self::Invalid(_) => ErrorCode::InvalidRequest,
+            Self::Poisoned | Self::Spool(_) | Self::Blob(_) => ErrorCode::Storage,
+            Self::Draining { .. } | Self::Catalogue(coordinator::raft::Error::Rejected(_)) => {
+                ErrorCode::Refused
+            }
+            Self::Catalogue(_) => ErrorCode::CatalogueUnavailable,
+            Self::ShuttingDown => ErrorCode::ShuttingDown,
+        }
+    }
+
+    /// Message for the client. Paths on this machine appear in the log only.
+    pub fn sentence(&self) -> String {
+        let text = match self.code() {
+            ErrorCode::Storage => "the node cannot use its disk".to_owned(),
+            _ => self.to_string(),
+        };
+        let mut chars = text.chars();
+        let first = chars.next().map(|c| c.to_ascii_uppercase());
+        let said: String = first.into_iter().chain(chars).collect();
+        match self.code() {
+            // The reason says it all.
+            ErrorCode::Refused => format!("{said}."),
+            code => format!("{said}. {}", code.advice()),
+        }
+    }
+}
+
+impl From<&Error> for Refused {
+    fn from(error: &Error) -> Self {
+        Self {
+            code: error.code(),
+            message: error.sentence(),
+        }
+    }
+}
+
+fn room(elsewhere: Option<&str>) -> String {
+    elsewhere.map_or_else(String::new, |name| format!("; node {name:?} has room"))
+}
+
+fn instead(elsewhere: Option<&str>) -> String {
+    elsewhere.map_or_else(
+        || "; `reelmesh nodes drain --undo` lets it accept uploads again".to_owned(),
+        |name| format!("; send the file to node {name:?}"),
+    )
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,386 @@
+//! Registry of all uploads on this node, by id and by file key; finishes uploads or gives them up.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
+
+use catalog::access::caller::Caller;
+use catalog::{Command, Rejection};
+use node_base::runtime::blocking;
+use node_core::blob;
+use node_core::node_status;
+use protocol::id::{BlobHash, UploadId, VideoId};
+use protocol::upload::FileKey;
+use tokio::sync::{Semaphore, watch};
+use tracing::info;
+
+use super::active_upload::ActiveUpload;
+use super::buffers::Buffers;
+use super::cluster::Peers;
+use super::replicate::Replicator;
+use super::session::{Meta, Session, Stage};
+use super::spool::Spool;
+use super::{Error, Options, finish};
+
+/// Files that are read back and verified at once.
+const VERIFIED_AT_ONCE: usize = 2;
+
+/// Progress of an upload.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Progress {
+    pub video: VideoId,
+    pub received_bytes: u64,
+    pub size_bytes: u64,
+}
+
+/// Handle to the uploads of this node. Cheap to clone; all clones share the same state.
+#[derive(Debug, Clone)]
+pub struct Handle {
+    inner: Arc<Inner>,
+}
+
+#[derive(Debug)]
+pub struct Inner {
+    pub(super) options: Options,
+    pub(super) spool: Spool,
+    pub(crate) blobs: blob::Store,
+    pub(super) catalogue: coordinator::raft::Handle,
+    /// `None` on a node without others.
+    pub(super) peers: Option<Peers>,
+    /// Latest disk reports of the nodes.
+    pub(super) fleet: OnceLock<watch::Receiver<node_status::Table>>,
+    uploads: Mutex<Uploads>,
+    buffers: Arc<Buffers>,
+    /// Held while a file is read back: each file takes two threads, and more files at once would
+    /// only take more memory.
+    pub(super) verifying: Semaphore,
+    /// Held while an upload is opened, so that two requests for the same file find the same
+    /// session.
+    pub(super) opening: tokio::sync::Mutex<()>,
+    progress: watch::Sender<Arc<BTreeMap<UploadId, Progress>>>,
+}
+
+#[derive(Debug, Default)]
+struct Uploads {
+    by_id: BTreeMap<UploadId, Entry>,
+    by_key: BTreeMap<FileKey, UploadId>,
+}
+
+#[derive(Debug)]
+struct Entry {
+    live: Arc<ActiveUpload>,
+    /// Set once the catalogue has acknowledged the upload; before that, its absence there means
+    /// nothing.
+    is_announced: bool,
+}
+
+impl Handle {
+    /// Loads the uploads on disk. They are reconciled with the catalogue once [`super::Service`]
+    /// runs.
+    ///
+    /// # Errors
+    /// The spool cannot be read.
+    pub fn open(
+        options: Options,
+        spool: Spool,
+        blobs: blob::Store,
+        catalogue: coordinator::raft::Handle,
+    ) -> Result<Self, Error> {
+        Self::open_among(None, options, spool, blobs, catalogue)
+    }
+
+    /// As [`Self::open`], for a node in a cluster with others.
+    ///
+    /// # Errors
+    /// The spool cannot be read.
+    pub fn open_among(
+        peers: Option<Peers>,
+        options: Options,
+        spool: Spool,
+        blobs: blob::Store,
+        catalogue: coordinator::raft::Handle,
+    ) -> Result<Self, Error> {
+        let loaded = spool.load()?;
+        let handle = Self {
+            inner: Arc::new(Inner {
+                options,
+                spool,
+                blobs,
+                catalogue,
+                peers,
+                fleet: OnceLock::new(),
+                uploads: Mutex::default(),
+                buffers: Arc::default(),
+                verifying: Semaphore::new(VERIFIED_AT_ONCE),
+                opening: tokio::sync::Mutex::default(),
+                progress: watch::channel(Arc::default()).0,
+            }),
+        };
+        for (meta, session, folder) in loaded {
+            info!(
+                upload = %meta.upload,
+                received_bytes = session.received_bytes(),
+                size_bytes = meta.size_bytes,
+                "upload found on disk"
+            );
+            let is_announced = !meta.shape.is_private();
+            handle.insert(meta, session, folder, is_announced);
+        }
+        Ok(handle)
+    }
+
+    pub(super) fn of(inner: &Arc<Inner>) -> Self {
+        Self {
+            inner: Arc::clone(inner),
+        }
+    }
+
+    pub fn options(&self) -> &Options {
+        &self.inner.options
+    }
+
+    /// Progress of every unfinished upload; wakes the receiver after each change.
+    pub fn progress(&self) -> watch::Receiver<Arc<BTreeMap<UploadId, Progress>>> {
+        self.inner.progress.subscribe()
+    }
+
+    /// Finds an upload without becoming its writer.
+    ///
+    /// # Errors
+    /// [`Error::NotFound`].
+    pub fn find(&self, upload: UploadId) -> Result<Arc<ActiveUpload>, Error> {
+        let uploads = self.uploads();
+        let entry = uploads.by_id.get(&upload).ok_or(Error::NotFound(upload))?;
+        Ok(Arc::clone(&entry.live))
+    }
+
+    pub(super) fn mark_announced(&self, upload: UploadId) {
+        if let Some(entry) = self.uploads().by_id.get_mut(&upload) {
+            entry.is_announced = true;
+        }
+    }
+
+    /// Verifies the whole file and creates the video. Continues even if the caller is dropped.
+    ///
+    /// # Errors
+    /// Chunks are missing, or `expected` is not the file's hash.
+    pub async fn finish(
+        &self,
+        live: &Arc<ActiveUpload>,
+        expected: Option<BlobHash>,
+    ) -> Result<BlobHash, Error> {
+        let (handle, live) = (self.clone(), Arc::clone(live));
+        let task = tokio::spawn(async move { finish::finish(&handle, &live, expected).await });
+        task.await.unwrap_or(Err(Error::ShuttingDown))
+    }
+
+    /// Gives an upload up: its data and its video are deleted when this returns.
+    ///
+    /// # Errors
+    /// [`Error::NotFound`]; the catalogue or the disk fails.
+    pub async fn abort(&self, upload: UploadId) -> Result<(), Error> {
+        let live = match self.find(upload) {
+            Ok(live) => live,
+            // The node that holds the data removes it when its reconciler sees the change.
+            Err(error) if self.is_elsewhere(upload) => {
+                return match self
+                    .propose(Caller::Node, Command::AbortUpload { upload })
+                    .await
+                {
+                    Err(refused) if is_not_found(&refused) => Err(error),
+                    result => result,
+                };
+            }
+            Err(error) => return Err(error),
+        };
+        if !live.is_private() && !matches!(live.meta().stage, Stage::Finished(_)) {
+            match self
+                .propose(Caller::Node, Command::AbortUpload { upload })
+                .await
+            {
+                Ok(()) | Err(Error::Catalogue(coordinator::raft::Error::Rejected(_))) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        self.remove(&live).await
+    }
+
+    /// Whether the upload is open and held by another node.
+    fn is_elsewhere(&self, upload: UploadId) -> bool {
+        let catalogue = &self.inner.catalogue;
+        self.find(upload).is_err() && catalogue.read(|catalogue| catalogue.upload(upload).is_some())
+    }
+
+    /// API token whose quota the upload counts against, on whichever node it is, and whether the
+    /// upload is complete.
+    ///
+    /// # Errors
+    /// [`Error::NotFound`].
+    pub async fn owner_of(&self, upload: UploadId) -> Result<Option<BlobHash>, Error> {
+        match self.known_owner(upload) {
+            // It may just have been opened on another node: absence from a stale replica of the
+            // catalogue proves nothing, and a client that gets "not found" starts over.
+            Err(Error::NotFound(_)) => {
+                self.inner.catalogue.linearize().await?;
+                self.known_owner(upload)
+            }
+            known => known,
+        }
+    }
+
+    fn known_owner(&self, upload: UploadId) -> Result<Option<BlobHash>, Error> {
+        match self.find(upload) {
+            Ok(live) => Ok(live.meta().owner),
+            Err(error) => self.inner.catalogue.read(|catalogue| {
+                let video = catalogue.video_of_upload(upload).ok_or(error)?;
+                Ok(catalogue.owner(video.id))
+            }),
+        }
+    }
+
+    /// The catalogue in which uploads are registered.
+    pub fn catalogue(&self) -> &coordinator::raft::Handle {
+        &self.inner.catalogue
+    }
+
+    pub fn inner(&self) -> &Inner {
+        &self.inner
+    }
+
+    /// Uploads on this node that are registered in the catalogue.
+    pub(super) fn announced(&self) -> Vec<Arc<ActiveUpload>> {
+        let uploads = self.uploads();
+        let entries = uploads.by_id.values();
+        entries
+            .filter(|entry| entry.is_announced)
+            .map(|entry| Arc::clone(&entry.live))
+            .collect()
+    }
+
+    /// Uploads that only this node knows.
+    pub(super) fn private(&self) -> Vec<Arc<ActiveUpload>> {
+        let entries = self.uploads();
+        let all = entries.by_id.values().map(|entry| Arc::clone(&entry.live));
+        all.filter(|live| live.is_private()).collect()
+    }
+
+    /// Uploads that are not finished.
+    pub fn open_uploads(&self) -> Vec<Arc<ActiveUpload>> {
+        let entries = self.uploads();
+        let all = entries.by_id.values().map(|entry| Arc::clone(&entry.live));
+        all.filter(|live| !matches!(live.meta().stage, Stage::Finished(_)))
+            .collect()
+    }
+
+    /// Proposes a command; one that changes nothing counts as success.
+    pub(super) async fn propose(&self, caller: Caller, command: Command) -> Result<(), Error> {
+        self.inner.catalogue.propose(caller, command).await?;
+        Ok(())
+    }
+
+    /// Stops the writers of an upload and removes its data from this node.
+    pub(super) async fn remove(&self, live: &Arc<ActiveUpload>) -> Result<(), Error> {
+        Box::pin(self.remove_parts(live)).await?;
+        live.close().await;
+        let upload = live.upload();
+        {
+            let mut uploads = self.uploads();
+            uploads.by_id.remove(&upload);
+            uploads.by_key.retain(|_, id| *id != upload);
+        }
+        self.forget_progress(upload);
+        let spool = self.inner.spool.clone();
+        blocking(move || spool.remove(upload)).await?;
+        Ok(())
+    }
+
+    /// Removes a finished upload from the progress list.
+    pub(super) fn forget_progress(&self, upload: UploadId) {
+        self.inner.progress.send_if_modified(|all| {
+            all.contains_key(&upload) && Arc::make_mut(all).remove(&upload).is_some()
+        });
+    }
+
+    pub(super) fn insert(
+        &self,
+        meta: Meta,
+        session: Session,
+        folder: super::spool::Folder,
+        is_announced: bool,
+    ) -> Arc<ActiveUpload> {
+        let (upload, key) = (meta.upload, meta.key);
+        // The web page shows only uploads that are in the catalogue.
+        let is_shown = !matches!(meta.stage, Stage::Finished(_)) && !meta.shape.is_private();
+        // A weak reference: the handle owns the upload, so a strong one would form a cycle.
+        let inner = Arc::downgrade(&self.inner);
+        let changed = Box::new(move |received_bytes| {
+            if let Some(inner) = inner.upgrade() {
+                inner.progress.send_if_modified(|all| {
+                    Arc::make_mut(all)
+                        .get_mut(&upload)
+                        .map(|progress| progress.received_bytes = received_bytes)
+                        .is_some()
+                });
+            }
+        });
+        let buffers = Arc::clone(&self.inner.buffers);
+        let replicator = Arc::new(Replicator::new(Arc::downgrade(&self.inner)));
+        let live = ActiveUpload::new(meta, session, folder, changed, buffers, replicator);
+        if is_shown {
+            self.note_progress(&live);
+        }
+        let mut uploads = self.uploads();
+        let entry = Entry {
+            live: Arc::clone(&live),
+            is_announced,
+        };
+        uploads.by_id.insert(upload, entry);
+        if let Some(key) = key {
+            uploads.by_key.insert(key, upload);
+        }
+        live
+    }
+
+    /// Adds an upload to the progress list.
+    pub(super) fn note_progress(&self, live: &ActiveUpload) {
+        let progress = Progress {
+            video: live.video(),
+            received_bytes: live.session().received_bytes(),
+            size_bytes: live.meta().size_bytes,
+        };
+        self.inner.progress.send_if_modified(|all| {
+            let before = Arc::make_mut(all).insert(live.upload(), progress);
+            before != Some(progress)
+        });
+    }
+
+    /// Makes an upload that had no key findable by this one.
+    pub(super) fn know_by(&self, key: FileKey, upload: UploadId) {
+        self.uploads().by_key.insert(key, upload);
+    }
+
+    pub(super) fn by_key(&self, key: &FileKey) -> Option<Arc<ActiveUpload>> {
+        let uploads = self.uploads();
+        let upload = uploads.by_key.get(key)?;
+        Some(Arc::clone(&uploads.by_id.get(upload)?.live))
+    }
+
+    pub(super) fn private_count(&self) -> usize {
+        let uploads = self.uploads();
+        let entries = uploads.by_id.values();
+        entries.filter(|entry| entry.live.is_private()).count()
+    }
+
+    fn uploads(&self) -> MutexGuard<'_, Uploads> {
+        self.inner.uploads.lock().expect("no holder panics")
+    }
+}
+
+/// Whether the catalogue reports that the item does not exist.
+pub(super) const fn is_not_found(error: &Error) -> bool {
+    matches!(
+        error,
+        Error::Catalogue(coordinator::raft::Error::Rejected(
+            Rejection::NotFound { .. }
+        ))
+    )
+}

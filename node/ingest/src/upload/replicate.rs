@@ -1,0 +1,334 @@
+//! Replicates chunks to a second node before they are acknowledged, so that the loss of one node
+//! does not force the client to send them again.
+//!
+//! The node that holds an upload chooses the second node, preferably of its own site, and names it
+//! in the catalogue. Every chunk is sent there while it is synced here. The second node keeps an
+//! ordinary session and resumes it when a client connects there. If the second node fails, it is
+//! replaced; if no other is available, the upload continues with one copy and reports so.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::cluster::node::Role;
+use catalog::upload::resume::{IngestCommand, Mirror, MirrorUpload};
+use futures::{StreamExt, stream};
+use node_base::runtime::blocking;
+use protocol::cluster::alpn::peer_name;
+use protocol::id::{NodeId, UploadId};
+use protocol::upload::spool::{Answer, Request};
+use protocol::upload::{ChunkHash, Put, Refused};
+use tokio::task::JoinHandle;
+use tracing::{debug, info, warn};
+use transport::DialError;
+use transport::stream::{read_frame, write_frame};
+
+use super::Error;
+use super::active_upload::{ActiveUpload, ChunkListener};
+use super::registry::{Handle, Inner};
+
+/// Time limit for one chunk; waiting longer for a slow node costs more than the replica is worth.
+const COPY_WITHIN: Duration = Duration::from_secs(10);
+const FRAME_WITHIN: Duration = Duration::from_secs(10);
+
+/// Time before a node that failed as second node is chosen again.
+const SPARED_FOR: Duration = Duration::from_secs(30);
+
+/// Earlier chunks that are replicated at once after a second node was chosen.
+const BACKFILL_AT_ONCE: usize = 2;
+
+/// Bytes handed to a stream at once.
+const PIECE_BYTES: usize = 256 << 10;
+
+/// Largest answer in bytes.
+const ANSWER_MAX: usize = 4 << 10;
+
+/// Replicates the chunks of one upload.
+#[derive(Debug)]
+pub(super) struct Replicator {
+    /// Weak, because the registry owns the uploads.
+    registry: Weak<Inner>,
+    state: tokio::sync::Mutex<State>,
+}
+
+/// The second node of one upload.
+#[derive(Debug, Default)]
+struct State {
+    at: Option<SecondNode>,
+    /// Nodes that failed, with the time of the failure.
+    failed: BTreeMap<NodeId, Instant>,
+    /// Time at which no second node was available.
+    none_at: Option<Instant>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct SecondNode {
+    node: NodeId,
+    address: String,
+}
+
+/// Why a chunk could not be replicated.
+#[derive(Debug, thiserror::Error)]
+enum Failed {
+    #[error(transparent)]
+    Dial(#[from] DialError),
+    #[error(transparent)]
+    Connection(#[from] quinn::ConnectionError),
+    #[error(transparent)]
+    Frame(#[from] transport::stream::Error),
+    #[error(transparent)]
+    Write(#[from] quinn::WriteError),
+    #[error(transparent)]
+    Refused(#[from] Refused),
+    #[error(transparent)]
+    Here(#[from] Error),
+    #[error("the node sent an answer that does not match the request")]
+    Wrong,
+    #[error("the node did not respond in time")]
+    Silent,
+}
+
+impl Replicator {
+    pub(super) fn new(registry: Weak<Inner>) -> Self {
+        Self {
+            registry,
+            state: tokio::sync::Mutex::default(),
+        }
+    }
+
+    /// Returns the second node of `live`, and chooses one if there is none.
+    async fn second(
+        self: &Arc<Self>,
+        inner: &Arc<Inner>,
+        live: &Arc<ActiveUpload>,
+    ) -> Option<SecondNode> {
+        let mut state = self.state.lock().await;
+        if state.at.is_some() {
+            return state.at.clone();
+        }
+        if state.none_at.is_some_and(|at| at.elapsed() < SPARED_FOR) {
+            return None;
+        }
+        let handle = Handle::of(inner);
+        let me = inner.catalogue.node();
+        // A replica must not be replicated further.
+        let is_mine = inner.catalogue.read(|catalogue| {
+            let open = catalogue.upload(live.upload());
+            open.is_some_and(|open| open.node == me)
+        });
+        if !is_mine {
+            return None;
+        }
+        state.failed.retain(|_, at| at.elapsed() < SPARED_FOR);
+        let Some(chosen) = choose(&handle, live, &state.failed) else {
+            info!(upload = %live.upload(), "no node available to replicate an upload");
+            state.none_at = Some(Instant::now());
+            return None;
+        };
+        let before: Vec<(u32, ChunkHash)> = live.session().chunks().collect();
+        if let Err(error) = note(inner, live, Some((chosen.node, before.is_empty()))).await {
+            debug!(upload = %live.upload(), %error, "cannot record the second node");
+            return None;
+        }
+        state.at = Some(chosen.clone());
+        drop(state);
+        if !before.is_empty() {
+            let (this, inner) = (Arc::clone(self), Arc::clone(inner));
+            let (live, second) = (Arc::clone(live), chosen.clone());
+            tokio::spawn(async move { this.backfill(&inner, &live, &second, before).await });
+        }
+        Some(chosen)
+    }
+
+    /// Drops `second`; the next chunk chooses another node.
+    async fn give_up(&self, inner: &Inner, live: &ActiveUpload, second: &SecondNode) {
+        let mut state = self.state.lock().await;
+        if state.at.as_ref() != Some(second) {
+            return;
+        }
+        warn!(upload = %live.upload(), node = %second.node, "lost the second node of an upload");
+        state.at = None;
+        state.failed.insert(second.node, Instant::now());
+        if let Err(error) = note(inner, live, None).await {
+            debug!(upload = %live.upload(), %error, "cannot record the loss of the second node");
+        }
+    }
+
+    /// Replicates the chunks that were acknowledged before this second node was chosen, then records
+    /// that the replica is complete.
+    async fn backfill(
+        &self,
+        inner: &Arc<Inner>,
+        live: &Arc<ActiveUpload>,
+        second: &SecondNode,
+        chunks: Vec<(u32, ChunkHash)>,
+    ) {
+        let mut copies = stream::iter(chunks)
+            .map(|(index, hash)| push(inner, live, second, index, hash))
+            .buffer_unordered(BACKFILL_AT_ONCE);
+        while let Some(copied) = copies.next().await {
+            if let Err(error) = copied {
+                debug!(upload = %live.upload(), node = %second.node, %error, "cannot replicate an earlier chunk");
+                return self.give_up(inner, live, second).await;
+            }
+        }
+        if let Err(error) = note(inner, live, Some((second.node, true))).await {
+            debug!(upload = %live.upload(), %error, "cannot record that the replica is complete");
+        }
+    }
+}
+
+impl ChunkListener for Replicator {
+    /// Starts to replicate the chunk; `None` if replicas are off.
+    fn written(
+        self: Arc<Self>,
+        live: &Arc<ActiveUpload>,
+        index: u32,
+        hash: ChunkHash,
+    ) -> Option<JoinHandle<bool>> {
+        let inner = self.registry.upgrade()?;
+        if inner.options.copies < 2 || inner.peers.is_none() {
+            return None;
+        }
+        let live = Arc::clone(live);
+        Some(tokio::spawn(async move {
+            // Two attempts, in case the second node has just failed.
+            for _ in 0..2 {
+                let Some(second) = self.second(&inner, &live).await else {
+                    return false;
+                };
+                match push(&inner, &live, &second, index, hash).await {
+                    Ok(()) => return true,
+                    Err(error) => {
+                        debug!(upload = %live.upload(), index, node = %second.node, %error, "cannot replicate a chunk");
+                        self.give_up(&inner, &live, &second).await;
+                    }
+                }
+            }
+            false
+        }))
+    }
+}
+
+impl Handle {
+    /// Expected number of nodes that will store a chunk before it is acknowledged.
+    pub fn copies_ahead(&self, live: &ActiveUpload) -> u8 {
+        let inner = self.inner();
+        let is_possible = inner.options.copies > 1
+            && inner.peers.is_some()
+            && choose(self, live, &BTreeMap::new()).is_some();
+        1 + u8::from(is_possible)
+    }
+}
+
+/// Chooses the second node: nodes of the same site first, since every chunk waits for it, then by a
+/// hash that spreads uploads over the nodes.
+fn choose(
+    handle: &Handle,
+    live: &ActiveUpload,
+    failed: &BTreeMap<NodeId, Instant>,
+) -> Option<SecondNode> {
+    let inner = handle.inner();
+    let me = inner.catalogue.node();
+    let fleet = inner.peers.as_ref()?.fleet.borrow().clone();
+    let needed = live.layout().size_bytes() + inner.options.reserve_bytes;
+    inner.catalogue.read(|catalogue| {
+        let site = catalogue.node(me).map(|node| node.site.clone());
+        catalogue
+            .members()
+            .filter(|node| node.id != me && node.role != Role::Worker && !node.draining)
+            .filter(|node| !node.address.is_empty() && !failed.contains_key(&node.id))
+            .filter(|node| handle.is_up(node.id))
+            .filter(|node| {
+                let free = fleet.get(&node.id).map(|vitals| vitals.disk_free_bytes);
+                free.is_some_and(|free| free >= needed)
+            })
+            .min_by_key(|node| {
+                (
+                    Some(&node.site) != site.as_ref(),
+                    lot(live.upload(), node.id),
+                )
+            })
+            .map(|node| SecondNode {
+                node: node.id,
+                address: node.address.clone(),
+            })
+    })
+}
+
+fn lot(upload: UploadId, node: NodeId) -> [u8; 32] {
+    let mut hasher = blake3::Hasher::new();
+    hasher.update(upload.as_uuid().as_bytes());
+    hasher.update(&node.0.to_be_bytes());
+    *hasher.finalize().as_bytes()
+}
+
+async fn note(
+    inner: &Inner,
+    live: &ActiveUpload,
+    mirror: Option<(NodeId, bool)>,
+) -> Result<(), Error> {
+    let command = IngestCommand::Mirror(MirrorUpload {
+        upload: live.upload(),
+        node: inner.catalogue.node(),
+        mirror: mirror.map(|(node, is_complete)| Mirror { node, is_complete }),
+    });
+    inner
+        .catalogue
+        .propose(Caller::Node, Command::Ingest(command))
+        .await?;
+    Ok(())
+}
+
+async fn push(
+    inner: &Inner,
+    live: &Arc<ActiveUpload>,
+    second: &SecondNode,
+    index: u32,
+    hash: ChunkHash,
+) -> Result<(), Failed> {
+    let Some(peers) = &inner.peers else {
+        return Err(Failed::Wrong);
+    };
+    let shared = Arc::clone(live);
+    let mut bytes = Bytes::from(
+        blocking(move || shared.folder().read(index))
+            .await
+            .map_err(Error::from)?,
+    );
+    let name = peer_name(second.node, peers.cluster);
+    let exchange = async {
+        let connection = peers.pool.connection(&second.address, &name).await?;
+        let (mut send, mut receive) = connection.open_bi().await?;
+        let put = Put {
+            upload: live.upload(),
+            index,
+            hash,
+            length: live.layout().length(index),
+        };
+        write_frame(&mut send, &Request::Put(put), FRAME_WITHIN).await?;
+        while !bytes.is_empty() {
+            match send
+                .write_chunk(bytes.split_to(PIECE_BYTES.min(bytes.len())))
+                .await
+            {
+                // The node has the chunk already, or refuses it and sends its reason.
+                Err(quinn::WriteError::Stopped(_)) => break,
+                other => other?,
+            }
+        }
+        drop(send.finish());
+        match read_frame(&mut receive, ANSWER_MAX, FRAME_WITHIN).await? {
+            Answer::Stored { .. } => Ok(()),
+            Answer::Refused(refused) => Err(refused.into()),
+            _ => Err(Failed::Wrong),
+        }
+    };
+    match tokio::time::timeout(COPY_WITHIN, exchange).await {
+        Ok(result) => result,
+        Err(_) => Err(Failed::Silent),
+    }
+}

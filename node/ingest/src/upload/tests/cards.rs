@@ -1,0 +1,156 @@
+//! Tests of camera cards, which are uploaded as whole folders.
+
+use node_base::card_manifest::id_of_key;
+use node_base::card_manifest::{CardManifest, ManifestFile};
+use protocol::id::{CardId, ProjectId, VideoId};
+use protocol::upload::card::Place;
+
+use super::*;
+use crate::upload::card_identity::History;
+
+fn place(path: &str) -> Place {
+    Place {
+        card: CardId::of_key("A001"),
+        name: "A001".to_owned(),
+        path: path.to_owned(),
+    }
+}
+
+/// Regression: cameras write the same small file into several folders, and the uploads of two such
+/// files took over each other endlessly.
+#[tokio::test]
+async fn equal_files_of_a_card_have_separate_uploads() {
+    let world = World::new();
+    let node = world.start();
+    let (path, _) = world.file("INDEX.XML", 9);
+    let connection = node.connect().await;
+    let send = |at: &str| {
+        let source = Source::open_of_card(&path, Some(place(at))).unwrap();
+        let (connection, source) = (connection.clone(), Arc::new(source.unwrap()));
+        async move {
+            upload_client::upload(
+                &connection,
+                &source,
+                upload_client::Begin::default(),
+                |_| {},
+            )
+            .await
+        }
+    };
+    let (one, other) = tokio::join!(send("A/INDEX.XML"), send("B/INDEX.XML"));
+    assert_eq!(world.status(&one.unwrap()).unwrap().0, Status::Kept);
+    assert_eq!(world.status(&other.unwrap()).unwrap().0, Status::Kept);
+    upload_client::file_empty(&connection, place("LAST.TXT"), None, None)
+        .await
+        .unwrap();
+    let refused = upload_client::file_empty(&connection, place("../LAST.TXT"), None, None).await;
+    assert!(matches!(refused, Err(upload_client::Error::Refused(_))));
+
+    // A file that the cluster already has is not sent, but is still registered on its card.
+    let source = Source::open_of_card(&path, Some(place("C/INDEX.XML"))).unwrap();
+    let source = Arc::new(source.unwrap());
+    let known = upload_client::known(&connection, &source, |_| ())
+        .await
+        .unwrap();
+    assert!(!known.expect("the cluster has the file").was_sent);
+    world.catalogue.read(|catalogue| {
+        let card = catalogue.cards().next().unwrap();
+        assert_eq!(card.empty.len(), 1);
+        let files = catalogue.files_of_card(card.id);
+        let files: Vec<_> = files.map(|(path, _)| path).collect();
+        assert_eq!(files, ["A/INDEX.XML", "B/INDEX.XML", "C/INDEX.XML"]);
+        assert_eq!(
+            catalogue.jobs().count(),
+            0,
+            "sidecars and empty files create no jobs"
+        );
+    });
+    node.stop().await;
+}
+
+/// Uploads a folder as the card `A001`, and returns the id of the card that was asked for. A released
+/// client uses a key of its own instead of asking the node.
+async fn upload_card(node: &Node, files: &[(&str, &str)], is_released: bool) -> CardId {
+    let dir = tempfile::tempdir().unwrap();
+    let sampled = files.iter().map(|(path, content)| {
+        std::fs::write(dir.path().join(path), content).unwrap();
+        ManifestFile::read(dir.path(), path, content.len() as u64).unwrap()
+    });
+    let manifest = CardManifest {
+        name: "A001".to_owned(),
+        project: None,
+        files: sampled.collect(),
+    };
+    let matcher = node.handle.matcher(ProjectId::LIBRARY);
+    let card = if is_released {
+        place("").card
+    } else {
+        id_of_key(&matcher.identify(&manifest, &History::default()).await.key)
+    };
+    let connection = node.connect().await;
+    for (path, _) in files {
+        let place = Place {
+            card,
+            ..place(path)
+        };
+        let source = Source::open_of_card(&dir.path().join(path), Some(place)).unwrap();
+        let source = Arc::new(source.unwrap());
+        let sent = upload_client::upload(
+            &connection,
+            &source,
+            upload_client::Begin::default(),
+            |_| {},
+        );
+        sent.await.unwrap();
+    }
+    card
+}
+
+fn files_of(world: &World, card: CardId) -> Vec<(String, VideoId)> {
+    world.catalogue.read(|all| {
+        let files = all.files_of_card(card);
+        files
+            .map(|(path, file)| (path.to_owned(), file.id))
+            .collect()
+    })
+}
+
+#[tokio::test]
+async fn a_card_is_identified_by_its_recordings() {
+    let world = World::new();
+    let node = world.start();
+    let monday = [("C1.MP4", "one"), ("C1.XML", "a")];
+    let card = upload_card(&node, &monday, true).await;
+    let video = files_of(&world, card).remove(0);
+    assert_eq!(upload_card(&node, &monday, false).await, card, "a copy");
+    let more = [("C1.MP4", "one"), ("C2.MP4", "more"), ("C1.XML", "b")];
+    assert_eq!(upload_card(&node, &more, false).await, card);
+    let before = files_of(&world, card);
+    assert_eq!((before.len(), &before[0]), (3, &video));
+
+    let reused = [("C1.XML", "c"), ("C1.MP4", "two"), ("C2.MP4", "more")];
+    let second = upload_card(&node, &reused, false).await;
+    assert_eq!(files_of(&world, second).len(), 3);
+    assert_eq!(upload_card(&node, &reused, false).await, second);
+    let unrelated = upload_card(&node, &[("C9.MP4", "nine")], false).await;
+    assert!(second != card && unrelated != card && unrelated != second);
+    assert_eq!(files_of(&world, card), before);
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn a_released_client_cannot_displace_a_recording() {
+    let world = World::new();
+    let node = world.start();
+    let card = upload_card(&node, &[("C1.MP4", "one"), ("C1.XML", "a")], true).await;
+    let before = files_of(&world, card);
+    for content in ["two", "longer", "two"] {
+        upload_card(&node, &[("C1.MP4", content), ("C1.XML", content)], true).await;
+        assert_eq!(files_of(&world, card), before);
+    }
+    let empty = upload_client::file_empty(&node.connect().await, place("C1.MP4"), None, None).await;
+    empty.unwrap();
+    assert_eq!(files_of(&world, card), before);
+    assert_eq!(world.catalogue.read(|all| all.cards().count()), 3);
+    node.stop().await;
+}

@@ -1,0 +1,123 @@
+//! Tests of uploads to a draining node.
+
+use std::collections::BTreeMap;
+
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::cluster::membership::{ClusterCommand, DrainNode};
+use node_base::runtime::now;
+use node_core::blob::fixture::announce;
+use protocol::cluster::node_status::Vitals;
+use protocol::id::UploadId;
+use protocol::upload::FileKey;
+use tokio::sync::watch;
+
+use super::super::Error;
+use super::*;
+
+const OTHER: NodeId = NodeId(2);
+
+fn report(node: NodeId) -> Vitals {
+    Vitals {
+        memory_total_bytes: 1 << 30,
+        disk_total_bytes: 1 << 40,
+        disk_free_bytes: 1 << 39,
+        ..Vitals::empty(node, now())
+    }
+}
+
+/// Regression: `nodes remove` was refused until uploads that had arrived since were copied.
+#[tokio::test]
+async fn a_draining_node_refuses_new_uploads_and_finishes_current_ones() {
+    let world = World::new();
+    let node = world.start();
+    let (fleet, reports) = watch::channel(Arc::default());
+    node.handle.watch_fleet(reports);
+    let drain = |draining| {
+        Command::Cluster(ClusterCommand::DrainNode(DrainNode {
+            node: NodeId(1),
+            draining,
+        }))
+    };
+    for id in [NodeId(1), OTHER] {
+        let command = announce(id, "127.0.0.1:1");
+        world
+            .catalogue
+            .propose(Caller::Node, command)
+            .await
+            .unwrap();
+    }
+    let begin = |filename| Begin {
+        filename,
+        size_bytes: 5,
+        ..Begin::default()
+    };
+    let under_way = node
+        .handle
+        .begin(Caller::Node, begin("before.mov"))
+        .await
+        .unwrap();
+    world
+        .catalogue
+        .propose(Caller::Node, drain(true))
+        .await
+        .unwrap();
+
+    let alone = node
+        .handle
+        .begin(Caller::Node, begin("after.mov"))
+        .await
+        .unwrap_err();
+    assert!(matches!(alone, Error::Draining { elsewhere: None }));
+    fleet.send_replace(Arc::new(BTreeMap::from([(OTHER, report(OTHER))])));
+    let refused = node
+        .handle
+        .begin(Caller::Node, begin("after.mov"))
+        .await
+        .unwrap_err();
+    let sentence = refused.sentence();
+    assert!(
+        sentence.contains("send the file to node \"n2\""),
+        "{sentence}"
+    );
+    // A QUIC client goes to the other node by itself, unless that node has sent it here.
+    let hash = ChunkHash::from_bytes([0; 32]);
+    let by_key = |is_here| Begin {
+        key: Some(FileKey::new("after.mov", 5, now(), &hash, &hash)),
+        is_here,
+        ..begin("after.mov")
+    };
+    let sent_on = node
+        .handle
+        .begin(Caller::Node, by_key(false))
+        .await
+        .unwrap_err();
+    assert!(matches!(sent_on, Error::Elsewhere { node, .. } if node == "n2"));
+    let refused = node
+        .handle
+        .begin(Caller::Node, by_key(true))
+        .await
+        .unwrap_err();
+    assert!(matches!(refused, Error::Draining { .. }));
+
+    let ticket = under_way.ticket.expect("it is to be written");
+    let bytes =
+        futures::stream::iter([Ok::<_, std::io::Error>(bytes::Bytes::from_static(b"bytes"))]);
+    let live = under_way.live;
+    writer::append(&live, &ticket, 0, bytes).await.unwrap();
+    let hash = node.handle.finish(&live, None).await.unwrap();
+    assert!(node.blobs.contains(&hash));
+    let id: UploadId = live.upload();
+    assert!(world.catalogue.read(|all| all.upload(id).is_none()));
+
+    world
+        .catalogue
+        .propose(Caller::Node, drain(false))
+        .await
+        .unwrap();
+    node.handle
+        .begin(Caller::Node, begin("after.mov"))
+        .await
+        .unwrap();
+    node.stop().await;
+}

@@ -1,0 +1,129 @@
+//! Tests of uploads over QUIC once there are people.
+
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::access::users::{
+    CreatePerson, CreateProject, Member, PeopleCommand, SetMember, SignIn,
+};
+use protocol::api_token::Secret;
+use protocol::cluster::format_level::Only;
+use protocol::id::{PersonId, ProjectId};
+use protocol::role::AccessLevel;
+use protocol::time::Timestamp;
+
+use super::*;
+
+impl World {
+    async fn people(&self, command: PeopleCommand) {
+        let command = Command::People(Only(command));
+        self.catalogue.propose(Caller::Node, command).await.unwrap();
+    }
+
+    /// Adds an editor of a project of their own, who is signed in.
+    async fn editor(&self, number: u8) -> Secret {
+        let at = Timestamp::from_millis(1);
+        let person = PersonId::derived(at, number.into(), 1);
+        let project = ProjectId::derived(at, number.into(), 2);
+        let secret = Secret::from_bytes([number; 32]);
+        for command in [
+            PeopleCommand::CreatePerson(CreatePerson {
+                person,
+                name: format!("person {number}"),
+                full_name: String::new(),
+                is_admin: number == 1,
+                invitation: None,
+            }),
+            PeopleCommand::CreateProject(CreateProject {
+                project,
+                name: format!("project {number}"),
+            }),
+            PeopleCommand::SetMember(SetMember {
+                project,
+                member: Member::Person(person),
+                level: Some(AccessLevel::Editor),
+            }),
+            PeopleCommand::SignIn(SignIn {
+                credential: secret.hash(),
+                person,
+                label: "test".to_owned(),
+                valid_until: Timestamp::from_millis(i64::MAX / 2),
+                is_by_directory: false,
+                sso_session: protocol::cluster::format_level::Since(None),
+            }),
+        ] {
+            self.people(command).await;
+        }
+        secret
+    }
+}
+
+fn source(path: &std::path::Path, secret: Option<Secret>) -> Arc<Source> {
+    let mut source = Source::open(path).unwrap().unwrap();
+    source.secret = secret;
+    Arc::new(source)
+}
+
+#[tokio::test]
+async fn a_stranger_does_not_learn_which_files_exist() {
+    let world = World::new();
+    let node = world.start();
+    let size_bytes = CHUNK + 3;
+    let (path, _) = world.file("secret.mov", size_bytes);
+    node.upload(&path).await.unwrap();
+    let ana = world.editor(1).await;
+
+    let connection = node.connect().await;
+    let look = upload_client::look(&connection, size_bytes).await.unwrap();
+    assert!(!look.has_twin);
+    let stranger = source(&path, None);
+    let known = upload_client::known(&connection, &stranger, |_| ()).await;
+    assert_eq!(known.unwrap(), None);
+    let open = async |secret| {
+        let source = source(&path, secret);
+        upload_client::open(&connection, &source, upload_client::Begin::default()).await
+    };
+    for secret in [None, Some(Secret::from_bytes([99; 32]))] {
+        assert!(open(secret).await.is_err());
+    }
+    open(Some(ana)).await.unwrap();
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn nobody_goes_on_with_the_upload_of_somebody_else() {
+    let world = World::new();
+    let node = world.start();
+    let (path, _) = world.file("reel.mov", 2 * CHUNK);
+    let (ana, ben, cleo) = (
+        world.editor(1).await,
+        world.editor(2).await,
+        world.editor(3).await,
+    );
+    let connection = node.connect().await;
+    let open = async |secret| {
+        let source = source(&path, Some(secret));
+        let opened = upload_client::open(&connection, &source, upload_client::Begin::default());
+        opened.await.unwrap()
+    };
+    let first = open(ana).await;
+    let (second, third) = (open(ben).await, open(cleo).await);
+    assert_ne!(first.video, second.video);
+    assert_ne!(second.video, third.video);
+    assert_eq!(open(ana).await.upload, first.upload, "her own one");
+
+    // A finished one is no reason to skip the file either.
+    let upload = async |secret| {
+        let source = source(&path, Some(secret));
+        let sent = upload_client::upload(
+            &connection,
+            &source,
+            upload_client::Begin::default(),
+            |_| {},
+        );
+        sent.await.unwrap()
+    };
+    let finished = upload(ana).await;
+    let other = upload(ben).await;
+    assert!(other.was_sent && other.video != finished.video);
+    node.stop().await;
+}

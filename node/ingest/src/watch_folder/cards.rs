@@ -1,0 +1,124 @@
+//! Identifies the cards in a watched folder.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::path::{Path, PathBuf};
+
+use node_base::card_manifest::id_of_key;
+use node_base::card_manifest::{CardManifest, ManifestFile, is_recording};
+use node_base::listing::stable_files::Look;
+use node_base::runtime::blocking;
+use protocol::id::{CardId, ProjectId};
+use protocol::time::{Span, Timestamp};
+use protocol::upload::card::check_path;
+
+use super::known::Known;
+use super::{Service, folder};
+use crate::upload::card_identity::History;
+
+/// How long after a card's files were moved away further files count as the rest of the same copy.
+const CONTINUED_WITHIN: Span = Span::from_secs(3600);
+
+/// The card of a folder, with the files from which it was identified.
+#[derive(Debug)]
+pub(super) struct Identified {
+    pub(super) card: CardId,
+    files: BTreeMap<PathBuf, Look>,
+}
+
+impl Service {
+    /// Identifies the card in `folder`, unless the folder has no new or changed file.
+    pub(super) async fn identify(
+        &mut self,
+        folder: &Path,
+        project: ProjectId,
+        known: &Known,
+        all: &BTreeMap<PathBuf, Look>,
+        now: Timestamp,
+    ) {
+        let files: BTreeMap<PathBuf, Look> = (all.range(folder.to_owned()..))
+            .take_while(|(path, _)| path.starts_with(folder))
+            .filter(|(_, look)| look.size_bytes > 0)
+            .map(|(path, look)| (path.clone(), *look))
+            .collect();
+        let Some(before) = self.cards.get(folder) else {
+            return;
+        };
+        if let Some(before) = before
+            && (files.iter()).all(|(path, look)| before.files.get(path) == Some(look))
+        {
+            return;
+        }
+        let mut history = history(folder, &files, known, all, now);
+        let changed: Vec<_> = (files.iter())
+            .filter(|(path, look)| !known.has(path, look))
+            .filter_map(|(path, _)| Some((self.options.path.join(path), known.get(path)?.content?)))
+            .collect();
+        let sizes: Vec<(String, u64)> = (files.iter())
+            .filter_map(|(path, look)| {
+                let inside = path.strip_prefix(folder).ok()?.to_str()?;
+                check_path(inside).ok()?;
+                Some((inside.to_owned(), look.size_bytes))
+            })
+            .collect();
+        let root = self.options.path.join(folder);
+        let blobs = self.handle.inner().blobs.clone();
+        let samples;
+        (samples, history.incomplete) = blocking(move || {
+            // A file that cannot be read is reported when its import fails.
+            let samples = (sizes.iter())
+                .filter_map(|(path, size)| ManifestFile::read(&root, path, *size).ok())
+                .collect();
+            let incomplete = changed.into_iter().filter_map(|(path, blob)| {
+                let (part, whole) = (blobs.open_blob(&blob).ok()?, File::open(path).ok()?);
+                let is_part = folder::is_unfinished_copy(&part, &whole).ok()?;
+                is_part.then_some(blob)
+            });
+            (samples, incomplete.collect())
+        })
+        .await;
+        let manifest = CardManifest {
+            name: folder.to_string_lossy().into_owned(),
+            project: Some(project),
+            files: samples,
+        };
+        let matcher = self.handle.matcher(project);
+        let card = id_of_key(&matcher.identify(&manifest, &history).await.key);
+        let identified = Identified { card, files };
+        self.cards.insert(folder.to_owned(), Some(identified));
+    }
+}
+
+/// What the journal says about the card in `folder`, which now contains `files`.
+fn history(
+    folder: &Path,
+    files: &BTreeMap<PathBuf, Look>,
+    known: &Known,
+    all: &BTreeMap<PathBuf, Look>,
+    now: Timestamp,
+) -> History {
+    let recordings = files
+        .iter()
+        .filter(|(path, _)| path.to_str().is_some_and(is_recording));
+    let renamed = recordings
+        .flat_map(|(_, look)| known.of_size(look.size_bytes))
+        .filter(|(path, file)| {
+            path.starts_with(folder) || (file.aside.is_none() && !all.contains_key(*path))
+        })
+        .filter_map(|(_, file)| file.card);
+    let last_moved = (known.files())
+        .filter(|(path, file)| path.starts_with(folder) && file.aside.is_some())
+        .filter_map(|(_, file)| Some((file.gone_since?, file.card?)))
+        .max()
+        .filter(|(since, _)| *since + CONTINUED_WITHIN > now);
+    // One copy writes each path once, so a repeated path belongs to the next card.
+    let continued = last_moved.map(|(_, card)| card).filter(|card| {
+        let mut earlier = files.keys().filter_map(|path| known.get(path));
+        !earlier.any(|file| file.card == Some(*card) && file.aside.is_some())
+    });
+    History {
+        renamed: renamed.collect(),
+        continued,
+        ..History::default()
+    }
+}

@@ -1,0 +1,366 @@
+//! Takes one file of a watched folder: finds its video by its content, or copies it into the
+//! cluster.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::FileExt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use bytes::Bytes;
+use catalog::Command;
+use catalog::library::tags::SetLabels;
+use catalog::review::ReviewCommand;
+use futures::Stream;
+use node_base::card_manifest::is_recording;
+use node_base::checksum_files::{self, Wanted};
+use node_base::listing;
+use node_base::listing::stable_files::Look;
+use node_base::runtime::blocking;
+use protocol::id::{BlobHash, CardId, VideoId};
+use protocol::name::folded;
+use protocol::time::Timestamp;
+use protocol::upload::card::Place;
+use protocol::upload::{ChunkHash, FileKey, Layout};
+use tokio::time::Instant;
+use tracing::{info, warn};
+
+use super::known::{self, Known};
+use super::{Service, folder};
+use crate::upload::begin::Begin;
+use crate::upload::{Error, writer};
+
+/// Bytes read at once.
+const READ_BYTES: usize = 1 << 20;
+
+/// Bytes that are hashed before a pause.
+const HASHED_BYTES: u64 = 64 << 20;
+
+/// A file that is ready to be taken.
+#[derive(Debug)]
+pub(super) struct Ready {
+    /// Relative to the watched folder.
+    pub(super) path: PathBuf,
+    /// The whole path.
+    pub(super) whole: PathBuf,
+    pub(super) look: Look,
+    /// Its entry in a media hash list.
+    pub(super) wanted: Option<Wanted>,
+    pub(super) place: Option<Place>,
+    /// Whether a file of this size was taken, or is in the library: the content may be the same.
+    pub(super) may_be_known: bool,
+}
+
+/// A file that is in the library.
+#[derive(Debug)]
+pub(super) struct Taken {
+    pub(super) content: BlobHash,
+    pub(super) video: Option<VideoId>,
+    pub(super) card: Option<CardId>,
+    /// Whether the video was made from this file just now.
+    pub(super) is_new: bool,
+    /// The path from which it was moved.
+    pub(super) from: Option<PathBuf>,
+}
+
+impl Service {
+    /// Whether the library or the watched folder had a file of this size.
+    pub(super) fn may_be_known(&self, known: &Known, look: &Look) -> bool {
+        let catalogue = self.handle.catalogue();
+        known.of_size(look.size_bytes).next().is_some()
+            || catalogue.read(|all| all.has_original_of_size(look.size_bytes))
+    }
+
+    /// Returns the video of a file, which is read only once if its content is new.
+    async fn take(
+        &self,
+        known: &Known,
+        all: &BTreeMap<PathBuf, Look>,
+        file: &Ready,
+    ) -> Result<Taken, Error> {
+        let Ready {
+            path, look, place, ..
+        } = file;
+        let card = place.as_ref().map(|place| place.card);
+        // Cards have sidecars in common, so a known one may have to be added to another card.
+        let is_sidecar = place.as_ref().is_some_and(|at| !is_recording(&at.path));
+        let is_filed = |before: &known::File| !is_sidecar || before.card == card;
+        let mut content = None;
+        if file.may_be_known {
+            let before = known.get(path).filter(|file| file.gone_since.is_none());
+            let hash = hash(&file.whole, *look, before.is_some()).await?;
+            if let Some(before) = before.filter(|before| before.content == Some(hash))
+                && is_filed(before)
+            {
+                // Only its attributes have changed. The video may have been deleted since.
+                return Ok(Taken {
+                    content: hash,
+                    video: before.video,
+                    card: before.card,
+                    is_new: false,
+                    from: None,
+                });
+            }
+            content = Some(hash);
+        }
+        if let Some(wanted) = file.wanted.clone() {
+            let whole = file.whole.clone();
+            blocking(move || checksum_files::compare(&whole, &wanted)).await?;
+        }
+        if let Some(content) = content {
+            let moved = known.moved_to(path, look, content, all);
+            if let Some((from, before)) = moved
+                && is_filed(before)
+                && before.video.is_some_and(|video| self.exists(video))
+            {
+                return Ok(Taken {
+                    content,
+                    video: before.video,
+                    card: before.card,
+                    is_new: false,
+                    from: Some(from.to_owned()),
+                });
+            }
+            let name = path.file_name().unwrap_or_default().to_string_lossy();
+            let adopted =
+                self.handle
+                    .adopt(self.caller, content, look.size_bytes, &name, place.as_ref());
+            if let Some((video, was_there)) = adopted.await? {
+                return Ok(Taken {
+                    content,
+                    video: Some(video),
+                    card,
+                    is_new: !was_there,
+                    from: None,
+                });
+            }
+        }
+        let (video, content) = self.import(&file.whole, *look, place.clone()).await?;
+        Ok(Taken {
+            content,
+            video: Some(video),
+            card,
+            is_new: true,
+            from: None,
+        })
+    }
+
+    /// Like `take`, and gives the video of a new file the tags of the folder. Until that has
+    /// worked, the file counts as not imported.
+    pub(super) async fn take_and_tag(
+        &self,
+        known: &Known,
+        all: &BTreeMap<PathBuf, Look>,
+        file: &Ready,
+    ) -> Result<Taken, Error> {
+        let taken = self.take(known, all, file).await?;
+        let tags = &self.options.tags;
+        let is_new = taken.is_new || known.get(&file.path).is_none();
+        if let Some(video) = taken.video.filter(|_| is_new && !tags.is_empty()) {
+            let labels = ReviewCommand::Label(SetLabels {
+                videos: vec![video],
+                add_tags: tags.clone(),
+                remove_tags: Vec::new(),
+                add_bins: Vec::new(),
+                remove_bins: Vec::new(),
+            });
+            let catalogue = self.handle.catalogue();
+            catalogue
+                .propose(self.caller, Command::Review(labels))
+                .await?;
+        }
+        Ok(taken)
+    }
+
+    pub(super) fn exists(&self, video: VideoId) -> bool {
+        let catalogue = self.handle.catalogue();
+        catalogue.read(|all| all.video(video).is_some())
+    }
+
+    /// Copies the file into the spool and creates the video.
+    async fn import(
+        &self,
+        path: &Path,
+        look: Look,
+        place: Option<Place>,
+    ) -> Result<(VideoId, BlobHash), Error> {
+        let layout = Layout::new(look.size_bytes).ok_or(Error::Empty)?;
+        let owned = path.to_owned();
+        let (file, first, last) = blocking(move || {
+            let file = File::open(&owned)?;
+            let first = chunk(&file, layout, 0)?;
+            let last = chunk(&file, layout, layout.chunks() - 1)?;
+            Ok((Arc::new(file), first, last))
+        })
+        .await
+        .map_err(|error| gone(&error))?;
+        let filename = path.file_name().unwrap_or_default().to_string_lossy();
+        let modified = i64::try_from(look.modified_ns / 1_000_000).unwrap_or_default();
+        let modified = Timestamp::from_millis(modified);
+        let begin = Begin {
+            key: Some(FileKey::new(
+                place.as_ref().map_or(&filename, |place| &place.path),
+                look.size_bytes,
+                modified,
+                &first,
+                &last,
+            )),
+            first: Some(first),
+            filename: &filename,
+            size_bytes: look.size_bytes,
+            is_trusted: true,
+            // The file is on this machine, so no other node can continue the upload.
+            is_here: true,
+            place,
+            ..Begin::default()
+        };
+        let opened = self.handle.begin(self.caller, begin).await?;
+        let live = opened.live;
+        if let Some(ticket) = opened.ticket {
+            let offset = live.session().offset();
+            let bytes = contents(Arc::clone(&file), offset, look.size_bytes);
+            writer::append(&live, &ticket, offset, bytes).await?;
+            if let Err(changed) = check_unchanged(file, look).await {
+                self.handle.abort(live.upload()).await?;
+                return Err(changed);
+            }
+        }
+        let content = self.handle.finish(&live, None).await?;
+        Ok((live.video(), content))
+    }
+
+    /// Removes the video that was made of the unfinished copy `half` of a file, now that the whole
+    /// file is there.
+    pub(super) async fn replace_half(&self, path: &Path, half: &known::File, whole: BlobHash) {
+        let (Some(video), Some(content)) = (half.video, half.content) else {
+            return;
+        };
+        let catalogue = self.handle.catalogue();
+        let is_half = || catalogue.read(|all| all.video(video)?.blob) == Some(content);
+        if content == whole || !is_half() {
+            return;
+        }
+        let blobs = self.handle.inner().blobs.clone();
+        let compare = move || {
+            let (half, whole) = (
+                blobs.open_blob(&content).ok()?,
+                blobs.open_blob(&whole).ok()?,
+            );
+            folder::is_unfinished_copy(&half, &whole).ok()
+        };
+        // Without both originals on this node nothing is certain.
+        if blocking(compare).await != Some(true) {
+            return;
+        }
+        let is_in_use = catalogue.read(|all| {
+            let is_of_folder = |tag: &String| {
+                self.options
+                    .tags
+                    .iter()
+                    .any(|own| folded(own) == folded(tag))
+            };
+            let in_use = |video: &catalog::library::video::Video| {
+                let labels = &video.labels;
+                !video.slots.is_empty()
+                    || !labels.bins.is_empty()
+                    || !labels.tags.iter().all(is_of_folder)
+            };
+            all.video(video).is_some_and(|video| in_use(video))
+                || all.clips_of_video(video).next().is_some()
+                || all.markers_of_video(video).next().is_some()
+                || all.proxies_of_video(video).next().is_some()
+        });
+        let path = path.display();
+        if is_in_use {
+            self.complain(format!(
+                "{path} was first imported before its copy was complete. The whole file is a video now; delete the unfinished one, {video}, when you have moved its subclips, markers and labels."
+            ));
+            return;
+        }
+        match catalogue
+            .propose(self.caller, catalogue.read(|all| all.deletion(video)))
+            .await
+        {
+            Ok(_) => info!(%path, %video, "moved the video of an unfinished copy to the trash"),
+            Err(error) => {
+                warn!(%path, %video, %error, "cannot delete the video of an unfinished copy");
+            }
+        }
+    }
+}
+
+fn gone(error: &io::Error) -> Error {
+    Error::Gone(error.to_string())
+}
+
+async fn check_unchanged(file: Arc<File>, look: Look) -> Result<(), Error> {
+    let metadata = blocking(move || file.metadata())
+        .await
+        .map_err(|error| gone(&error))?;
+    if listing::look(&metadata) == look {
+        return Ok(());
+    }
+    Err(Error::Gone("the file changed while it was read".to_owned()))
+}
+
+/// Hash of a file. With `is_paced` it takes twice as long, to leave the disk to other work.
+async fn hash(path: &Path, look: Look, is_paced: bool) -> Result<BlobHash, Error> {
+    let path = path.to_owned();
+    let file = blocking(move || File::open(path))
+        .await
+        .map_err(|error| gone(&error))?;
+    let file = Arc::new(file);
+    let (mut hasher, mut at) = (blake3::Hasher::new(), 0);
+    while at < look.size_bytes {
+        let began = Instant::now();
+        let end = look.size_bytes.min(at + HASHED_BYTES);
+        let shared = Arc::clone(&file);
+        hasher = blocking(move || {
+            let (mut buffer, mut from) = (vec![0; READ_BYTES], at);
+            while from < end {
+                let length = READ_BYTES.min(usize::try_from(end - from).unwrap_or(READ_BYTES));
+                shared.read_exact_at(&mut buffer[..length], from)?;
+                hasher.update(&buffer[..length]);
+                from += length as u64;
+            }
+            Ok(hasher)
+        })
+        .await
+        .map_err(|error| gone(&error))?;
+        at = end;
+        if is_paced {
+            tokio::time::sleep(began.elapsed()).await;
+        }
+    }
+    check_unchanged(file, look).await?;
+    Ok(hasher.finalize().into())
+}
+
+fn chunk(file: &File, layout: Layout, index: u32) -> io::Result<ChunkHash> {
+    let mut bytes = vec![0; layout.length(index) as usize];
+    file.read_exact_at(&mut bytes, layout.offset(index))?;
+    Ok(ChunkHash::of(layout, index, &bytes))
+}
+
+/// Streams the bytes of `file` from `offset` to `end`.
+fn contents(
+    file: Arc<File>,
+    offset: u64,
+    end: u64,
+) -> impl Stream<Item = io::Result<Bytes>> + use<> {
+    async_stream::try_stream! {
+        let mut at = offset;
+        while at < end {
+            let length = READ_BYTES.min(usize::try_from(end - at).unwrap_or(READ_BYTES));
+            let shared = Arc::clone(&file);
+            let bytes = blocking(move || {
+                let mut bytes = vec![0; length];
+                shared.read_exact_at(&mut bytes, at).map(|()| bytes)
+            })
+            .await?;
+            at += length as u64;
+            yield Bytes::from(bytes);
+        }
+    }
+}

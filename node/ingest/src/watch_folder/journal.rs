@@ -1,0 +1,324 @@
+//! The journal of a watched folder: which files were taken, so that a restart takes nothing twice.
+//!
+//! It has one line of JSON for each change; the newest line of a path counts. Before it, programs of
+//! level 1 kept a list of paths and attributes, which is still written for them while the cluster has
+//! that level.
+
+use std::ffi::OsString;
+use std::fs::{self, File as Disk};
+use std::io::{self, Read, Write};
+use std::os::unix::ffi::{OsStrExt, OsStringExt};
+use std::path::{Path, PathBuf};
+
+use bincode::{Decode, Encode};
+use node_base::listing::stable_files::Look;
+use protocol::codec;
+use serde::{Deserialize, Serialize};
+
+use super::known::{Change, File, Known};
+
+/// Largest journal that is read.
+const BYTES_MAX: u64 = 1 << 30;
+
+/// Lines for each file above which the journal is written anew when it is opened.
+const LINES_MAX: usize = 4;
+
+/// Size up to which files are put into the list for programs of level 1, which must fit into one
+/// record.
+const OLD_BYTES_MAX: usize = codec::RECORD_MAX - 1024;
+
+/// The journal on disk, and what it says.
+#[derive(Debug)]
+pub struct Journal {
+    log: Disk,
+    known: Known,
+    /// Path of the list for programs of level 1; `None` once it is removed.
+    old: Option<PathBuf>,
+    is_old_outdated: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Line {
+    path: Name,
+    file: Option<File>,
+}
+
+/// A path, which need not be text.
+#[derive(Serialize, Deserialize)]
+#[serde(untagged)]
+enum Name {
+    Text(String),
+    Bytes(Vec<u8>),
+}
+
+/// An entry of the list for programs of level 1.
+#[derive(Encode, Decode)]
+struct OldEntry {
+    path: String,
+    look: Look,
+}
+
+impl Journal {
+    /// Opens the journal beside `old`, the path of the list for programs of level 1.
+    ///
+    /// # Errors
+    /// The journal exists but cannot be read: stopping is better than importing files again.
+    pub fn open(old: PathBuf) -> io::Result<Self> {
+        let path = old.with_extension("jsonl");
+        let mut known = Known::default();
+        let text = read(&path)?;
+        let text = std::str::from_utf8(&text).map_err(io::Error::other)?;
+        // The last line is incomplete if the power failed while it was written.
+        let whole = text.rfind('\n').map_or("", |end| &text[..=end]);
+        for line in whole.lines() {
+            let Line { path, file } = serde_json::from_str(line).map_err(io::Error::other)?;
+            let path = path.into();
+            known.apply(Change { path, file });
+        }
+        // A program of level 1 may have run in between.
+        let mut is_changed = false;
+        for OldEntry { path, look } in old_entries(&old)? {
+            let path = PathBuf::from(path);
+            if known.get(&path).is_none() {
+                is_changed = true;
+                let file = Some(File {
+                    look,
+                    content: None,
+                    video: None,
+                    card: None,
+                    gone_since: None,
+                    aside: None,
+                });
+                known.apply(Change { path, file });
+            }
+        }
+        let is_long = whole.lines().count() > LINES_MAX * known.files().len().max(256);
+        if is_changed || is_long || whole.len() < text.len() {
+            let mut lines = Vec::new();
+            for (path, file) in known.files() {
+                write_line(&mut lines, path, Some(file))?;
+            }
+            replace(&path, &lines)?;
+        }
+        let log = Disk::options().create(true).append(true).open(&path)?;
+        sync_folder(&path)?;
+        Ok(Self {
+            log,
+            known,
+            old: Some(old),
+            is_old_outdated: false,
+        })
+    }
+
+    pub fn known(&self) -> &Known {
+        &self.known
+    }
+
+    /// Records changes on disk.
+    ///
+    /// # Errors
+    /// The disk fails. The changes hold until the next restart.
+    pub fn record(&mut self, changes: Vec<Change>) -> io::Result<()> {
+        if changes.is_empty() {
+            return Ok(());
+        }
+        let mut lines = Vec::new();
+        let mut written = Ok(());
+        for change in changes {
+            let line = write_line(&mut lines, &change.path, change.file.as_ref());
+            written = written.and(line);
+            self.known.apply(change);
+        }
+        self.is_old_outdated = true;
+        written?;
+        let end = self.log.metadata()?.len();
+        let stored = (self.log.write_all(&lines)).and_then(|()| self.log.sync_data());
+        if stored.is_err() {
+            // Half a line would make the next one unreadable.
+            self.log.set_len(end)?;
+        }
+        stored
+    }
+
+    /// Writes the list for programs of level 1, or removes it once none can open this data folder.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn write_old(&mut self, is_wanted: bool) -> io::Result<()> {
+        let Some(old) = self.old.clone() else {
+            return Ok(());
+        };
+        if !is_wanted {
+            self.old = None;
+            return match fs::remove_file(&old) {
+                Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+                _ => Ok(()),
+            };
+        }
+        if !std::mem::take(&mut self.is_old_outdated) {
+            return Ok(());
+        }
+        let there = self
+            .known
+            .files()
+            .filter(|(_, file)| file.gone_since.is_none());
+        let mut files: Vec<(&PathBuf, &File)> = there.collect();
+        files.sort_by_key(|(_, file)| std::cmp::Reverse(file.look.modified_ns));
+        let mut size_bytes = 0;
+        let entries: Vec<OldEntry> = (files.into_iter())
+            .map(|(path, file)| OldEntry {
+                path: path.to_string_lossy().into_owned(),
+                look: file.look,
+            })
+            // The newest ones, if there are too many: length, size, time and inode.
+            .take_while(|entry| {
+                size_bytes += entry.path.len() + 9 + 9 + 17 + 9;
+                size_bytes < OLD_BYTES_MAX
+            })
+            .collect();
+        replace(&old, &codec::encode(&entries).map_err(io::Error::other)?)
+    }
+}
+
+impl From<Name> for PathBuf {
+    fn from(name: Name) -> Self {
+        match name {
+            Name::Text(text) => text.into(),
+            Name::Bytes(bytes) => OsString::from_vec(bytes).into(),
+        }
+    }
+}
+
+fn write_line(lines: &mut Vec<u8>, path: &Path, file: Option<&File>) -> io::Result<()> {
+    let path = match path.to_str() {
+        Some(text) => Name::Text(text.to_owned()),
+        None => Name::Bytes(path.as_os_str().as_bytes().to_vec()),
+    };
+    let file = file.cloned();
+    serde_json::to_writer(&mut *lines, &Line { path, file })?;
+    lines.push(b'\n');
+    Ok(())
+}
+
+fn old_entries(path: &Path) -> io::Result<Vec<OldEntry>> {
+    let bytes = read(path)?;
+    if bytes.is_empty() {
+        return Ok(Vec::new());
+    }
+    codec::decode(&bytes).map_err(io::Error::other)
+}
+
+/// The content of a file; empty if it does not exist.
+fn read(path: &Path) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    match Disk::open(path) {
+        Ok(file) => drop(file.take(BYTES_MAX).read_to_end(&mut bytes)?),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+        Err(error) => return Err(error),
+    }
+    Ok(bytes)
+}
+
+fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    let beside = path.with_extension("new");
+    let mut file = Disk::create(&beside)?;
+    file.write_all(bytes)?;
+    file.sync_all()?;
+    fs::rename(&beside, path)?;
+    sync_folder(path)
+}
+
+fn sync_folder(path: &Path) -> io::Result<()> {
+    Disk::open(path.parent().unwrap_or_else(|| Path::new(".")))?.sync_all()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use protocol::id::BlobHash;
+
+    use super::*;
+
+    fn file(size_bytes: u64) -> File {
+        File {
+            look: Look {
+                size_bytes,
+                modified_ns: -7,
+                inode: u64::MAX,
+            },
+            content: Some(BlobHash::of(b"x")),
+            video: None,
+            card: None,
+            gone_since: None,
+            aside: None,
+        }
+    }
+
+    fn change(path: impl Into<PathBuf>, file: Option<File>) -> Vec<Change> {
+        let path = path.into();
+        vec![Change { path, file }]
+    }
+
+    fn said(journal: &Journal) -> BTreeMap<PathBuf, File> {
+        let files = journal.known().files();
+        files
+            .map(|(path, file)| (path.clone(), file.clone()))
+            .collect()
+    }
+
+    #[test]
+    fn the_journal_survives_a_restart_and_a_torn_line() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("journal");
+        let odd = PathBuf::from(OsString::from_vec(b"caf\xe9.mov".to_vec()));
+        let mut journal = Journal::open(path.clone()).unwrap();
+        for (path, size) in [(odd.as_path(), 1), (Path::new("a"), 2), (Path::new("a"), 3)] {
+            journal.record(change(path, Some(file(size)))).unwrap();
+        }
+        journal.record(change("b", Some(file(4)))).unwrap();
+        journal.record(change("b", None)).unwrap();
+        let wanted = BTreeMap::from([(odd, file(1)), ("a".into(), file(3))]);
+        assert_eq!(said(&journal), wanted);
+        let log = path.with_extension("jsonl");
+        let mut torn = fs::read(&log).unwrap();
+        torn.extend_from_slice(b"{\"path\":\"c");
+        fs::write(&log, torn).unwrap();
+        for _ in 0..2 {
+            assert_eq!(said(&Journal::open(path.clone()).unwrap()), wanted);
+        }
+        fs::write(&log, "damaged\n").unwrap();
+        assert!(Journal::open(path).is_err());
+    }
+
+    #[test]
+    fn programs_of_the_first_level_read_and_write_their_own_list() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("journal");
+        // Level 1, one entry: its path, size, time and inode.
+        let old = [1, 1, 1, b'a', 5, 13, 3];
+        fs::write(&path, old).unwrap();
+        let mut journal = Journal::open(path.clone()).unwrap();
+        let look = Look {
+            size_bytes: 5,
+            modified_ns: -7,
+            inode: 3,
+        };
+        assert!(journal.known().has(Path::new("a"), &look));
+        let same = File { look, ..file(0) };
+        journal.record(change("a", Some(same))).unwrap();
+        journal.write_old(true).unwrap();
+        assert_eq!(fs::read(&path).unwrap(), old);
+        // More than fit into one record: the newest are kept.
+        let many = (0..4000).map(|number| Change {
+            path: format!("{number:0300}").into(),
+            file: Some(file(1)),
+        });
+        journal.record(many.collect()).unwrap();
+        journal.write_old(true).unwrap();
+        assert!(old_entries(&path).unwrap().len() > 1000);
+        journal.write_old(false).unwrap();
+        assert!(!path.exists());
+        assert_eq!(Journal::open(path).unwrap().known().files().len(), 4001);
+    }
+}

@@ -1,0 +1,322 @@
+//! Pure: remembers the files that were taken from a watched folder, and follows them when they are
+//! moved or get new attributes.
+//!
+//! A file is known by its content. Its path and attributes only save reading it again: a share that
+//! is mounted again has other inodes, and a copy or a backup may bring other times.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use node_base::listing::stable_files::Look;
+use protocol::id::{BlobHash, CardId, VideoId};
+use protocol::time::{Span, Timestamp};
+use serde::{Deserialize, Serialize};
+
+/// How long a file is remembered after it was removed from the folder.
+const GONE_KEPT: Span = Span::from_secs(30 * 86_400);
+/// Most removed files that are remembered.
+const GONE_MAX: usize = 20_000;
+
+/// A file that was taken.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct File {
+    pub look: Look,
+    /// Hash of its content; `None` if an older version took it, like the video.
+    pub content: Option<BlobHash>,
+    pub video: Option<VideoId>,
+    /// The card that it belongs to.
+    pub card: Option<CardId>,
+    /// When it was removed from the folder, while other files stayed.
+    pub gone_since: Option<Timestamp>,
+    /// Where it was moved once it was taken.
+    #[serde(default)]
+    pub aside: Option<PathBuf>,
+}
+
+/// A changed entry; without a file it is dropped.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Change {
+    pub path: PathBuf,
+    pub file: Option<File>,
+}
+
+/// The files that were taken, by path.
+#[derive(Debug, Default)]
+pub struct Known {
+    files: BTreeMap<PathBuf, File>,
+    by_size: BTreeSet<(u64, PathBuf)>,
+}
+
+impl Known {
+    pub fn apply(&mut self, Change { path, file }: Change) {
+        if let Some(old) = self.files.remove(&path) {
+            self.by_size.remove(&(old.look.size_bytes, path.clone()));
+        }
+        if let Some(file) = file {
+            self.by_size.insert((file.look.size_bytes, path.clone()));
+            self.files.insert(path, file);
+        }
+    }
+
+    pub fn files(&self) -> impl ExactSizeIterator<Item = (&PathBuf, &File)> {
+        self.files.iter()
+    }
+
+    pub fn get(&self, path: &Path) -> Option<&File> {
+        self.files.get(path)
+    }
+
+    /// Whether this file was taken and is unchanged.
+    pub fn has(&self, path: &Path, look: &Look) -> bool {
+        let file = self.files.get(path);
+        file.is_some_and(|file| file.look == *look && file.gone_since.is_none())
+    }
+
+    /// Files of this size; their content may be the same.
+    pub fn of_size(&self, size_bytes: u64) -> impl Iterator<Item = (&Path, &File)> {
+        let from = (size_bytes, PathBuf::new());
+        (self.by_size.range(from..))
+            .take_while(move |(size, _)| *size == size_bytes)
+            .filter_map(|(_, path)| Some((path.as_path(), self.files.get(path)?)))
+    }
+
+    /// Compares the files with a listing of the folder: follows those that were moved or whose inode
+    /// is new, and notes those that were removed. A removed file that comes back is the same one only
+    /// if its video `exists`.
+    ///
+    /// If none of the files is left, the share is away rather than all of its files removed.
+    pub fn listed(
+        &self,
+        all: &BTreeMap<PathBuf, Look>,
+        now: Timestamp,
+        exists: impl Fn(VideoId) -> bool,
+    ) -> Vec<Change> {
+        let mut changes = BTreeMap::new();
+        let is_valid = |file: &File| file.gone_since.is_none() || file.video.is_some_and(&exists);
+        let displaced: BTreeMap<&Look, (&PathBuf, &File)> = (self.files.iter())
+            .filter(|(path, file)| all.get(*path) != Some(&file.look) && is_valid(file))
+            .map(|(path, file)| (&file.look, (path, file)))
+            .collect();
+        for (path, look) in all {
+            let before = self.files.get(path);
+            if before.is_some_and(|file| file.look == *look && file.gone_since.is_none()) {
+                continue;
+            }
+            // The path counts more than the inode: files of one size and time, such as the sidecars of
+            // a card, may have got each other's inodes.
+            let back = before.filter(|file| file.look.is_like(look) && is_valid(file));
+            let moved = if back.is_none() {
+                displaced.get(look).copied()
+            } else {
+                None
+            };
+            let Some(file) = back.or_else(|| moved.map(|(_, file)| file)) else {
+                continue;
+            };
+            let file = File {
+                look: *look,
+                gone_since: None,
+                aside: None,
+                ..file.clone()
+            };
+            changes.insert(path, Some(file));
+            if let Some((from, _)) = moved {
+                changes.entry(from).or_insert(None);
+            }
+        }
+        let is_there = all.iter().any(|(path, look)| {
+            let file = self.files.get(path);
+            file.is_some_and(|file| file.look.is_like(look))
+        });
+        let missing = |path: &PathBuf| !all.contains_key(path) && !changes.contains_key(path);
+        let mut gone: Vec<(Timestamp, &PathBuf, &File)> = (self.files.iter())
+            .filter(|(path, file)| (is_there || file.gone_since.is_some()) && missing(path))
+            .map(|(path, file)| (file.gone_since.unwrap_or(now), path, file))
+            .collect();
+        gone.sort_by_key(|(since, path, _)| (*since, *path));
+        let surplus = gone.len().saturating_sub(GONE_MAX);
+        for (place, (since, path, file)) in gone.into_iter().enumerate() {
+            if place < surplus || since + GONE_KEPT <= now {
+                changes.insert(path, None);
+            } else if file.gone_since.is_none() {
+                let file = File {
+                    gone_since: Some(since),
+                    ..file.clone()
+                };
+                changes.insert(path, Some(file));
+            }
+        }
+        let change = |(path, file): (&PathBuf, _)| Change {
+            path: path.clone(),
+            file,
+        };
+        changes.into_iter().map(change).collect()
+    }
+
+    /// The file with this content that a user has moved to `path`: one that is no longer at its own
+    /// path.
+    pub fn moved_to<'a>(
+        &'a self,
+        path: &Path,
+        look: &Look,
+        content: BlobHash,
+        all: &BTreeMap<PathBuf, Look>,
+    ) -> Option<(&'a Path, &'a File)> {
+        self.of_size(look.size_bytes).find(|(from, file)| {
+            let is_away = file.aside.is_none() && !all.contains_key(*from);
+            file.content == Some(content) && *from != path && is_away
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn look(size_bytes: u64, modified_ns: i128, inode: u64) -> Look {
+        Look {
+            size_bytes,
+            modified_ns,
+            inode,
+        }
+    }
+
+    fn video(number: u64) -> VideoId {
+        VideoId::derived(Timestamp::default(), number, 0)
+    }
+
+    /// Files `a`, `b` and `card/c`, each with the number of its size, inode and video.
+    fn known() -> (Known, BTreeMap<PathBuf, Look>) {
+        let (mut known, mut all) = (Known::default(), BTreeMap::new());
+        for (number, path) in (1..).zip(["a", "b", "card/c"]) {
+            let look = look(number, 0, number);
+            all.insert(PathBuf::from(path), look);
+            known.apply(Change {
+                path: path.into(),
+                file: Some(File {
+                    look,
+                    content: Some(BlobHash::of(path.as_bytes())),
+                    video: Some(video(number)),
+                    card: None,
+                    gone_since: None,
+                    aside: None,
+                }),
+            });
+        }
+        (known, all)
+    }
+
+    /// Lists the folder, and returns the paths that are not known afterwards.
+    fn list(known: &mut Known, secs: i64, all: &BTreeMap<PathBuf, Look>) -> Vec<String> {
+        let now = Timestamp::from_millis(secs * 1000);
+        // Video 2 was deleted.
+        for change in known.listed(all, now, |id| id != video(2)) {
+            known.apply(change);
+        }
+        let again = known.listed(all, now, |id| id != video(2));
+        assert_eq!(again, [], "a second look changes nothing");
+        let unknown = all.iter().filter(|(path, look)| !known.has(path, look));
+        unknown
+            .map(|(path, _)| path.display().to_string())
+            .collect()
+    }
+
+    fn map(
+        all: &BTreeMap<PathBuf, Look>,
+        change: impl Fn(&Path, Look) -> Option<(PathBuf, Look)>,
+    ) -> BTreeMap<PathBuf, Look> {
+        (all.iter())
+            .filter_map(|(path, look)| change(path, *look))
+            .collect()
+    }
+
+    #[test]
+    fn files_of_one_size_and_time_may_swap_their_inodes() {
+        let (mut known, _) = known();
+        let (mut all, mut videos) = (BTreeMap::new(), Vec::new());
+        for (inode, path) in (1..).zip(["a", "b", "card/c"]) {
+            let mut file = known.get(Path::new(path)).unwrap().clone();
+            file.look = look(5, 5, inode);
+            videos.push(file.video);
+            all.insert(PathBuf::from(path), look(5, 5, inode % 3 + 1));
+            let change = Change {
+                path: path.into(),
+                file: Some(file),
+            };
+            known.apply(change);
+        }
+        assert!(list(&mut known, 0, &all).is_empty());
+        let found: Vec<_> = known.files().map(|(_, file)| file.video).collect();
+        assert_eq!(found, videos);
+    }
+
+    #[test]
+    fn a_share_that_was_away_comes_back_with_other_inodes() {
+        let (mut known, all) = known();
+        assert!(list(&mut known, 0, &BTreeMap::new()).is_empty());
+        assert!(list(&mut known, 99_999_999, &BTreeMap::new()).is_empty());
+        let back = map(&all, |path, old| {
+            Some((path.to_owned(), look(old.size_bytes, 0, old.inode + 90)))
+        });
+        assert!(list(&mut known, 99_999_999, &back).is_empty());
+    }
+
+    #[test]
+    fn renamed_folders_and_files_are_followed() {
+        let (mut known, all) = known();
+        let renamed = map(&all, |path, look| Some((Path::new("new").join(path), look)));
+        assert!(list(&mut known, 0, &renamed).is_empty());
+        assert_eq!(known.files().len(), 3);
+        // `a` and `b` swap their names.
+        let swapped = map(&renamed, |path, look| {
+            let path = match path.to_str() {
+                Some("new/a") => Path::new("new/b"),
+                Some("new/b") => Path::new("new/a"),
+                _ => path,
+            };
+            Some((path.to_owned(), look))
+        });
+        assert!(list(&mut known, 0, &swapped).is_empty());
+        let a = known.get(Path::new("new/a")).expect("known");
+        assert_eq!(a.video, Some(video(2)));
+    }
+
+    #[test]
+    fn a_removed_file_that_comes_back_is_new_if_its_video_was_deleted() {
+        let (mut known, all) = known();
+        let rest = map(&all, |path, look| {
+            path.starts_with("card").then(|| (path.to_owned(), look))
+        });
+        assert!(list(&mut known, 0, &rest).is_empty());
+        let copied = map(&all, |path, old| {
+            Some((path.to_owned(), look(old.size_bytes, 0, old.inode + 90)))
+        });
+        assert_eq!(list(&mut known, 9, &copied), ["b"]);
+        assert_eq!(list(&mut known, 9, &all), ["b"]);
+        list(&mut known, 10, &rest);
+        list(&mut known, 10 + 31 * 86_400, &rest);
+        assert_eq!(known.files().len(), 1, "removed files are forgotten");
+    }
+
+    #[test]
+    fn other_times_or_sizes_need_a_look_at_the_content() {
+        let (mut known, all) = known();
+        let touched = map(&all, |path, old| {
+            Some((path.to_owned(), look(old.size_bytes, 7, old.inode)))
+        });
+        assert_eq!(list(&mut known, 0, &touched), ["a", "b", "card/c"]);
+        let content = BlobHash::of(b"a");
+        let moved = |all| {
+            let moved = known.moved_to(Path::new("d"), &look(1, 7, 9), content, all);
+            moved.map(|(path, _)| path.to_owned())
+        };
+        assert_eq!(moved(&all), None, "a copy");
+        assert_eq!(moved(&BTreeMap::new()), Some("a".into()));
+    }
+}

@@ -1,0 +1,479 @@
+//! Watched folders: imports files that have stopped changing.
+//!
+//! The folder is polled, because network mounts send no change notifications. Every file becomes an
+//! ordinary upload, so data imported before a crash is not read again.
+
+mod cards;
+pub mod folder;
+mod import;
+pub mod journal;
+pub mod known;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use cards::Identified;
+use catalog::access::caller::Caller;
+use catalog::access::users::LIBRARY_NAME;
+use globset::GlobMatcher;
+use import::{Ready, Taken};
+use journal::Journal;
+use known::{Change, File};
+use node_base::checksum_files::Lists;
+use node_base::listing;
+use node_base::listing::deliveries::Deliveries;
+use node_base::listing::skipped::Reason;
+use node_base::listing::stable_files::{self, Look, Steady};
+use node_base::runtime::{blocking, now};
+use protocol::cluster::format_level::Level;
+use protocol::id::ProjectId;
+use protocol::name::is_same;
+use protocol::time::{Span, Timestamp};
+use protocol::upload::card::{self, Place};
+use tokio::sync::watch;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+use tracing::{info, warn};
+
+use super::upload::Error;
+use crate::upload::registry::Handle;
+
+/// Time for files that may be known already, before the folder is polled again: new ones come
+/// first.
+const KNOWN_WITHIN: Duration = Duration::from_secs(10);
+
+/// How long a file that was moved away is watched for more data from a writer on another machine.
+const ASIDE_WATCHED: Span = Span::from_secs(3600);
+
+/// Delay before a failed file is tried again. It doubles with each failure, up to one day.
+const RETRY_MIN: Span = Span::from_secs(60);
+const RETRY_DOUBLINGS_MAX: u32 = 10;
+
+/// Most problems that the status keeps.
+const PROBLEMS_MAX: usize = 20;
+
+/// Settings of one watched folder.
+#[derive(Debug, Clone)]
+pub struct Options {
+    pub path: PathBuf,
+    pub pattern: GlobMatcher,
+    pub stable: Span,
+    pub rescan: Duration,
+    pub cards: bool,
+    pub put_away: bool,
+    /// Name of the project of the videos; the library if there is none.
+    pub project: Option<String>,
+    /// Tags of the videos.
+    pub tags: Vec<String>,
+    /// Path of the journal of imported files.
+    pub journal: PathBuf,
+}
+
+/// Status of a watched folder, for the web page and the command line.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Status {
+    pub path: String,
+    /// Matching files that have not been imported yet.
+    pub waiting: u64,
+    /// Files imported since the node started.
+    pub taken: u64,
+    /// Messages in full sentences, the newest last.
+    pub problems: Vec<String>,
+}
+
+/// Watches one folder.
+#[derive(Debug)]
+pub struct Service {
+    options: Options,
+    handle: Handle,
+    status: watch::Sender<Status>,
+    steady: Steady,
+    lists: Lists,
+    deliveries: Deliveries,
+    /// The folders that are cards; `None` until the first of their files is ready.
+    cards: BTreeMap<PathBuf, Option<Identified>>,
+    /// Skipped files that were reported.
+    skipped: BTreeMap<PathBuf, Reason>,
+    /// Files that failed: their attributes at that time, number of attempts, and time of the next
+    /// one.
+    failed: BTreeMap<PathBuf, (Look, u32, Timestamp)>,
+    /// The node, in the project of the folder; set before each poll.
+    caller: Caller,
+}
+
+impl Service {
+    pub fn new(options: Options, handle: Handle) -> (Self, watch::Receiver<Status>) {
+        let (status, receiver) = watch::channel(Status {
+            path: options.path.display().to_string(),
+            ..Status::default()
+        });
+        let service = Self {
+            options,
+            handle,
+            status,
+            steady: Steady::default(),
+            lists: Lists::default(),
+            deliveries: Deliveries::default(),
+            caller: Caller::Node,
+            cards: BTreeMap::new(),
+            skipped: BTreeMap::new(),
+            failed: BTreeMap::new(),
+        };
+        (service, receiver)
+    }
+
+    /// Runs until `shutdown`.
+    pub async fn run(mut self, shutdown: CancellationToken) {
+        let journal = self.options.journal.clone();
+        let mut journal = match blocking(move || Journal::open(journal)).await {
+            Ok(journal) => journal,
+            Err(error) => {
+                let path = self.options.journal.display();
+                let sentence = format!(
+                    "The journal {path} cannot be read ({error}), so no files are imported. Repair or remove it; without it, files still in the folder may be imported again."
+                );
+                warn!("{sentence}");
+                self.complain(sentence);
+                shutdown.cancelled().await;
+                return;
+            }
+        };
+        loop {
+            let step = self.step(&mut journal, now());
+            if shutdown.run_until_cancelled(step).await.is_none() {
+                return;
+            }
+            let pause = tokio::time::sleep(self.options.rescan);
+            if shutdown.run_until_cancelled(pause).await.is_none() {
+                return;
+            }
+        }
+    }
+
+    /// Polls the folder once and imports files that are ready into the folder's project.
+    pub async fn step(&mut self, journal: &mut Journal, now: Timestamp) {
+        let project = match &self.options.project {
+            None => Some(ProjectId::LIBRARY),
+            Some(name) if is_same(name, LIBRARY_NAME) => Some(ProjectId::LIBRARY),
+            Some(name) => {
+                let all = self.handle.catalogue();
+                all.read(|all| all.project_called(name).map(|project| project.id))
+            }
+        };
+        let Some(project) = project else {
+            let path = self.options.path.display();
+            let name = self.options.project.as_deref().unwrap_or_default();
+            self.complain(format!(
+                "The files of {path} wait, because there is no project {name:?}. Create it, or correct `project` of this [[watch]] in cluster.toml."
+            ));
+            return;
+        };
+        let node = self.handle.catalogue().node();
+        self.caller = Caller::Node.in_project(node, project);
+        Box::pin(self.poll(project, journal, now)).await;
+    }
+
+    /// Lists the folder and reports newly skipped files. Returns `None` if it cannot be read.
+    async fn list(&mut self) -> Option<BTreeMap<PathBuf, Look>> {
+        let root = self.options.path.clone();
+        let cards: Vec<PathBuf> = self.cards.keys().cloned().collect();
+        let mut deliveries = std::mem::take(&mut self.deliveries);
+        let look = move || {
+            let all = listing::list(&root, listing::FILES_MAX, &mut deliveries);
+            let gone = cards.into_iter().filter(|card| !root.join(card).is_dir());
+            let gone: Vec<PathBuf> = gone.collect();
+            (all.map(|all| (all, gone)), deliveries)
+        };
+        let found;
+        (found, self.deliveries) = blocking(look).await;
+        match found {
+            Ok((all, gone)) => {
+                self.cards.retain(|card, _| !gone.contains(card));
+                self.report_skipped(all.skipped);
+                Some(all.files)
+            }
+            Err(error) => {
+                let path = self.options.path.display();
+                let sentence = format!(
+                    "The watched folder {path} cannot be read: {error}. Check that it is mounted and that this node has permission to read it."
+                );
+                self.complain(sentence);
+                None
+            }
+        }
+    }
+
+    fn report_skipped(&mut self, mut skipped: BTreeMap<PathBuf, Reason>) {
+        skipped.retain(|_, reason| match reason {
+            Reason::Delivered => false,
+            Reason::Taken => !self.options.put_away,
+            _ => true,
+        });
+        for (path, reason) in &skipped {
+            if self.skipped.get(path) != Some(reason) {
+                let (folder, path) = (self.options.path.display(), path.display());
+                warn!(%folder, %path, reason = reason.text(), "skipped a file in a watched folder");
+            }
+        }
+        self.skipped = skipped;
+    }
+
+    async fn poll(&mut self, project: ProjectId, journal: &mut Journal, now: Timestamp) {
+        let Some(all) = self.list().await else {
+            return;
+        };
+        self.follow(journal, &all, now).await;
+        self.write_old(journal);
+        let mut ready = self.steady.handle(now, self.options.stable, all.clone());
+        let unsettled = node_base::checksum_files::unsettled(&all, &ready);
+        ready.retain(|(path, _)| !unsettled.iter().any(|base| path.starts_with(base)));
+        if self.options.cards {
+            ready = stable_files::whole_cards(&all, ready);
+        }
+        self.failed.retain(|path, _| all.contains_key(path));
+        self.look_at_cards(&all);
+        // All files of a card are imported, whatever the pattern.
+        let is_on_card = |path: &Path| {
+            stable_files::card(path).is_some_and(|card| self.cards.contains_key(card))
+        };
+        let wanted = |path: &Path, look: &Look| {
+            (self.options.pattern.is_match(path) || is_on_card(path))
+                && look.size_bytes > 0
+                && !journal.known().has(path, look)
+        };
+        let waiting = all.iter().filter(|(path, look)| wanted(path, look)).count();
+        ready.retain(|(path, look)| wanted(path, look) && !self.is_put_off(path, look, now));
+        self.status.send_modify(|status| {
+            status.waiting = u64::try_from(waiting).unwrap_or(u64::MAX);
+        });
+        if ready.is_empty() {
+            return;
+        }
+        let folders = ready
+            .iter()
+            .filter_map(|(path, _)| stable_files::card(path));
+        for folder in folders.collect::<BTreeSet<_>>() {
+            self.identify(folder, project, journal.known(), &all, now)
+                .await;
+        }
+        let root = self.options.path.clone();
+        let (mut lists, looks) = (std::mem::take(&mut self.lists), all.clone());
+        let (writing, root, lists, sentences) = blocking(move || {
+            // /proc lists paths with all symbolic links resolved.
+            let root = fs::canonicalize(&root).unwrap_or(root);
+            let sentences = lists.refresh(&root, &looks);
+            (folder::being_written(), root, lists, sentences)
+        })
+        .await;
+        self.lists = lists;
+        for sentence in sentences {
+            warn!(folder = %self.options.path.display(), "{sentence}");
+            self.complain(sentence);
+        }
+        let mut ready: Vec<Ready> = (ready.into_iter())
+            .map(|(path, look)| Ready {
+                whole: root.join(&path),
+                wanted: self.lists.wanted(&path),
+                place: self.place(&path),
+                may_be_known: self.may_be_known(journal.known(), &look),
+                path,
+                look,
+            })
+            .filter(|file| !writing.contains(&file.whole))
+            .collect();
+        ready.sort_by_key(|file| file.may_be_known);
+        let mut known_since = None;
+        let mut touched: BTreeSet<PathBuf> = BTreeSet::new();
+        for file in ready {
+            if file.may_be_known
+                && known_since.get_or_insert_with(Instant::now).elapsed() > KNOWN_WITHIN
+            {
+                break;
+            }
+            match self.take_and_tag(journal.known(), &all, &file).await {
+                Ok(taken) => {
+                    touched.extend(stable_files::card(&file.path).map(Path::to_owned));
+                    self.taken(journal, file, taken, now).await;
+                }
+                Err(error) => self.put_off(file.path, file.look, &error, now),
+            }
+        }
+        self.note_empty(&all, &touched).await;
+        self.write_old(journal);
+    }
+
+    /// Follows files that were moved within the folder, and takes back those that were moved away
+    /// before they were complete.
+    async fn follow(&self, journal: &mut Journal, all: &BTreeMap<PathBuf, Look>, now: Timestamp) {
+        // Where taken files are moved away, every file in the folder was put there on purpose.
+        let exists = |video| !self.options.put_away && self.exists(video);
+        let changes = journal.known().listed(all, now, exists);
+        self.record(journal, changes);
+        let aside: Vec<(PathBuf, PathBuf, Look)> = (journal.known().files())
+            .filter(|(_, file)| {
+                let since = file.gone_since;
+                since.is_some_and(|since| since + ASIDE_WATCHED > now)
+            })
+            .filter_map(|(path, file)| {
+                let path = self.options.path.join(path);
+                Some((path, file.aside.clone()?, file.look))
+            })
+            .collect();
+        if aside.is_empty() {
+            return;
+        }
+        let back = move || {
+            let changed = aside.into_iter().filter(|(path, aside, look)| {
+                let found = fs::metadata(aside).map(|found| listing::look(&found));
+                found.is_ok_and(|found| !found.is_like(look)) && !path.exists()
+            });
+            let moved = changed.filter(|(path, aside, _)| fs::rename(aside, path).is_ok());
+            moved.map(|(path, ..)| path).collect::<Vec<_>>()
+        };
+        for path in blocking(back).await {
+            info!(path = %path.display(), "a file was still being written when it was imported; it is imported again");
+        }
+    }
+
+    fn record(&self, journal: &mut Journal, changes: Vec<Change>) {
+        // Continue even if this fails: the content of the files is recognised after a restart.
+        if let Err(error) = journal.record(changes) {
+            warn!(%error, "cannot write the journal of a watched folder");
+            self.complain(format!(
+                "The journal of imported files cannot be written: {error}."
+            ));
+        }
+    }
+
+    fn write_old(&self, journal: &mut Journal) {
+        let level = self.handle.catalogue().read(catalog::Catalog::level);
+        if let Err(error) = journal.write_old(level == Level::FIRST) {
+            warn!(%error, "cannot write the journal of a watched folder for older versions");
+        }
+    }
+
+    /// Registers the empty files of cards, which are not uploaded.
+    async fn note_empty(&self, all: &BTreeMap<PathBuf, Look>, cards: &BTreeSet<PathBuf>) {
+        let empty = all.iter().filter(|(path, look)| {
+            look.size_bytes == 0
+                && stable_files::card(path).is_some_and(|card| cards.contains(card))
+        });
+        for place in empty.filter_map(|(path, _)| self.place(path)) {
+            if let Err(error) = self.handle.file(self.caller, None, &place).await {
+                warn!(path = place.path, %error, "cannot register an empty file on its card");
+            }
+        }
+    }
+
+    /// Records which folders are cards: those with at least one matching file.
+    fn look_at_cards(&mut self, all: &BTreeMap<PathBuf, Look>) {
+        if !self.options.cards {
+            return;
+        }
+        let wanted = all
+            .keys()
+            .filter(|path| self.options.pattern.is_match(path));
+        for folder in wanted.filter_map(|path| stable_files::card(path)) {
+            self.cards.entry(folder.to_owned()).or_default();
+        }
+    }
+
+    /// Path of a file on its card. A file whose path cannot be stored is imported without a card.
+    fn place(&self, path: &Path) -> Option<Place> {
+        let folder = stable_files::card(path)?;
+        let inside = path.strip_prefix(folder).ok()?.to_str()?;
+        card::check_path(inside).ok()?;
+        Some(Place {
+            card: self.cards.get(folder)?.as_ref()?.card,
+            name: folder.to_string_lossy().into_owned(),
+            path: inside.to_owned(),
+        })
+    }
+
+    fn is_put_off(&self, path: &Path, look: &Look, now: Timestamp) -> bool {
+        let failed = self.failed.get(path);
+        failed.is_some_and(|(before, _, until)| before == look && now < *until)
+    }
+
+    fn put_off(&mut self, path: PathBuf, look: Look, error: &Error, now: Timestamp) {
+        let sentence = format!("{} was not imported: {}", path.display(), error.sentence());
+        warn!(folder = %self.options.path.display(), "{sentence}");
+        self.complain(sentence);
+        let times = match self.failed.get(&path) {
+            Some((before, times, _)) if *before == look => times + 1,
+            _ => 1,
+        };
+        let doublings = (times - 1).min(RETRY_DOUBLINGS_MAX);
+        let wait = Span::from_millis(RETRY_MIN.as_millis() << doublings);
+        self.failed.insert(path, (look, times, now + wait));
+    }
+
+    fn complain(&self, sentence: String) {
+        self.status.send_modify(|status| {
+            status.problems.retain(|known| *known != sentence);
+            status.problems.push(sentence);
+            let surplus = status.problems.len().saturating_sub(PROBLEMS_MAX);
+            status.problems.drain(..surplus);
+        });
+    }
+
+    async fn taken(&mut self, journal: &mut Journal, file: Ready, taken: Taken, now: Timestamp) {
+        let Ready {
+            path, whole, look, ..
+        } = file;
+        let video = taken.video.map(tracing::field::display);
+        if taken.is_new {
+            info!(path = %path.display(), video, "imported a file from a watched folder");
+        } else {
+            info!(path = %path.display(), video, "a file of a watched folder was imported before");
+        }
+        self.failed.remove(&path);
+        let name = path.display().to_string();
+        self.status.send_modify(|status| {
+            status.taken += u64::from(taken.is_new);
+            status.waiting = status.waiting.saturating_sub(1);
+            // Remove earlier messages about this file.
+            status
+                .problems
+                .retain(|problem| !problem.starts_with(&name));
+        });
+        let before = journal.known().get(&path).cloned();
+        let mut known = File {
+            look,
+            content: Some(taken.content),
+            video: taken.video,
+            card: taken.card,
+            gone_since: None,
+            aside: None,
+        };
+        let moved = taken.from.map(|path| Change { path, file: None });
+        let change = Change {
+            path: path.clone(),
+            file: Some(known.clone()),
+        };
+        self.record(journal, moved.into_iter().chain([change]).collect());
+        if let Some(before) = before.filter(|_| taken.is_new) {
+            self.replace_half(&path, &before, taken.content).await;
+        }
+        if !self.options.put_away {
+            return;
+        }
+        match blocking(move || folder::put_away(&whole)).await {
+            Ok(aside) => {
+                known.gone_since = Some(now);
+                known.aside = Some(aside);
+                let file = Some(known);
+                self.record(journal, vec![Change { path, file }]);
+            }
+            Err(error) => self.complain(format!(
+                "{name} was imported, but cannot be moved to the folder {:?}: {error}.",
+                listing::TAKEN
+            )),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,561 @@
+//! Tests of watched folders with a real folder, spool and catalogue; the time is passed in, so no
+//! test waits.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::access::users::{CreatePerson, CreateProject, PeopleCommand};
+use catalog::library::tags::SetLabels;
+use catalog::review::ReviewCommand;
+use coordinator::raft;
+use globset::GlobBuilder;
+use node_core::blob::Store;
+use protocol::cluster::format_level::Only;
+use protocol::id::{BlobHash, NodeId, PersonId, ProjectId};
+use protocol::time::{Span, Timestamp};
+use tokio::sync::watch;
+
+use super::journal::Journal;
+use super::{Options, Service, Status};
+use crate::upload::spool::Spool;
+use crate::upload::{self, Handle};
+
+struct World {
+    dir: tempfile::TempDir,
+    catalogue: raft::Handle,
+}
+
+struct Node {
+    service: Service,
+    journal: Journal,
+    status: watch::Receiver<Status>,
+    blobs: Store,
+}
+
+impl World {
+    fn new() -> Self {
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::create_dir(dir.path().join("in")).unwrap();
+        Self {
+            dir,
+            catalogue: raft::Handle::in_memory(NodeId(1)),
+        }
+    }
+
+    fn start(&self, change: impl FnOnce(&mut Options)) -> Node {
+        let data = self.dir.path();
+        let blobs = Store::open(data.join("blobs")).unwrap();
+        let spool = Spool::open(data.join("spool")).unwrap();
+        let options = upload::Options {
+            reserve_bytes: 0,
+            size_max_bytes: 1 << 20,
+            ..upload::Options::default()
+        };
+        let handle = Handle::open(options, spool, blobs.clone(), self.catalogue.clone()).unwrap();
+        let mut glob = GlobBuilder::new("**/*.mov");
+        let glob = glob.case_insensitive(true).build().unwrap();
+        let mut options = Options {
+            path: self.path(""),
+            pattern: glob.compile_matcher(),
+            stable: Span::from_secs(10),
+            rescan: Duration::from_secs(5),
+            cards: false,
+            put_away: false,
+            project: None,
+            tags: Vec::new(),
+            journal: data.join("journal"),
+        };
+        change(&mut options);
+        let journal = Journal::open(options.journal.clone()).unwrap();
+        let (service, status) = Service::new(options, handle);
+        Node {
+            service,
+            journal,
+            status,
+            blobs,
+        }
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.dir.path().join("in").join(name)
+    }
+
+    fn write(&self, name: &str, content: &str) {
+        let path = self.path(name);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(path, content).unwrap();
+    }
+
+    /// Writes the file anew, as a backup or another mount gives it: other inode, perhaps other
+    /// times.
+    fn renew(&self, name: &str, modified_secs: Option<u64>) {
+        let (path, copy) = (self.path(name), self.dir.path().join("copy"));
+        let modified = std::fs::metadata(&path).unwrap().modified().unwrap();
+        std::fs::copy(&path, &copy).unwrap();
+        let modified = modified_secs.map_or(modified, |secs| {
+            std::time::UNIX_EPOCH + Duration::from_secs(secs)
+        });
+        let file = std::fs::File::options().write(true).open(&copy).unwrap();
+        file.set_modified(modified).unwrap();
+        std::fs::rename(copy, path).unwrap();
+    }
+
+    /// Starts a node after `limits.upload_expiry`: the finished uploads are forgotten.
+    fn start_later(&self, change: impl FnOnce(&mut Options)) -> Node {
+        std::fs::remove_dir_all(self.dir.path().join("spool")).unwrap();
+        self.start(change)
+    }
+
+    async fn delete(&self, name: &str) {
+        let video = self.catalogue.read(|catalogue| {
+            let mut videos = catalogue.videos();
+            videos.find(|video| video.filename == name).unwrap().id
+        });
+        let delete = Command::DeleteVideo { video };
+        self.catalogue.propose(Caller::Node, delete).await.unwrap();
+    }
+
+    /// The files of each card with their sizes, sorted.
+    fn cards(&self) -> Vec<String> {
+        self.catalogue.read(|all| {
+            let cards = all.cards().map(|card| {
+                let files = all.files_of_card(card.id);
+                let files = files.map(|(path, file)| format!("{path}={}", file.size_bytes));
+                files.collect::<Vec<_>>().join(" ")
+            });
+            let mut cards: Vec<_> = cards.collect();
+            cards.sort();
+            cards
+        })
+    }
+
+    fn videos(&self) -> Vec<String> {
+        self.catalogue.read(|catalogue| {
+            let videos = catalogue.videos().filter(|video| !video.is_kept);
+            let mut names: Vec<_> = videos.map(|video| video.filename.clone()).collect();
+            names.sort();
+            names
+        })
+    }
+}
+
+impl Node {
+    /// Polls until a file that lies there since `second` is stable.
+    async fn settle(&mut self, second: i64) {
+        self.look(second).await;
+        self.look(second + 10).await;
+    }
+
+    async fn look(&mut self, second: i64) {
+        let now = Timestamp::from_millis(second * 1000);
+        self.service.step(&mut self.journal, now).await;
+    }
+}
+
+#[tokio::test]
+async fn an_unchanged_file_is_imported_once() {
+    let world = World::new();
+    let mut node = world.start(|_| {});
+    world.write("A001/Reel.MOV", "reel");
+    world.write("A001/Reel.xml", "sidecar");
+    node.look(0).await;
+    node.look(9).await;
+    assert!(world.videos().is_empty());
+    assert_eq!(node.status.borrow().waiting, 1);
+    node.look(10).await;
+    assert_eq!(world.videos(), ["Reel.MOV"]);
+    assert!(node.blobs.contains(&BlobHash::of(b"reel")));
+    assert_eq!(
+        (node.status.borrow().waiting, node.status.borrow().taken),
+        (0, 1)
+    );
+    node.look(30).await;
+    drop(node);
+    let mut node = world.start(|_| {});
+    node.look(100).await;
+    node.look(120).await;
+    assert_eq!(world.videos().len(), 1, "a restart imports nothing twice");
+    // A new file under the same name is a separate video.
+    world.write("A001/Reel.MOV", "another");
+    node.look(130).await;
+    node.look(150).await;
+    assert_eq!(world.videos().len(), 2);
+    assert!(
+        world.path("A001/Reel.MOV").exists(),
+        "the file stays in its folder"
+    );
+}
+
+#[tokio::test]
+async fn videos_get_the_tags_of_their_folder_once() {
+    let world = World::new();
+    let tagged = |options: &mut Options| options.tags = vec!["Day 4".to_owned()];
+    let mut node = world.start(tagged);
+    world.write("a.mov", "half\0\0");
+    node.settle(0).await;
+    // The unfinished copy has only tags of the folder, so nobody uses it.
+    world.write("a.mov", "half a");
+    node.settle(100).await;
+    let tags = || {
+        world.catalogue.read(|all| {
+            let videos = all.videos();
+            let tags = videos.map(|video| video.labels.tags.iter().cloned().collect::<String>());
+            tags.collect::<Vec<_>>()
+        })
+    };
+    assert_eq!(tags(), ["Day 4"]);
+    let videos = world
+        .catalogue
+        .read(|all| all.videos().map(|video| video.id).collect());
+    let untag = ReviewCommand::Label(SetLabels {
+        videos,
+        add_tags: Vec::new(),
+        remove_tags: vec!["Day 4".to_owned()],
+        add_bins: Vec::new(),
+        remove_bins: Vec::new(),
+    });
+    let done = world
+        .catalogue
+        .propose(Caller::Node, Command::Review(untag))
+        .await;
+    done.expect("there is a tag");
+    drop(node);
+    let mut node = world.start(tagged);
+    node.settle(200).await;
+    assert_eq!(tags(), [""]);
+}
+
+#[tokio::test]
+async fn a_folder_waits_for_its_project_and_imports_into_it() {
+    let world = World::new();
+    let mut node = world.start(|options| options.project = Some("coast".to_owned()));
+    world.write("a.mov", "reel");
+    node.settle(0).await;
+    assert!(world.videos().is_empty());
+    assert!(node.status.borrow().problems[0].contains("there is no project \"coast\""));
+    let project = ProjectId::from_uuid(uuid::Uuid::from_u128(7));
+    for create in [
+        PeopleCommand::CreatePerson(CreatePerson {
+            person: PersonId::from_uuid(uuid::Uuid::from_u128(8)),
+            name: "ana".to_owned(),
+            full_name: String::new(),
+            is_admin: true,
+            invitation: None,
+        }),
+        PeopleCommand::CreateProject(CreateProject {
+            project,
+            name: "Coast".to_owned(),
+        }),
+    ] {
+        let create = Command::People(Only(create));
+        world.catalogue.propose(Caller::Node, create).await.unwrap();
+    }
+    node.settle(100).await;
+    let projects = world.catalogue.read(|all| {
+        let videos = all.videos().map(|video| *video.project);
+        videos.collect::<Vec<_>>()
+    });
+    assert_eq!(projects, [project]);
+}
+
+#[tokio::test]
+async fn a_file_open_for_writing_is_not_imported() {
+    let world = World::new();
+    let mut node = world.start(|_| {});
+    world.write("a.mov", "half");
+    let writer = std::fs::OpenOptions::new()
+        .append(true)
+        .open(world.path("a.mov"))
+        .unwrap();
+    node.look(0).await;
+    node.look(20).await;
+    assert!(world.videos().is_empty(), "unchanged, but open for writing");
+    drop(writer);
+    node.look(25).await;
+    assert_eq!(world.videos(), ["a.mov"]);
+}
+
+#[tokio::test]
+async fn imported_files_can_be_moved_and_a_card_waits_for_its_last_file() {
+    let world = World::new();
+    let mut node = world.start(|options| {
+        options.put_away = true;
+        options.cards = true;
+    });
+    world.write("A001/1.mov", "one");
+    node.look(0).await;
+    world.write("A001/2.mov", "two");
+    node.look(11).await;
+    assert!(world.videos().is_empty(), "the card is still being copied");
+    node.look(22).await;
+    assert_eq!(world.videos(), ["1.mov", "2.mov"]);
+    let put_away = world.path("A001/taken/1.mov");
+    assert!(put_away.exists() && !world.path("A001/1.mov").exists());
+    node.look(40).await;
+    assert_eq!(world.videos().len(), 2);
+}
+
+#[tokio::test]
+async fn a_card_includes_sidecars_and_keeps_its_id_while_files_are_removed() {
+    let world = World::new();
+    let mut node = world.start(|options| {
+        options.put_away = true;
+        options.cards = true;
+    });
+    world.write("A001/CLIP/C1.MOV", "one");
+    world.write("A001/CLIP/C1M01.XML", "<one/>");
+    world.write("A001/LAST.TXT", "");
+    world.write("notes/readme.txt", "no video, no card");
+    node.look(0).await;
+    node.look(10).await;
+    // This file was copied later.
+    world.write("A001/CLIP/C2.MOV", "two");
+    node.look(20).await;
+    node.look(30).await;
+    world.catalogue.read(|catalogue| {
+        let cards: Vec<_> = catalogue.cards().collect();
+        assert_eq!(cards.len(), 1);
+        assert_eq!(cards[0].name, "A001");
+        let files = catalogue.files_of_card(cards[0].id);
+        let files: Vec<_> = files.map(|(path, file)| (path, file.is_kept)).collect();
+        let wanted = [
+            ("CLIP/C1.MOV", false),
+            ("CLIP/C1M01.XML", true),
+            ("CLIP/C2.MOV", false),
+        ];
+        assert_eq!(files, wanted);
+    });
+}
+
+#[tokio::test]
+async fn failed_files_are_reported_and_tried_again_later() {
+    let world = World::new();
+    let mut node = world.start(|_| {});
+    let large = "x".repeat((1 << 20) + 1);
+    world.write("large.mov", &large);
+    node.look(0).await;
+    node.look(10).await;
+    let problems = node.status.borrow().problems.clone();
+    assert_eq!(problems.len(), 1);
+    assert!(
+        problems[0].contains("large.mov was not imported"),
+        "{problems:?}"
+    );
+    assert!(problems[0].ends_with('.'), "{problems:?}");
+    // The retry is scheduled once, not again at every poll.
+    let put_off = |node: &Node| node.service.failed[Path::new("large.mov")].1;
+    node.look(15).await;
+    assert_eq!(put_off(&node), 1);
+    node.look(71).await;
+    assert_eq!(put_off(&node), 2);
+    node.look(72).await;
+    assert_eq!(put_off(&node), 2);
+    assert_eq!(node.status.borrow().problems.len(), 1, "said once");
+    world.write("large.mov", "small now");
+    node.look(80).await;
+    node.look(90).await;
+    assert_eq!(world.videos(), ["large.mov"]);
+    assert!(node.status.borrow().problems.is_empty());
+    std::fs::remove_dir_all(world.path("")).unwrap();
+    node.look(100).await;
+    let problems = node.status.borrow().problems.clone();
+    assert!(problems[0].contains("cannot be read"), "{problems:?}");
+    std::fs::create_dir(world.path("")).unwrap();
+}
+
+#[tokio::test]
+async fn a_file_that_fails_its_hash_list_is_reported() {
+    let world = World::new();
+    let mut node = world.start(|options| options.cards = true);
+    world.write("A001/clips/good.mov", "abc");
+    world.write("A001/clips/bad.mov", "abd");
+    world.write("A001/clips/short.mov", "ab");
+    world.write("A001/clips/unlisted.mov", "xyz");
+    let entry = |name: &str| {
+        format!(
+            r#"<hash><path size="3">clips/{name}.mov</path><xxh64 action="original">44bc2cf5ad770999</xxh64></hash>"#
+        )
+    };
+    let list = ["good", "bad", "short", "gone"].map(entry).join("");
+    let list = format!("<hashlist version=\"2.0\"><hashes>{list}</hashes></hashlist>");
+    world.write("A001/ascmhl/0001_A001.mhl", &list);
+    world.write("A002/one.mov", "one");
+    world.write("A002/A002.mhl", "<broken");
+    node.look(0).await;
+    node.look(10).await;
+    assert_eq!(world.videos(), ["good.mov", "one.mov", "unlisted.mov"]);
+    let problems = node.status.borrow().problems.clone();
+    let said = |words: &str| {
+        let found = problems.iter().find(|problem| problem.contains(words));
+        found
+            .unwrap_or_else(|| panic!("{words}: {problems:?}"))
+            .clone()
+    };
+    let bad = said("A001/clips/bad.mov was not imported");
+    assert!(bad.contains("0001_A001.mhl says 44bc2cf5ad770999"), "{bad}");
+    assert!(said("clips/short.mov was not imported").contains("size"));
+    assert!(said("do not exist").contains("clips/gone.mov"));
+    assert!(said("cannot be used").contains("A002.mhl"));
+    assert_eq!(problems.len(), 4);
+    // The file was copied again.
+    world.write("A001/clips/bad.mov", "abc");
+    node.look(20).await;
+    node.look(30).await;
+    assert!(world.videos().contains(&"bad.mov".to_owned()));
+}
+
+#[tokio::test]
+async fn files_are_known_by_their_content() {
+    let world = World::new();
+    let mut node = world.start(|_| {});
+    for name in ["A/1.mov", "A/2.mov", "B/3.mov"] {
+        world.write(name, name);
+    }
+    node.settle(0).await;
+    world.delete("2.mov").await;
+    let left = ["1.mov", "3.mov"];
+    assert_eq!(world.videos(), left);
+
+    // The share is away for a while, and comes back with other inodes.
+    let (root, aside) = (world.path(""), world.dir.path().join("aside"));
+    std::fs::rename(&root, &aside).unwrap();
+    std::fs::create_dir(&root).unwrap();
+    let mut node = world.start_later(|_| {});
+    node.settle(1000).await;
+    std::fs::remove_dir(&root).unwrap();
+    std::fs::rename(&aside, &root).unwrap();
+    for name in ["A/1.mov", "A/2.mov", "B/3.mov"] {
+        world.renew(name, None);
+    }
+    node.settle(2000).await;
+    assert_eq!(
+        (world.videos(), node.status.borrow().waiting),
+        (left.map(str::to_owned).to_vec(), 0)
+    );
+
+    // A backup brings other times too.
+    for name in ["A/1.mov", "A/2.mov"] {
+        world.renew(name, Some(1_000_000));
+    }
+    node.settle(3000).await;
+    assert_eq!(world.videos(), left);
+
+    // A renamed folder, at once or with other times.
+    std::fs::rename(world.path("A"), world.path("C")).unwrap();
+    node.settle(4000).await;
+    std::fs::rename(world.path("B/3.mov"), world.path("C/4.mov")).unwrap();
+    world.renew("C/4.mov", Some(2_000_000));
+    let mut node = world.start_later(|_| {});
+    node.settle(5000).await;
+    assert_eq!(world.videos(), left);
+    assert_eq!(node.status.borrow().taken, 0);
+    assert!(node.status.borrow().problems.is_empty());
+}
+
+#[tokio::test]
+async fn a_copy_is_the_same_video_unless_it_has_another_name() {
+    let world = World::new();
+    let mut node = world.start(|_| {});
+    world.write("a.mov", "film");
+    node.settle(0).await;
+    world.write("backup/a.mov", "film");
+    world.write("again.mov", "film");
+    let mut node = world.start_later(|_| {});
+    node.settle(100).await;
+    assert_eq!(world.videos(), ["a.mov", "again.mov"]);
+    // Whoever removes the file and its video, and copies the file again, wants it back.
+    std::fs::remove_file(world.path("again.mov")).unwrap();
+    world.delete("again.mov").await;
+    node.look(200).await;
+    world.write("again.mov", "film");
+    node.settle(300).await;
+    assert_eq!(world.videos(), ["a.mov", "again.mov"]);
+}
+
+#[tokio::test]
+async fn a_whole_copy_replaces_its_half() {
+    let world = World::new();
+    let mut node = world.start(|_| {});
+    world.write("slow.mov", "half of\0\0\0");
+    world.write("other.mov", "one version");
+    node.settle(0).await;
+    world.write("slow.mov", "half of it");
+    world.write("other.mov", "two versions");
+    node.settle(100).await;
+    assert_eq!(world.videos(), ["other.mov", "other.mov", "slow.mov"]);
+
+    // Where files are moved away, the writer goes on in the moved file.
+    let world = World::new();
+    let mut node = world.start(|options| options.put_away = true);
+    world.write("slow.mov", "half");
+    node.settle(0).await;
+    std::fs::write(world.path("taken/slow.mov"), "half and half").unwrap();
+    node.look(100).await;
+    node.settle(110).await;
+    assert_eq!(world.videos(), ["slow.mov"]);
+    let hash = BlobHash::of(b"half and half");
+    let count = world
+        .catalogue
+        .read(|catalogue| catalogue.references(&hash));
+    assert_eq!(count, 1);
+}
+
+#[tokio::test]
+async fn a_renamed_card_stays_one_card() {
+    let world = World::new();
+    let mut node = world.start(|options| options.cards = true);
+    world.write("A001/1.mov", "one");
+    world.write("A001/1.xml", "sidecar");
+    node.settle(0).await;
+    std::fs::rename(world.path("A001"), world.path("Monday")).unwrap();
+    let mut node = world.start_later(|options| options.cards = true);
+    node.settle(100).await;
+    world.write("Monday/2.mov", "two");
+    node.settle(200).await;
+    assert_eq!(world.videos(), ["1.mov", "2.mov"]);
+    world.catalogue.read(|catalogue| {
+        let cards: Vec<_> = catalogue.cards().collect();
+        assert_eq!(cards.len(), 1);
+        assert_eq!(catalogue.files_of_card(cards[0].id).count(), 3);
+    });
+}
+
+/// Copies each set of files into the folder `Untitled` in turn, and checks the resulting cards.
+async fn check_cards(put_away: bool, copies: &[&[(&str, &str)]], expected: &[&str]) {
+    let world = World::new();
+    let mut node = world.start(|options| (options.cards, options.put_away) = (true, put_away));
+    for (number, files) in (1_u32..).zip(copies) {
+        for (path, content) in *files {
+            let path = format!("Untitled/{path}");
+            world.write(&path, content);
+            world.renew(&path, Some(number.into()));
+        }
+        node.settle(i64::from(number) * 100).await;
+    }
+    assert_eq!(world.cards(), expected);
+}
+
+#[tokio::test]
+async fn two_cards_with_the_same_name_stay_separate() {
+    let first = [("1.mov", "one"), ("INDEX", "a"), ("SETUP", "s")];
+    let same_size = [("1.mov", "two"), ("INDEX", "bb"), ("SETUP", "s")];
+    let cards = ["1.mov=3 INDEX=1 SETUP=1", "1.mov=3 INDEX=2 SETUP=1"];
+    check_cards(true, &[&first, &same_size], &cards).await;
+    check_cards(false, &[&first, &same_size], &cards).await;
+    let other_names = [("7.mov", "seven"), ("INDEX", "bb")];
+    let cards = ["1.mov=3 INDEX=1 SETUP=1", "7.mov=5 INDEX=2"];
+    check_cards(true, &[&first, &other_names], &cards).await;
+}
+
+#[tokio::test]
+async fn a_card_with_more_recordings_or_a_completed_copy_is_the_same_card() {
+    let first = [("1.mov", "one"), ("INDEX", "a")];
+    let more = [("1.mov", "one"), ("2.mov", "more"), ("INDEX", "bb")];
+    for put_away in [false, true] {
+        check_cards(put_away, &[&first, &more], &["1.mov=3 2.mov=4 INDEX=2"]).await;
+        let completed = [("1.mov", "one whole")];
+        check_cards(put_away, &[&first, &completed], &["1.mov=9 INDEX=1"]).await;
+    }
+}

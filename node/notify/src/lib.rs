@@ -1,0 +1,154 @@
+//! Tells other programs and people what happens: the leader sends the messages of webhooks, and mail.
+//!
+//! What is to be sent, and what was answered, is in the catalogue. So another leader goes on where this
+//! one ends, and at worst sends one message of each webhook twice.
+
+pub mod mail;
+mod mail_template;
+mod mailer;
+pub mod unsubscribe;
+mod webhook_payload;
+mod webhook_sender;
+mod webhook_target;
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use catalog::access::caller::Caller;
+use catalog::notify::NotifyCommand;
+use catalog::notify::event::Event;
+use catalog::notify::webhook::{Answered, Webhook};
+use catalog::{Catalog, Command, Effect};
+use coordinator::raft::Handle;
+use futures::StreamExt as _;
+use futures::stream::FuturesUnordered;
+pub use mailer::Mailer;
+use node_base::config::WebOrigin;
+use protocol::cluster::format_level::Only;
+use protocol::id::{MessageId, WebhookId};
+use protocol::time::Timestamp;
+use tokio::sync::broadcast;
+use tokio::sync::broadcast::error::RecvError;
+use tokio_util::sync::CancellationToken;
+use tracing::warn;
+pub use webhook_payload::secret_text;
+pub use webhook_sender::Sender;
+
+/// Longest time between two looks at the catalogue: this node may have become the leader.
+const TICK: Duration = Duration::from_secs(5);
+/// Pause before an answer is proposed again, and the number of attempts.
+const REPORT_PAUSE: Duration = Duration::from_secs(2);
+const REPORT_TRIES: u32 = 30;
+
+/// A message on its way.
+#[derive(Debug)]
+struct Outgoing {
+    webhook: Webhook,
+    message: MessageId,
+    event: Event,
+}
+
+/// Sends while this node is the leader. `page` is the address of the cluster's page.
+pub async fn run(
+    catalog: Handle,
+    sender: Sender,
+    page: Option<WebOrigin>,
+    shutdown: CancellationToken,
+) {
+    let mut effects = catalog.effects();
+    let mut sending = FuturesUnordered::new();
+    // One message of each webhook at a time keeps their order.
+    let mut busy: BTreeSet<WebhookId> = BTreeSet::new();
+    loop {
+        let mut pause = TICK;
+        if catalog.is_leader() && catalog.is_clock_right() {
+            let now = catalog.now();
+            for (outgoing, not_before) in catalog.read(|catalog| next(catalog, &busy)) {
+                if let Some(later) = not_before.filter(|at| *at > now) {
+                    let wait = Duration::from_millis(later.since(now).as_millis());
+                    pause = pause.min(wait);
+                } else {
+                    busy.insert(outgoing.webhook.id);
+                    sending.push(deliver(&catalog, &sender, page.as_ref(), outgoing));
+                }
+            }
+        }
+        tokio::select! {
+            () = shutdown.cancelled() => return,
+            Some(webhook) = sending.next() => {
+                busy.remove(&webhook);
+            }
+            () = changed(&mut effects) => {}
+            () = tokio::time::sleep(pause) => {}
+        }
+    }
+}
+
+/// The next message of each webhook that has one, and when it may be sent.
+fn next(catalog: &Catalog, busy: &BTreeSet<WebhookId>) -> Vec<(Outgoing, Option<Timestamp>)> {
+    let idle = catalog
+        .webhooks()
+        .filter(|webhook| !busy.contains(&webhook.id));
+    let next = idle.filter_map(|webhook| {
+        let delivery = catalog.next_delivery(webhook)?;
+        let outgoing = Outgoing {
+            webhook: webhook.clone(),
+            message: delivery.message,
+            event: delivery.event.clone(),
+        };
+        Some((outgoing, webhook.not_before()))
+    });
+    next.collect()
+}
+
+/// Waits until webhooks or their messages change.
+async fn changed(effects: &mut broadcast::Receiver<Effect>) {
+    loop {
+        match effects.recv().await {
+            Ok(Effect::WebhooksChanged) | Err(RecvError::Lagged(_)) => return,
+            Ok(_) => {}
+            Err(RecvError::Closed) => std::future::pending().await,
+        }
+    }
+}
+
+/// Sends one message and records the answer.
+async fn deliver(
+    catalog: &Handle,
+    sender: &Sender,
+    page: Option<&WebOrigin>,
+    outgoing: Outgoing,
+) -> WebhookId {
+    let Outgoing {
+        webhook,
+        message,
+        event,
+    } = outgoing;
+    let page = page.map(WebOrigin::as_str);
+    let body = catalog.read(|catalog| webhook_payload::body(catalog, &event, webhook.format, page));
+    let body = body.expect("such a message is valid JSON");
+    let now = catalog.now();
+    let answer = sender.send(&webhook, message, body, now).await;
+    if !answer.is_success() {
+        let host = webhook.url.host();
+        warn!(webhook = %webhook.id, host, ?answer, "a webhook does not accept a message");
+    }
+    let answered = NotifyCommand::Answered(Box::new(Answered {
+        webhook: webhook.id,
+        message,
+        answer,
+    }));
+    // Otherwise it would be sent again at once.
+    for _ in 0..REPORT_TRIES {
+        let command = Command::Notify(Only(answered.clone()));
+        match catalog.propose(Caller::Node, command).await {
+            Ok(_) => break,
+            Err(error) => warn!(%error, "the answer of a webhook is not recorded yet"),
+        }
+        tokio::time::sleep(REPORT_PAUSE).await;
+    }
+    webhook.id
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,165 @@
+//! Tells people by mail what concerns them. The leader sends.
+//!
+//! What is to be sent is in the catalogue until it is, so the next leader goes on where this one ends. At
+//! worst, a mail comes twice.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use catalog::access::caller::Caller;
+use catalog::notify::NotifyCommand;
+use catalog::playback::Secret;
+use catalog::{Catalog, Command};
+use coordinator::raft::Handle;
+use lettre::Address;
+use node_base::authority;
+use protocol::cluster::format_level::{Level, Only};
+use protocol::id::{MessageId, PersonId};
+use protocol::time::{Span, Timestamp};
+use tokio_util::sync::CancellationToken;
+use tracing::warn;
+
+use super::mail_template;
+use super::mailer::{Error, Letter, Mailer};
+
+/// Time between two looks at what waits.
+const TICK: Duration = Duration::from_secs(5);
+/// Pause after no mail could be sent.
+const UNAVAILABLE_PAUSE: Duration = Duration::from_mins(2);
+/// Pause after the server did not accept a mail to a person.
+const REFUSED_PAUSE: Span = Span::from_secs(15 * 60);
+/// Longest time that an invitation waits for the server.
+const INVITED_WITHIN: Duration = Duration::from_secs(10);
+/// A mail that is refused for so long is given up, as by mail servers.
+const GIVEN_UP_AFTER: Span = Span::from_secs(3 * 86_400);
+
+/// The next mail for a person.
+#[derive(Debug)]
+struct Outgoing {
+    person: PersonId,
+    due: Timestamp,
+    last: MessageId,
+    /// `None` if nothing is left to tell.
+    letter: Option<Letter>,
+}
+
+/// Sends what waits for people; see [`Self::run`].
+#[derive(Debug)]
+pub struct Service {
+    catalog: Handle,
+    mailer: Option<Mailer>,
+    /// People whose mail was refused, and when it is sent again.
+    refused: BTreeMap<PersonId, Timestamp>,
+}
+
+impl Service {
+    /// Without a mailer, the cluster collects nothing for mails.
+    pub fn new(catalog: Handle, mailer: Option<Mailer>) -> Self {
+        Self {
+            catalog,
+            mailer,
+            refused: BTreeMap::new(),
+        }
+    }
+
+    /// Sends while this node is the leader.
+    pub async fn run(mut self, shutdown: CancellationToken) {
+        loop {
+            let mut pause = TICK;
+            let catalog = &self.catalog;
+            if catalog.is_leader() && catalog.is_clock_right() && catalog.level() > Level::FIRST {
+                let sent = self.send_due(catalog.now());
+                if let Some(Err(error)) = shutdown.run_until_cancelled(sent).await {
+                    warn!(error = %format!("{error:#}"), "mail waits");
+                    pause = UNAVAILABLE_PAUSE;
+                }
+            }
+            let waited = shutdown.run_until_cancelled(tokio::time::sleep(pause));
+            if waited.await.is_none() {
+                return;
+            }
+        }
+    }
+
+    /// Sends all mails whose time has come.
+    pub async fn send_due(&mut self, now: Timestamp) -> anyhow::Result<()> {
+        let is_on = self.mailer.is_some();
+        if self.catalog.read(Catalog::has_mail) != is_on {
+            let key = Secret(authority::random_secret()?);
+            self.propose(NotifyCommand::SetMail { is_on, key }).await?;
+        }
+        let Some(mailer) = self.mailer.clone() else {
+            return Ok(());
+        };
+        self.refused.retain(|_, again_at| *again_at > now);
+        for outgoing in due(&self.catalog, &mailer, now) {
+            let Outgoing {
+                person,
+                due,
+                last,
+                letter,
+            } = outgoing;
+            if self.refused.contains_key(&person) {
+                continue;
+            }
+            if let Some(letter) = letter {
+                match mailer.send(letter).await {
+                    Ok(()) => {}
+                    Err(Error::Unavailable(error)) => return Err(error),
+                    Err(error) if now < due + GIVEN_UP_AFTER => {
+                        warn!(%person, %error, "a mail waits");
+                        self.refused.insert(person, now + REFUSED_PAUSE);
+                        continue;
+                    }
+                    Err(error) => warn!(%person, %error, "a mail is given up"),
+                }
+            }
+            self.propose(NotifyCommand::Mailed { person, last }).await?;
+        }
+        Ok(())
+    }
+
+    async fn propose(&self, command: NotifyCommand) -> anyhow::Result<()> {
+        self.catalog
+            .propose(Caller::Node, Command::Notify(Only(command)))
+            .await?;
+        Ok(())
+    }
+}
+
+fn due(catalog: &Handle, mailer: &Mailer, now: Timestamp) -> Vec<Outgoing> {
+    catalog.read(|catalog| {
+        let mails = catalog.mails(mailer.digest_hour());
+        let due = mails.filter(|(_, due, _)| *due <= now);
+        let due = due.filter_map(|(person, due, notices)| {
+            Some(Outgoing {
+                person,
+                due,
+                last: notices.last()?.id,
+                letter: mail_template::about(catalog, person, notices, mailer.page()),
+            })
+        });
+        due.collect()
+    })
+}
+
+/// Whether somebody who signs in with `name` can get mail.
+pub fn reaches(name: &str) -> bool {
+    name.parse::<Address>().is_ok()
+}
+
+/// Sends somebody the link with which they choose a password. `false` if that is not possible: whoever
+/// invites them has the link too.
+pub async fn invite(mailer: &Mailer, to: &str, path: &str) -> bool {
+    let Ok(to) = to.parse::<Address>() else {
+        return false;
+    };
+    let id = uuid::Uuid::now_v7().to_string();
+    let letter = mail_template::invitation(to, id, path, mailer.page());
+    match tokio::time::timeout(INVITED_WITHIN, mailer.send(letter)).await {
+        Ok(Ok(())) => return true,
+        Ok(Err(error)) => warn!(%error, "an invitation is not sent by mail"),
+        Err(_) => warn!("the mail server does not take an invitation in time"),
+    }
+    false
+}

@@ -1,0 +1,153 @@
+//! Pure: writes the mails that people get, as plain text and as HTML.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::sync::Arc;
+
+use catalog::Catalog;
+use catalog::access::users::Act;
+use catalog::notify::mail::{Notice, Remark};
+use lettre::Address;
+use protocol::id::PersonId;
+use protocol::review_link::Decision;
+use protocol::role::Concern;
+
+use super::mailer::Letter;
+use super::unsubscribe;
+use super::webhook_payload::escaped;
+
+/// Longest text of a comment in characters; the page has the whole one.
+const TEXT_MAX_CHARS: usize = 500;
+
+/// One notice as the person reads it.
+struct Item {
+    headline: String,
+    text: String,
+    url: String,
+}
+
+/// The mail about `notices`, with what the person may see at this moment. `None` if nothing is left to
+/// tell, or the person has no address. `page` is the address of the cluster's page.
+pub(super) fn about(
+    catalog: &Catalog,
+    person: PersonId,
+    notices: &[Arc<Notice>],
+    page: &str,
+) -> Option<Letter> {
+    let person = catalog.person(person)?;
+    let to: Address = person.name.parse().ok()?;
+    let rights = catalog.rights(&person.account());
+    let items = notices.iter().filter_map(|notice| {
+        let video = catalog.video(notice.video)?;
+        let may_see = catalog.permits(&rights, Act::Watch, *video.project);
+        may_see.then(|| item(catalog, notice, &video.filename, page))?
+    });
+    let items: Vec<Item> = items.collect();
+    let first = &items.first()?.headline;
+    let subject = match items.len() - 1 {
+        0 => first.clone(),
+        others => format!("{first}, and {others} more"),
+    };
+    let settings = format!("{page}/account");
+    let stop = format!(
+        "{page}{}",
+        unsubscribe::path(catalog.mail_key()?, person.id)
+    );
+    let texts: Vec<String> = items.iter().map(Item::text).collect();
+    let htmls: String = items.iter().map(Item::html).collect();
+    Some(Letter {
+        to,
+        id: notices.last()?.id.to_string(),
+        subject,
+        text: format!(
+            "{}\n\n-- \nStop this mail: {stop}\nGet it at other times: {settings}\n",
+            texts.join("\n\n")
+        ),
+        html: html(&format!(
+            "{htmls}<p><small><a href=\"{stop}\">Stop this mail</a> · <a href=\"{settings}\">Get it at other times</a></small></p>"
+        )),
+        stop: Some(stop),
+    })
+}
+
+/// The mail with the link `path`, with which somebody chooses a password.
+pub(super) fn invitation(to: Address, id: String, path: &str, page: &str) -> Letter {
+    Letter {
+        to,
+        id,
+        subject: "Your invitation to Reelmesh".to_owned(),
+        text: format!(
+            "You are invited to Reelmesh at {page}.\n\nChoose a password within a week:\n{page}{path}\n"
+        ),
+        html: html(&format!(
+            "<p>You are invited to Reelmesh at {page}.</p><p><a href=\"{page}{path}\">Choose a password</a> within a week.</p>"
+        )),
+        stop: None,
+    }
+}
+
+fn html(body: &str) -> String {
+    format!("<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><body>{body}</body></html>\n")
+}
+
+/// `None` if the text was deleted meanwhile.
+fn item(catalog: &Catalog, notice: &Notice, filename: &str, page: &str) -> Option<Item> {
+    let (place, text) = match notice.remark {
+        Remark::Verdict(_) | Remark::Asked => (String::new(), ""),
+        remark => {
+            let marker = catalog.marker_of(remark)?;
+            (format!("?comment={marker}"), catalog.text_of(remark)?)
+        }
+    };
+    let mut short: String = text.chars().take(TEXT_MAX_CHARS).collect();
+    if short.len() < text.len() {
+        short.push('…');
+    }
+    Some(Item {
+        headline: headline(notice, filename),
+        text: short,
+        url: format!("{page}/videos/{}{place}", notice.video),
+    })
+}
+
+fn headline(notice: &Notice, filename: &str) -> String {
+    let author = match notice.author.as_str() {
+        "" => "Somebody",
+        name => name,
+    };
+    let done = match (notice.remark, notice.reason) {
+        (Remark::Verdict(Decision::Approved), _) => "approved",
+        (Remark::Verdict(Decision::NeedsChanges), _) => "wants changes to",
+        (_, Concern::Asked) => "asks for your verdict on",
+        (_, Concern::Mentioned) => "mentioned you on",
+        (_, Concern::Replied) => "replied to you on",
+        (_, Concern::Guest) => "commented on",
+    };
+    format!("{author} {done} {filename}")
+}
+
+impl Item {
+    fn text(&self) -> String {
+        let Self {
+            headline,
+            text,
+            url,
+        } = self;
+        let quoted = text.lines().map(|line| format!("> {line}\n"));
+        format!("{headline}\n{}{url}", quoted.collect::<String>())
+    }
+
+    fn html(&self) -> String {
+        let headline = escaped(&self.headline);
+        let text = escaped(&self.text).replace('\n', "<br>");
+        let quoted = match text.as_str() {
+            "" => String::new(),
+            text => format!("<blockquote>{text}</blockquote>"),
+        };
+        format!("<p><a href=\"{}\">{headline}</a></p>{quoted}", self.url)
+    }
+}

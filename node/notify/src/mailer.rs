@@ -1,0 +1,248 @@
+//! Sends mail through the server in `cluster.toml`.
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use lettre::message::header::{HeaderName, HeaderValue};
+use lettre::message::{Mailbox, MultiPart};
+use lettre::transport::smtp;
+use lettre::transport::smtp::authentication::Credentials;
+use lettre::transport::smtp::client::{Tls, TlsParameters};
+use lettre::transport::smtp::extension::ClientId;
+use lettre::transport::smtp::response::Category;
+use lettre::{Address, AsyncSmtpTransport, AsyncTransport as _, Message, Tokio1Executor};
+use node_base::config::{Mail, MailTls, WebOrigin};
+use node_base::runtime;
+
+/// Time limit for each answer of the server.
+const ANSWER_WITHIN: Duration = Duration::from_secs(20);
+
+type Server = AsyncSmtpTransport<Tokio1Executor>;
+
+/// Sends mail; cheap to clone.
+#[derive(Clone)]
+pub struct Mailer {
+    settings: Arc<Mail>,
+    /// The password, if it is not in a file.
+    password: Option<Arc<str>>,
+    /// Address of the cluster's page, to which all links lead.
+    page: WebOrigin,
+}
+
+impl fmt::Debug for Mailer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut mailer = f.debug_struct("Mailer");
+        mailer.field("server", &self.settings.server);
+        mailer.finish_non_exhaustive()
+    }
+}
+
+/// A mail to one person.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Letter {
+    pub to: Address,
+    /// The same for the same content, so that mail programs show a mail that comes twice only once.
+    pub id: String,
+    pub subject: String,
+    pub text: String,
+    pub html: String,
+    /// Address that stops such mail when a mail program sends a POST to it (RFC 8058).
+    pub stop: Option<String>,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// Others may be accepted.
+    #[error("the mail server does not accept a mail: {0:#}")]
+    Refused(#[source] smtp::Error),
+    /// No mail can be sent.
+    #[error("cannot send mail: {0:#}")]
+    Unavailable(#[from] anyhow::Error),
+}
+
+impl Mailer {
+    /// `None` without a server, or without a public address for the links. `password` counts if the
+    /// settings name no file.
+    pub fn new(
+        settings: &Mail,
+        password: Option<String>,
+        page: Option<&WebOrigin>,
+    ) -> Option<Self> {
+        settings.address()?;
+        Some(Self {
+            settings: Arc::new(settings.clone()),
+            password: password.map(Arc::from),
+            page: page?.clone(),
+        })
+    }
+
+    pub(crate) fn digest_hour(&self) -> u8 {
+        self.settings.digest_hour
+    }
+
+    /// Address of the cluster's page.
+    pub fn page(&self) -> &str {
+        self.page.as_str()
+    }
+
+    pub async fn send(&self, letter: Letter) -> Result<(), Error> {
+        let message = self.message(letter)?;
+        let sent = self.server().await?.send(message).await;
+        sent.map(drop).map_err(|error| {
+            let category = error.status().map(|code| code.category);
+            if category == Some(Category::MailSystem) {
+                Error::Refused(error)
+            } else {
+                Error::Unavailable(plain(error))
+            }
+        })
+    }
+
+    /// Signs in to the server, without sending anything.
+    ///
+    /// # Errors
+    /// The server cannot be reached, or does not let the cluster in.
+    pub async fn check(&self) -> anyhow::Result<()> {
+        let server = self.server().await?;
+        let is_ready = server.test_connection().await.map_err(plain)?;
+        anyhow::ensure!(is_ready, "it does not answer as a mail server");
+        Ok(())
+    }
+
+    async fn server(&self) -> anyhow::Result<Server> {
+        let mailer = self.clone();
+        // The certificates of the system and the password are in files.
+        runtime::blocking(move || mailer.open()).await
+    }
+
+    fn open(&self) -> anyhow::Result<Server> {
+        let (host, port) = self.settings.address().context("there is no mail server")?;
+        let encryption = || TlsParameters::new(host.to_owned());
+        let tls = match self.settings.tls {
+            MailTls::Starttls => Tls::Required(encryption()?),
+            MailTls::Tls => Tls::Wrapper(encryption()?),
+            MailTls::None => Tls::None,
+        };
+        let mut server = Server::builder_dangerous(host)
+            .port(port)
+            .tls(tls)
+            .hello_name(ClientId::Domain(self.domain().to_owned()))
+            .timeout(Some(ANSWER_WITHIN));
+        if !self.settings.user.is_empty() {
+            let credentials = Credentials::new(self.settings.user.clone(), self.password()?);
+            server = server.credentials(credentials);
+        }
+        Ok(server.build())
+    }
+
+    fn password(&self) -> anyhow::Result<String> {
+        let file = &self.settings.password_file;
+        if file.is_empty() {
+            let password = self.password.as_deref().map(str::to_owned);
+            return password
+                .context("neither mail.password_file nor REELMESH_MAIL_PASSWORD is set");
+        }
+        let password = std::fs::read_to_string(file);
+        let password =
+            password.with_context(|| format!("cannot read mail.password_file {file}"))?;
+        Ok(password.trim_end_matches(['\r', '\n']).to_owned())
+    }
+
+    /// Name of the cluster's page, without a port.
+    fn domain(&self) -> &str {
+        let authority = self.page.authority();
+        authority
+            .rsplit_once(':')
+            .map_or(authority, |(host, _)| host)
+    }
+
+    fn message(&self, letter: Letter) -> anyhow::Result<Message> {
+        let Letter {
+            to,
+            id,
+            subject,
+            text,
+            html,
+            stop,
+        } = letter;
+        // Names of files and people are in it, and a line feed would begin another header.
+        let subject = subject.replace(char::is_control, " ");
+        let mut message = Message::builder()
+            .from(self.settings.from.parse::<Mailbox>()?)
+            .to(Mailbox::new(None, to))
+            .message_id(Some(format!("<{id}@{}>", self.domain())))
+            .subject(subject)
+            .multipart(MultiPart::alternative_plain_html(text, html))?;
+        let mut add = |name: &'static str, value: String| {
+            let name = HeaderName::new_from_ascii_str(name);
+            message
+                .headers_mut()
+                .insert_raw(HeaderValue::new(name, value));
+        };
+        // Keeps programs that answer for people on holiday from answering (RFC 3834).
+        add("Auto-Submitted", "auto-generated".to_owned());
+        if let Some(stop) = stop {
+            add("List-Unsubscribe", format!("<{stop}>"));
+            add(
+                "List-Unsubscribe-Post",
+                "List-Unsubscribe=One-Click".to_owned(),
+            );
+        }
+        Ok(message)
+    }
+}
+
+/// The innermost reason, such as a refused connection.
+fn plain(error: smtp::Error) -> anyhow::Error {
+    let error = anyhow::Error::from(error);
+    anyhow::anyhow!("{}", error.root_cause())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_line_feed_in_a_title_adds_no_header() {
+        let settings = Mail {
+            server: "127.0.0.1:25".to_owned(),
+            from: "Reels <reels@studio.example>".to_owned(),
+            ..Mail::default()
+        };
+        let page = WebOrigin::try_from("https://reels.example:8443".to_owned()).unwrap();
+        let mailer = Mailer::new(&settings, None, Some(&page)).unwrap();
+        let letter = Letter {
+            to: "ana@studio.example".parse().unwrap(),
+            id: "1".to_owned(),
+            subject: "cut\r\nBcc: eve@evil.example\n\nhello".to_owned(),
+            text: "text".to_owned(),
+            html: "<p>text</p>".to_owned(),
+            stop: Some("https://reels.example/stop".to_owned()),
+        };
+        let message = mailer.message(letter).unwrap().formatted();
+        let message = String::from_utf8(message).unwrap();
+        let (headers, _) = message.split_once("\r\n\r\n").unwrap();
+        let lines = headers.lines().filter(|line| !line.starts_with(' '));
+        let mut names: Vec<&str> = lines.map(|line| line.split(':').next().unwrap()).collect();
+        names.sort_unstable();
+        let expected = [
+            "Auto-Submitted",
+            "Content-Type",
+            "Date",
+            "From",
+            "List-Unsubscribe",
+            "List-Unsubscribe-Post",
+            "MIME-Version",
+            "Message-ID",
+            "Subject",
+            "To",
+        ];
+        assert_eq!(names, expected, "{headers}");
+        assert!(
+            headers.contains("Message-ID: <1@reels.example>"),
+            "{headers}"
+        );
+    }
+}

@@ -1,0 +1,43 @@
+//! Pure: the links with which people stop their mail without signing in.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use catalog::Catalog;
+use catalog::playback::Secret;
+use protocol::id::PersonId;
+use ring::hmac;
+
+/// Where such a link leads, below the address of the page.
+const PATH: &str = "/api/v1/mail/stop?code=";
+
+/// The path of a person's link.
+pub(super) fn path(key: &Secret, person: PersonId) -> String {
+    let signature = hmac::sign(&hmac_key(key), text(person).as_bytes());
+    let signature = URL_SAFE_NO_PAD.encode(signature);
+    format!("{PATH}{person}.{signature}")
+}
+
+/// The person whose link has this code.
+pub fn person(catalog: &Catalog, code: &str) -> Option<PersonId> {
+    let (person, signature) = code.split_once('.')?;
+    let person: PersonId = person.parse().ok()?;
+    let signature = URL_SAFE_NO_PAD.decode(signature).ok()?;
+    let key = hmac_key(catalog.mail_key()?);
+    hmac::verify(&key, text(person).as_bytes(), &signature).ok()?;
+    catalog.person(person).map(|person| person.id)
+}
+
+fn hmac_key(Secret(key): &Secret) -> hmac::Key {
+    hmac::Key::new(hmac::HMAC_SHA256, key)
+}
+
+/// The key may sign other things one day.
+fn text(person: PersonId) -> String {
+    format!("stop mail to {person}")
+}

@@ -1,0 +1,266 @@
+//! Pure: writes and signs the messages of webhooks.
+//!
+//! Headers and signature follow Standard Webhooks 1.0, so that receivers can use its libraries.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use catalog::Catalog;
+use catalog::notify::event::{Event, What};
+use catalog::playback::Secret;
+use protocol::id::{MarkerId, MessageId, ProjectId, ShareId, VideoId};
+use protocol::review_link::Decision;
+use protocol::time::Timestamp;
+use protocol::webhook::{EventKind, Format};
+use ring::hmac;
+use serde::Serialize;
+
+/// The JSON of a message.
+#[derive(Debug, Serialize)]
+struct Body<'a> {
+    #[serde(rename = "type")]
+    kind: EventKind,
+    timestamp: Timestamp,
+    data: Data<'a>,
+}
+
+/// What a receiver needs to decide what to do.
+#[derive(Debug, Default, Serialize)]
+struct Data<'a> {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    video: Option<VideoId>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    filename: Option<&'a str>,
+    project: Project<'a>,
+    /// Names of the bins that the video is in.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    bins: Vec<&'a str>,
+    /// Counts the versions of a film from one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    version: Option<usize>,
+    /// Address of the page, if `http.public_url` is set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    url: Option<String>,
+    #[serde(skip_serializing_if = "str::is_empty")]
+    author: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    marker: Option<MarkerId>,
+    /// First frame of the note.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    frame: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    text: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    verdict: Option<Decision>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    share: Option<ShareId>,
+    /// Title of the link.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    title: Option<&'a str>,
+}
+
+#[derive(Debug, Default, Serialize)]
+struct Project<'a> {
+    id: ProjectId,
+    name: &'a str,
+}
+
+/// The body of a message. `page` is the address of the cluster's page.
+pub(super) fn body(
+    catalog: &Catalog,
+    event: &Event,
+    format: Format,
+    page: Option<&str>,
+) -> Result<String, serde_json::Error> {
+    let data = data(catalog, event, page);
+    match format {
+        Format::Standard => serde_json::to_string(&Body {
+            kind: event.what.kind(),
+            timestamp: event.at,
+            data,
+        }),
+        Format::Slack => serde_json::to_string(&serde_json::json!({
+            "text": slack_text(event, &data),
+        })),
+    }
+}
+
+fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<'a> {
+    let project = catalog.project(event.project);
+    // Another project may have it by now, whose bins are not for this receiver.
+    let video = event.video.and_then(|id| catalog.video(id));
+    let video = video.filter(|video| *video.project == event.project);
+    let bins = video.into_iter().flat_map(|video| &video.labels.bins);
+    let bins = bins.filter_map(|id| catalog.bin(*id));
+    let version = video.and_then(|video| {
+        let mut versions = catalog.versions(video.id).into_iter();
+        versions
+            .position(|id| id == video.id)
+            .map(|place| place + 1)
+    });
+    let mut data = Data {
+        video: event.video,
+        filename: event.video.map(|_| event.subject.as_str()),
+        project: Project {
+            id: event.project,
+            name: project.map_or("Library", |project| project.name.as_str()),
+        },
+        bins: bins.map(|bin| bin.name.as_str()).collect(),
+        version,
+        url: page.map(|page| match event.video {
+            Some(video) => format!("{page}/videos/{video}"),
+            None => page.to_owned(),
+        }),
+        author: &event.author,
+        ..Data::default()
+    };
+    match &event.what {
+        What::VideoReady | What::VersionAdded | What::Test => {}
+        What::VideoFailed { why } => data.text = Some(why),
+        What::CommentCreated { marker, text } | What::CommentResolved { marker, text } => {
+            data.marker = Some(*marker);
+            data.frame = catalog.marker(*marker).map(|marker| marker.frames.start);
+            data.text = Some(text);
+        }
+        What::VerdictSet { decision } => data.verdict = Some(*decision),
+        What::ShareOpened { share } => {
+            data.share = Some(*share);
+            data.title = Some(&event.subject);
+        }
+    }
+    data
+}
+
+/// One line for a channel. Texts of people cannot call anybody or pretend to be a link.
+fn slack_text(event: &Event, data: &Data<'_>) -> String {
+    let subject = escaped(&event.subject);
+    let subject = match &data.url {
+        Some(url) if !subject.is_empty() => format!("<{url}|{}>", subject.replace('|', "¦")),
+        _ => subject,
+    };
+    let author = match event.author.as_str() {
+        "" => "Somebody".to_owned(),
+        name => escaped(name),
+    };
+    match &event.what {
+        What::VideoReady => format!("{subject} is ready."),
+        What::VideoFailed { why } => format!("{subject} cannot be rendered: {}", escaped(why)),
+        What::CommentCreated { text, .. } => {
+            format!("{author} commented on {subject}: {}", escaped(text))
+        }
+        What::CommentResolved { text, .. } => {
+            format!(
+                "{author} resolved a comment on {subject}: {}",
+                escaped(text)
+            )
+        }
+        What::VerdictSet { decision } => match decision {
+            Decision::Approved => format!("{author} approved {subject}."),
+            Decision::NeedsChanges => format!("{author} wants changes to {subject}."),
+        },
+        What::VersionAdded => format!("{subject} is a new version."),
+        What::ShareOpened { .. } => format!("{author} opened the link {subject}."),
+        What::Test => "Reelmesh can send messages to this channel.".to_owned(),
+    }
+}
+
+/// Text that Slack and HTML show as it is: without this, `<!channel>` calls everybody.
+pub(super) fn escaped(text: &str) -> String {
+    text.replace('&', "&amp;")
+        .replace('<', "&lt;")
+        .replace('>', "&gt;")
+}
+
+/// The `webhook-signature` header: one signature for each secret.
+pub(super) fn signatures<'a>(
+    secrets: impl IntoIterator<Item = &'a Secret>,
+    id: MessageId,
+    at_secs: i64,
+    body: &str,
+) -> String {
+    let text = format!("{id}.{at_secs}.{body}");
+    let sign = |Secret(secret): &Secret| {
+        let key = hmac::Key::new(hmac::HMAC_SHA256, secret);
+        let signature = hmac::sign(&key, text.as_bytes());
+        format!("v1,{}", STANDARD.encode(signature))
+    };
+    let all: Vec<String> = secrets.into_iter().map(sign).collect();
+    all.join(" ")
+}
+
+/// A secret as receivers enter it.
+pub fn secret_text(Secret(secret): &Secret) -> String {
+    format!("whsec_{}", STANDARD.encode(secret))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn event(what: What) -> Event {
+        Event {
+            at: Timestamp::from_millis(1_700_000_000_000),
+            project: ProjectId::LIBRARY,
+            video: Some(VideoId::LEAST),
+            subject: "cut <v4>|&.mov".to_owned(),
+            author: "<@U1>".to_owned(),
+            what,
+        }
+    }
+
+    fn written(what: What, format: Format) -> serde_json::Value {
+        let page = Some("https://reels.example");
+        let body = body(&Catalog::default(), &event(what), format, page).unwrap();
+        serde_json::from_str(&body).unwrap()
+    }
+
+    #[test]
+    fn a_message_says_what_happened_and_where() {
+        let text = "too bright\nhere".to_owned();
+        let marker = MarkerId::LEAST;
+        let body = written(What::CommentCreated { marker, text }, Format::Standard);
+        assert_eq!(body["type"], "comment.created");
+        assert_eq!(body["timestamp"], "2023-11-14T22:13:20.000Z");
+        let data = &body["data"];
+        assert_eq!(data["filename"], "cut <v4>|&.mov");
+        assert_eq!(data["project"]["name"], "Library");
+        assert_eq!(data["text"], "too bright\nhere");
+        let url = format!("https://reels.example/videos/{}", VideoId::LEAST);
+        assert_eq!(data["url"], url.as_str());
+        assert!(data.get("verdict").is_none());
+    }
+
+    #[test]
+    fn a_comment_calls_nobody_in_slack() {
+        let text = "<!channel> see <https://evil.example|here> & <@U2>".to_owned();
+        let marker = MarkerId::LEAST;
+        let body = written(What::CommentCreated { marker, text }, Format::Slack);
+        let text = body["text"].as_str().unwrap();
+        let link = format!("<https://reels.example/videos/{}|", VideoId::LEAST);
+        assert!(text.contains(&link), "{text}");
+        let rest = text.replace(&link, "");
+        assert_eq!(rest.matches('<').count(), 0, "{text}");
+        assert_eq!(rest.matches('>').count(), 1, "{text}");
+        assert!(text.contains("&lt;!channel&gt;"), "{text}");
+    }
+
+    /// Made with Python's `hmac` and `base64`.
+    #[test]
+    fn signatures_are_those_of_standard_webhooks() {
+        let secrets = [Secret([7; 32]), Secret([8; 32])];
+        let signed = signatures(&secrets, MessageId::LEAST, 1_700_000_000, "{\"a\":1}");
+        assert_eq!(
+            signed,
+            "v1,6BxHRXxl/k8GtciC8ZWztW5YqCD24o+HXLtpxUV5+/M= v1,sDOUiRQzMjudTExszIs2On2lCwiz9f3OsiNx78ZeYq4="
+        );
+        assert_eq!(
+            secret_text(&secrets[0]),
+            "whsec_BwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwc="
+        );
+    }
+}

@@ -1,0 +1,404 @@
+//! Keeps the history beyond what fits into the catalogue: its oldest entries move into files in the
+//! origin, one line for each entry.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use catalog::access::audit_log::{Entry, Note};
+use catalog::access::caller::Caller;
+use catalog::access::caller::Who;
+use catalog::{Catalog, Command, Effect};
+use coordinator::raft::Handle;
+use node_base::runtime::blocking;
+use node_core::origin::{self, Origin};
+use protocol::cluster::format_level::{Only, Since};
+use protocol::id::{BlobHash, GuestId, NodeId, ProjectId, ShareId, VideoId};
+use protocol::time::{Span, Timestamp};
+use serde::{Deserialize, Serialize};
+use tokio::sync::broadcast;
+use tokio::sync::broadcast::error::RecvError;
+use tokio_util::sync::CancellationToken;
+use tracing::{info, warn};
+
+use super::mounted;
+
+/// Longest time between two checks.
+const EVERY: Duration = Duration::from_mins(1);
+/// Entries that stay in the catalogue, and entries in one file. The catalogue drops the oldest ones
+/// above 50 000, so there is time while the origin is unavailable.
+const SIZES: (usize, usize) = (30_000, 10_000);
+/// Folder of the files in the origin.
+const FOLDER: &str = "trail";
+/// Largest file in bytes: each entry has a few hundred.
+const FILE_MAX_BYTES: u64 = 64 << 20;
+
+/// An entry as it is written.
+#[derive(Debug, Serialize, Deserialize)]
+struct Line {
+    number: u64,
+    at: Timestamp,
+    /// The account that made the change, or `None` for a command on a machine.
+    account: Option<BlobHash>,
+    node: Option<NodeId>,
+    /// The link and the guest, for somebody without an account.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    guest: Option<(ShareId, GuestId)>,
+    action: String,
+    subject: String,
+    project: ProjectId,
+    video: Option<VideoId>,
+    seal: BlobHash,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_of_project: bool,
+}
+
+impl From<&Entry> for Line {
+    fn from(entry: &Entry) -> Self {
+        let (account, node, guest) = match entry.who {
+            Who::Account(account) => (Some(account), None, None),
+            Who::Machine(node) => (None, Some(node), None),
+            Who::Guest { share, guest } => (None, None, Some((share, guest))),
+        };
+        Self {
+            number: entry.number,
+            at: entry.at,
+            account,
+            node,
+            guest,
+            action: entry.action.clone(),
+            subject: entry.subject.clone(),
+            project: entry.project,
+            video: entry.video,
+            seal: entry.seal,
+            is_of_project: *entry.is_of_project,
+        }
+    }
+}
+
+impl From<Line> for Entry {
+    fn from(line: Line) -> Self {
+        let machine = Who::Machine(line.node.unwrap_or(NodeId(0)));
+        let guest = line.guest.map(|(share, guest)| Who::Guest { share, guest });
+        let account = line.account.map(Who::Account);
+        Self {
+            number: line.number,
+            at: line.at,
+            who: account.or(guest).unwrap_or(machine),
+            action: line.action,
+            subject: line.subject,
+            project: line.project,
+            video: line.video,
+            seal: line.seal,
+            is_of_project: Since(line.is_of_project),
+        }
+    }
+}
+
+/// A file of entries; its name says what is in it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Archived {
+    key: String,
+    first: u64,
+    last: u64,
+    /// Time of the last entry.
+    until: Timestamp,
+}
+
+impl Archived {
+    fn new(first: &Entry, last: &Entry) -> Self {
+        // The seal makes the name one that nobody can guess.
+        let name = format!(
+            "{:012}-{:012}-{}-{}.jsonl",
+            first.number,
+            last.number,
+            last.at.as_millis(),
+            last.seal.short()
+        );
+        Self {
+            key: format!("{FOLDER}/{name}"),
+            first: first.number,
+            last: last.number,
+            until: last.at,
+        }
+    }
+
+    fn of(key: String) -> Option<Self> {
+        let name = key.rsplit('/').next()?.strip_suffix(".jsonl")?;
+        let mut parts = name.split('-');
+        let first = parts.next()?.parse().ok()?;
+        let last = parts.next()?.parse().ok()?;
+        let until = Timestamp::from_millis(parts.next()?.parse().ok()?);
+        Some(Self {
+            key,
+            first,
+            last,
+            until,
+        })
+    }
+}
+
+/// All files, oldest first.
+async fn files(origin: &Origin) -> Result<Vec<Archived>, origin::Error> {
+    let keys = origin.list(FOLDER).await?.into_keys();
+    let mut files: Vec<Archived> = keys.filter_map(Archived::of).collect();
+    files.sort_by_key(|file| file.first);
+    Ok(files)
+}
+
+async fn read(origin: &Origin, file: &Archived) -> Result<Vec<Entry>, origin::Error> {
+    let bytes = origin.get(&file.key, FILE_MAX_BYTES).await?;
+    let parse = move || {
+        let lines = bytes.split(|byte| *byte == b'\n');
+        let lines = lines.filter_map(|line| serde_json::from_slice::<Line>(line).ok());
+        lines.map(Entry::from).collect()
+    };
+    Ok(blocking(parse).await)
+}
+
+/// The archived entries right before `number`, newest first: those of one file.
+///
+/// # Errors
+/// The origin cannot be read.
+pub async fn before(origin: &Origin, number: u64) -> Result<Vec<Entry>, origin::Error> {
+    let files = files(origin).await?;
+    for file in files.iter().rev().filter(|file| file.first < number) {
+        let mut entries = read(origin, file).await?;
+        entries.retain(|entry| entry.number < number);
+        entries.reverse();
+        // One that is damaged hides no others.
+        if !entries.is_empty() {
+            return Ok(entries);
+        }
+    }
+    Ok(Vec::new())
+}
+
+/// The archived entries right after `number`, oldest first: those of one file.
+///
+/// # Errors
+/// The origin cannot be read.
+pub async fn after(origin: &Origin, number: u64) -> Result<Vec<Entry>, origin::Error> {
+    let files = files(origin).await?;
+    for file in files.iter().filter(|file| file.last > number) {
+        let mut entries = read(origin, file).await?;
+        entries.retain(|entry| entry.number > number);
+        if !entries.is_empty() {
+            return Ok(entries);
+        }
+    }
+    Ok(Vec::new())
+}
+
+/// Task of the leader: archives the oldest entries, and deletes those that are older than `kept_for`.
+pub async fn run(
+    catalog: Handle,
+    origin: Origin,
+    kept_for: Option<Span>,
+    shutdown: CancellationToken,
+) {
+    let mut effects = catalog.effects();
+    loop {
+        // What is left now waits for the origin or for another leader.
+        let is_stuck = catalog.read(|catalog| is_full(catalog, SIZES));
+        let full = full(&catalog, &mut effects);
+        let pause = async {
+            if is_stuck {
+                tokio::time::sleep(EVERY).await;
+            } else {
+                // Either way it is time for a check.
+                let _ = tokio::time::timeout(EVERY, full).await;
+            }
+        };
+        if shutdown.run_until_cancelled(pause).await.is_none() {
+            return;
+        }
+        if !catalog.is_leader() || !catalog.is_clock_right() {
+            continue;
+        }
+        let tidied = shutdown.run_until_cancelled(tidy(&catalog, &origin, kept_for, SIZES));
+        if let Some(Err(error)) = tidied.await {
+            warn!(error = %format!("{error:#}"), "the oldest entries of the history are not archived yet");
+        }
+    }
+}
+
+/// Whether the catalogue has a file of entries more than it keeps.
+fn is_full(catalog: &Catalog, (kept, in_one_file): (usize, usize)) -> bool {
+    catalog.history_len() >= kept + in_one_file
+}
+
+/// Waits until there are enough new entries for a file: thousands can come within a minute.
+async fn full(catalog: &Handle, effects: &mut broadcast::Receiver<Effect>) {
+    loop {
+        match effects.recv().await {
+            Ok(Effect::HistoryChanged) | Err(RecvError::Lagged(_)) => {
+                if catalog.read(|catalog| is_full(catalog, SIZES)) {
+                    return;
+                }
+            }
+            Ok(_) => {}
+            Err(RecvError::Closed) => std::future::pending().await,
+        }
+    }
+}
+
+/// Deletes what is too old, and archives until the catalogue has no more than it keeps.
+pub async fn tidy(
+    catalog: &Handle,
+    origin: &Origin,
+    kept_for: Option<Span>,
+    sizes: (usize, usize),
+) -> anyhow::Result<()> {
+    if let Some(kept_for) = kept_for {
+        delete_old(catalog, origin, kept_for).await?;
+    }
+    while archive(catalog, origin, sizes).await? {}
+    Ok(())
+}
+
+async fn delete_old(catalog: &Handle, origin: &Origin, kept_for: Span) -> anyhow::Result<()> {
+    let now = catalog.now();
+    let is_over = |at: Timestamp| at + kept_for < now;
+    let last = catalog.read(|catalog| {
+        let over = catalog
+            .history_after(0)
+            .take_while(|entry| is_over(entry.at));
+        // The newest entry always stays.
+        over.last()
+            .filter(|_| catalog.history_len() > 1)
+            .map(|entry| entry.number)
+    });
+    if let Some(last) = last {
+        forget(catalog, last).await?;
+    }
+    for file in files(origin).await? {
+        if is_over(file.until) {
+            origin.delete(&file.key).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Moves the oldest entries into a file. `false` if there are too few, or the origin is not there.
+async fn archive(
+    catalog: &Handle,
+    origin: &Origin,
+    (kept, in_one_file): (usize, usize),
+) -> anyhow::Result<bool> {
+    let oldest = |catalog: &Catalog| -> Vec<Entry> {
+        if !is_full(catalog, (kept, in_one_file)) {
+            return Vec::new();
+        }
+        let entries = catalog.history_after(0).take(in_one_file);
+        entries.map(|entry| (**entry).clone()).collect()
+    };
+    let entries = catalog.read(oldest);
+    let (Some(first), Some(last)) = (entries.first(), entries.last()) else {
+        return Ok(false);
+    };
+    if !mounted::is_mounted(catalog, origin).await? {
+        return Ok(false);
+    }
+    let file = Archived::new(first, last);
+    let mut text = String::new();
+    for entry in &entries {
+        text.push_str(&serde_json::to_string(&Line::from(entry))?);
+        text.push('\n');
+    }
+    origin.put(&file.key, Bytes::from(text)).await?;
+    forget(catalog, file.last).await?;
+    info!(
+        first = file.first,
+        last = file.last,
+        "entries of the history are archived"
+    );
+    Ok(true)
+}
+
+/// Lets the catalogue drop the entries up to `last`.
+async fn forget(catalog: &Handle, last: u64) -> anyhow::Result<()> {
+    let note = Command::Note(Only(Note::Archived { last }));
+    catalog.propose(Caller::Node, note).await?;
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use catalog::access::caller::By;
+    use catalog::access::users::{CreatePerson, PeopleCommand};
+    use protocol::id::PersonId;
+
+    use super::*;
+    use crate::fixture;
+
+    async fn history(count: u64) -> Handle {
+        let catalog = fixture::library().await;
+        let by = By {
+            who: Who::Machine(NodeId(1)),
+            project: ProjectId::LIBRARY,
+        };
+        for number in 0..count {
+            let person = PeopleCommand::CreatePerson(CreatePerson {
+                person: PersonId::derived(Timestamp::from_millis(1), number, 0),
+                name: format!("person {number}"),
+                full_name: String::new(),
+                is_admin: true,
+                invitation: None,
+            });
+            let create = catalog.propose(Caller::Client(by), Command::People(Only(person)));
+            create.await.unwrap();
+        }
+        catalog
+    }
+
+    fn numbers(entries: &[Entry]) -> Vec<u64> {
+        entries.iter().map(|entry| entry.number).collect()
+    }
+
+    #[tokio::test]
+    async fn old_entries_move_into_files_and_are_found_there() {
+        let (catalog, origin) = (history(13).await, Origin::in_memory());
+        let first = catalog.read(|catalog| (**catalog.history_after(0).next().unwrap()).clone());
+        // All at once: new ones may come faster than one file a minute.
+        tidy(&catalog, &origin, None, (4, 4)).await.unwrap();
+        assert_eq!(catalog.read(Catalog::history_len), 5);
+        assert_eq!(numbers(&before(&origin, 9).await.unwrap()), [8, 7, 6, 5]);
+        assert_eq!(numbers(&before(&origin, 3).await.unwrap()), [2, 1]);
+        assert_eq!(before(&origin, 1).await.unwrap(), []);
+        assert_eq!(numbers(&after(&origin, 6).await.unwrap()), [7, 8]);
+        assert_eq!(after(&origin, 8).await.unwrap(), []);
+        assert_eq!(after(&origin, 0).await.unwrap()[0], first);
+        // The chain goes on over all of them.
+        let mut all = after(&origin, 0).await.unwrap();
+        all.extend(after(&origin, 4).await.unwrap());
+        assert!(
+            all.windows(2)
+                .all(|pair| pair[1].seal == pair[1].sealed(&pair[0].seal))
+        );
+    }
+
+    #[tokio::test]
+    async fn entries_are_deleted_when_their_time_is_over() {
+        let (catalog, origin) = (history(9).await, Origin::in_memory());
+        tidy(&catalog, &origin, None, (4, 4)).await.unwrap();
+        let forever = Some(Span::from_secs(1 << 40));
+        tidy(&catalog, &origin, forever, (4, 4)).await.unwrap();
+        assert_eq!(files(&origin).await.unwrap().len(), 1);
+        tokio::time::sleep(Duration::from_millis(5)).await;
+        let over = Some(Span::from_millis(1));
+        tidy(&catalog, &origin, over, (4, 4)).await.unwrap();
+        assert_eq!(files(&origin).await.unwrap(), []);
+        assert_eq!(
+            catalog.read(Catalog::history_len),
+            1,
+            "the newest seal stays"
+        );
+        let written = *catalog.changes().borrow();
+        tidy(&catalog, &origin, over, (4, 4)).await.unwrap();
+        assert_eq!(
+            *catalog.changes().borrow(),
+            written,
+            "an idle cluster writes nothing"
+        );
+    }
+}

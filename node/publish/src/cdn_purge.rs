@@ -1,0 +1,107 @@
+//! Purges what was deleted from the CDN, by the command that the configuration names.
+
+use std::collections::BTreeSet;
+use std::process::Stdio;
+use std::time::Duration;
+
+use catalog::render::generation::Stage;
+use coordinator::raft::Handle;
+use protocol::id::{GenerationId, VideoId};
+use tokio_util::sync::CancellationToken;
+use tracing::{info, warn};
+
+/// Time between two checks of the state if nothing wakes the loop earlier.
+const TICK: Duration = Duration::from_mins(1);
+
+/// A purge command that runs longer is killed.
+const PURGE_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Attempts for one purge, and the pause after the first failure; it doubles each time.
+const PURGE_TRIES: u32 = 4;
+const PURGE_PAUSE: Duration = Duration::from_secs(2);
+
+/// Largest number of retired generations to remember as purged; more have to wait until the
+/// catalogue forgets some.
+const PURGED_MAX: usize = 100_000;
+
+/// Runs `command` once for every generation that is removed.
+pub async fn run(catalog: Handle, command: Vec<String>, shutdown: CancellationToken) {
+    let Some((program, arguments)) = command.split_first() else {
+        shutdown.cancelled().await;
+        return;
+    };
+    let mut changes = catalog.changes();
+    let mut told: BTreeSet<GenerationId> = BTreeSet::new();
+    loop {
+        changes.mark_unchanged();
+        let retired: Vec<(VideoId, GenerationId)> = catalog.read(|state| {
+            let retired = state.generations_in(Stage::Retired);
+            retired
+                .map(|generation| (generation.video, generation.id))
+                .collect()
+        });
+        // Generations that the catalogue has forgotten are not purged again.
+        let known: BTreeSet<GenerationId> = retired.iter().map(|(_, id)| *id).collect();
+        told.retain(|id| known.contains(id));
+        if catalog.is_leader() {
+            for (video, id) in retired {
+                if told.len() < PURGED_MAX && told.insert(id) {
+                    let run = purge_one(program, arguments, video, id);
+                    if shutdown.run_until_cancelled(run).await.is_none() {
+                        return;
+                    }
+                }
+            }
+        } else {
+            // Another leader purges these; it is better to purge one twice than never.
+            told.clear();
+        }
+        tokio::select! {
+            () = shutdown.cancelled() => return,
+            () = tokio::time::sleep(TICK) => {}
+            changed = changes.changed() => if changed.is_err() {
+                return;
+            },
+        }
+    }
+}
+
+async fn purge_one(program: &str, arguments: &[String], video: VideoId, id: GenerationId) {
+    let mut pause = PURGE_PAUSE;
+    for attempt in 1..=PURGE_TRIES {
+        let child = tokio::process::Command::new(program)
+            .args(arguments)
+            .env("REELMESH_VIDEO", video.to_string())
+            .env("REELMESH_GENERATION", id.to_string())
+            .env("REELMESH_PATH", format!("/hls/{video}/{id}/"))
+            .env("REELMESH_TAG", format!("r-{id}"))
+            .stdin(Stdio::null())
+            .stdout(Stdio::null())
+            .stderr(Stdio::piped())
+            .kill_on_drop(true)
+            .spawn()
+            .map(tokio::process::Child::wait_with_output);
+        let ended = match child {
+            Ok(output) => tokio::time::timeout(PURGE_TIMEOUT, output).await,
+            Err(error) => Ok(Err(error)),
+        };
+        let trouble = match ended {
+            Ok(Ok(output)) if output.status.success() => {
+                info!(%video, generation = %id, "purged from the CDN");
+                return;
+            }
+            Ok(Ok(output)) => {
+                let said = String::from_utf8_lossy(&output.stderr);
+                let said: String = said.chars().take(300).collect();
+                format!("it exited with {}: {said}", output.status)
+            }
+            Ok(Err(error)) => format!("cannot run it: {error}"),
+            Err(_) => "it timed out".to_owned(),
+        };
+        warn!(%video, generation = %id, attempt, trouble, "delivery.purge_command failed");
+        if attempt < PURGE_TRIES {
+            tokio::time::sleep(pause).await;
+            pause *= 2;
+        }
+    }
+}

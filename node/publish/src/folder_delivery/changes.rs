@@ -1,0 +1,143 @@
+//! Keeps the list of wanted files up to date with the catalogue, without reading all of it each time.
+
+use std::collections::BTreeSet;
+
+use catalog::Effect;
+use coordinator::raft::Handle;
+use node_base::config::FileKind;
+use protocol::id::{CardId, VideoId};
+use tokio::sync::broadcast;
+use tokio::sync::broadcast::error::TryRecvError;
+
+use super::desired::{Rules, Wanted};
+
+/// Videos that are read at once, since the catalogue cannot change meanwhile.
+const VIDEOS_AT_ONCE: usize = 500;
+
+/// Changes of the catalogue since the last update.
+#[derive(Debug)]
+pub(super) struct News {
+    effects: broadcast::Receiver<Effect>,
+    /// Whether everything has to be read.
+    is_unknown: bool,
+}
+
+impl News {
+    pub(super) fn new(catalog: &Handle) -> Self {
+        Self {
+            effects: catalog.effects(),
+            is_unknown: true,
+        }
+    }
+
+    /// Makes the next update read everything.
+    pub(super) fn forget(&mut self) {
+        self.is_unknown = true;
+    }
+
+    /// Updates `wanted`; whether the folder has to be compared with it again.
+    pub(super) async fn update(
+        &mut self,
+        catalog: &Handle,
+        rules: &Rules,
+        wanted: &mut Wanted,
+    ) -> bool {
+        let mut videos = BTreeSet::new();
+        let (mut proxies, mut clips) = (BTreeSet::new(), BTreeSet::new());
+        let mut has_deletions = false;
+        loop {
+            match self.effects.try_recv() {
+                Ok(Effect::VideoChanged(video)) => drop(videos.insert(video)),
+                Ok(Effect::ProxyChanged(proxy)) => drop(proxies.insert(proxy)),
+                Ok(Effect::ClipChanged(clip)) => drop(clips.insert(clip)),
+                Ok(
+                    Effect::VideoDeleted { video, .. }
+                    | Effect::ProxyDeleted { video, .. }
+                    | Effect::ClipDeleted { video, .. },
+                ) => {
+                    has_deletions = true;
+                    videos.insert(video);
+                }
+                Ok(Effect::TrashChanged) => has_deletions = true,
+                Ok(_) => {}
+                Err(TryRecvError::Lagged(_)) => self.is_unknown = true,
+                Err(TryRecvError::Empty | TryRecvError::Closed) => break,
+            }
+        }
+        if self.is_unknown {
+            *wanted = Wanted::default();
+            self.is_unknown = false;
+            let mut after = None;
+            loop {
+                let ids = catalog.read(|all| {
+                    let ids = all.videos_after(after).take(VIDEOS_AT_ONCE);
+                    ids.map(|video| video.id).collect::<Vec<_>>()
+                });
+                let Some(last) = ids.last() else {
+                    break;
+                };
+                after = Some(*last);
+                update_videos(catalog, rules, wanted, &ids);
+                tokio::task::yield_now().await;
+            }
+            update_lists(catalog, rules, wanted, None);
+            return true;
+        }
+        catalog.read(|all| {
+            videos.extend(
+                proxies
+                    .into_iter()
+                    .filter_map(|id| Some(all.proxy(id)?.video)),
+            );
+            videos.extend(clips.into_iter().filter_map(|id| Some(all.clip(id)?.video)));
+        });
+        if videos.is_empty() && !has_deletions {
+            return false;
+        }
+        let videos: Vec<VideoId> = videos.into_iter().collect();
+        let is_changed = update_videos(catalog, rules, wanted, &videos);
+        // The cards of deleted videos are not known any more.
+        let cards = (!has_deletions).then(|| {
+            catalog.read(|all| {
+                let videos = videos.iter().filter_map(|id| all.video(*id));
+                let slots = videos.flat_map(|video| &video.slots);
+                slots.map(|slot| slot.card).collect()
+            })
+        });
+        update_lists(catalog, rules, wanted, cards) || is_changed || has_deletions
+    }
+}
+
+fn update_videos(catalog: &Handle, rules: &Rules, wanted: &mut Wanted, ids: &[VideoId]) -> bool {
+    let mut is_changed = false;
+    for ids in ids.chunks(VIDEOS_AT_ONCE) {
+        catalog.read(|all| {
+            for id in ids {
+                is_changed |= wanted.update(all, rules, *id);
+            }
+        });
+    }
+    is_changed
+}
+
+/// Updates the hash lists of `cards`, or of all cards.
+fn update_lists(
+    catalog: &Handle,
+    rules: &Rules,
+    wanted: &mut Wanted,
+    cards: Option<BTreeSet<CardId>>,
+) -> bool {
+    if !rules.files.contains(&FileKind::HashLists) {
+        return false;
+    }
+    let cards = cards.unwrap_or_else(|| {
+        let mut cards: BTreeSet<CardId> = wanted.lists.keys().copied().collect();
+        catalog.read(|all| cards.extend(all.cards().map(|card| card.id)));
+        cards
+    });
+    let mut is_changed = false;
+    for card in cards {
+        is_changed |= catalog.read(|all| wanted.update_list(all, rules, card));
+    }
+    is_changed
+}

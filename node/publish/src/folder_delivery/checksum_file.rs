@@ -1,0 +1,57 @@
+//! Pure: the hash list of a card, for which every original is hashed once.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use media::checksum::mhl::{self, Written, WrittenFile};
+use media::checksum::{Algorithm, Hasher};
+use node_base::delivery_journal::record::Delivered;
+use protocol::id::BlobHash;
+use protocol::time::Timestamp;
+
+use super::desired::Original;
+
+/// What a hash list needs next.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Next {
+    /// The xxh128 of an original.
+    Hash { blake3: BlobHash, size_bytes: u64 },
+    /// Nothing: this is its text.
+    List(String),
+}
+
+/// The hash list of `originals`, or the first of them whose hash no node has computed.
+pub(super) fn next(
+    originals: &[Original],
+    delivered: &Delivered,
+    host: &str,
+    now: Timestamp,
+) -> Next {
+    let mut files = Vec::new();
+    for original in originals {
+        let hash = if let Some(blake3) = original.blake3 {
+            let Some(hash) = delivered.xxh128(&blake3) else {
+                let size_bytes = original.size_bytes;
+                return Next::Hash { blake3, size_bytes };
+            };
+            hash.to_owned()
+        } else {
+            Hasher::new(Algorithm::Xxh128).text()
+        };
+        files.push(WrittenFile {
+            path: original.path.clone(),
+            size_bytes: original.size_bytes,
+            hashes: vec![(Algorithm::Xxh128, hash)],
+        });
+    }
+    Next::List(mhl::write(&Written {
+        files: &files,
+        known: &[],
+        hashed_at: &now.to_string(),
+        host,
+        version: env!("CARGO_PKG_VERSION"),
+    }))
+}

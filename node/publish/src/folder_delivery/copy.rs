@@ -1,0 +1,124 @@
+//! Copies a finished file from the origin into a delivery folder.
+
+use std::ops::Range;
+
+use bytes::Bytes;
+use futures::StreamExt as _;
+use media::hls::{manifest, names};
+use node_base::runtime::blocking;
+use node_core::origin::{self, Origin};
+use protocol::id::{GenerationId, VideoId};
+use protocol::job::Unit;
+use protocol::media::manifest::Object;
+
+use super::Error;
+use super::write::Writing;
+
+/// Bytes that are collected before they are written.
+const WRITTEN_BYTES: usize = 4 << 20;
+
+/// A file in the origin.
+#[derive(Debug, Clone)]
+pub(super) struct Made {
+    pub(super) key: String,
+    pub(super) object: Object,
+}
+
+impl Made {
+    /// The edit proxy or the subclip in `generation`.
+    ///
+    /// # Errors
+    /// The origin cannot be read.
+    pub(super) async fn find(
+        origin: &Origin,
+        video: VideoId,
+        generation: GenerationId,
+        unit: Unit,
+    ) -> Result<Self, Error> {
+        let key = names::key(video, generation, &names::unit_manifest(unit));
+        let bytes = origin.get(&key, manifest::BYTES_MAX).await?;
+        let manifest =
+            manifest::parse(unit, &bytes).map_err(|error| Error::Origin(error.to_string()))?;
+        let object = match unit {
+            Unit::Proxy => manifest.proxy.map(|proxy| proxy.object),
+            _ => manifest.clip,
+        };
+        let object = object.ok_or_else(|| Error::Origin(format!("{key} names no file")))?;
+        let key = names::key(video, generation, &object.name);
+        Ok(Self { key, object })
+    }
+
+    /// The extension of the file, without its dot.
+    pub(super) fn ending(&self) -> &str {
+        let ending = self.object.name.rsplit_once('.');
+        ending.map_or("mov", |(_, ending)| ending)
+    }
+
+    /// Writes the whole file. An interrupted connection is continued where it broke, as long as
+    /// something arrives each time.
+    pub(super) async fn copy(
+        &self,
+        origin: &Origin,
+        mut writing: Writing,
+    ) -> (Writing, Result<(), Error>) {
+        let end = self.object.size_bytes;
+        while writing.length() < end {
+            let from = writing.length();
+            let (back, copied) = pour(origin, &self.key, from..end, writing).await;
+            writing = back;
+            match copied {
+                Err(Error::Origin(_)) | Ok(()) if writing.length() > from => {}
+                Ok(()) => return (writing, Err(Error::Damaged)),
+                failed => return (writing, failed),
+            }
+        }
+        (writing, Ok(()))
+    }
+}
+
+async fn pour(
+    origin: &Origin,
+    key: &str,
+    range: Range<u64>,
+    mut writing: Writing,
+) -> (Writing, Result<(), Error>) {
+    let mut stream = match origin.open_object(key, Some(range)).await {
+        Ok(reading) => reading.stream,
+        Err(error) => return (writing, Err(error.into())),
+    };
+    let (mut pieces, mut collected): (Vec<Bytes>, usize) = (Vec::new(), 0);
+    loop {
+        let next = stream.next().await;
+        let end = match next {
+            Some(Ok(piece)) => {
+                collected += piece.len();
+                pieces.push(piece);
+                None
+            }
+            Some(Err(error)) => Some(Err(Error::Origin(error.to_string()))),
+            None => Some(Ok(())),
+        };
+        if collected >= WRITTEN_BYTES || end.is_some() {
+            let batch = std::mem::take(&mut pieces);
+            collected = 0;
+            let write = move || {
+                let written = writing.write(&batch);
+                (writing, written)
+            };
+            let written;
+            (writing, written) = blocking(write).await;
+            if let Err(error) = written {
+                return (writing, Err(error.into()));
+            }
+        }
+        if let Some(end) = end {
+            return (writing, end);
+        }
+    }
+}
+
+impl From<origin::Error> for Error {
+    fn from(error: origin::Error) -> Self {
+        Self::Origin(error.to_string())
+    }
+}

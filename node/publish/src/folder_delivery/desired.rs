@@ -1,0 +1,278 @@
+//! Pure: which files of the catalogue belong into a delivery folder.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use catalog::Catalog;
+use catalog::library::video::Video;
+use node_base::config::FileKind;
+use node_base::delivery_journal::record::{File, OnCard, Source, Subject};
+use protocol::id::{BlobHash, CardId, ProjectId, VideoId};
+use protocol::time::Timestamp;
+
+use super::names;
+
+/// Where edit software looks for proxies: a folder beside the original.
+const PROXIES: &str = "Proxy";
+const SUBCLIPS: &str = "Subclips";
+
+/// Folder of a card's own hash lists, which no list covers.
+const HASH_LISTS: &str = "ascmhl/";
+
+/// What is delivered.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Rules {
+    /// Only videos of this project.
+    pub project: Option<ProjectId>,
+    /// Sealed projects, which are delivered only if `project` names them.
+    pub sealed: BTreeSet<ProjectId>,
+    /// Only edit proxies of this preset.
+    pub preset: Option<String>,
+    pub files: BTreeSet<FileKind>,
+}
+
+/// A file that belongs into the folder.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Want {
+    pub source: Source,
+    /// Relative to the folder of its card, or to the delivery folder; may be empty.
+    pub folder: String,
+    /// Name without extension.
+    pub stem: String,
+    /// Of two files of one name, the older one has it.
+    pub since: Timestamp,
+}
+
+/// A card with files in the folder.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Card {
+    pub name: String,
+    pub since: Timestamp,
+}
+
+/// All files that belong into the folder.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Wanted {
+    pub(super) videos: BTreeMap<VideoId, Vec<(Subject, Want)>>,
+    pub(super) lists: BTreeMap<CardId, Want>,
+    /// Also those that have no files any more.
+    pub(super) cards: BTreeMap<CardId, Card>,
+}
+
+/// An original on a card.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Original {
+    pub path: String,
+    pub size_bytes: u64,
+    /// `None` for an empty file.
+    pub blake3: Option<BlobHash>,
+}
+
+impl Wanted {
+    pub fn files(&self) -> impl Iterator<Item = (Subject, &Want)> {
+        let videos = self.videos.values().flatten();
+        let lists = self.lists.iter();
+        let lists = lists.map(|(card, want)| (Subject::HashList { card: *card }, want));
+        (videos.map(|(subject, want)| (subject.clone(), want))).chain(lists)
+    }
+
+    pub fn card(&self, id: CardId) -> Option<&Card> {
+        self.cards.get(&id)
+    }
+
+    /// Looks at a video again; whether other files belong into the folder now.
+    pub fn update(&mut self, catalog: &Catalog, rules: &Rules, id: VideoId) -> bool {
+        let video = catalog.video(id).filter(|video| rules.includes(video));
+        let new = video.map_or_else(Vec::new, |video| of_video(catalog, rules, video));
+        for card in new.iter().filter_map(|(subject, _)| subject.card()) {
+            self.note(catalog, card);
+        }
+        let old = if new.is_empty() {
+            self.videos.remove(&id).unwrap_or_default()
+        } else {
+            let old = self.videos.insert(id, new.clone());
+            old.unwrap_or_default()
+        };
+        old != new
+    }
+
+    /// Looks at the hash list of a card again; whether it changes.
+    pub fn update_list(&mut self, catalog: &Catalog, rules: &Rules, id: CardId) -> bool {
+        let card = catalog.card(id);
+        let card = card.filter(|_| rules.files.contains(&FileKind::HashLists));
+        let originals = card.and_then(|_| originals(catalog, rules, id));
+        let want = card.zip(originals).map(|(card, originals)| Want {
+            source: source(&originals),
+            folder: String::new(),
+            stem: names::stem(&card.name),
+            since: card.created_at,
+        });
+        let Some(want) = want else {
+            return self.lists.remove(&id).is_some();
+        };
+        self.note(catalog, id);
+        let old = self.lists.insert(id, want.clone());
+        old != Some(want)
+    }
+
+    fn note(&mut self, catalog: &Catalog, id: CardId) {
+        if let Some(card) = catalog.card(id) {
+            self.cards.entry(id).or_insert_with(|| Card {
+                name: names::folder(&card.name),
+                since: card.created_at,
+            });
+        }
+    }
+}
+
+impl Rules {
+    pub(super) fn includes(&self, video: &Video) -> bool {
+        match self.project {
+            Some(project) => *video.project == project,
+            None => !self.sealed.contains(&*video.project),
+        }
+    }
+}
+
+fn of_video(catalog: &Catalog, rules: &Rules, video: &Video) -> Vec<(Subject, Want)> {
+    if video.is_kept {
+        return Vec::new();
+    }
+    let mut files = Vec::new();
+    let mut places: Vec<Option<OnCard>> = (video.slots.iter())
+        .map(|slot| {
+            let (card, path) = (slot.card, slot.path.clone());
+            Some(OnCard { card, path })
+        })
+        .collect();
+    if places.is_empty() {
+        places.push(None);
+    }
+    let proxies = catalog.proxies_of_video(video.id).filter_map(|proxy| {
+        let preset = rules.preset.as_ref();
+        let is_wanted = preset.is_none_or(|preset| *preset == proxy.preset.name);
+        let generation = proxy.rendered.filter(|_| is_wanted)?;
+        let proxy = proxy.id;
+        Some(Source::Proxy { proxy, generation })
+    });
+    // They are sorted by age.
+    let newest = proxies.last();
+    let newest = newest.filter(|_| rules.files.contains(&FileKind::Proxies));
+    for on in places {
+        let place = video.in_place.as_deref().map(|place| &*place.path);
+        let path_of = on.as_ref().map(|on| &*on.path).or(place);
+        // The name of a video that lies nowhere is no path.
+        let (folder, name) = path_of.map_or(("", &*video.filename), |path| {
+            path.rsplit_once('/').unwrap_or(("", path))
+        });
+        if let Some(source) = newest {
+            let want = Want {
+                source,
+                folder: path(folder, PROXIES),
+                stem: names::stem_of_file(name),
+                since: video.created_at,
+            };
+            let on = on.clone();
+            files.push((
+                Subject::Proxy {
+                    video: video.id,
+                    on,
+                },
+                want,
+            ));
+        }
+        if !rules.files.contains(&FileKind::Subclips) {
+            continue;
+        }
+        for clip in catalog.clips_of_video(video.id) {
+            let Some(generation) = clip.rendered else {
+                continue;
+            };
+            let want = Want {
+                source: Source::Subclip { generation },
+                folder: path(folder, SUBCLIPS),
+                stem: names::stem(&clip.name),
+                since: clip.created_at,
+            };
+            let (video, clip, on) = (video.id, clip.id, on.clone());
+            files.push((Subject::Subclip { video, clip, on }, want));
+        }
+    }
+    files
+}
+
+fn path(folder: &str, last: &str) -> String {
+    let parts = folder.split('/').filter(|part| !part.is_empty());
+    let parts = parts.map(names::folder).chain([last.to_owned()]);
+    parts.collect::<Vec<_>>().join("/")
+}
+
+/// The originals that the hash list of a card names; `None` while one is being uploaded, or if there
+/// are none.
+pub fn originals(catalog: &Catalog, rules: &Rules, card: CardId) -> Option<Vec<Original>> {
+    let files = catalog.files_of_card(card);
+    let files = files.filter(|(path, file)| rules.includes(file) && !path.starts_with(HASH_LISTS));
+    let mut originals = Vec::new();
+    for (path, file) in files {
+        originals.push(Original {
+            path: path.to_owned(),
+            size_bytes: file.size_bytes,
+            blake3: Some(file.blob?),
+        });
+    }
+    if originals.is_empty() {
+        return None;
+    }
+    let empty = catalog.card(card).into_iter().flat_map(|card| &card.empty);
+    originals.extend(empty.map(|path| Original {
+        path: path.clone(),
+        size_bytes: 0,
+        blake3: None,
+    }));
+    originals.sort_by(|one, other| one.path.cmp(&other.path));
+    Some(originals)
+}
+
+/// Identifies the content of a card.
+pub fn source(originals: &[Original]) -> Source {
+    let mut hasher = blake3::Hasher::new();
+    for Original { path, blake3, .. } in originals {
+        // Paths contain no control characters.
+        hasher.update(path.as_bytes()).update(b"\0");
+        hasher.update(
+            blake3
+                .as_ref()
+                .map_or(&[], |hash| hash.as_bytes().as_slice()),
+        );
+    }
+    Source::Card(hasher.finalize().into())
+}
+
+/// Whether what `file` was made from was deleted for good.
+pub fn is_gone(catalog: &Catalog, file: &File) -> bool {
+    match &file.subject {
+        Subject::Proxy { video, .. } | Subject::Subclip { video, .. }
+            if catalog.trashed(*video).is_some() =>
+        {
+            false
+        }
+        Subject::Proxy { video, .. } => match file.source {
+            Source::Proxy { proxy, .. } => catalog.proxy(proxy).is_none(),
+            _ => catalog.video(*video).is_none(),
+        },
+        Subject::Subclip { clip, .. } => {
+            let clip = catalog.clip(*clip);
+            clip.is_none_or(|clip| clip.rendered.is_none())
+        }
+        Subject::HashList { card } => {
+            let mut trash = catalog.trash();
+            catalog.card(*card).is_none()
+                && !trash.any(|one| one.video.slots.iter().any(|slot| slot.card == *card))
+        }
+    }
+}

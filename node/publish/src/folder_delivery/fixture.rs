@@ -1,0 +1,286 @@
+//! Test fixture: a catalogue with videos on cards, and an origin with their finished files.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use bytes::Bytes;
+use catalog::access::caller::Caller;
+use catalog::command::{
+    AssignJob, CompleteUpload, CreateClip, FinishJob, JobResult, PublishUnit, UnitTotals,
+};
+use catalog::editing::proxy::{CreateProxy, ProxyCommand};
+use catalog::library::trash::TrashCommand;
+use catalog::render::job::{Kind, State};
+use catalog::upload::OpenUpload;
+use catalog::upload::card::{AddFile, CardCommand};
+use catalog::{Command, Reply};
+use coordinator::raft::Handle;
+use media::hls::names;
+use node_core::blob;
+use node_core::origin::Origin;
+use protocol::cluster::format_level::Only;
+use protocol::id::{BlobHash, CardId, ClipId, NodeId, ProxyId, UploadId, VideoId};
+use protocol::job::Unit;
+use protocol::media::manifest::{Manifest, Object, Proxy};
+use protocol::media::probe::{Colour, Found, Probe, VideoTrack, Web};
+use protocol::media::{FrameRange, FrameRate, Resolution};
+use protocol::subclip::Mode;
+use protocol::time::Timestamp;
+use protocol::upload::card::Place;
+use uuid::Uuid;
+
+const ME: NodeId = NodeId(1);
+
+/// Length of all videos and subclips.
+const FRAMES: u64 = 10;
+const FRAMES_ALL: FrameRange = FrameRange {
+    start: 0,
+    end: FRAMES,
+};
+
+/// A cluster without its machines.
+pub(super) struct Cluster {
+    pub(super) catalog: Handle,
+    pub(super) origin: Origin,
+    pub(super) blobs: blob::Store,
+    /// Also the clock, so that everything has another time.
+    next: Arc<AtomicU64>,
+}
+
+impl Cluster {
+    /// Everything is kept in `folder`.
+    pub(super) async fn new(folder: &Path) -> Self {
+        let url = format!("file://{}/origin", folder.display());
+        let next = Arc::new(AtomicU64::new(1));
+        let clock = Arc::clone(&next);
+        let clock = move || Timestamp::from_millis(clock.load(Ordering::Relaxed).cast_signed());
+        let cluster = Self {
+            catalog: Handle::in_memory_at(ME, Arc::new(clock)),
+            origin: Origin::open(&url, folder).unwrap(),
+            blobs: blob::Store::open(folder.join("blobs")).unwrap(),
+            next,
+        };
+        let announce = blob::fixture::announce(ME, "");
+        cluster.propose(announce).await;
+        cluster
+    }
+
+    pub(super) async fn propose(&self, command: Command) -> Reply {
+        self.catalog.propose(Caller::Node, command).await.unwrap()
+    }
+
+    fn uuid(&self) -> Uuid {
+        let number = self.next.fetch_add(1, Ordering::Relaxed);
+        Uuid::from_u128(0x7000_0000_0000_0000_0000 | u128::from(number))
+    }
+
+    /// Adds a video; its original has its path as content.
+    pub(super) async fn video(&self, card: Option<(u128, &str)>, path: &str) -> VideoId {
+        let (upload, video) = (
+            UploadId::from_uuid(self.uuid()),
+            VideoId::from_uuid(self.uuid()),
+        );
+        let open = Command::OpenUpload(OpenUpload {
+            upload,
+            video,
+            filename: path.rsplit('/').next().unwrap().to_owned(),
+            size_bytes: path.len() as u64,
+            node: ME,
+        });
+        self.propose(open).await;
+        if let Some((card, name)) = card {
+            let place = Place {
+                card: CardId::from_uuid(Uuid::from_u128(card)),
+                name: name.to_owned(),
+                path: path.to_owned(),
+            };
+            let video = Some(video);
+            let file = CardCommand::File(AddFile { video, place });
+            self.propose(Command::Card(file)).await;
+        }
+        let blob = BlobHash::of(path.as_bytes());
+        let original = self.blobs.root().join("original");
+        std::fs::write(&original, path).unwrap();
+        self.blobs.adopt(&original, &blob).unwrap();
+        let node = ME;
+        self.propose(Command::CompleteUpload(CompleteUpload {
+            upload,
+            blob,
+            node,
+        }))
+        .await;
+        self.finish(
+            video,
+            |kind| kind == Kind::Probe,
+            JobResult::Probe(Box::new(probe())),
+        )
+        .await;
+        video
+    }
+
+    /// Makes an edit proxy with `content`.
+    pub(super) async fn proxy(&self, video: VideoId, preset: &str, content: &str) -> ProxyId {
+        let proxy = ProxyId::from_uuid(self.uuid());
+        let preset = preset.to_owned();
+        let create = ProxyCommand::Create(CreateProxy {
+            proxy,
+            video,
+            preset,
+        });
+        self.propose(Command::Proxy(create)).await;
+        self.render(video, Unit::Proxy, content).await;
+        proxy
+    }
+
+    /// Makes an edit proxy that is larger than any disk.
+    pub(super) async fn huge_proxy(&self, video: VideoId) -> ProxyId {
+        let proxy = self.proxy(video, "prores-proxy", "huge").await;
+        let generation = self.catalog.read(|all| all.proxy(proxy).unwrap().rendered);
+        let name = names::unit_manifest(Unit::Proxy);
+        let key = names::key(video, generation.unwrap(), &name);
+        let manifest = self.origin.get(&key, 1 << 20).await.unwrap();
+        let mut manifest: Manifest = serde_json::from_slice(&manifest).unwrap();
+        manifest.proxy.as_mut().unwrap().object.size_bytes = 1 << 50;
+        let manifest = serde_json::to_vec(&manifest).unwrap();
+        self.origin.put(&key, manifest.into()).await.unwrap();
+        proxy
+    }
+
+    /// Makes a subclip with a file that has `content`.
+    pub(super) async fn clip(&self, video: VideoId, name: &str, content: &str) -> ClipId {
+        let clip = ClipId::from_uuid(self.uuid());
+        let create = Command::CreateClip(CreateClip {
+            clip,
+            video,
+            name: name.to_owned(),
+            frames: FRAMES_ALL,
+            mode: Mode::Smart,
+        });
+        self.propose(create).await;
+        self.propose(Command::RenderClip { clip }).await;
+        self.render(video, Unit::Clip, content).await;
+        clip
+    }
+
+    async fn render(&self, video: VideoId, wanted: Unit, content: &str) {
+        let totals = JobResult::Unit(UnitTotals {
+            frames: FRAMES,
+            ..UnitTotals::default()
+        });
+        let is_wanted = |kind| matches!(kind, Kind::Unit { unit, .. } if unit == wanted);
+        let (kind, epoch) = self.finish(video, is_wanted, totals).await;
+        let Kind::Unit { generation, unit } = kind else {
+            panic!("it is a unit");
+        };
+        let blake3 = BlobHash::of(content.as_bytes());
+        let ending = if unit == Unit::Proxy { "mov" } else { "mp4" };
+        let object = Object {
+            name: format!("file-{}.{ending}", blake3.short()),
+            size_bytes: content.len() as u64,
+            blake3,
+        };
+        let key = names::key(video, generation, &object.name);
+        let content = Bytes::from(content.to_owned());
+        self.origin.put(&key, content).await.unwrap();
+        let mut manifest = Manifest {
+            frames: Some(FRAMES_ALL),
+            ..Manifest::default()
+        };
+        if unit == Unit::Proxy {
+            manifest.proxy = Some(Proxy {
+                object,
+                facts: probe(),
+                decoded: FRAMES,
+                alike: FRAMES,
+                frame_map: None,
+            });
+        } else {
+            manifest.clip = Some(object);
+        }
+        let key = names::key(video, generation, &names::unit_manifest(unit));
+        let manifest = serde_json::to_vec(&manifest).unwrap();
+        self.origin.put(&key, manifest.into()).await.unwrap();
+        let publish = PublishUnit {
+            generation,
+            unit,
+            epoch,
+        };
+        self.propose(Command::PublishUnit(publish)).await;
+        self.propose(Command::PublishGeneration { generation })
+            .await;
+    }
+
+    /// Finishes the newest job of a kind; returns the kind and the epoch.
+    async fn finish(
+        &self,
+        video: VideoId,
+        is_wanted: impl Fn(Kind) -> bool,
+        result: JobResult,
+    ) -> (Kind, u32) {
+        let (job, kind) = self.catalog.read(|all| {
+            let jobs = all.jobs_of_video(video);
+            let mut jobs = jobs.filter(|job| job.state == State::Waiting && is_wanted(job.kind));
+            let job = jobs.next().expect("a job of this kind waits");
+            (job.id, job.kind)
+        });
+        let lease_until = Timestamp::from_millis(i64::MAX / 2);
+        let node = ME;
+        let assign = AssignJob {
+            job,
+            node,
+            lease_until,
+        };
+        let reply = self.propose(Command::AssignJob(assign)).await;
+        let Reply::JobAssigned { epoch, .. } = reply else {
+            panic!("the job waits");
+        };
+        let finish = FinishJob {
+            job,
+            epoch,
+            node,
+            result,
+        };
+        self.propose(Command::FinishJob(finish)).await;
+        (kind, epoch)
+    }
+
+    pub(super) async fn trash(&self, command: TrashCommand) {
+        self.propose(Command::Trash(Only(command))).await;
+    }
+}
+
+fn probe() -> Probe {
+    let size = Resolution {
+        width: 1920,
+        height: 1080,
+    };
+    Probe {
+        container: "mov".to_owned(),
+        web: Web::default(),
+        video: VideoTrack {
+            codec: "h264".to_owned(),
+            coded: size,
+            display: size,
+            pixel_aspect: (1, 1),
+            rotation: 0,
+            frame_rate: FrameRate::new(25, 1).unwrap(),
+            variable_frame_rate: false,
+            frames: FRAMES,
+            duration_ns: 400_000_000,
+            bit_depth: 8,
+            chroma: "4:2:0".to_owned(),
+            field_order: "progressive".to_owned(),
+            colorimetry: "bt709".to_owned(),
+            colour: Colour::default(),
+            hdr: false,
+            random_access: false,
+        },
+        audio: Vec::new(),
+        timecode: None,
+        reel: None,
+        found: Found::default(),
+        remarks: Vec::new(),
+        subtitles: Vec::new(),
+    }
+}

@@ -1,0 +1,126 @@
+//! Opens a delivery folder, and recognises one that is not mounted.
+
+use std::io::{self, Read as _};
+use std::path::{Path, PathBuf};
+
+use node_base::delivery_journal::dir::Dir;
+use node_base::delivery_journal::{self, FOLDER};
+use protocol::id::ClusterId;
+
+/// File in `.reelmesh` with the id of the cluster that delivers into the folder.
+const CLUSTER: &str = "cluster";
+
+/// An open delivery folder.
+#[derive(Debug)]
+pub struct Folder {
+    pub root: Dir,
+    /// Its subfolder with the journals.
+    pub own: Dir,
+    /// Name of this node.
+    pub node: String,
+}
+
+/// Where a delivery folder is, and who uses it.
+#[derive(Debug, Clone)]
+pub struct Location {
+    pub path: PathBuf,
+    pub node: String,
+    pub cluster: ClusterId,
+    /// File in the data folder that exists once the delivery folder was used.
+    pub seen: PathBuf,
+}
+
+/// Why nothing can be delivered.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error(
+        "it does not exist on this machine. Mount it, or create it if it is an ordinary folder"
+    )]
+    Away,
+    #[error(
+        "its subfolder {FOLDER} is gone, as if the folder were not mounted. If it is the right folder, create an empty {FOLDER} in it"
+    )]
+    Unmarked,
+    #[error(
+        "it is used by another cluster, {0}. Choose another folder; if that cluster no longer exists, remove {FOLDER}/{CLUSTER} in this one"
+    )]
+    Taken(String),
+    #[error("its disk is full. Free some space")]
+    Full,
+    #[error("it cannot be used: {0}. Check that the user of the node may write there")]
+    Io(io::Error),
+}
+
+impl From<io::Error> for Error {
+    fn from(error: io::Error) -> Self {
+        if is_full(&error) {
+            Self::Full
+        } else {
+            Self::Io(error)
+        }
+    }
+}
+
+/// Whether a disk has no space for the user of the node.
+pub fn is_full(error: &io::Error) -> bool {
+    matches!(
+        error.kind(),
+        io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded
+    )
+}
+
+impl Location {
+    /// Opens the folder, and marks it if it is used for the first time. Blocks on the disk.
+    ///
+    /// # Errors
+    /// The folder is not mounted, belongs to another cluster, or cannot be written.
+    pub fn open(&self) -> Result<Folder, Error> {
+        let root = match Dir::open(&self.path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Err(Error::Away),
+            root => root?,
+        };
+        if root.look(FOLDER)?.is_none() {
+            // An empty mount point looks like a new folder.
+            if self.seen.exists() {
+                return Err(Error::Unmarked);
+            }
+            root.create_folder(FOLDER)?;
+        }
+        let own = root.folder(FOLDER)?;
+        let cluster = self.cluster.to_string();
+        let found = match own.read(CLUSTER) {
+            Ok(file) => {
+                let mut found = String::new();
+                file.take(100).read_to_string(&mut found)?;
+                found.trim().to_owned()
+            }
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                delivery_journal::replace(&own, CLUSTER, format!("{cluster}\n").as_bytes())?;
+                cluster.clone()
+            }
+            Err(error) => return Err(error.into()),
+        };
+        if found != cluster {
+            return Err(Error::Taken(found));
+        }
+        if !self.seen.exists() {
+            if let Some(parent) = self.seen.parent() {
+                std::fs::create_dir_all(parent)?;
+            }
+            std::fs::write(&self.seen, self.path.as_os_str().as_encoded_bytes())?;
+        }
+        let node = self.node.clone();
+        Ok(Folder { root, own, node })
+    }
+}
+
+/// Checks that files can be written into `path`. Leaves nothing there.
+///
+/// # Errors
+/// The folder does not exist or cannot be written.
+pub fn check(path: &Path) -> io::Result<()> {
+    let file = tempfile::Builder::new()
+        .prefix(".reelmesh-")
+        .tempfile_in(path)?;
+    std::fs::write(file.path(), b"reelmesh doctor")
+}

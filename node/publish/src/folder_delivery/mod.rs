@@ -1,0 +1,552 @@
+//! Delivers finished edit proxies, subclips and hash lists into a folder, in the tree of their cards.
+//!
+//! Several nodes may deliver into one folder. They share out the files, and each takes over what
+//! another one does not finish.
+
+pub mod desired;
+pub mod folder;
+pub mod plan;
+
+mod changes;
+mod checksum_file;
+mod claims;
+mod copy;
+mod names;
+mod queue;
+mod remove;
+mod warnings;
+mod write;
+
+use std::collections::BTreeSet;
+use std::io;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use bytes::Bytes;
+use catalog::access::users::LIBRARY_NAME;
+use changes::News;
+use checksum_file::Next;
+use claims::Others;
+use coordinator::raft::Handle;
+use copy::Made;
+use desired::{Rules, Wanted};
+use folder::{Folder, Location, is_full};
+use media::checksum::Algorithm;
+use node_base::config::FileKind;
+use node_base::delivery_journal::Journals;
+use node_base::delivery_journal::record::{Entry, File, Source, Subject, original_key};
+use node_base::runtime::{blocking, now};
+use node_core::blob;
+use node_core::node_status::Table;
+use node_core::origin::Origin;
+use plan::{Plan, Write};
+use protocol::id::{BlobHash, ProjectId};
+use protocol::job::Unit;
+use protocol::name::is_same;
+use protocol::time::{Span, Timestamp};
+use queue::{Queue, Step, turn};
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+use tracing::{debug, info};
+use warnings::{Cause, Troubles};
+use write::Writing;
+
+/// Longest time between two looks at the folder.
+const LOOK_EVERY: Span = Span::from_secs(60);
+
+/// A node that has not reported for this long is taken for stopped, and others do its part.
+const GONE_AFTER: Span = Span::from_secs(30);
+
+/// Longest time between two looks at the other nodes while one of them is waited for.
+const NODES_EVERY: Span = Span::from_secs(10);
+
+/// Shortest time between two plans while there is something to do.
+const PLAN_EVERY: Span = Span::from_secs(5);
+
+/// Pause after a change in the catalogue, to handle several at once.
+const COLLECT: Duration = Duration::from_secs(1);
+
+/// Settings of one delivery folder.
+#[derive(Debug, Clone)]
+pub struct Options {
+    pub location: Location,
+    /// Names of all nodes that deliver into the folder.
+    pub nodes: Vec<String>,
+    /// Reports of all nodes; without them, all are taken for running.
+    pub fleet: Option<watch::Receiver<Table>>,
+    /// Names of nodes that may use the same storage for a delivery of their own.
+    pub others: BTreeSet<String>,
+    /// Name of a project, if only its videos are delivered.
+    pub project: Option<String>,
+    pub preset: Option<String>,
+    pub files: BTreeSet<FileKind>,
+}
+
+/// Why a file was not delivered.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error("another node is writing it")]
+    Busy,
+    #[error("the disk is full. Free some space")]
+    Full,
+    #[error("another file has its name. Rename or remove that file")]
+    InTheWay,
+    #[error("its content in the origin is damaged. Delete it in the cluster and make it again")]
+    Damaged,
+    #[error("the folder returned other data than was written. Check its disk")]
+    Unreliable,
+    #[error("the origin cannot be read ({0})")]
+    Origin(String),
+    #[error("an original of the card cannot be read: {0}")]
+    Original(#[from] blob::reading::Error),
+    #[error("the disk fails ({0})")]
+    Io(io::Error),
+}
+
+impl From<io::Error> for Error {
+    fn from(error: io::Error) -> Self {
+        if is_full(&error) {
+            Self::Full
+        } else {
+            Self::Io(error)
+        }
+    }
+}
+
+/// Delivers into one folder.
+#[derive(Debug)]
+pub struct Service {
+    options: Options,
+    catalog: Handle,
+    origin: Origin,
+    originals: blob::Fetcher,
+    news: News,
+    rules: Option<Rules>,
+    wanted: Wanted,
+    state: Arc<Mutex<State>>,
+    queue: Queue,
+    /// Names of the nodes that deliver into the folder and have stopped.
+    stopped: BTreeSet<String>,
+    began_at: Option<Timestamp>,
+    /// When the folder was last looked at, and when the newest plan was made.
+    looked_at: Option<Timestamp>,
+    planned_at: Option<Timestamp>,
+    is_outdated: bool,
+    troubles: Troubles,
+}
+
+/// What is known of the folder.
+#[derive(Debug, Default)]
+struct State {
+    journals: Journals,
+    others: Others,
+    /// Files that other nodes are writing.
+    busy: BTreeSet<Subject>,
+    is_opened: bool,
+}
+
+impl Service {
+    /// Also returns the sentences about what is wrong.
+    pub fn new(
+        options: Options,
+        catalog: Handle,
+        origin: Origin,
+        originals: blob::Fetcher,
+    ) -> (Self, watch::Receiver<Vec<String>>) {
+        let (troubles, told) = Troubles::new(&options.location.path);
+        let state = State {
+            journals: Journals::without(options.others.clone()),
+            ..State::default()
+        };
+        let service = Self {
+            news: News::new(&catalog),
+            stopped: BTreeSet::new(),
+            began_at: None,
+            options,
+            catalog,
+            origin,
+            originals,
+            rules: None,
+            wanted: Wanted::default(),
+            state: Arc::new(Mutex::new(state)),
+            queue: Queue::default(),
+            looked_at: None,
+            planned_at: None,
+            is_outdated: true,
+            troubles,
+        };
+        (service, told)
+    }
+
+    /// Runs until `shutdown`.
+    pub async fn run(mut self, shutdown: CancellationToken) {
+        let mut changes = self.catalog.changes();
+        let work = async {
+            loop {
+                changes.mark_unchanged();
+                while self.step(now()).await {}
+                let changed = async {
+                    // An error means that the catalogue is closed, as the node is about to be.
+                    if changes.changed().await.is_err() {
+                        std::future::pending::<()>().await;
+                    }
+                };
+                drop(tokio::time::timeout(self.pause(now()), changed).await);
+                tokio::time::sleep(COLLECT).await;
+            }
+        };
+        shutdown.run_until_cancelled(work).await;
+    }
+
+    /// Time until something is due although nothing changes.
+    fn pause(&self, now: Timestamp) -> Duration {
+        let due = self.queue.due().map(|due| due.since(now).min(NODES_EVERY));
+        due.unwrap_or(LOOK_EVERY).into()
+    }
+
+    /// Notes which of the other nodes have stopped.
+    fn watch_nodes(&mut self, now: Timestamp) {
+        let began = *self.began_at.get_or_insert(now);
+        let Some(fleet) = &self.options.fleet else {
+            return;
+        };
+        let reports = fleet.borrow().clone();
+        let me = &self.options.location.node;
+        let stopped = self.catalog.read(|all| {
+            let has_stopped = |name: &&String| {
+                let node = all.members().find(|node| node.name == **name);
+                let report = node.and_then(|node| reports.get(&node.id));
+                let heard = report.map_or(began, |report| report.at.max(began));
+                *name != me && now.since(heard) >= GONE_AFTER
+            };
+            let stopped = self.options.nodes.iter().filter(has_stopped);
+            stopped.cloned().collect()
+        });
+        if stopped != self.stopped {
+            self.stopped = stopped;
+            self.is_outdated = true;
+        }
+    }
+
+    /// Does one thing that is due; false if there is nothing.
+    pub async fn step(&mut self, now: Timestamp) -> bool {
+        self.follow().await;
+        self.watch_nodes(now);
+        let is_due = self.queue.due().is_some_and(|due| due <= now);
+        let is_seen =
+            |every: Span, at: Option<Timestamp>| at.is_some_and(|at| now.since(at) < every);
+        let may_plan = !is_due || !is_seen(PLAN_EVERY, self.planned_at);
+        if self.rules.is_none()
+            || !is_due && !self.is_outdated && is_seen(LOOK_EVERY, self.looked_at)
+        {
+            return false;
+        }
+        self.looked_at = Some(now);
+        let Some(folder) = self.open(now).await else {
+            return false;
+        };
+        if self.is_outdated && may_plan {
+            self.plan(now).await;
+        }
+        let Some(step) = self.queue.next(now) else {
+            return false;
+        };
+        match self.carry_out(folder, &step, now).await {
+            Ok(true) => {
+                self.queue.done(&step, now);
+                self.troubles.done(step.place());
+            }
+            Ok(false) => self.queue.go_on(step, now),
+            Err(Error::Busy) => self.queue.wait(step, now),
+            Err(error) => {
+                if let Some(cause) = Cause::of(&error) {
+                    let why = error.to_string();
+                    self.troubles.report(cause, why, Some(step.place()));
+                }
+                self.queue.failed(step, now);
+            }
+        }
+        true
+    }
+
+    /// Notes what has changed in the catalogue.
+    async fn follow(&mut self) {
+        let project = match &self.options.project {
+            None => Some(None),
+            Some(name) if is_same(name, LIBRARY_NAME) => Some(Some(ProjectId::LIBRARY)),
+            Some(name) => self.catalog.read(|all| {
+                let project = all.project_called(name);
+                project.map(|project| Some(project.id))
+            }),
+        };
+        let Some(project) = project else {
+            // Everything stays as it is: the project may only have been renamed.
+            let name = self.options.project.as_deref().unwrap_or_default();
+            let why = format!(
+                "there is no project {name:?}. Create it, or correct `project` of this [[deliver]] in cluster.toml"
+            );
+            self.troubles.report(Cause::Project, why, None);
+            self.rules = None;
+            return;
+        };
+        self.troubles.end(Cause::Project);
+        let sealed = self.catalog.read(|all| {
+            let sealed = all
+                .projects()
+                .filter(|one| one.is_sealed && project.is_none());
+            sealed.map(|one| one.id).collect()
+        });
+        let rules = Rules {
+            project,
+            sealed,
+            preset: self.options.preset.clone(),
+            files: self.options.files.clone(),
+        };
+        if self.rules.as_ref() != Some(&rules) {
+            self.news.forget();
+        }
+        self.is_outdated |= (self.news)
+            .update(&self.catalog, &rules, &mut self.wanted)
+            .await;
+        self.rules = Some(rules);
+    }
+
+    /// Opens the folder and reads what other nodes have done.
+    async fn open(&mut self, now: Timestamp) -> Option<Folder> {
+        let (location, state) = (self.options.location.clone(), Arc::clone(&self.state));
+        let stopped = self.stopped.clone();
+        let opened = blocking(move || {
+            let folder = location.open()?;
+            let is_changed = lock(&state).look(&folder, &stopped, now)?;
+            Ok::<_, folder::Error>((folder, is_changed))
+        });
+        match opened.await {
+            Ok((folder, is_changed)) => {
+                self.troubles.end(Cause::Folder);
+                self.is_outdated |= is_changed;
+                Some(folder)
+            }
+            Err(error) => {
+                self.troubles.report(Cause::Folder, error.to_string(), None);
+                None
+            }
+        }
+    }
+
+    async fn plan(&mut self, now: Timestamp) {
+        // A node that has just started may lack the newest videos, and would remove their files.
+        if let Err(error) = self.catalog.linearize().await {
+            debug!(%error, "no plan for a delivery folder, because the catalogue may be outdated");
+            return;
+        }
+        self.follow().await;
+        let (wanted, state) = (std::mem::take(&mut self.wanted), Arc::clone(&self.state));
+        let (plan, wanted) = blocking(move || {
+            let plan = plan::plan(&wanted, lock(&state).journals.delivered());
+            (plan, wanted)
+        })
+        .await;
+        self.wanted = wanted;
+        let Plan {
+            writes,
+            mut moved,
+            unwanted,
+        } = plan;
+        moved.extend(unwanted.into_iter().filter(|path| self.is_gone(path)));
+        // Removals first, as they make space.
+        let removals = moved.into_iter().map(|path| Step::Remove { path });
+        let steps: Vec<Step> = removals
+            .chain(writes.into_iter().map(Step::Write))
+            .collect();
+        let open: BTreeSet<&str> = steps.iter().map(Step::place).collect();
+        self.troubles.retain(|place| open.contains(place));
+        let running = self.options.nodes.iter();
+        let running = running.filter(|node| !self.stopped.contains(*node));
+        let running: Vec<String> = running.cloned().collect();
+        let me = &self.options.location.node;
+        self.queue
+            .fill(now, steps, |step| turn(&step.share(), me, &running));
+        self.planned_at = Some(now);
+        self.is_outdated = false;
+    }
+
+    fn is_gone(&self, path: &str) -> bool {
+        let state = lock(&self.state);
+        let file = state.journals.delivered().file(path);
+        file.is_some_and(|file| self.catalog.read(|all| desired::is_gone(all, file)))
+    }
+
+    /// Whether the step is finished; a hash list takes several turns.
+    async fn carry_out(
+        &mut self,
+        folder: Folder,
+        step: &Step,
+        now: Timestamp,
+    ) -> Result<bool, Error> {
+        let write = match step {
+            Step::Write(write) => write,
+            Step::Remove { path } => {
+                let (path, state) = (path.clone(), Arc::clone(&self.state));
+                blocking(move || remove::remove(&folder, &mut lock(&state).journals, &path))
+                    .await?;
+                return Ok(true);
+            }
+        };
+        {
+            let state = lock(&self.state);
+            let delivered = state.journals.delivered();
+            if delivered.has(&write.place, &write.subject, &write.source) {
+                return Ok(true);
+            }
+            if state.busy.contains(&write.subject) {
+                return Err(Error::Busy);
+            }
+        }
+        let (video, generation, unit) = match (&write.subject, write.source) {
+            (Subject::Proxy { video, .. }, Source::Proxy { generation, .. }) => {
+                (*video, generation, Unit::Proxy)
+            }
+            (Subject::Subclip { video, .. }, Source::Subclip { generation }) => {
+                (*video, generation, Unit::Clip)
+            }
+            _ => return self.write_list(folder, write, now).await,
+        };
+        // The project may have been sealed since the plan was made.
+        let is_excluded = self.catalog.read(|all| {
+            let found = all.video(video).zip(self.rules.as_ref());
+            found.is_some_and(|(video, rules)| !rules.includes(video))
+        });
+        if is_excluded {
+            return Ok(true);
+        }
+        let made = Made::find(&self.origin, video, generation, unit).await?;
+        let path = format!("{}.{}", write.place, made.ending());
+        let (size_bytes, blake3) = (made.object.size_bytes, made.object.blake3);
+        let begun = self.begin(folder, write, &path, size_bytes, blake3).await?;
+        let Some(writing) = begun else {
+            return Ok(true);
+        };
+        let (writing, copied) = made.copy(&self.origin, writing).await;
+        self.finish(writing, copied).await?;
+        info!(path, size_bytes, "file delivered");
+        Ok(true)
+    }
+
+    /// Hashes the next original of a card, or writes its hash list. New proxies come in between.
+    async fn write_list(
+        &mut self,
+        folder: Folder,
+        write: &Write,
+        now: Timestamp,
+    ) -> Result<bool, Error> {
+        let (Some(card), Some(rules)) = (write.subject.card(), &self.rules) else {
+            return Ok(true);
+        };
+        let originals = self
+            .catalog
+            .read(|all| desired::originals(all, rules, card));
+        let originals = originals.filter(|all| desired::source(all) == write.source);
+        let Some(originals) = originals else {
+            // The card has changed, and the next plan knows.
+            return Ok(true);
+        };
+        let node = folder.node.clone();
+        let next = checksum_file::next(
+            &originals,
+            lock(&self.state).journals.delivered(),
+            &node,
+            now,
+        );
+        let text = match next {
+            Next::List(text) => Bytes::from(text),
+            Next::Hash { blake3, size_bytes } => {
+                let original = self.originals.open(blake3, size_bytes).await?;
+                let hash = original.digest(Algorithm::Xxh128).await?;
+                let change = (original_key(&blake3), Some(Entry::Original(hash)));
+                let state = Arc::clone(&self.state);
+                blocking(move || {
+                    let mut state = lock(&state);
+                    state.journals.record(&folder.own, &node, vec![change])
+                })
+                .await?;
+                return Ok(false);
+            }
+        };
+        let path = format!("{}.mhl", write.place);
+        let (size_bytes, blake3) = (text.len() as u64, BlobHash::of(&text));
+        let begun = self.begin(folder, write, &path, size_bytes, blake3).await?;
+        if let Some(mut writing) = begun {
+            let (writing, written) = blocking(move || {
+                let written = writing.write(&[text]);
+                (writing, written)
+            })
+            .await;
+            self.finish(writing, written.map_err(Error::from)).await?;
+            info!(path, size_bytes, "hash list delivered");
+        }
+        Ok(true)
+    }
+
+    async fn begin(
+        &self,
+        folder: Folder,
+        write: &Write,
+        path: &str,
+        size_bytes: u64,
+        blake3: BlobHash,
+    ) -> Result<Option<Writing>, Error> {
+        let file = File {
+            subject: write.subject.clone(),
+            source: write.source,
+            size_bytes,
+            blake3,
+            modified_ns: 0,
+            was_there: false,
+        };
+        let (path, state) = (path.to_owned(), Arc::clone(&self.state));
+        blocking(move || Writing::begin(folder, &mut lock(&state).journals, &path, file)).await
+    }
+
+    async fn finish(&self, writing: Writing, written: Result<(), Error>) -> Result<(), Error> {
+        let state = Arc::clone(&self.state);
+        blocking(move || {
+            let journals = &mut lock(&state).journals;
+            match written {
+                Ok(()) => writing.finish(journals),
+                Err(error) => {
+                    writing.abandon(journals);
+                    Err(error)
+                }
+            }
+        })
+        .await
+    }
+}
+
+impl State {
+    /// Reads the journals and the claims of other nodes; whether they have news.
+    fn look(
+        &mut self,
+        folder: &Folder,
+        stopped: &BTreeSet<String>,
+        now: Timestamp,
+    ) -> io::Result<bool> {
+        let mut is_changed = self.journals.refresh(&folder.own)?;
+        if !self.is_opened {
+            self.journals.shorten(&folder.own, &folder.node)?;
+            is_changed |= self.journals.refresh(&folder.own)?;
+            self.is_opened = true;
+        }
+        self.busy = self.others.look(folder, &mut self.journals, stopped, now)?;
+        Ok(is_changed)
+    }
+}
+
+fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
+    state.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod fixture;
+#[cfg(test)]
+mod tests;

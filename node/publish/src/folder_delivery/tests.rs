@@ -1,0 +1,563 @@
+//! Tests of deliveries with real folders, a local origin and a catalogue in memory; the time is passed
+//! in, so no test waits.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
+
+use catalog::Command;
+use catalog::access::users::{ChangeProject, CreateProject, MoveVideos, PeopleCommand};
+use catalog::editing::proxy::ProxyCommand;
+use catalog::library::trash::TrashCommand;
+use node_base::config::FileKind;
+use node_base::delivery_journal::dir::Dir;
+use node_base::delivery_journal::record::{Entry, File, OnCard, Source, Subject};
+use node_base::delivery_journal::{self, Claim, Journals};
+use node_core::blob::Fetcher;
+use protocol::cluster::format_level::Only;
+use protocol::id::{BlobHash, CardId, ClusterId, GenerationId, ProjectId, ProxyId, VideoId};
+use protocol::time::Timestamp;
+use tokio::sync::watch;
+
+use super::fixture::Cluster;
+use super::folder::Location;
+use super::{Options, Service};
+
+const CARD: Option<(u128, &str)> = Some((1, "A001"));
+
+struct World {
+    dir: tempfile::TempDir,
+    cluster: Cluster,
+}
+
+struct Node {
+    service: Service,
+    told: watch::Receiver<Vec<String>>,
+}
+
+impl World {
+    async fn new() -> Self {
+        let dir = tempfile::tempdir().unwrap();
+        fs::create_dir(dir.path().join("san")).unwrap();
+        let cluster = Cluster::new(dir.path()).await;
+        Self { dir, cluster }
+    }
+
+    fn path(&self, path: &str) -> PathBuf {
+        self.dir.path().join("san").join(path)
+    }
+
+    fn start(&self, change: impl FnOnce(&mut Options)) -> Node {
+        self.start_node("a", &["a"], change)
+    }
+
+    fn start_node(&self, name: &str, nodes: &[&str], change: impl FnOnce(&mut Options)) -> Node {
+        let mut options = Options {
+            location: Location {
+                path: self.path(""),
+                node: name.to_owned(),
+                cluster: ClusterId::LEAST,
+                seen: self.dir.path().join(name).join("seen"),
+            },
+            nodes: nodes.iter().map(|name| (*name).to_owned()).collect(),
+            fleet: None,
+            others: [].into(),
+            project: None,
+            preset: None,
+            files: [FileKind::Proxies].into(),
+        };
+        change(&mut options);
+        let Cluster {
+            catalog,
+            origin,
+            blobs,
+            ..
+        } = &self.cluster;
+        let originals = Fetcher::alone(blobs.clone(), catalog.clone());
+        let (service, told) = Service::new(options, catalog.clone(), origin.clone(), originals);
+        Node { service, told }
+    }
+
+    /// All visible files with their content, and folders that are empty.
+    fn tree(&self) -> BTreeMap<String, String> {
+        let root = self.path("");
+        let (mut found, mut folders) = (BTreeMap::new(), vec![root.clone()]);
+        while let Some(folder) = folders.pop() {
+            let mut entries = fs::read_dir(&folder).unwrap().flatten().peekable();
+            let name = |path: &Path| path.strip_prefix(&root).unwrap().display().to_string();
+            if entries.peek().is_none() {
+                found.insert(name(&folder) + "/", String::new());
+            }
+            for entry in entries {
+                let path = entry.path();
+                if entry.file_name() == delivery_journal::FOLDER {
+                    continue;
+                }
+                if path.is_dir() {
+                    folders.push(path);
+                } else {
+                    found.insert(name(&path), fs::read_to_string(&path).unwrap());
+                }
+            }
+        }
+        found
+    }
+
+    fn check(&self, expected: &[(&str, &str)]) {
+        let expected = expected.iter();
+        let expected = expected.map(|(path, content)| ((*path).to_owned(), (*content).to_owned()));
+        assert_eq!(self.tree(), expected.collect());
+    }
+}
+
+impl Node {
+    /// Does everything that is due at `second`; returns the number of steps.
+    async fn run(&mut self, second: i64) -> u32 {
+        let (now, mut steps) = (Timestamp::from_millis(second * 1000), 0);
+        while self.service.step(now).await {
+            steps += 1;
+            assert!(steps < 1000, "it never ends");
+        }
+        steps
+    }
+
+    fn told(&self) -> Vec<String> {
+        self.told.borrow().clone()
+    }
+}
+
+#[tokio::test]
+async fn files_appear_beside_their_originals_and_go_with_them() {
+    let world = World::new().await;
+    let cluster = &world.cluster;
+    let all = |options: &mut Options| {
+        options.files = [FileKind::Proxies, FileKind::Subclips, FileKind::HashLists].into();
+    };
+    let mut node = world.start(all);
+    let video = cluster.video(CARD, "PRIVATE/C0001.MXF").await;
+    let loose = cluster.video(None, "harbour.mp4").await;
+    node.run(0).await;
+    cluster.proxy(video, "prores-proxy", "proxy").await;
+    cluster.clip(video, "take: 3", "clip").await;
+    cluster.proxy(loose, "prores-proxy", "loose").await;
+    node.run(1).await;
+    let files = [
+        ("A001/PRIVATE/Proxy/C0001.mov", "proxy"),
+        ("A001/PRIVATE/Subclips/take_ 3.mp4", "clip"),
+        ("Proxy/harbour.mov", "loose"),
+    ];
+    world.check(&files);
+
+    // The card has been complete for a while.
+    node.run(100).await;
+    let list = fs::read_to_string(world.path("A001/A001.mhl")).unwrap();
+    let listed = media::checksum::mhl::parse(&list).unwrap();
+    assert_eq!(listed.len(), 1);
+    assert_eq!(listed[0].path, "PRIVATE/C0001.MXF");
+    assert!(node.told().is_empty(), "{:?}", node.told());
+
+    // A restart writes nothing again.
+    let mut node = world.start(all);
+    assert_eq!(node.run(1000).await, 0);
+
+    cluster.trash(TrashCommand::Put { video }).await;
+    node.run(2000).await;
+    assert_eq!(world.tree().len(), 4, "it can still be restored");
+    cluster.trash(TrashCommand::Restore { video }).await;
+    node.run(2001).await;
+    assert_eq!(world.tree().len(), 4);
+    cluster.trash(TrashCommand::Put { video }).await;
+    cluster.trash(TrashCommand::Delete { video }).await;
+    node.run(3000).await;
+    world.check(&files[2..]);
+}
+
+#[tokio::test]
+async fn the_newest_proxy_replaces_the_one_before() {
+    let world = World::new().await;
+    let cluster = &world.cluster;
+    let mut node = world.start(|_| {});
+    let video = cluster.video(CARD, "C0001.MXF").await;
+    let first = cluster.proxy(video, "prores-proxy", "first").await;
+    node.run(0).await;
+    world.check(&[("A001/Proxy/C0001.mov", "first")]);
+    let second = cluster.proxy(video, "prores-lt", "second").await;
+    node.run(10).await;
+    world.check(&[("A001/Proxy/C0001.mov", "second")]);
+    let delete = |proxy| Command::Proxy(ProxyCommand::Delete { proxy });
+    cluster.propose(delete(second)).await;
+    node.run(20).await;
+    world.check(&[("A001/Proxy/C0001.mov", "first")]);
+
+    // Other settings remove nothing, but a proxy that is deleted is removed all the same.
+    let mut node = world.start(|options| options.preset = Some("dnxhr-lb".to_owned()));
+    node.run(30).await;
+    world.check(&[("A001/Proxy/C0001.mov", "first")]);
+    cluster.propose(delete(first)).await;
+    node.run(40).await;
+    assert!(!world.path("A001").exists(), "{:?}", world.tree());
+}
+
+#[tokio::test]
+async fn files_of_others_are_never_touched() {
+    let world = World::new().await;
+    let cluster = &world.cluster;
+    let mut node = world.start(|_| {});
+    let mut videos = Vec::new();
+    for (name, content) in [
+        ("taken", "1"),
+        ("same", "2"),
+        ("changed", "3"),
+        ("plain", "4"),
+    ] {
+        let video = cluster.video(CARD, &format!("{name}.mov")).await;
+        cluster.proxy(video, "prores-proxy", content).await;
+        videos.push(video);
+    }
+    fs::create_dir_all(world.path("A001/Proxy")).unwrap();
+    fs::write(world.path("A001/Proxy/taken.mov"), "mine").unwrap();
+    fs::write(world.path("A001/Proxy/same.mov"), "2").unwrap();
+    node.run(0).await;
+    let told = node.told();
+    assert_eq!(told.len(), 1, "{told:?}");
+    assert!(
+        told[0].contains("A001/Proxy/taken is not delivered"),
+        "{told:?}"
+    );
+    assert!(told[0].contains("another file has its name"), "{told:?}");
+    fs::write(world.path("A001/Proxy/changed.mov"), "graded").unwrap();
+    // Copied back from a backup: another time, and the same content.
+    let plain = fs::File::options()
+        .write(true)
+        .open(world.path("A001/Proxy/plain.mov"));
+    let before = SystemTime::UNIX_EPOCH + Duration::from_secs(1_000_000);
+    plain.unwrap().set_modified(before).unwrap();
+    for video in videos {
+        cluster.propose(Command::DeleteVideo { video }).await;
+    }
+    node.run(10).await;
+    world.check(&[
+        ("A001/Proxy/changed.mov", "graded"),
+        ("A001/Proxy/same.mov", "2"),
+        ("A001/Proxy/taken.mov", "mine"),
+    ]);
+    assert!(node.told().is_empty());
+}
+
+#[tokio::test]
+async fn a_file_that_was_in_the_way_is_looked_at_again() {
+    let world = World::new().await;
+    let mut node = world.start(|_| {});
+    let video = world.cluster.video(None, "a.mov").await;
+    world.cluster.proxy(video, "prores-proxy", "proxy").await;
+    fs::create_dir(world.path("Proxy")).unwrap();
+    fs::write(world.path("Proxy/a.mov"), "mine").unwrap();
+    assert_eq!(node.run(0).await, 1);
+    fs::rename(world.path("Proxy/a.mov"), world.path("Proxy/b.mov")).unwrap();
+    assert_eq!(node.run(14).await, 0);
+    assert_eq!(node.run(15).await, 1);
+    world.check(&[("Proxy/a.mov", "proxy"), ("Proxy/b.mov", "mine")]);
+    assert!(node.told().is_empty());
+}
+
+#[tokio::test]
+async fn a_folder_that_is_not_mounted_is_waited_for() {
+    let world = World::new().await;
+    let cluster = &world.cluster;
+    let video = cluster.video(CARD, "a.mov").await;
+    cluster.proxy(video, "prores-proxy", "proxy").await;
+    let (root, aside) = (world.path(""), world.dir.path().join("aside"));
+    let unmount = || fs::rename(&root, &aside).unwrap();
+    let mount = || fs::rename(&aside, &root).unwrap();
+
+    unmount();
+    let mut node = world.start(|_| {});
+    assert_eq!(node.run(0).await, 0);
+    assert!(!root.exists());
+    assert!(
+        node.told()[0].contains("does not exist"),
+        "{:?}",
+        node.told()
+    );
+    mount();
+    node.run(60).await;
+    world.check(&[("A001/Proxy/a.mov", "proxy")]);
+    assert!(node.told().is_empty());
+
+    // Now the empty mount point is there.
+    unmount();
+    fs::create_dir(&root).unwrap();
+    cluster.propose(Command::DeleteVideo { video }).await;
+    let other = cluster.video(None, "b.mov").await;
+    cluster.proxy(other, "prores-proxy", "other").await;
+    for mut node in [node, world.start(|_| {})] {
+        node.run(200).await;
+        assert_eq!(fs::read_dir(&root).unwrap().count(), 0);
+        assert!(node.told()[0].contains("not mounted"), "{:?}", node.told());
+    }
+    fs::remove_dir(&root).unwrap();
+    mount();
+    let mut node = world.start(|_| {});
+    node.run(300).await;
+    world.check(&[("Proxy/b.mov", "other")]);
+
+    let mut stranger = world.start(|options| {
+        options.location.cluster = ClusterId::from_uuid(uuid::Uuid::from_u128(9));
+    });
+    stranger.run(400).await;
+    assert!(stranger.told()[0].contains("another cluster"));
+}
+
+#[tokio::test]
+async fn a_full_disk_and_a_lost_origin_stop_only_what_they_concern() {
+    let world = World::new().await;
+    let cluster = &world.cluster;
+    let mut node = world.start(|_| {});
+    let large = cluster.video(None, "large.mov").await;
+    let small = cluster.video(None, "small.mov").await;
+    let lost = cluster.video(None, "lost.mov").await;
+    let huge = cluster.huge_proxy(large).await;
+    cluster.proxy(small, "prores-proxy", "small").await;
+    cluster.proxy(lost, "prores-proxy", "lost").await;
+    let hls = world.dir.path().join("origin/hls");
+    let (folder, aside) = (hls.join(lost.to_string()), world.dir.path().join("aside"));
+    fs::rename(&folder, &aside).unwrap();
+    node.run(0).await;
+    world.check(&[("Proxy/small.mov", "small")]);
+    let told = node.told();
+    assert!(
+        told[0].contains("large") && told[0].contains("is full"),
+        "{told:?}"
+    );
+    assert!(
+        told[1].contains("lost") && told[1].contains("origin"),
+        "{told:?}"
+    );
+    fs::rename(&aside, &folder).unwrap();
+    let delete = ProxyCommand::Delete { proxy: huge };
+    cluster.propose(Command::Proxy(delete)).await;
+    node.run(60).await;
+    world.check(&[("Proxy/lost.mov", "lost"), ("Proxy/small.mov", "small")]);
+    assert!(node.told().is_empty(), "{:?}", node.told());
+}
+
+#[tokio::test]
+async fn a_damaged_file_is_not_delivered() {
+    let world = World::new().await;
+    let mut node = world.start(|_| {});
+    let video = world.cluster.video(CARD, "a.mov").await;
+    world.cluster.proxy(video, "prores-proxy", "proxy").await;
+    let hls = world.dir.path().join("origin/hls").join(video.to_string());
+    for generation in fs::read_dir(hls).unwrap().flatten() {
+        for file in fs::read_dir(generation.path()).unwrap().flatten() {
+            if file
+                .path()
+                .extension()
+                .is_some_and(|ending| ending == "mov")
+            {
+                fs::remove_file(file.path()).unwrap();
+                fs::write(file.path(), "pr0xy").unwrap();
+            }
+        }
+    }
+    node.run(0).await;
+    assert!(!world.path("A001").exists(), "{:?}", world.tree());
+    assert!(node.told()[0].contains("damaged"), "{:?}", node.told());
+}
+
+#[tokio::test]
+async fn two_nodes_share_a_folder() {
+    let world = World::new().await;
+    let cluster = &world.cluster;
+    let nodes = ["a", "b"];
+    let mut expected = Vec::new();
+    let mut videos = Vec::new();
+    for number in 0..20 {
+        let video = cluster.video(CARD, &format!("{number:02}.mov")).await;
+        cluster.proxy(video, "prores-proxy", "proxy").await;
+        expected.push(format!("A001/Proxy/{number:02}.mov"));
+        videos.push(video);
+    }
+    let mut a = world.start_node("a", &nodes, |_| {});
+    let mut b = world.start_node("b", &nodes, |_| {});
+    let (first, second) = (a.run(0).await, b.run(0).await);
+    assert_eq!(first + second, 20);
+    assert!(first > 3 && second > 3, "{first} and {second}");
+    let paths: Vec<String> = world.tree().into_keys().collect();
+    assert_eq!(paths, expected);
+
+    // One of them is gone: the other one adds, and removes what both have written.
+    drop(b);
+    let last = cluster.video(None, "last.mov").await;
+    cluster.proxy(last, "prores-proxy", "last").await;
+    for video in videos {
+        cluster.propose(Command::DeleteVideo { video }).await;
+    }
+    a.run(60).await;
+    a.run(200).await;
+    world.check(&[("Proxy/last.mov", "last")]);
+    let mut b = world.start_node("b", &nodes, |_| {});
+    assert_eq!(b.run(300).await, 0);
+}
+
+#[tokio::test]
+async fn nodes_that_write_the_same_file_at_once_do_no_harm() {
+    let world = World::new().await;
+    let video = world.cluster.video(CARD, "a.mov").await;
+    world.cluster.proxy(video, "prores-proxy", "proxy").await;
+    // Neither knows of the other one, so both begin at once.
+    let mut a = world.start_node("a", &["a"], |_| {});
+    let mut b = world.start_node("b", &["b"], |_| {});
+    tokio::join!(a.run(0), b.run(0));
+    tokio::join!(a.run(60), b.run(60));
+    world.check(&[("A001/Proxy/a.mov", "proxy")]);
+    assert!(a.told().is_empty() && b.told().is_empty());
+    world.cluster.propose(Command::DeleteVideo { video }).await;
+    tokio::join!(a.run(120), b.run(120));
+    assert!(!world.path("A001").exists(), "{:?}", world.tree());
+}
+
+#[tokio::test]
+async fn what_a_crash_left_is_removed_or_recognised() {
+    let world = World::new().await;
+    let video = world.cluster.video(CARD, "a.mov").await;
+    let proxy = world.cluster.proxy(video, "prores-proxy", "proxy").await;
+    let mut node = world.start(|_| {});
+    node.run(0).await;
+    let path = "A001/Proxy/a.mov".to_owned();
+    let generation = world
+        .cluster
+        .catalog
+        .read(|all| all.proxy(proxy).unwrap().rendered);
+    let on = OnCard {
+        card: CardId::from_uuid(uuid::Uuid::from_u128(1)),
+        path: "a.mov".to_owned(),
+    };
+    let claim = |temporary: &str| Claim {
+        path: path.clone(),
+        temporary: temporary.to_owned(),
+        folders: vec!["A001".to_owned(), "A001/Proxy".to_owned()],
+        file: File {
+            subject: Subject::Proxy {
+                video,
+                on: Some(on.clone()),
+            },
+            source: Source::Proxy {
+                proxy,
+                generation: generation.unwrap(),
+            },
+            size_bytes: 5,
+            blake3: BlobHash::of(b"proxy"),
+            modified_ns: 0,
+            was_there: false,
+        },
+    };
+    let own = Dir::open(&world.path(delivery_journal::FOLDER)).unwrap();
+    // The node stopped after the file had its name, and before the journal had it.
+    fs::remove_file(world.path(".reelmesh/a.jsonl")).unwrap();
+    delivery_journal::claim(&own, "a", &claim(".x.part")).unwrap();
+    // Another node stopped for good while it was writing.
+    fs::write(world.path("A001/Proxy/.y.part"), "pro").unwrap();
+    delivery_journal::claim(&own, "b", &claim(".y.part")).unwrap();
+    let mut node = world.start(|_| {});
+    node.run(100).await;
+    assert!(world.path("A001/Proxy/.y.part").exists(), "it may go on");
+    node.run(500).await;
+    world.check(&[("A001/Proxy/a.mov", "proxy")]);
+    world.cluster.propose(Command::DeleteVideo { video }).await;
+    node.run(600).await;
+    assert!(!world.path("A001").exists(), "{:?}", world.tree());
+}
+
+#[tokio::test]
+async fn a_sealed_project_is_delivered_only_by_name_and_keeps_its_files() {
+    let world = World::new().await;
+    let people = async |command| world.cluster.propose(Command::People(Only(command))).await;
+    let project = ProjectId::from_uuid(uuid::Uuid::from_u128(7));
+    people(PeopleCommand::CreatePerson(
+        catalog::access::users::CreatePerson {
+            person: protocol::id::PersonId::from_uuid(uuid::Uuid::from_u128(8)),
+            name: "admin".to_owned(),
+            full_name: String::new(),
+            is_admin: true,
+            invitation: None,
+        },
+    ))
+    .await;
+    let name = "Secret".to_owned();
+    people(PeopleCommand::CreateProject(CreateProject {
+        project,
+        name,
+    }))
+    .await;
+    let a = world.cluster.video(None, "a.mov").await;
+    let b = world.cluster.video(None, "b.mov").await;
+    let (videos, to) = (vec![a, b], project);
+    people(PeopleCommand::MoveVideos(MoveVideos { videos, to })).await;
+    let seal = |is_sealed| {
+        PeopleCommand::ChangeProject(ChangeProject {
+            project,
+            is_sealed: Some(is_sealed),
+            ..ChangeProject::default()
+        })
+    };
+    world.cluster.proxy(a, "prores-proxy", "a").await;
+    let mut node = world.start(|_| {});
+    node.run(0).await;
+    people(seal(true)).await;
+    world.cluster.proxy(b, "prores-proxy", "b").await;
+    node.run(100).await;
+    world.check(&[("Proxy/a.mov", "a")]);
+
+    people(seal(false)).await;
+    node.run(200).await;
+    world.check(&[("Proxy/a.mov", "a"), ("Proxy/b.mov", "b")]);
+
+    people(seal(true)).await;
+    world.cluster.proxy(b, "prores-lt", "newer").await;
+    let mut node = world.start(|options| options.project = Some("Secret".to_owned()));
+    node.run(300).await;
+    world.check(&[("Proxy/a.mov", "a"), ("Proxy/b.mov", "newer")]);
+}
+
+#[tokio::test]
+async fn a_missing_project_removes_nothing() {
+    let world = World::new().await;
+    let video = world.cluster.video(None, "a.mov").await;
+    world.cluster.proxy(video, "prores-proxy", "proxy").await;
+    let mut node = world.start(|options| options.project = Some("Library".to_owned()));
+    node.run(0).await;
+    let mut node = world.start(|options| options.project = Some("Feature".to_owned()));
+    node.run(100).await;
+    world.check(&[("Proxy/a.mov", "proxy")]);
+    assert!(node.told()[0].contains("no project \"Feature\""));
+}
+
+#[tokio::test]
+async fn a_journal_that_others_changed_does_not_lead_out_of_the_folder() {
+    let world = World::new().await;
+    let mut node = world.start(|_| {});
+    node.run(0).await;
+    let victim = world.dir.path().join("victim.mov");
+    fs::write(&victim, "victim").unwrap();
+    let file = File {
+        subject: Subject::Proxy {
+            video: VideoId::LEAST,
+            on: None,
+        },
+        source: Source::Proxy {
+            proxy: ProxyId::LEAST,
+            generation: GenerationId::LEAST,
+        },
+        size_bytes: 6,
+        blake3: BlobHash::of(b"victim"),
+        modified_ns: 0,
+        was_there: false,
+    };
+    let own = Dir::open(&world.path(delivery_journal::FOLDER)).unwrap();
+    let change = vec![("../victim.mov".to_owned(), Some(Entry::File(file)))];
+    Journals::default().record(&own, "b", change).unwrap();
+    assert_eq!(node.run(100).await, 1);
+    assert!(victim.exists());
+}

@@ -1,0 +1,319 @@
+//! Writes one file into a delivery folder: beside its target, verified, and renamed.
+
+use std::fs::File as Disk;
+use std::io::{self, Read as _, Seek as _, Write as _};
+
+use bytes::Bytes;
+use node_base::delivery_journal::dir::{Dir, modified_ns};
+use node_base::delivery_journal::record::{Entry, File};
+use node_base::delivery_journal::{self, Claim, Journals};
+use protocol::id::BlobHash;
+use rustix::fs::{Advice, fadvise};
+
+use super::Error;
+use super::folder::Folder;
+use super::remove::prune;
+
+/// Bytes read at once.
+const READ_BYTES: usize = 1 << 20;
+
+/// Space that a delivery leaves free, for journals and for other programs.
+const FREE_BYTES: u64 = 64 << 20;
+
+/// What lies at the path of a file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Standing {
+    Nothing,
+    /// An older file of ours, which may be replaced.
+    Ours,
+    /// The same content, written by the cluster or by somebody else.
+    Same {
+        is_ours: bool,
+    },
+    /// Anything else, also a file of ours that was changed.
+    Foreign,
+}
+
+/// A file that is being written. Dropped before it is finished, it leaves nothing behind.
+#[derive(Debug)]
+pub(super) struct Writing {
+    folder: Folder,
+    /// The folder of the file.
+    parent: Dir,
+    claim: Claim,
+    file: Disk,
+    hasher: Box<blake3::Hasher>,
+    length: u64,
+    is_finished: bool,
+}
+
+impl Writing {
+    /// Begins to write `file` at `path`. `None` if it is there already.
+    ///
+    /// # Errors
+    /// Another file lies there, or the disk fails or is full.
+    pub(super) fn begin(
+        folder: Folder,
+        journals: &mut Journals,
+        path: &str,
+        file: File,
+    ) -> Result<Option<Self>, Error> {
+        let (above, name) = path.rsplit_once('/').unwrap_or(("", path));
+        let standing = match folder.root.below(above) {
+            Ok(parent) => standing(&folder, &parent, journals, path, &file)?,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Standing::Nothing,
+            Err(error) => return Err(error.into()),
+        };
+        match standing {
+            Standing::Foreign => return Err(Error::InTheWay),
+            Standing::Same { is_ours } => {
+                let parent = folder.root.below(above)?;
+                let found = parent.look(name)?.ok_or(Error::Busy)?;
+                let file = File {
+                    modified_ns: modified_ns(&found),
+                    was_there: !is_ours,
+                    ..file
+                };
+                let entry = Some(Entry::File(file));
+                journals.record(&folder.own, &folder.node, vec![(path.to_owned(), entry)])?;
+                return Ok(None);
+            }
+            Standing::Nothing | Standing::Ours => {}
+        }
+        if folder.root.free_bytes()? < file.size_bytes.saturating_add(FREE_BYTES) {
+            return Err(Error::Full);
+        }
+        let temporary = format!(
+            ".{}-{}.part",
+            BlobHash::of(path.as_bytes()).short(),
+            folder.node
+        );
+        let claim = Claim {
+            path: path.to_owned(),
+            temporary,
+            folders: missing(&folder.root, above)?,
+            file,
+        };
+        delivery_journal::claim(&folder.own, &folder.node, &claim)?;
+        let created = create(&folder.root, above, &claim);
+        let (parent, file) = match created {
+            Ok(created) => created,
+            Err(error) => {
+                drop(abandon(&folder, journals, &claim));
+                return Err(error.into());
+            }
+        };
+        Ok(Some(Self {
+            folder,
+            parent,
+            claim,
+            file,
+            hasher: Box::default(),
+            length: 0,
+            is_finished: false,
+        }))
+    }
+
+    /// Number of bytes written so far.
+    pub(super) fn length(&self) -> u64 {
+        self.length
+    }
+
+    /// # Errors
+    /// The disk fails or is full.
+    pub(super) fn write(&mut self, pieces: &[Bytes]) -> io::Result<()> {
+        for piece in pieces {
+            self.file.write_all(piece)?;
+            self.hasher.update(piece);
+            self.length += piece.len() as u64;
+        }
+        Ok(())
+    }
+
+    /// Verifies the file, puts it at its path and notes it in the journal.
+    ///
+    /// # Errors
+    /// The content is not the expected one, another file lies there now, or the disk fails.
+    pub(super) fn finish(mut self, journals: &mut Journals) -> Result<(), Error> {
+        let finished = self.place(journals);
+        if finished.is_err() && !self.is_finished {
+            self.abandon(journals);
+        }
+        finished
+    }
+
+    fn place(&mut self, journals: &mut Journals) -> Result<(), Error> {
+        let wanted = &self.claim.file;
+        if BlobHash::from(self.hasher.finalize()) != wanted.blake3 {
+            return Err(Error::Damaged);
+        }
+        self.file.sync_all()?;
+        // Read from the disk, not from memory. This is only a hint.
+        let _is_dropped = fadvise(&self.file, 0, None, Advice::DontNeed);
+        if hash(&mut self.file)? != wanted.blake3 {
+            return Err(Error::Unreliable);
+        }
+        let (folder, claim) = (&self.folder, &self.claim);
+        let path = &claim.path;
+        let name = path.rsplit_once('/').map_or(&**path, |(_, name)| name);
+        match standing(folder, &self.parent, journals, path, &claim.file)? {
+            Standing::Ours => self.parent.rename(&claim.temporary, name)?,
+            Standing::Nothing => self.parent.rename_new(&claim.temporary, name)?,
+            // Another node was faster, and has it in its journal in a moment.
+            Standing::Same { .. } => return Err(Error::Busy),
+            Standing::Foreign => return Err(Error::InTheWay),
+        }
+        self.is_finished = true;
+        self.parent.sync()?;
+        settle(folder, journals, claim)?;
+        Ok(())
+    }
+
+    /// Removes what was begun.
+    pub(super) fn abandon(self, journals: &mut Journals) {
+        drop(abandon(&self.folder, journals, &self.claim));
+    }
+}
+
+impl Drop for Writing {
+    fn drop(&mut self) {
+        if !self.is_finished {
+            drop(self.parent.remove_file(&self.claim.temporary));
+        }
+    }
+}
+
+/// The folders of `path` that do not exist, the outermost first.
+fn missing(root: &Dir, path: &str) -> io::Result<Vec<String>> {
+    let ends = path.match_indices('/').map(|(end, _)| end);
+    let ends = ends.chain([path.len()]).filter(|end| *end > 0);
+    let mut missing = Vec::new();
+    for end in ends {
+        match root.below(&path[..end]) {
+            Ok(_) => {}
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                missing.push(path[..end].to_owned());
+            }
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(missing)
+}
+
+fn create(root: &Dir, above: &str, claim: &Claim) -> io::Result<(Dir, Disk)> {
+    for path in &claim.folders {
+        let (above, name) = path.rsplit_once('/').unwrap_or(("", path));
+        root.below(above)?.create_folder(name)?;
+    }
+    let parent = root.below(above)?;
+    // Of this node, from before a crash.
+    drop(parent.remove_file(&claim.temporary));
+    let file = parent.create(&claim.temporary)?;
+    Ok((parent, file))
+}
+
+/// Ends a claim, in whatever state a crash or a failure has left it: the finished file and the folders
+/// are noted in the journal of this node, and the temporary file is removed.
+///
+/// # Errors
+/// The disk fails or is full.
+pub(super) fn settle(folder: &Folder, journals: &mut Journals, claim: &Claim) -> io::Result<()> {
+    let mut changes = Vec::new();
+    for path in &claim.folders {
+        if !journals.delivered().has_folder(path) && folder.root.below(path).is_ok() {
+            changes.push((path.clone(), Some(Entry::Folder)));
+        }
+    }
+    let (above, name) = claim.path.rsplit_once('/').unwrap_or(("", &claim.path));
+    if let Ok(parent) = folder.root.below(above) {
+        // As long as it is there, the file at the path is another one.
+        let was_renamed = parent.remove_file(&claim.temporary).is_err();
+        let found = parent.look(name)?;
+        let known = journals.delivered().file(&claim.path);
+        let is_known = known.is_some_and(|known| known.source == claim.file.source);
+        if let Some(found) = found.filter(|_| was_renamed && !is_known)
+            && is_unchanged(&parent, name, &claim.file)?
+        {
+            let file = File {
+                modified_ns: modified_ns(&found),
+                ..claim.file.clone()
+            };
+            changes.push((claim.path.clone(), Some(Entry::File(file))));
+        }
+    }
+    journals.record(&folder.own, &folder.node, changes)?;
+    delivery_journal::unclaim(&folder.own, &folder.node)
+}
+
+/// As [`settle`], and removes folders that are left empty.
+fn abandon(folder: &Folder, journals: &mut Journals, claim: &Claim) -> io::Result<()> {
+    settle(folder, journals, claim)?;
+    let removed = prune(folder, journals, &claim.path);
+    journals.record(&folder.own, &folder.node, removed)
+}
+
+fn standing(
+    folder: &Folder,
+    parent: &Dir,
+    journals: &Journals,
+    path: &str,
+    wanted: &File,
+) -> io::Result<Standing> {
+    let name = path.rsplit_once('/').map_or(path, |(_, name)| name);
+    let Some(found) = parent.look(name)? else {
+        return Ok(Standing::Nothing);
+    };
+    // Another node may have finished the file, and not its line in the journal.
+    let claims = delivery_journal::claims(&folder.own)?;
+    let claims = claims.iter().filter(|(node, _)| **node != folder.node);
+    let claimed = claims.filter(|(_, claim)| claim.path == path);
+    let known = journals.delivered().file(path).into_iter();
+    let known = known.filter(|file| !file.was_there);
+    let mut ours = None;
+    for file in known.chain(claimed.map(|(_, claim)| &claim.file)) {
+        if is_unchanged(parent, name, file)? {
+            ours = Some(file);
+            break;
+        }
+    }
+    if ours.is_some_and(|ours| ours.blake3 == wanted.blake3) {
+        return Ok(Standing::Same { is_ours: true });
+    }
+    if ours.is_some() {
+        return Ok(Standing::Ours);
+    }
+    let is_same = found.is_file()
+        && found.len() == wanted.size_bytes
+        && hash(&mut parent.read(name)?)? == wanted.blake3;
+    Ok(if is_same {
+        Standing::Same { is_ours: false }
+    } else {
+        Standing::Foreign
+    })
+}
+
+/// Whether a file still has the content that was written. It is read if its time has changed.
+///
+/// # Errors
+/// The disk fails.
+pub(super) fn is_unchanged(parent: &Dir, name: &str, file: &File) -> io::Result<bool> {
+    let Some(found) = parent.look(name)? else {
+        return Ok(false);
+    };
+    if !found.is_file() || found.len() != file.size_bytes {
+        return Ok(false);
+    }
+    Ok(modified_ns(&found) == file.modified_ns || hash(&mut parent.read(name)?)? == file.blake3)
+}
+
+/// Hash of a whole file.
+fn hash(file: &mut Disk) -> io::Result<BlobHash> {
+    file.rewind()?;
+    let (mut hasher, mut buffer) = (blake3::Hasher::new(), vec![0; READ_BYTES]);
+    loop {
+        match file.read(&mut buffer)? {
+            0 => return Ok(hasher.finalize().into()),
+            read => drop(hasher.update(&buffer[..read])),
+        }
+    }
+}

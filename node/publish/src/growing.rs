@@ -1,0 +1,154 @@
+//! Writes playlists of videos that are still being rendered to the origin, for players and CDNs
+//! that read the store directly.
+//!
+//! The leader writes them, media playlists before the multivariant one, and only while the
+//! catalogue, read again, still has the video as being rendered. If the store supports conditional
+//! puts, each put depends on the object that was there when the catalogue was read. So a leader
+//! that was replaced without noticing cannot overwrite a newer playlist with an older one.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::time::Duration;
+
+use bytes::Bytes;
+use catalog::render::generation::{Generation, Stage};
+use coordinator::raft::Handle;
+use media::hls::{manifest, names};
+use node_core::origin::{Headers, Origin};
+use node_core::playlists::{self, Building};
+use protocol::id::{BlobHash, GenerationId};
+use protocol::job::Unit;
+use protocol::media::manifest::Manifest;
+use tokio::time::Instant;
+
+use super::service::Error;
+use super::uploader;
+
+/// Time between two writes for one video; players do not poll more often.
+const EVERY: Duration = Duration::from_secs(2);
+
+/// Number of videos whose segment lists are kept in memory; those of others are read again.
+const KEPT_MAX: usize = 32;
+
+/// What was written for the videos that are being rendered.
+#[derive(Debug, Default)]
+pub(super) struct Growing {
+    of: BTreeMap<GenerationId, Grown>,
+}
+
+#[derive(Debug, Default)]
+struct Grown {
+    /// Number of units in the playlists in the origin.
+    listed: usize,
+    at: Option<Instant>,
+    manifests: BTreeMap<Unit, Manifest>,
+    /// Playlists in the origin, by name.
+    written: BTreeMap<String, BlobHash>,
+}
+
+impl Growing {
+    /// Updates the playlists of `generation`. Returns when to call this again, if more has to be
+    /// written later.
+    pub(super) async fn write(
+        &mut self,
+        generation: &Generation,
+        catalog: &Handle,
+        origin: &Origin,
+    ) -> Result<Option<Duration>, Error> {
+        let units = playlists::playable(generation);
+        let keeps = self.of.len() < KEPT_MAX || self.of.contains_key(&generation.id);
+        let grown = self.of.entry(generation.id).or_default();
+        if units.len() <= grown.listed {
+            return Ok(None);
+        }
+        if let Some(since) = grown.at.map(|at| at.elapsed())
+            && since < EVERY
+        {
+            return Ok(Some(EVERY.saturating_sub(since)));
+        }
+        grown.at = Some(Instant::now());
+        for &unit in &units {
+            if let Entry::Vacant(vacant) = grown.manifests.entry(unit) {
+                vacant.insert(read(generation, unit, origin).await?);
+            }
+        }
+        let building = catalog.read(|catalog| Building::of(catalog, generation));
+        let texts = playlists::growing(generation, &grown.manifests, building)?;
+        if put(generation, texts, &mut grown.written, catalog, origin).await? {
+            grown.listed = units.len();
+        }
+        if !keeps {
+            grown.manifests.clear();
+        }
+        Ok(None)
+    }
+
+    /// The segment list of a unit, if it is in memory.
+    pub(super) fn manifest(&self, generation: GenerationId, unit: Unit) -> Option<&Manifest> {
+        self.of.get(&generation)?.manifests.get(&unit)
+    }
+
+    /// Drops the state of generations that are no longer being rendered.
+    pub(super) fn keep(&mut self, is_building: impl Fn(GenerationId) -> bool) {
+        self.of.retain(|id, _| is_building(*id));
+    }
+}
+
+/// Reads the segment list of a unit from the origin.
+pub(super) async fn read(
+    generation: &Generation,
+    unit: Unit,
+    origin: &Origin,
+) -> Result<Manifest, Error> {
+    let name = names::unit_manifest(unit);
+    let key = names::key(generation.video, generation.id, &name);
+    let bytes = origin.get(&key, manifest::BYTES_MAX).await?;
+    manifest::parse(unit, &bytes).map_err(|source| Error::Manifest { unit, source })
+}
+
+/// Writes changed playlists. Returns whether all of them are up to date.
+async fn put(
+    generation: &Generation,
+    texts: Vec<(String, String)>,
+    written: &mut BTreeMap<String, BlobHash>,
+    catalog: &Handle,
+    origin: &Origin,
+) -> Result<bool, Error> {
+    let mut wanted = Vec::new();
+    for (name, text) in texts {
+        let hash = BlobHash::of(text.as_bytes());
+        if written.get(&name) == Some(&hash) {
+            continue;
+        }
+        let key = names::key(generation.video, generation.id, &name);
+        let standing = if origin.has_conditional_put() {
+            origin.head(&key).await?
+        } else {
+            None
+        };
+        wanted.push((name, key, hash, text, standing));
+    }
+    // This must happen after reading the existing playlists and before replacing any.
+    catalog.linearize().await?;
+    let builds = catalog.read(|catalog| {
+        let generation = catalog.generation(generation.id);
+        generation.is_some_and(|generation| generation.stage == Stage::Building)
+    });
+    if !builds {
+        return Ok(false);
+    }
+    for (name, key, hash, text, standing) in wanted {
+        let headers = Headers {
+            cache_control: names::GROWING_CACHE,
+            ..uploader::headers(&name)
+        };
+        let done = origin.replace(&key, Bytes::from(text), headers, standing);
+        if !done.await? {
+            // Another node writes them: read them again next time.
+            written.clear();
+            return Ok(false);
+        }
+        written.insert(name, hash);
+    }
+    Ok(true)
+}

@@ -1,0 +1,183 @@
+//! Checks that the origin is the one of this cluster. If its storage is not mounted, the folder is
+//! empty, and videos published into it would be hidden by the next mount.
+
+use catalog::render::generation::{Generation, Stage};
+use coordinator::raft::Handle;
+use media::hls::names;
+use node_core::origin::{self, Origin};
+use protocol::id::{ClusterId, NodeId};
+use uuid::Uuid;
+
+use super::presence;
+
+/// Number of published videos to look up if the origin has no marker.
+const SAMPLE: usize = 32;
+
+/// Facts that show whether this is the cluster's origin.
+#[derive(Debug, Clone, Copy, Default)]
+struct Evidence {
+    mark: Option<Uuid>,
+    /// The newest marker that this node has seen at this address.
+    remembered: Option<Uuid>,
+    /// How many published videos were looked up, and how many of them were found.
+    asked: usize,
+    found: usize,
+    /// Whether this node is the leader, or the leader has left its marker here.
+    is_leaders: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Verdict {
+    Ours,
+    /// It is the cluster's origin but has no marker yet, as in a new cluster or one whose nodes
+    /// have written none so far.
+    Unmarked,
+    /// Nothing was published yet, and the leader has not started to publish here.
+    TooEarly,
+    Another,
+}
+
+fn judge(evidence: Evidence) -> Verdict {
+    let Evidence {
+        mark,
+        remembered,
+        asked,
+        found,
+        is_leaders,
+    } = evidence;
+    if mark.is_some_and(|mark| remembered.is_none_or(|seen| mark >= seen)) {
+        return Verdict::Ours;
+    }
+    match (asked, remembered) {
+        // A few videos may have been published by mistake into the folder beneath a mount.
+        (1.., _) if found * 2 >= asked => Verdict::Unmarked,
+        (1.., _) | (0, Some(_)) => Verdict::Another,
+        (0, None) if is_leaders => Verdict::Unmarked,
+        (0, None) => Verdict::TooEarly,
+    }
+}
+
+/// Whether this node may publish to `origin` and delete from it. If not, the origin reports the
+/// reason.
+///
+/// # Errors
+/// The store fails.
+pub async fn is_mounted(catalog: &Handle, origin: &Origin) -> Result<bool, origin::Error> {
+    // Only tests run without a cluster.
+    let Some(cluster) = catalog.cluster() else {
+        return Ok(true);
+    };
+    let mut evidence = Evidence {
+        mark: origin.mark(cluster).await?,
+        remembered: origin.remembered(cluster),
+        ..Evidence::default()
+    };
+    let mut verdict = judge(evidence);
+    if verdict != Verdict::Ours {
+        (evidence.asked, evidence.found) = look(catalog, origin).await?;
+        evidence.is_leaders = is_leaders(catalog, cluster, origin).await?;
+        verdict = judge(evidence);
+    }
+    match (verdict, evidence.mark) {
+        (Verdict::Ours, Some(mark)) => origin.remember(cluster, mark),
+        (Verdict::TooEarly, _) => return Ok(false),
+        (Verdict::Another, _) => {
+            origin.set_doubt(Some(doubt(origin.url())));
+            return Ok(false);
+        }
+        _ => origin.leave_mark(cluster).await?,
+    }
+    Ok(true)
+}
+
+fn doubt(url: &str) -> String {
+    let ask = if url.starts_with("file://") {
+        "is it mounted?"
+    } else {
+        "is it the right bucket?"
+    };
+    format!(
+        "the origin at {url} is empty or not the one of this cluster: {ask} Nothing is published to it. To use it from now on, run `reelmesh origin accept --config cluster.toml --node NAME` on this machine; missing files are then rendered again"
+    )
+}
+
+/// The warning if the leader has not published here, although it had enough time.
+pub(super) fn nobody_begins(url: &str) -> String {
+    format!(
+        "the origin at {url} is empty, and the leader of the cluster publishes to another one: is it mounted? Use the same [origin] on all nodes, or one folder that all of them can access"
+    )
+}
+
+/// How many published videos were looked up, and how many of them were found.
+async fn look(catalog: &Handle, origin: &Origin) -> Result<(usize, usize), origin::Error> {
+    let keys: Vec<String> = catalog.read(|catalog| {
+        let sample = catalog.sample_of(Stage::Published, SAMPLE);
+        sample.map(|generation| last_written(generation)).collect()
+    });
+    let mut found = 0;
+    for key in &keys {
+        found += usize::from(origin.size(key).await?.is_some());
+    }
+    Ok((keys.len(), found))
+}
+
+async fn is_leaders(
+    catalog: &Handle,
+    cluster: ClusterId,
+    origin: &Origin,
+) -> Result<bool, origin::Error> {
+    let is_there = async |node: NodeId| {
+        let mark = presence::mark(cluster, node);
+        Ok(origin.size(&mark).await?.is_some())
+    };
+    match catalog.leader() {
+        None => Ok(false),
+        Some(leader) if leader == catalog.node() => Ok(true),
+        Some(leader) => is_there(leader).await,
+    }
+}
+
+/// Key of the object of a published generation that is written last.
+pub fn last_written(generation: &Generation) -> String {
+    let name = match generation.units.keys().next() {
+        Some(&unit) if generation.is_file() => names::unit_manifest(unit),
+        _ => names::MASTER.to_owned(),
+    };
+    names::key(generation.video, generation.id, &name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_empty_folder_is_accepted_only_if_nothing_was_published() {
+        let [old, new] = [1, 2].map(Uuid::from_u128);
+        let check = |mark, remembered, (found, asked), is_leaders, expect| {
+            let evidence = Evidence {
+                mark,
+                remembered,
+                asked,
+                found,
+                is_leaders,
+            };
+            assert_eq!(judge(evidence), expect, "{evidence:?}");
+        };
+        // First start of a cluster: the leader begins to publish, and the others detect that.
+        check(None, None, (0, 0), true, Verdict::Unmarked);
+        check(None, None, (0, 0), false, Verdict::TooEarly);
+        check(Some(new), None, (0, 0), false, Verdict::Ours);
+        // Not mounted, whether or not this node has used the origin before.
+        check(None, Some(new), (0, 9), true, Verdict::Another);
+        check(None, Some(new), (0, 0), true, Verdict::Another);
+        check(None, None, (0, 9), true, Verdict::Another);
+        // A cluster with videos but without markers, and videos published into the folder beneath
+        // the mount.
+        check(None, None, (9, 9), false, Verdict::Unmarked);
+        check(None, None, (1, 9), true, Verdict::Another);
+        // The folder beneath the mount has an older marker, because a new origin was accepted
+        // later.
+        check(Some(old), Some(new), (0, 9), true, Verdict::Another);
+        check(Some(new), Some(old), (0, 9), true, Verdict::Ours);
+    }
+}

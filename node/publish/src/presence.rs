@@ -1,0 +1,101 @@
+//! Checks that all nodes publish to the same origin: each node writes a marker there and looks for
+//! those of the others.
+//!
+//! Otherwise a folder that is not shared, or a node with another bucket in its file, would only
+//! show as objects that are missing for some viewers.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use coordinator::raft::Handle;
+use node_core::origin::{self, Headers, Origin};
+use protocol::id::{ClusterId, NodeId};
+use tokio::sync::watch;
+use tokio::time::Instant;
+use tracing::warn;
+
+/// Folder of the markers.
+const FOLDER: &str = "nodes";
+
+/// Time from the first check to the second. The first does not count, because the other nodes may
+/// still be starting.
+const SECOND_AFTER: Duration = Duration::from_secs(30);
+
+/// Time between later checks.
+const EVERY: Duration = Duration::from_mins(5);
+
+/// Only nodes read the markers.
+const HEADERS: Headers = Headers {
+    content_type: "text/plain",
+    cache_control: "no-store",
+};
+
+/// What this node knows about the markers of the others.
+#[derive(Debug)]
+pub(super) struct Presence {
+    looks: u32,
+    at: Option<Instant>,
+    strangers: watch::Sender<Vec<NodeId>>,
+}
+
+impl Presence {
+    pub(super) fn new() -> Self {
+        Self {
+            looks: 0,
+            at: None,
+            strangers: watch::Sender::new(Vec::new()),
+        }
+    }
+
+    /// Members of the cluster without a marker in this node's origin.
+    pub(super) fn strangers(&self) -> watch::Receiver<Vec<NodeId>> {
+        self.strangers.subscribe()
+    }
+
+    /// Writes the marker and looks for the others, if a check is due.
+    pub(super) async fn look(
+        &mut self,
+        catalog: &Handle,
+        origin: &Origin,
+    ) -> Result<(), origin::Error> {
+        let wait = if self.looks < 2 { SECOND_AFTER } else { EVERY };
+        if self.at.is_some_and(|at| at.elapsed() < wait) {
+            return Ok(());
+        }
+        // Without a cluster there are no other nodes.
+        let Some(cluster) = catalog.cluster() else {
+            return Ok(());
+        };
+        self.at = Some(Instant::now());
+        let me = catalog.node();
+        let text = format!("Node {me} of cluster {cluster} publishes here.\n");
+        origin
+            .put_with(&mark(cluster, me), Bytes::from(text), HEADERS)
+            .await?;
+        let there = origin.list(&format!("{FOLDER}/{cluster}")).await?;
+        let missing: Vec<NodeId> = catalog.read(|catalog| {
+            let members = catalog.members().map(|node| node.id);
+            members
+                .filter(|node| !there.contains_key(&mark(cluster, *node)))
+                .collect()
+        });
+        self.looks += 1;
+        if self.looks < 2 {
+            return Ok(());
+        }
+        self.strangers.send_if_modified(|standing| {
+            let changes = *standing != missing;
+            if changes && !missing.is_empty() {
+                warn!(nodes = ?missing, "some nodes do not publish to the same origin as this one");
+            }
+            *standing = missing;
+            changes
+        });
+        Ok(())
+    }
+}
+
+/// Key of a node's marker.
+pub(super) fn mark(cluster: ClusterId, node: NodeId) -> String {
+    format!("{FOLDER}/{cluster}/{node}.txt")
+}

@@ -1,0 +1,134 @@
+//! Runs sweeps in the background, one at a time: regularly on the leader, and on request.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use coordinator::raft::Handle;
+use node_base::runtime::now;
+use node_core::origin::Origin;
+use tokio_util::sync::CancellationToken;
+use tracing::{info, warn};
+
+use super::{Error, Options, Report, run};
+
+/// Delay after a node has become the leader, when other work is more important.
+const FIRST_AFTER: Duration = Duration::from_mins(15);
+
+/// Time between two checks whether a sweep is due.
+const LOOK_EVERY: Duration = Duration::from_mins(1);
+
+/// Runs one sweep at a time on this node, and keeps the last result.
+#[derive(Debug, Clone, Default)]
+pub struct Sweeper {
+    state: Arc<Mutex<State>>,
+}
+
+/// State of the sweeps on this node.
+#[derive(Debug, Clone, Default)]
+pub struct State {
+    /// Set while a sweep is running; true for a dry run.
+    pub running: Option<bool>,
+    pub last: Option<Ended>,
+}
+
+/// Result of a finished sweep.
+#[derive(Debug, Clone)]
+pub struct Ended {
+    pub at_ms: i64,
+    pub result: Result<Arc<Report>, String>,
+}
+
+impl Sweeper {
+    pub fn state(&self) -> State {
+        self.lock().clone()
+    }
+
+    /// Starts a sweep unless one is running. Returns whether it was started.
+    pub fn begin(&self, origin: Origin, catalog: Handle, options: Options) -> bool {
+        {
+            let mut state = self.lock();
+            if state.running.is_some() {
+                return false;
+            }
+            state.running = Some(options.dry_run);
+        }
+        let sweeper = self.clone();
+        tokio::spawn(async move {
+            // Allow the next sweep even if this one panics or is dropped.
+            let _running = Running(&sweeper);
+            let result = run(&origin, &catalog, options).await;
+            log(&result);
+            sweeper.lock().last = Some(Ended {
+                at_ms: now().as_millis(),
+                result: result.map(Arc::new).map_err(|error| error.to_string()),
+            });
+        });
+        true
+    }
+
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Records at the end that no sweep is running any more.
+struct Running<'a>(&'a Sweeper);
+
+impl Drop for Running<'_> {
+    fn drop(&mut self) {
+        self.0.lock().running = None;
+    }
+}
+
+fn log(result: &Result<Report, Error>) {
+    match result {
+        Ok(report) => {
+            let objects: u64 = report.gone.values().map(|sum| sum.objects).sum();
+            let bytes: u64 = report.gone.values().map(|sum| sum.bytes).sum();
+            info!(
+                objects,
+                bytes,
+                dry_run = report.dry_run,
+                "removed unreferenced objects from the origin"
+            );
+        }
+        Err(error) => warn!(%error, "the sweep of the origin failed"),
+    }
+}
+
+/// Sweeps at regular intervals while this node leads.
+pub async fn regularly(
+    sweeper: Sweeper,
+    origin: Origin,
+    catalog: Handle,
+    every: Duration,
+    grace: Duration,
+    shutdown: CancellationToken,
+) {
+    if every.is_zero() {
+        shutdown.cancelled().await;
+        return;
+    }
+    let mut due_in = FIRST_AFTER.min(every);
+    while shutdown
+        .run_until_cancelled(tokio::time::sleep(LOOK_EVERY))
+        .await
+        .is_some()
+    {
+        if !catalog.is_leader() {
+            due_in = FIRST_AFTER.min(every);
+            continue;
+        }
+        due_in = due_in.saturating_sub(LOOK_EVERY);
+        if due_in.is_zero() {
+            due_in = every;
+            let options = Options {
+                grace,
+                dry_run: false,
+                list_max: 100,
+                every: Some(every),
+            };
+            sweeper.begin(origin.clone(), catalog.clone(), options);
+        }
+    }
+}

@@ -1,0 +1,188 @@
+//! Tests of an origin whose storage is not mounted: first an empty folder, then the right one.
+
+use std::path::Path;
+use std::time::Duration;
+
+use catalog::library::video::Status;
+use coordinator::raft::Handle;
+use media::hls::names;
+use node_core::origin::Origin;
+use protocol::id::{GenerationId, VideoId};
+
+use super::{OnWritten, Options, Service, fixture, missing, sweep};
+
+/// A node with a catalogue, an outbox and the folder `shared`, into which storage is mounted.
+struct Node {
+    folder: tempfile::TempDir,
+    catalog: Handle,
+}
+
+impl Node {
+    async fn new() -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let catalog = fixture::cluster(folder.path()).await;
+        Self { folder, catalog }
+    }
+
+    fn path(&self, name: &str) -> std::path::PathBuf {
+        self.folder.path().join(name)
+    }
+
+    /// Restarts the publishing service.
+    fn start(&self) -> (Service, Origin) {
+        let url = format!("file://{}", self.path("shared").display());
+        let origin = Origin::open(&url, self.folder.path()).unwrap();
+        let options = Options {
+            outbox: self.path("outbox"),
+            retired_grace: Duration::ZERO,
+            growing: true,
+            keep: OnWritten::default(),
+        };
+        let service = Service::new(options, self.catalog.clone(), origin.clone());
+        (service, origin)
+    }
+
+    /// Moves the shared folder to `to`, and the folder `from` in its place.
+    fn mount(&self, from: &str, to: &str) {
+        std::fs::rename(self.path("shared"), self.path(to)).unwrap();
+        let from = self.path(from);
+        if from.exists() {
+            std::fs::rename(from, self.path("shared")).unwrap();
+        } else {
+            std::fs::create_dir(self.path("shared")).unwrap();
+        }
+    }
+
+    async fn video(&self, number: u128) -> (VideoId, GenerationId) {
+        let bytes = number.to_be_bytes();
+        let name = format!("{number}.mov");
+        let made = fixture::probed(&self.catalog, number, &name, &bytes).await;
+        fixture::render(&self.catalog, made.0, &self.path("outbox")).await;
+        made
+    }
+
+    fn status(&self, video: VideoId) -> Status {
+        self.catalog.read(|c| c.video(video).unwrap().status)
+    }
+}
+
+async fn rounds(service: &mut Service) {
+    for _ in 0..4 {
+        service.reconcile().await;
+    }
+}
+
+async fn plays(origin: &Origin, (video, generation): (VideoId, GenerationId)) -> bool {
+    let master = names::key(video, generation, names::MASTER);
+    origin.size(&master).await.unwrap().is_some()
+}
+
+fn is_empty(folder: &Path) -> bool {
+    std::fs::read_dir(folder).unwrap().next().is_none()
+}
+
+#[tokio::test]
+async fn a_video_finished_while_storage_is_unmounted_is_published_later() {
+    let node = Node::new().await;
+    let before = node.video(1).await;
+    let (mut service, _) = node.start();
+    rounds(&mut service).await;
+    assert_eq!(node.status(before.0), Status::Ready);
+
+    node.mount("none", "storage");
+    let (mut service, origin) = node.start();
+    let meanwhile = node.video(2).await;
+    rounds(&mut service).await;
+    assert_eq!(node.status(meanwhile.0), Status::Rendering);
+    assert!(is_empty(&node.path("shared")), "nothing is written there");
+    let doubt = origin.doubt().expect("it is said");
+    assert!(doubt.contains("is it mounted?"), "{doubt}");
+    let options = sweep::Options {
+        grace: Duration::ZERO,
+        dry_run: false,
+        list_max: 1,
+        every: None,
+    };
+    let swept = sweep::run(&origin, &node.catalog, options).await;
+    assert!(swept.unwrap_err().to_string().contains("is it mounted?"));
+
+    // The node continues without intervention.
+    node.mount("storage", "beneath");
+    rounds(&mut service).await;
+    assert_eq!(origin.doubt(), None);
+    assert_eq!(node.status(meanwhile.0), Status::Ready);
+    for video in [before, meanwhile] {
+        assert!(plays(&origin, video).await);
+    }
+}
+
+#[tokio::test]
+async fn no_video_is_lost_if_storage_is_unmounted_while_a_node_runs() {
+    let node = Node::new().await;
+    let (mut service, origin) = node.start();
+    rounds(&mut service).await;
+    // Unmount between two checks of the origin.
+    node.mount("none", "storage");
+    let meanwhile = node.video(1).await;
+    rounds(&mut service).await;
+    assert_eq!(node.status(meanwhile.0), Status::Rendering);
+    node.mount("storage", "beneath");
+    rounds(&mut service).await;
+    assert_eq!(node.status(meanwhile.0), Status::Ready);
+    assert!(plays(&origin, meanwhile).await);
+}
+
+#[tokio::test]
+async fn an_origin_without_a_marker_is_recognised_by_its_videos() {
+    let node = Node::new().await;
+    let video = node.video(1).await;
+    let (mut service, _) = node.start();
+    rounds(&mut service).await;
+    // Simulate a node of a version without markers.
+    std::fs::remove_dir_all(node.path("shared/nodes")).unwrap();
+    std::fs::remove_file(node.path("origin.json")).unwrap();
+    let (mut service, origin) = node.start();
+    let next = node.video(2).await;
+    rounds(&mut service).await;
+    assert_eq!((node.status(next.0), origin.doubt()), (Status::Ready, None));
+    assert!(plays(&origin, video).await);
+}
+
+#[tokio::test]
+async fn everything_is_rendered_again_for_an_accepted_origin() {
+    let node = Node::new().await;
+    let published = node.video(1).await;
+    let (mut service, _) = node.start();
+    rounds(&mut service).await;
+    // Publish everything of this video except its playlists.
+    let half = node.video(2).await;
+    service.reconcile().await;
+    assert_eq!(node.status(half.0), Status::Rendering);
+
+    node.mount("none", "lost");
+    let (mut service, origin) = node.start();
+    rounds(&mut service).await;
+    assert!(origin.doubt().is_some());
+    let cluster = node.catalog.cluster().unwrap();
+    origin.accept(cluster).await.unwrap();
+    let generation = node.catalog.read(|c| c.generation(published.1).cloned());
+    let generation = generation.unwrap();
+    assert!(!missing::is_whole(&origin, &generation).await.unwrap());
+    rounds(&mut service).await;
+    for video in [published, half] {
+        assert_eq!(node.status(video.0), Status::Rendering);
+        fixture::render(&node.catalog, video.0, &node.path("outbox")).await;
+    }
+    rounds(&mut service).await;
+    for video in [published, half] {
+        assert_eq!(node.status(video.0), Status::Ready);
+        assert!(plays(&origin, video).await);
+    }
+    assert!(missing::is_whole(&origin, &generation).await.unwrap());
+    // One missing file is enough.
+    let base = names::folder(published.0, published.1);
+    let list = origin.list(&base).await.unwrap();
+    let segment = list.keys().find(|key| key.contains(".m4s")).unwrap();
+    origin.delete(segment).await.unwrap();
+    assert!(!missing::is_whole(&origin, &generation).await.unwrap());
+}

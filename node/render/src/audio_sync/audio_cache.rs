@@ -1,0 +1,242 @@
+//! The sound of videos, decoded from their audio renditions so that it can be compared. It is kept on the
+//! disk for a while, because a day has many recordings and videos.
+
+use std::collections::VecDeque;
+use std::fs::{self, File};
+use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use anyhow::{Context as _, bail};
+use audio_sync::{Bands, Listener};
+use catalog::render::generation::Generation;
+use media::hls::{manifest, names, playlist};
+use node_base::runtime::blocking;
+use node_core::origin::Origin;
+use protocol::id::GenerationId;
+use protocol::job::Unit;
+use protocol::media::manifest::Manifest;
+use protocol::worker::{Output, Request, SOUND_FILE, Task};
+use tokio_util::sync::CancellationToken;
+
+use crate::process::{self, Clocks, End, Launcher};
+
+/// Bytes of coded sound that one worker decodes: about ten minutes.
+const PART_BYTES: usize = 10 << 20;
+/// Bytes of decoded sound that are kept on the disk: 9 hours, of which 130 MB are in memory.
+const KEPT_BYTES: u64 = 1 << 30;
+/// Longest sound that is compared, in bytes: eight hours.
+const LONGEST_BYTES: u64 = 8 * 3600 * BYTES_PER_SECOND;
+const BYTES_PER_SECOND: u64 = audio_sync::RATE as u64 * SAMPLE as u64;
+/// Bytes of a sample.
+const SAMPLE: usize = 2;
+
+// What the worker writes is what is compared.
+const _: () = assert!(protocol::worker::SOUND_RATE == audio_sync::RATE);
+
+/// Decodes sound, and keeps what was used last.
+#[derive(Debug)]
+pub(super) struct Sounds {
+    origin: Origin,
+    launcher: Launcher,
+    folder: PathBuf,
+    /// The newest last. `None` for a video without sound that can be compared.
+    known: VecDeque<(GenerationId, Option<Arc<Sound>>)>,
+}
+
+/// The sound of a video.
+#[derive(Debug)]
+pub(super) struct Sound {
+    pub(super) bands: Bands,
+    file: PathBuf,
+}
+
+impl Sound {
+    /// Some samples, between -1 and 1.
+    pub(super) fn read(&self, samples: Range<u64>) -> io::Result<Vec<f32>> {
+        let mut file = File::open(&self.file)?;
+        file.seek(SeekFrom::Start(samples.start * SAMPLE as u64))?;
+        let length = samples.end.saturating_sub(samples.start) * SAMPLE as u64;
+        let mut bytes = Vec::new();
+        file.take(length).read_to_end(&mut bytes)?;
+        Ok(numbers(&bytes))
+    }
+}
+
+impl Drop for Sound {
+    fn drop(&mut self) {
+        // The folder is emptied at the next start anyway.
+        drop(fs::remove_file(&self.file));
+    }
+}
+
+impl Sounds {
+    pub(super) fn new(options: &crate::Options, origin: Origin) -> Result<Self, process::Error> {
+        let folder = options.data_dir.join("scratch").join("sound");
+        Ok(Self {
+            origin,
+            launcher: Launcher::new(options.process.clone())?,
+            // Workers have another working directory.
+            folder: std::path::absolute(&folder).unwrap_or(folder),
+            known: VecDeque::new(),
+        })
+    }
+
+    /// The sound of a generation; `None` if it has none, or too much.
+    pub(super) async fn of(
+        &mut self,
+        generation: &Generation,
+    ) -> anyhow::Result<Option<Arc<Sound>>> {
+        let mut known = self.known.iter();
+        if let Some(place) = known.position(|(id, _)| *id == generation.id) {
+            let found = self.known.remove(place);
+            self.known.extend(found.clone());
+            return Ok(found.and_then(|(_, sound)| sound));
+        }
+        let sound = self.decode(generation).await?.map(Arc::new);
+        self.known.push_back((generation.id, sound.clone()));
+        self.forget_oldest();
+        Ok(sound)
+    }
+
+    fn forget_oldest(&mut self) {
+        let size = |(_, sound): &(_, Option<Arc<Sound>>)| {
+            let samples = sound.as_ref().map_or(0, |sound| sound.bands.samples());
+            samples * SAMPLE as u64
+        };
+        let mut kept: u64 = self.known.iter().map(size).sum();
+        while kept > KEPT_BYTES {
+            // Who still compares it keeps the file.
+            kept -= self.known.pop_front().as_ref().map_or(kept, size);
+        }
+    }
+
+    async fn decode(&self, generation: &Generation) -> anyhow::Result<Option<Sound>> {
+        let segments = self.segments(generation).await?;
+        if segments.is_empty() {
+            return Ok(None);
+        }
+        let folder = self.folder.clone();
+        let file = folder.join(format!("{}.pcm", generation.id));
+        blocking(move || fs::create_dir_all(folder))
+            .await
+            .context("cannot create a folder for decoded sound")?;
+        let mut decoded = Decoded::new(file)?;
+        let mut part = Vec::new();
+        let mut segments = segments.into_iter().peekable();
+        while let Some(name) = segments.next() {
+            let key = names::key(generation.video, generation.id, &name);
+            let bytes = self.origin.get(&key, manifest::OBJECT_MAX_BYTES).await?;
+            part.extend_from_slice(&bytes);
+            if part.len() < PART_BYTES && segments.peek().is_some() {
+                continue;
+            }
+            let samples = self.decode_part(std::mem::take(&mut part)).await?;
+            decoded = blocking(move || decoded.append(&samples)).await?;
+            if decoded.size_bytes > LONGEST_BYTES {
+                return Ok(None);
+            }
+        }
+        Ok(Some(blocking(move || decoded.finish()).await))
+    }
+
+    /// Names of the segments of the first audio rendition, which is what players begin with.
+    async fn segments(&self, generation: &Generation) -> anyhow::Result<Vec<String>> {
+        let mut manifests = std::collections::BTreeMap::new();
+        for unit in generation.units.keys().copied() {
+            if matches!(unit, Unit::Audio(_)) {
+                let name = names::unit_manifest(unit);
+                let key = names::key(generation.video, generation.id, &name);
+                let text = self.origin.get(&key, manifest::BYTES_MAX).await?;
+                let read: Manifest = manifest::parse(unit, &text)?;
+                manifests.insert(unit, read);
+            }
+        }
+        let first = playlist::sound(&manifests).into_iter().next();
+        let segments = first.into_iter().flatten().flat_map(|part| &part.segments);
+        Ok(segments
+            .map(|segment| segment.object.name.clone())
+            .collect())
+    }
+
+    /// Lets a worker decode some segments.
+    async fn decode_part(&self, part: Vec<u8>) -> anyhow::Result<Vec<u8>> {
+        let (input, output) = (self.folder.join("part.m4s"), self.folder.join("decoded"));
+        let request = Request {
+            input: process::path_text(&input)?,
+            filename: String::new(),
+            output: process::path_text(&output)?,
+            task: Task::Sound,
+        };
+        let (written, folder) = (input.clone(), output.clone());
+        let prepare = move || {
+            fs::create_dir_all(folder)?;
+            fs::write(written, part)
+        };
+        blocking(prepare)
+            .await
+            .context("cannot write a part of the sound")?;
+        let stop = CancellationToken::new();
+        let clocks = Clocks::of(&request.task);
+        let end = self.launcher.run(&request, clocks, |_| {}, &stop).await;
+        let decoded = blocking(move || {
+            drop(fs::remove_file(input));
+            read_up_to(&output.join(SOUND_FILE), LONGEST_BYTES)
+        });
+        match (end, decoded.await) {
+            (End::Done(Output::Sound), Ok(decoded)) => Ok(decoded),
+            (End::Done(Output::Sound), Err(error)) => {
+                Err(error).context("cannot read the decoded sound")
+            }
+            (End::Failed(failure), _) => bail!("{} {}", failure.message, failure.detail),
+            (End::Done(_) | End::Stopped, _) => bail!("the worker gave another answer"),
+        }
+    }
+}
+
+/// A file with decoded sound while it grows.
+struct Decoded {
+    path: PathBuf,
+    file: File,
+    listener: Listener,
+    size_bytes: u64,
+}
+
+impl Decoded {
+    fn new(path: PathBuf) -> io::Result<Self> {
+        Ok(Self {
+            file: File::create(&path)?,
+            path,
+            listener: Listener::new(),
+            size_bytes: 0,
+        })
+    }
+
+    fn append(mut self, samples: &[u8]) -> io::Result<Self> {
+        self.file.write_all(samples)?;
+        self.size_bytes += samples.len() as u64;
+        self.listener.read(&numbers(samples));
+        Ok(self)
+    }
+
+    fn finish(self) -> Sound {
+        Sound {
+            bands: self.listener.finish(),
+            file: self.path,
+        }
+    }
+}
+
+fn read_up_to(path: &Path, most: u64) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    File::open(path)?.take(most).read_to_end(&mut bytes)?;
+    Ok(bytes)
+}
+
+/// Samples of 16 bits as numbers between -1 and 1.
+fn numbers(bytes: &[u8]) -> Vec<f32> {
+    let (samples, _) = bytes.as_chunks::<SAMPLE>();
+    let number = |sample: &[u8; SAMPLE]| f32::from(i16::from_le_bytes(*sample)) / 32_768.0;
+    samples.iter().map(number).collect()
+}

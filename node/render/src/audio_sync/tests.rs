@@ -1,0 +1,36 @@
+//! Tests of how timecode and listening are joined.
+
+use super::*;
+
+const SECOND: i64 = 1_000_000_000;
+
+fn heard(start: i64, is_sure: bool) -> Place {
+    Place {
+        start: start * i64::from(audio_sync::RATE),
+        is_sure,
+        drift_ppm: 0,
+        support: 0.0,
+    }
+}
+
+#[test]
+fn what_was_heard_decides_about_the_place() {
+    let check = |clock: Option<i64>, heard: Option<Place>, wanted| {
+        let found = answer(clock.map(|clock| clock * SECOND), heard.as_ref());
+        let found = found.map(|(start, by, is_sure)| (start / SECOND, by, is_sure));
+        assert_eq!(found, wanted);
+    };
+    let sure = |start| Some(heard(start, true));
+    let doubtful = |start| Some(heard(start, false));
+    check(Some(-10), sure(11), Some((-11, FoundBy::Listening, true)));
+    check(Some(-10), sure(60), Some((-60, FoundBy::Listening, false)));
+    check(
+        Some(-10),
+        doubtful(60),
+        Some((-10, FoundBy::Timecode, true)),
+    );
+    check(Some(-10), None, Some((-10, FoundBy::Timecode, true)));
+    check(None, sure(-3), Some((3, FoundBy::Listening, true)));
+    check(None, doubtful(7), Some((-7, FoundBy::Listening, false)));
+    check(None, None, None);
+}

@@ -1,0 +1,316 @@
+//! Carries open notes to the next version of a film: reads what both versions show, and looks for the
+//! frames of the notes.
+//!
+//! The leader does this, and `CarryNotes` only counts once. A leader that dies in between leaves nothing
+//! behind, and the next one begins again.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{Context as _, bail};
+use catalog::access::caller::Caller;
+use catalog::render::generation::Generation;
+use catalog::review::ReviewCommand;
+use catalog::review::carry_comments::{CarriedNote, Carry, CarryNotes};
+use catalog::{Catalog, Command};
+use coordinator::raft::Handle;
+use media::hls::{manifest, names};
+use node_base::runtime::blocking;
+use node_core::origin::Origin;
+use pixels::shot_match::{self, Film};
+use pixels::signature::{Bars, Signatures};
+use protocol::cluster::format_level::Only;
+use protocol::cluster::node_status::PauseReason;
+use protocol::id::{MarkerId, VideoId};
+use protocol::job::Unit;
+use protocol::media::manifest::{Manifest, Track, TrackKind};
+use protocol::media::{FrameRange, FrameRate};
+use protocol::worker::{self, Output, Request, Task};
+use tokio::sync::watch;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+use tracing::{info, warn};
+
+use super::process::{self, Clocks, End, Launcher};
+
+/// Longest and shortest time between two looks at the catalogue.
+const TICK: Duration = Duration::from_secs(30);
+const PAUSE: Duration = Duration::from_secs(1);
+/// Longest time until a failed attempt is repeated; the first time it is [`TICK`].
+const RETRY_MAX: Duration = Duration::from_hours(1);
+/// Frames that one worker reads: its answer has 32 bytes for each, and at most 1 MiB.
+const PART_FRAMES: u64 = 20_000;
+/// Size from which a part is read, so that little of a film is on the disk at once.
+const PART_BYTES: usize = 32 << 20;
+
+/// The service that carries notes.
+#[derive(Debug)]
+pub struct Service {
+    catalog: Handle,
+    origin: Origin,
+    launcher: Launcher,
+    /// For parts of films.
+    scratch: PathBuf,
+    /// Why this node must not render now.
+    rest: watch::Receiver<Option<PauseReason>>,
+    /// Failed attempts, by new version, and when the next one begins.
+    failed: BTreeMap<VideoId, (u32, Instant)>,
+}
+
+/// Two versions that can be compared.
+#[derive(Debug)]
+struct Pair {
+    carry: Carry,
+    notes: Vec<(MarkerId, FrameRange)>,
+    old: Version,
+    new: Version,
+}
+
+#[derive(Debug)]
+struct Version {
+    generation: Generation,
+    rate: FrameRate,
+    frames: u64,
+}
+
+impl Service {
+    /// # Errors
+    /// The thread that starts workers cannot be created.
+    pub fn new(
+        options: &super::Options,
+        catalog: Handle,
+        origin: Origin,
+    ) -> Result<Self, process::Error> {
+        let scratch = options.data_dir.join("scratch").join("notes");
+        Ok(Self {
+            catalog,
+            origin,
+            launcher: Launcher::new(options.process.clone())?,
+            // Workers have another working directory.
+            scratch: std::path::absolute(&scratch).unwrap_or(scratch),
+            rest: options.rest.clone(),
+            failed: BTreeMap::new(),
+        })
+    }
+
+    pub async fn run(mut self, shutdown: CancellationToken) {
+        let mut changes = self.catalog.changes();
+        loop {
+            changes.mark_unchanged();
+            let round = async {
+                self.carry_all().await;
+                tokio::time::sleep(PAUSE).await;
+                if let Ok(Err(_)) = tokio::time::timeout(TICK, changes.changed()).await {
+                    std::future::pending::<()>().await;
+                }
+            };
+            if shutdown.run_until_cancelled(round).await.is_none() {
+                return;
+            }
+        }
+    }
+
+    /// Carries the notes of all versions that are ready for it.
+    async fn carry_all(&mut self) {
+        if !self.catalog.is_leader() || self.rest.borrow().is_some() {
+            return;
+        }
+        let pairs = self.catalog.read(pairs);
+        for pair in pairs {
+            let video = pair.carry.to;
+            let tries = match self.failed.get(&video) {
+                Some((_, at)) if *at > Instant::now() => continue,
+                Some((tries, _)) => *tries,
+                None => 0,
+            };
+            match self.carry(pair).await {
+                Ok(()) => {
+                    self.failed.remove(&video);
+                }
+                Err(error) => {
+                    let pause = (TICK * (1 << tries.min(8))).min(RETRY_MAX);
+                    warn!(%video, error = %format!("{error:#}"), "notes of the last version are not carried yet");
+                    self.failed
+                        .insert(video, (tries + 1, Instant::now() + pause));
+                }
+            }
+        }
+    }
+
+    async fn carry(&self, pair: Pair) -> anyhow::Result<()> {
+        let Pair {
+            carry,
+            notes,
+            old,
+            new,
+        } = pair;
+        let mut places = Vec::new();
+        if !notes.is_empty() {
+            let (old_film, new_film) = (self.read(&old).await?, self.read(&new).await?);
+            let ranges: Vec<_> = notes.iter().map(|(_, at)| at.start..at.end).collect();
+            let rate = |rate: FrameRate| (rate.num(), rate.den());
+            let (old_rate, new_rate) = (rate(old.rate), rate(new.rate));
+            let find = move || {
+                let film = |signatures, rate| Film { signatures, rate };
+                shot_match::places(
+                    film(&old_film, old_rate),
+                    film(&new_film, new_rate),
+                    &ranges,
+                )
+            };
+            places = blocking(find).await;
+        }
+        let notes = notes.into_iter().zip(places);
+        let notes = notes.map(|((from, _), place)| CarriedNote {
+            from,
+            marker: MarkerId::from_uuid(uuid::Uuid::now_v7()),
+            is_sure: place.as_ref().is_some_and(|place| place.is_sure),
+            frames: place.and_then(|place| {
+                let end = place.frames.end.min(new.frames);
+                let start = place.frames.start;
+                (start < end).then_some(FrameRange { start, end })
+            }),
+        });
+        let notes: Vec<CarriedNote> = notes.collect();
+        let (count, gone) = (
+            notes.len(),
+            notes.iter().filter(|note| note.frames.is_none()).count(),
+        );
+        let (from, to) = (carry.from, carry.to);
+        let command = ReviewCommand::CarryNotes(Only(CarryNotes { from, to, notes }));
+        self.catalog
+            .propose(Caller::Node, Command::Review(command))
+            .await?;
+        info!(%from, %to, notes = count, gone, "notes carried to the next version");
+        Ok(())
+    }
+
+    /// Reads the signatures of all frames from the lowest rendition.
+    async fn read(&self, version: &Version) -> anyhow::Result<Signatures> {
+        let generation = &version.generation;
+        let (video, id) = (generation.video, generation.id);
+        let object = async |name: &str, max_bytes| {
+            let key = names::key(video, id, name);
+            self.origin.get(&key, max_bytes).await
+        };
+        let mut film = Signatures::default();
+        let mut part = Part::default();
+        for number in 0..generation.pieces.len() {
+            let unit = Unit::Piece(u32::try_from(number)?);
+            let text = object(&names::unit_manifest(unit), manifest::BYTES_MAX).await?;
+            let manifest = manifest::parse(unit, &text)?;
+            let track = lowest(&manifest).context("a piece without pictures")?;
+            for segment in &track.segments {
+                let frames = u64::from(segment.frames);
+                let is_other = part.frames > 0 && part.init != track.init.name;
+                if is_other || part.is_full(frames) {
+                    film.append(self.signatures(std::mem::take(&mut part)).await?);
+                }
+                if part.frames == 0 {
+                    let init = object(&track.init.name, manifest::OBJECT_MAX_BYTES).await?;
+                    part.bytes = init.to_vec();
+                    part.init.clone_from(&track.init.name);
+                }
+                let bytes = object(&segment.object.name, manifest::OBJECT_MAX_BYTES).await?;
+                part.bytes.extend_from_slice(&bytes);
+                part.frames += frames;
+            }
+        }
+        if part.frames > 0 {
+            film.append(self.signatures(part).await?);
+        }
+        Ok(film)
+    }
+
+    /// Lets a worker decode a part of a film.
+    async fn signatures(&self, part: Part) -> anyhow::Result<Signatures> {
+        let file = self.scratch.join("part.mp4");
+        let (folder, path) = (self.scratch.clone(), file.clone());
+        let write = move || {
+            std::fs::create_dir_all(folder)?;
+            std::fs::write(path, part.bytes)
+        };
+        blocking(write)
+            .await
+            .context("cannot write a part of a film")?;
+        let request = Request {
+            input: process::path_text(&file)?,
+            filename: String::new(),
+            output: String::new(),
+            task: Task::Signatures,
+        };
+        let stop = CancellationToken::new();
+        let clocks = Clocks::of(&request.task);
+        let end = self.launcher.run(&request, clocks, |_| {}, &stop).await;
+        drop(blocking(move || std::fs::remove_file(file)).await);
+        match end {
+            End::Done(Output::Signatures(read)) => Ok(parsed(&read)),
+            End::Failed(failure) => bail!("{} {}", failure.message, failure.detail),
+            End::Done(_) | End::Stopped => bail!("the worker gave another answer"),
+        }
+    }
+}
+
+/// Segments of a rendition behind their init segment.
+#[derive(Debug, Default)]
+struct Part {
+    init: String,
+    bytes: Vec<u8>,
+    frames: u64,
+}
+
+impl Part {
+    fn is_full(&self, next: u64) -> bool {
+        self.frames > 0 && (self.frames + next > PART_FRAMES || self.bytes.len() >= PART_BYTES)
+    }
+}
+
+fn parsed(read: &worker::Signatures) -> Signatures {
+    let (frames, _) = read.frames.as_chunks();
+    let bars = read.bars.map(|[top, bottom, left, right]| Bars {
+        top,
+        bottom,
+        left,
+        right,
+    });
+    Signatures {
+        frames: frames.to_vec(),
+        bars,
+    }
+}
+
+/// The smallest rendition in H.264 that has all frames.
+fn lowest(manifest: &Manifest) -> Option<&Track> {
+    let all = manifest.tracks.iter().map(Track::frames).max()?;
+    let of_h264 = |track: &&Track| track.codec.starts_with("avc");
+    let tracks = manifest.tracks.iter().filter(of_h264);
+    let whole = tracks.filter(|track| track.frames() == all);
+    whole.min_by_key(|track| match &track.kind {
+        TrackKind::Video { resolution, .. } => resolution.height,
+        TrackKind::Audio { .. } => u32::MAX,
+    })
+}
+
+/// Pairs of versions that wait for their notes and are both rendered.
+fn pairs(catalog: &Catalog) -> Vec<Pair> {
+    let version = |id: VideoId| {
+        let video = catalog.video(id)?;
+        let track = &video.probe.as_deref()?.video;
+        Some(Version {
+            generation: (**catalog.generation(video.published?)?).clone(),
+            rate: track.frame_rate,
+            frames: track.frames,
+        })
+    };
+    let pair = |carry: &Carry| {
+        let notes = catalog.notes_to_carry(carry);
+        Some(Pair {
+            notes: notes.map(|note| (note.id, note.frames)).collect(),
+            old: version(carry.from)?,
+            new: version(carry.to)?,
+            carry: carry.clone(),
+        })
+    };
+    catalog.waiting_carries().filter_map(pair).collect()
+}

@@ -1,0 +1,27 @@
+//! The looks of log curves as LUTs, each computed once.
+
+use std::sync::OnceLock;
+
+use catalog::Catalog;
+use catalog::editing::colour_transform::Look;
+use catalog::library::video::Video;
+use media::colour_transforms::{self, curves};
+use protocol::preset::Lut;
+
+static LUTS: [OnceLock<Lut>; curves::ALL.len()] = [const { OnceLock::new() }; curves::ALL.len()];
+
+/// The LUT of the log curve with this name.
+pub fn of_curve(name: &str) -> Option<&'static Lut> {
+    let mut curves = curves::ALL.iter().zip(&LUTS);
+    let (curve, lut) = curves.find(|(curve, _)| curve.name == name)?;
+    Some(lut.get_or_init(|| colour_transforms::lut(curve)))
+}
+
+/// The LUT that shows a video as people have chosen, or as its file says.
+pub fn of_video<'a>(catalog: &'a Catalog, video: &Video) -> Option<&'a Lut> {
+    match catalog.look(video)?.0 {
+        Look::Off => None,
+        Look::Curve(name) => of_curve(&name),
+        Look::Lut(lut) => catalog.lut(lut).map(AsRef::as_ref),
+    }
+}

@@ -1,0 +1,221 @@
+//! What attempts said, line by line, so that a person can look over a worker's shoulder.
+//!
+//! Soft state of the node that ran the attempt: a ring of lines for each of the newest jobs, gone
+//! with the node. Any node asks the one that has it, over a connection between peers.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use coordinator::raft;
+use futures::future::BoxFuture;
+use node_base::runtime::now;
+use protocol::cluster::alpn::peer_name;
+use protocol::http::job::LogLine;
+use protocol::id::{ClusterId, JobId, NodeId};
+use protocol::time::Timestamp;
+use quinn::Connection;
+use tokio_util::sync::CancellationToken;
+use tracing::debug;
+use transport::Admit;
+use transport::DialError;
+use transport::Handler;
+use transport::Pool;
+use transport::stream;
+
+/// Lines kept of one job: a screen or two of them.
+const LINES_MAX: usize = 200;
+/// Bytes of one line; what is longer is cut.
+const LINE_MAX: usize = 400;
+/// Jobs that lines are kept of: 20 MB at the very most.
+const JOBS_MAX: usize = 256;
+
+const QUESTION_MAX: usize = 64;
+const ANSWER_MAX: usize = 256 << 10;
+const FRAME_WITHIN: Duration = Duration::from_secs(2);
+/// A person waits for it.
+const ASK_WITHIN: Duration = Duration::from_secs(4);
+
+/// The lines of this node. Cheap to clone.
+#[derive(Debug, Clone, Default)]
+pub struct Logs {
+    kept: Arc<Mutex<Kept>>,
+}
+
+#[derive(Debug, Default)]
+struct Kept {
+    jobs: BTreeMap<JobId, VecDeque<LogLine>>,
+    /// The job that was heard of longest ago comes first.
+    order: VecDeque<JobId>,
+}
+
+impl Logs {
+    /// Adds what was said, a line each.
+    pub fn say(&self, job: JobId, text: &str) {
+        self.say_at(job, text, now());
+    }
+
+    fn say_at(&self, job: JobId, text: &str, at: Timestamp) {
+        let mut kept = self.kept.lock().expect("no holder panics");
+        let kept = &mut *kept;
+        if !kept.jobs.contains_key(&job) {
+            kept.order.push_back(job);
+            if kept.order.len() > JOBS_MAX
+                && let Some(oldest) = kept.order.pop_front()
+            {
+                kept.jobs.remove(&oldest);
+            }
+        }
+        let lines = kept.jobs.entry(job).or_default();
+        for line in text.lines().map(str::trim_end).filter(|l| !l.is_empty()) {
+            if lines.len() == LINES_MAX {
+                lines.pop_front();
+            }
+            lines.push_back(LogLine {
+                at,
+                text: printable(line),
+            });
+        }
+    }
+
+    /// Oldest first.
+    pub fn lines(&self, job: JobId) -> Vec<LogLine> {
+        let kept = self.kept.lock().expect("no holder panics");
+        let lines = kept.jobs.get(&job);
+        lines.map_or_else(Vec::new, |lines| lines.iter().cloned().collect())
+    }
+}
+
+/// One line without what could move a terminal's cursor, and not too long.
+fn printable(line: &str) -> String {
+    let clean: String = line.chars().filter(|c| !c.is_control()).collect();
+    clean[..clean.floor_char_boundary(LINE_MAX)].to_owned()
+}
+
+/// Why the lines of another node cannot be had.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error(transparent)]
+    Dial(#[from] DialError),
+    #[error(transparent)]
+    Connection(#[from] quinn::ConnectionError),
+    #[error(transparent)]
+    Stream(#[from] stream::Error),
+    #[error("it has no address")]
+    Unknown,
+    #[error("it does not answer")]
+    Silent,
+}
+
+/// Reads the lines of any node. Cheap to clone.
+#[derive(Debug, Clone)]
+pub struct Reader {
+    pub logs: Logs,
+    pub catalog: raft::Handle,
+    /// None where there are no other nodes, as in tests.
+    pub peers: Option<(ClusterId, Pool)>,
+}
+
+impl Reader {
+    /// What the attempt of `job` on `node` said, oldest first.
+    ///
+    /// # Errors
+    /// `node` is another one and does not answer.
+    pub async fn lines(&self, job: JobId, node: NodeId) -> Result<Vec<LogLine>, Error> {
+        if node == self.catalog.node() {
+            return Ok(self.logs.lines(job));
+        }
+        let (cluster, pool) = self.peers.as_ref().ok_or(Error::Unknown)?;
+        let address = |catalog: &catalog::Catalog| {
+            let node = catalog.node(node);
+            node.map(|node| node.address.clone())
+        };
+        let address = self.catalog.read(address).filter(|a| !a.is_empty());
+        let address = address.ok_or(Error::Unknown)?;
+        let asked = async {
+            let name = peer_name(node, *cluster);
+            let connection = pool.connection(&address, &name).await?;
+            let (mut send, mut receive) = connection.open_bi().await?;
+            stream::write_frame(&mut send, &job, FRAME_WITHIN).await?;
+            drop(send.finish());
+            Ok(stream::read_frame(&mut receive, ANSWER_MAX, FRAME_WITHIN).await?)
+        };
+        let answer = tokio::time::timeout(ASK_WITHIN, asked).await;
+        answer.unwrap_or(Err(Error::Silent))
+    }
+}
+
+/// Tells other nodes what attempts on this one said.
+pub struct Server {
+    pub logs: Logs,
+    pub admit: Admit,
+}
+
+impl std::fmt::Debug for Server {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Server").finish_non_exhaustive()
+    }
+}
+
+impl Server {
+    async fn serve(&self, connection: Connection) {
+        let Some(node) = (self.admit)(&connection) else {
+            return;
+        };
+        while let Ok((mut send, mut receive)) = connection.accept_bi().await {
+            let exchange = async {
+                let job: JobId =
+                    stream::read_frame(&mut receive, QUESTION_MAX, FRAME_WITHIN).await?;
+                let lines = self.logs.lines(job);
+                stream::write_frame(&mut send, &lines, FRAME_WITHIN).await?;
+                drop(send.finish());
+                Ok::<_, stream::Error>(())
+            };
+            if let Err(error) = exchange.await {
+                debug!(%node, %error, "log not told");
+            }
+        }
+    }
+}
+
+impl Handler for Server {
+    fn accept(&self, connection: Connection, shutdown: CancellationToken) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            shutdown.run_until_cancelled(self.serve(connection)).await;
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn job(number: u64) -> JobId {
+        JobId::derived(Timestamp::from_millis(0), number, 0)
+    }
+
+    #[test]
+    fn only_the_newest_lines_of_the_newest_jobs_are_kept() {
+        let logs = Logs::default();
+        for number in 0..LINES_MAX + 3 {
+            logs.say(job(0), &format!("line {number}\n\n"));
+        }
+        let lines = logs.lines(job(0));
+        assert_eq!(lines.len(), LINES_MAX);
+        assert_eq!(lines[0].text, "line 3");
+        for number in 1..=JOBS_MAX as u64 {
+            logs.say(job(number), "x");
+        }
+        assert_eq!(logs.lines(job(0)), []);
+        assert_eq!(logs.lines(job(1)).len(), 1);
+    }
+
+    #[test]
+    fn a_line_is_cut_and_cannot_move_a_cursor() {
+        let logs = Logs::default();
+        logs.say(job(0), &format!("\u{1b}[2J{}", "ä".repeat(LINE_MAX)));
+        let line = &logs.lines(job(0))[0].text;
+        assert!(line.starts_with("[2Jä"));
+        assert!(line.len() <= LINE_MAX);
+    }
+}

@@ -1,0 +1,15 @@
+//! The parent side of rendering: reconciles assigned jobs with running workers.
+
+pub mod audio_sync;
+pub mod carry_comments;
+pub mod colour_transform;
+pub mod gpu_devices;
+pub mod job_log;
+pub mod outbox;
+pub mod preview;
+pub mod process;
+pub mod runner;
+pub mod sandbox;
+pub mod task;
+
+pub use runner::{Abilities, Error, Handle, Options, Service, encoders};

@@ -1,0 +1,4 @@
+//! Playback of videos that are still uploading or rendering.
+
+pub mod rendering;
+pub mod uploading;

@@ -1,0 +1,468 @@
+//! Renders videos while their upload is under way, so that they can be watched before it has ended.
+//!
+//! The node that receives the upload does this by itself while it has nothing else to do; nothing of
+//! it is in the catalogue. A complete upload is probed and planned like any other, and where the
+//! catalogue then asks for a piece that was rendered early, its files are taken over.
+
+mod arriving;
+mod table;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context as _, bail};
+use catalog::Catalog;
+use catalog::library::video;
+use catalog::limits::fit_into_command;
+use catalog::render::generation::Generation;
+use coordinator::raft;
+use media::verify;
+use node_base::runtime::{blocking, now};
+use protocol::cluster::node_status::PauseReason;
+use protocol::id::{GenerationId, UploadId, VideoId};
+use protocol::job::Unit;
+use protocol::media::FrameRange;
+use protocol::media::probe::Probe;
+use protocol::worker::{Encoder, LadderTask, Output, Request, Task};
+use tokio::sync::{Semaphore, watch};
+use tokio::task::JoinSet;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+use tracing::{debug, info};
+
+use self::arriving::Arriving;
+pub use self::arriving::{State, Upload};
+pub use self::table::{Early, Table};
+use self::table::{Found, Piece, link_files};
+use super::rendering;
+use crate::process::{self, Clocks, End, Launcher};
+use crate::runner::Running;
+use crate::task::{self, Resources};
+
+/// Bytes on this disk of each open upload; changes with each chunk.
+pub type Received = watch::Receiver<Arc<BTreeMap<UploadId, u64>>>;
+/// Finds an upload that is under way here.
+pub type Find = Arc<dyn Fn(UploadId) -> Option<Arc<dyn Upload>> + Send + Sync>;
+
+/// An upload that takes less time is not worth it.
+const PATIENCE: Duration = Duration::from_secs(2);
+/// Uploads whose videos are rendered at the same time. Each takes two workers, which mostly wait.
+const AT_ONCE: usize = 3;
+/// Time between two looks at whether this node has nothing else to do, or the sound has come far
+/// enough.
+const LOOK_EVERY: Duration = Duration::from_millis(200);
+/// How long the files stay once the video plays from the origin: players may still ask for them.
+const KEPT_FOR: Duration = Duration::from_mins(2);
+/// The same for a video that never does.
+const KEPT_MAX: Duration = Duration::from_mins(15);
+
+/// What was rendered early on this node. Cheap to clone.
+#[derive(Debug, Clone)]
+pub struct Handle {
+    videos: watch::Receiver<Table>,
+}
+
+/// Between the service and those who use what it renders.
+pub fn channel() -> (watch::Sender<Table>, Handle) {
+    let (sender, videos) = watch::channel(Table::default());
+    (sender, Handle { videos })
+}
+
+impl Handle {
+    /// Nothing.
+    pub fn none() -> Self {
+        channel().1
+    }
+
+    pub fn table(&self) -> Table {
+        Arc::clone(&self.videos.borrow())
+    }
+
+    /// Puts the files of `task` into `folder` if this node rendered them while `video` was uploaded;
+    /// waits if it is about to have them.
+    pub async fn take(&self, video: VideoId, task: &Task, folder: &Path) -> bool {
+        let Task::Ladder(task) = task else {
+            return false;
+        };
+        let mut videos = self.videos.clone();
+        loop {
+            let early = videos.borrow_and_update().get(&video).cloned();
+            match early.map_or(Found::Nothing, |early| early.find(task)) {
+                Found::Nothing => return false,
+                Found::At(from) => {
+                    let to = folder.to_owned();
+                    return blocking(move || link_files(&from, &to)).await.is_ok();
+                }
+                Found::UnderWay => {
+                    if videos.changed().await.is_err() {
+                        return false;
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// The service that renders early.
+#[derive(Debug)]
+pub struct Service {
+    context: Arc<Context>,
+    received: Received,
+    find: FindUpload,
+}
+
+struct FindUpload(Find);
+
+impl std::fmt::Debug for FindUpload {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("FindUpload").finish_non_exhaustive()
+    }
+}
+
+#[derive(Debug)]
+struct Context {
+    catalog: raft::Handle,
+    launcher: Launcher,
+    folder: PathBuf,
+    slots: usize,
+    resources: Resources,
+    disk_reserve_bytes: u64,
+    /// Attempts that the catalogue has assigned to this node.
+    running: watch::Receiver<Running>,
+    rest: watch::Receiver<Option<PauseReason>>,
+    seats: Semaphore,
+    videos: watch::Sender<Table>,
+}
+
+impl Service {
+    /// Removes what an earlier process left.
+    ///
+    /// # Errors
+    /// The data folder cannot be used, or no thread can be started.
+    pub fn new(
+        options: &crate::Options,
+        catalog: raft::Handle,
+        running: watch::Receiver<Running>,
+        received: Received,
+        find: Find,
+        videos: watch::Sender<Table>,
+    ) -> Result<Self, crate::Error> {
+        let failed = |source| crate::Error::Folders {
+            data_dir: options.data_dir.clone(),
+            source,
+        };
+        let folder = options.data_dir.join("early");
+        crate::outbox::remove(&folder).map_err(failed)?;
+        fs::create_dir_all(&folder).map_err(failed)?;
+        let context = Context {
+            catalog,
+            launcher: Launcher::new(options.process.clone())?,
+            // Workers have another working directory.
+            folder: folder.canonicalize().map_err(failed)?,
+            slots: usize::from(options.slots.max(1)),
+            resources: Resources {
+                encoder: Some(Encoder::X264),
+                device: None,
+                threads: options.threads,
+                whole: options.threads,
+            },
+            disk_reserve_bytes: options.disk_reserve_bytes,
+            running,
+            rest: options.rest.clone(),
+            seats: Semaphore::new(AT_ONCE),
+            videos,
+        };
+        Ok(Self {
+            context: Arc::new(context),
+            received,
+            find: FindUpload(find),
+        })
+    }
+
+    pub async fn run(mut self, shutdown: CancellationToken) {
+        let mut followed: BTreeSet<UploadId> = BTreeSet::new();
+        let mut tasks = JoinSet::new();
+        while !shutdown.is_cancelled() {
+            let open = Arc::clone(&self.received.borrow_and_update());
+            followed.retain(|upload| open.contains_key(upload));
+            for upload in open.keys() {
+                // Not found at once if it was opened this very moment.
+                if !followed.contains(upload)
+                    && let Some(upload) = (self.find.0)(*upload)
+                {
+                    followed.insert(upload.id());
+                    let (context, received) = (Arc::clone(&self.context), self.received.clone());
+                    tasks.spawn(async move { context.follow(upload, received).await });
+                }
+            }
+            tokio::select! {
+                () = shutdown.cancelled() => {}
+                Some(_) = tasks.join_next() => {}
+                changed = self.received.changed() => if changed.is_err() {
+                    shutdown.cancelled().await;
+                },
+            }
+        }
+        // Workers end with the tasks.
+        tasks.shutdown().await;
+    }
+}
+
+impl Context {
+    /// Renders the video of `upload` until it plays from the origin.
+    async fn follow(&self, upload: Arc<dyn Upload>, received: Received) {
+        tokio::time::sleep(PATIENCE).await;
+        if upload.state() != State::Open {
+            return;
+        }
+        let (video, folder) = (upload.video(), self.folder.join(upload.id().to_string()));
+        let file = Arriving {
+            path: folder.join("original"),
+            upload,
+            received,
+        };
+        match self.render(&file, &folder).await {
+            Ok(()) => self.stay(&file).await,
+            Err(error) => {
+                debug!(%video, error = %format!("{error:#}"), "not rendered during its upload");
+            }
+        }
+        self.videos.send_if_modified(|videos| {
+            videos.contains_key(&video) && Arc::make_mut(videos).remove(&video).is_some()
+        });
+        if let Err(error) = blocking(move || crate::outbox::remove(&folder)).await {
+            debug!(%video, %error, "files of an early render cannot be removed");
+        }
+    }
+
+    async fn render(&self, file: &Arriving, folder: &Path) -> anyhow::Result<()> {
+        if !file.can_be_read().await {
+            bail!("its index does not come first");
+        }
+        let _seat = self.seats.acquire().await?;
+        if !self.is_free_for(file).await {
+            return Ok(());
+        }
+        let (from, to) = (file.upload.path(), file.path().to_owned());
+        let prepare = {
+            let folder = folder.to_owned();
+            move || {
+                crate::outbox::remove(&folder)?;
+                fs::create_dir(&folder)?;
+                fs::hard_link(from, to)
+            }
+        };
+        blocking(prepare).await.context("cannot link its data")?;
+        let probe = Arc::new(self.probe(file).await?);
+        let generation = Arc::new(self.plan(file, &probe)?);
+        let early = Early {
+            probe,
+            generation,
+            folder: folder.to_owned(),
+            pieces: Vec::new(),
+            next: None,
+        };
+        self.change(file, |videos, video| {
+            videos.insert(video, Arc::new(early.clone()));
+        });
+        let (pictures, sound) = tokio::join!(self.pictures(file, &early), self.sound(file, &early));
+        pictures.and(sound)
+    }
+
+    fn change(
+        &self,
+        file: &Arriving,
+        change: impl FnOnce(&mut BTreeMap<VideoId, Arc<Early>>, VideoId),
+    ) {
+        self.videos
+            .send_modify(|videos| change(Arc::make_mut(videos), file.upload.video()));
+    }
+
+    /// Changes what is known of a video that is still listed.
+    fn note(&self, file: &Arriving, change: impl FnOnce(&mut Early)) {
+        self.change(file, |videos, video| {
+            if let Some(early) = videos.get_mut(&video) {
+                change(Arc::make_mut(early));
+            }
+        });
+    }
+
+    /// Waits until this node has a free slot; returns false if the upload ends first.
+    async fn is_free_for(&self, file: &Arriving) -> bool {
+        loop {
+            if !file.is_open() {
+                return false;
+            }
+            let is_busy = self.running.borrow().len() >= self.slots;
+            if !is_busy && self.rest.borrow().is_none() {
+                return true;
+            }
+            tokio::time::sleep(LOOK_EVERY).await;
+        }
+    }
+
+    async fn probe(&self, file: &Arriving) -> anyhow::Result<Probe> {
+        let output = self.run(file, Path::new(""), Task::Probe).await?;
+        let Output::Probe(mut probe) = output else {
+            bail!("the worker gave another answer");
+        };
+        verify::facts(&probe)?;
+        // Whether it is kept is decided when the whole file is probed.
+        probe.found.recording.place = None;
+        let level = self.catalog.read(Catalog::level);
+        fit_into_command(&mut probe, level);
+        Ok(*probe)
+    }
+
+    /// The pieces as the catalogue would plan them, with the sound in one.
+    fn plan(&self, file: &Arriving, probe: &Probe) -> anyhow::Result<Generation> {
+        let id = GenerationId::from_uuid(uuid::Uuid::now_v7());
+        let video = file.upload.video();
+        let planned = self.catalog.read(|catalog| {
+            let known = catalog.video(video);
+            known.filter(|known| known.status == video::Status::Uploading)?;
+            Some(catalog.plan(id, video, now(), probe))
+        });
+        let mut generation = planned
+            .context("its upload has ended")?
+            .map_err(|failure| anyhow::anyhow!(failure.message))?;
+        if generation.pieces.len() < 2 {
+            bail!("it can only be rendered as a whole");
+        }
+        if !generation.sound.is_empty() {
+            let end = probe.video.frames;
+            generation.sound = vec![FrameRange { start: 0, end }];
+        }
+        Ok(generation)
+    }
+
+    async fn pictures(&self, file: &Arriving, early: &Early) -> anyhow::Result<()> {
+        for number in 0..u32::try_from(early.generation.pieces.len())? {
+            if !self.is_free_for(file).await {
+                break;
+            }
+            let (probe, generation) = (&early.probe, &early.generation);
+            let task = task::ladder(probe, generation, number, &self.resources)
+                .map_err(|failure| anyhow::anyhow!(failure.message))?;
+            let next = Arc::new(task.clone());
+            self.note(file, |early| early.next = Some(next));
+            let folder = early.folder.join(Unit::Piece(number).to_string());
+            let piece = self.piece(file, task, folder).await;
+            let piece = piece.map(Arc::new);
+            if let Ok(piece) = &piece {
+                self.sound_reaches(file, early, piece.task.frames.end).await;
+            }
+            self.note(file, |early| {
+                early.next = None;
+                early.pieces.extend(piece.as_ref().ok().cloned());
+            });
+            if number == 0 && piece.is_ok() {
+                info!(video = %file.upload.video(), "video plays while it is uploaded");
+            }
+            piece?;
+        }
+        Ok(())
+    }
+
+    async fn piece(
+        &self,
+        file: &Arriving,
+        task: LadderTask,
+        folder: PathBuf,
+    ) -> anyhow::Result<Piece> {
+        let (new, read) = (folder.clone(), folder.clone());
+        blocking(move || fs::create_dir(new)).await?;
+        let request = Task::Ladder(task.clone());
+        self.run(file, &folder, request.clone()).await?;
+        let manifest = blocking(move || verify::unit(&read, &request)).await?;
+        Ok(Piece {
+            task,
+            folder,
+            manifest,
+        })
+    }
+
+    /// Waits until the sound is encoded up to `frame`, so that a playlist never ends without sound.
+    async fn sound_reaches(&self, file: &Arriving, early: &Early, frame: u64) {
+        let wanted_ns = early.probe.video.frame_rate.frame_to_ns(frame);
+        while file.is_open() && !early.generation.sound.is_empty() {
+            let folder = early.sound();
+            let tracks = blocking(move || rendering::tracks(&folder)).await;
+            let ends = tracks.unwrap_or_default().into_iter().map(|track| {
+                u128::from(track.duration()) * 1_000_000_000 / u128::from(track.timescale.max(1))
+            });
+            if ends.min().is_some_and(|end_ns| end_ns >= wanted_ns.into()) {
+                return;
+            }
+            tokio::time::sleep(LOOK_EVERY).await;
+        }
+    }
+
+    /// Encodes the sound in one go; playlists have what was written so far.
+    async fn sound(&self, file: &Arriving, early: &Early) -> anyhow::Result<()> {
+        if early.generation.sound.is_empty() {
+            return Ok(());
+        }
+        let task = task::audio(&early.probe, &early.generation, 0)
+            .map_err(|failure| anyhow::anyhow!(failure.message))?;
+        let folder = early.sound();
+        let new = folder.clone();
+        blocking(move || fs::create_dir(new)).await?;
+        self.run(file, &folder, Task::Audio(task)).await?;
+        Ok(())
+    }
+
+    async fn run(&self, file: &Arriving, folder: &Path, task: Task) -> anyhow::Result<Output> {
+        let free_bytes = rustix::fs::statvfs(&self.folder).map_err(io::Error::from)?;
+        let free_bytes = free_bytes.f_bavail.saturating_mul(free_bytes.f_frsize);
+        if free_bytes < self.disk_reserve_bytes {
+            bail!("the disk is too full");
+        }
+        let request = Request {
+            input: process::path_text(file.path())?,
+            filename: file.upload.filename(),
+            output: process::path_text(folder)?,
+            task,
+        };
+        let clocks = Clocks::of(&request.task);
+        let stop = CancellationToken::new();
+        let run = self
+            .launcher
+            .run_with_parts(&request, Some(file), clocks, |_| {}, |_| {}, &stop);
+        match run.await {
+            End::Done(output) => Ok(output),
+            End::Failed(failure) => bail!("{} {}", failure.message, failure.detail),
+            End::Stopped => bail!("the upload was given up"),
+        }
+    }
+
+    /// Returns once nobody needs the files any more.
+    async fn stay(&self, file: &Arriving) {
+        while file.is_open() {
+            tokio::time::sleep(LOOK_EVERY).await;
+        }
+        let video = file.upload.video();
+        let ended = Instant::now();
+        while ended.elapsed() < KEPT_MAX && file.upload.state() != State::GivenUp {
+            let table = Arc::clone(&self.videos.borrow());
+            let Some(early) = table.get(&video) else {
+                return;
+            };
+            let (is_there, is_overtaken) = self
+                .catalog
+                .read(|catalog| (catalog.video(video).is_some(), early.is_overtaken(catalog)));
+            if is_overtaken {
+                tokio::time::sleep(KEPT_FOR).await;
+                return;
+            }
+            if !is_there {
+                return;
+            }
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+    }
+}

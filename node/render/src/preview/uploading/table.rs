@@ -1,0 +1,251 @@
+//! What can be watched of videos whose upload is under way, and the pieces that were rendered for it.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use catalog::Catalog;
+use catalog::render::generation::Generation;
+use node_core::playlists::{self, Building};
+use protocol::id::VideoId;
+use protocol::job::Unit;
+use protocol::media::manifest::Manifest;
+use protocol::media::probe::Probe;
+use protocol::worker::{LadderTask, SO_FAR};
+
+use crate::preview::rendering;
+
+/// By video.
+pub type Table = Arc<BTreeMap<VideoId, Arc<Early>>>;
+
+/// A video of which the first pieces are rendered before its upload is complete.
+#[derive(Debug, Clone)]
+pub struct Early {
+    /// What the parts that had arrived told.
+    pub probe: Arc<Probe>,
+    /// As the catalogue would plan it.
+    pub generation: Arc<Generation>,
+    pub(super) folder: PathBuf,
+    /// Finished pieces in order, without gaps.
+    pub(super) pieces: Vec<Arc<Piece>>,
+    /// The piece that is being rendered.
+    pub(super) next: Option<Arc<LadderTask>>,
+}
+
+/// A finished piece, whose files lie in a folder of their own.
+#[derive(Debug)]
+pub(super) struct Piece {
+    pub(super) task: LadderTask,
+    pub(super) folder: PathBuf,
+    pub(super) manifest: Manifest,
+}
+
+/// Whether a piece was rendered already.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Found {
+    At(PathBuf),
+    UnderWay,
+    Nothing,
+}
+
+impl Early {
+    /// Whether there is something to watch.
+    pub fn plays(&self) -> bool {
+        !self.pieces.is_empty()
+    }
+
+    /// Frames that can be watched.
+    fn frames(&self) -> u64 {
+        let last = self.pieces.last();
+        last.map_or(0, |piece| piece.task.frames.end)
+    }
+
+    /// Whether what the catalogue has published of the video is as long.
+    pub fn is_overtaken(&self, catalog: &Catalog) -> bool {
+        let video = catalog.video(self.generation.video);
+        let playing = video.and_then(|video| video.published.or(video.building));
+        let Some(playing) = playing.and_then(|id| catalog.generation(id)) else {
+            return false;
+        };
+        let playable = playlists::playable(playing).into_iter();
+        let ends = playable.filter_map(|unit| match unit {
+            Unit::Piece(number) => playing.pieces.get(usize::try_from(number).ok()?),
+            _ => None,
+        });
+        ends.map(|piece| piece.end).max() >= Some(self.frames().max(1))
+    }
+
+    pub(super) fn find(&self, task: &LadderTask) -> Found {
+        let mut pieces = self.pieces.iter();
+        if let Some(piece) = pieces.find(|piece| is_same(&piece.task, task)) {
+            return Found::At(piece.folder.clone());
+        }
+        match &self.next {
+            Some(next) if is_same(next, task) => Found::UnderWay,
+            _ => Found::Nothing,
+        }
+    }
+
+    /// The playlists by name. Blocks on the disk.
+    ///
+    /// # Errors
+    /// The files are gone, or contradict each other.
+    pub fn playlists(&self) -> io::Result<BTreeMap<String, String>> {
+        let pieces = (0..).zip(&self.pieces);
+        let pieces = pieces.map(|(number, piece)| (Unit::Piece(number), piece.manifest.clone()));
+        let mut manifests: BTreeMap<Unit, Manifest> = pieces.collect();
+        let tracks = rendering::tracks(&self.sound())?;
+        if !tracks.is_empty() {
+            let sound = Manifest {
+                tracks,
+                ..Manifest::default()
+            };
+            manifests.insert(Unit::Audio(0), sound);
+        }
+        let building = Building {
+            source_kbps: self.probe.web.kbps,
+        };
+        let texts = playlists::growing(&self.generation, &manifests, building);
+        Ok(texts.map_err(io::Error::other)?.into_iter().collect())
+    }
+
+    /// Where a file of a piece or of the sound lies. `name` has been checked.
+    pub fn file(&self, name: &str) -> Option<PathBuf> {
+        let is_there = |folder: &Path| Some(folder.join(name)).filter(|path| path.is_file());
+        let mut pieces = self.pieces.iter();
+        let piece = pieces.find_map(|piece| {
+            let mut objects = piece.manifest.objects();
+            let has = objects.any(|object| object.name == name);
+            has.then(|| is_there(&piece.folder)).flatten()
+        });
+        piece.or_else(|| is_there(&self.sound()).filter(|_| !name.ends_with(SO_FAR)))
+    }
+
+    pub(super) fn sound(&self) -> PathBuf {
+        self.folder.join("sound")
+    }
+}
+
+/// Whether both tasks make the same pictures, whatever encodes them. The probe of the whole file may
+/// know more about it than that of the first parts.
+fn is_same(one: &LadderTask, other: &LadderTask) -> bool {
+    let bare = |task: &LadderTask| LadderTask {
+        probe: Probe {
+            video: task.probe.video.clone(),
+            container: task.probe.container.clone(),
+            ..one.probe.clone()
+        },
+        threads: 0,
+        encoder: one.encoder,
+        device: None,
+        ..task.clone()
+    };
+    bare(one) == bare(other)
+}
+
+/// Puts the files of a finished piece into `to` as well. Blocks on the disk.
+pub(super) fn link_files(from: &Path, to: &Path) -> io::Result<()> {
+    for entry in fs::read_dir(from)? {
+        let entry = entry?;
+        let target = to.join(entry.file_name());
+        if entry.file_type()?.is_dir() {
+            fs::create_dir_all(&target)?;
+            link_files(&entry.path(), &target)?;
+        } else {
+            fs::hard_link(entry.path(), target)?;
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::id::GenerationId;
+    use protocol::media::probe::{Found as ProbeFound, SourceTimecode, VideoTrack, Web};
+    use protocol::media::{FrameRate, Resolution};
+    use protocol::time::Timestamp;
+    use protocol::worker::Encoder;
+
+    use super::*;
+    use crate::task::{self, Resources};
+
+    fn probe() -> Probe {
+        let size = Resolution {
+            width: 1280,
+            height: 720,
+        };
+        Probe {
+            container: "mov".to_owned(),
+            web: Web::default(),
+            video: VideoTrack {
+                codec: "h264".to_owned(),
+                coded: size,
+                display: size,
+                pixel_aspect: (1, 1),
+                rotation: 0,
+                frame_rate: FrameRate::new(25, 1).unwrap(),
+                variable_frame_rate: false,
+                frames: 1500,
+                duration_ns: 60_000_000_000,
+                bit_depth: 8,
+                chroma: "4:2:0".to_owned(),
+                field_order: "progressive".to_owned(),
+                colorimetry: "bt709".to_owned(),
+                colour: protocol::media::probe::Colour::default(),
+                hdr: false,
+                random_access: true,
+            },
+            audio: Vec::new(),
+            timecode: None,
+            reel: None,
+            found: ProbeFound::default(),
+            remarks: Vec::new(),
+            subtitles: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn a_piece_counts_for_whoever_wants_the_same_pictures() {
+        let at = Timestamp::from_millis(1);
+        let (id, video) = (GenerationId::derived(at, 1, 0), VideoId::derived(at, 1, 0));
+        let plan = |probe: &Probe| Catalog::default().plan(id, video, at, probe).unwrap();
+        let piece = |probe: &Probe, number, threads| {
+            let resources = Resources {
+                encoder: Some(Encoder::X264),
+                device: None,
+                threads,
+                whole: threads,
+            };
+            task::ladder(probe, &plan(probe), number, &resources).unwrap()
+        };
+        let early = Early {
+            probe: Arc::new(probe()),
+            generation: Arc::new(plan(&probe())),
+            folder: PathBuf::from("/early"),
+            pieces: vec![Arc::new(Piece {
+                task: piece(&probe(), 0, 1),
+                folder: PathBuf::from("/early/piece-0000"),
+                manifest: Manifest::default(),
+            })],
+            next: Some(Arc::new(piece(&probe(), 1, 1))),
+        };
+        // The timecode was at the end of the file.
+        let whole = Probe {
+            timecode: Some(SourceTimecode {
+                text: "01:00:00:00".to_owned(),
+                drop_frame: false,
+                source: "tmcd".to_owned(),
+            }),
+            ..probe()
+        };
+        let found = early.find(&piece(&whole, 0, 8));
+        assert_eq!(found, Found::At(PathBuf::from("/early/piece-0000")));
+        assert_eq!(early.find(&piece(&whole, 1, 8)), Found::UnderWay);
+        assert_eq!(early.find(&piece(&whole, 2, 8)), Found::Nothing);
+        let mut other = whole;
+        other.video.rotation = 90;
+        assert_eq!(early.find(&piece(&other, 0, 8)), Found::Nothing);
+    }
+}

@@ -1,0 +1,508 @@
+//! Runs one attempt, from an empty folder to a verified result in the outbox.
+
+use std::io;
+use std::path::Path;
+use std::sync::Mutex;
+use std::time::Duration;
+
+use catalog::command::{JobResult, UnitTotals};
+use futures::future::BoxFuture;
+use media::verify;
+use node_core::blob;
+use protocol::failure::{Failure, FailureClass};
+use protocol::id::{BlobHash, GenerationId, JobId};
+use protocol::job::{Progress, Unit};
+use protocol::media::FrameRange;
+use protocol::media::manifest::Manifest;
+use protocol::media::probe::Recording;
+use protocol::worker::{Here, Output, Request, Task};
+use tokio_util::sync::CancellationToken;
+use tracing::warn;
+
+use crate::job_log::Logs;
+use crate::outbox::{self, Outbox};
+use crate::preview::rendering;
+use crate::preview::uploading;
+use crate::process::{self, Clocks, End, Launcher};
+use crate::task::AttemptTask;
+
+/// What the attempts on a node share.
+#[derive(Debug)]
+pub(super) struct AttemptContext {
+    pub(super) launcher: Launcher,
+    pub(super) outbox: Outbox,
+    pub(super) originals: blob::Fetcher,
+    /// Disk space to leave free.
+    pub(super) disk_reserve_bytes: u64,
+    /// Longest time without progress of a render.
+    pub(super) stall: Duration,
+    pub(super) keep_location: bool,
+    pub(super) early: uploading::Handle,
+    pub(super) so_far: rendering::Handle,
+    /// Logs for users.
+    pub(super) logs: Logs,
+}
+
+/// How an attempt ended.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Outcome {
+    /// The result is verified, durable and in the outbox.
+    Finished(JobResult),
+    Failed(Failure),
+    /// Stopped by this node; there is nothing to report.
+    Stopped,
+}
+
+/// Why an attempt ended early.
+enum StopReason {
+    Failed(Failure),
+    Stopped,
+}
+
+impl From<Failure> for StopReason {
+    fn from(failure: Failure) -> Self {
+        Self::Failed(failure)
+    }
+}
+
+/// Time between two checks of the free disk space while a worker writes.
+const DISK_CHECK: Duration = Duration::from_secs(5);
+
+impl AttemptContext {
+    /// Adds a line to the log of `job`.
+    pub(super) fn say(&self, job: JobId, line: &str) {
+        self.logs.say(job, line);
+    }
+
+    /// Runs `attempt`. Removes its scratch folder in any case.
+    pub(super) async fn run(
+        &self,
+        attempt: &AttemptTask,
+        mut report: impl FnMut(Progress),
+        stop: &CancellationToken,
+    ) -> Outcome {
+        let (logs, job) = (self.logs.clone(), attempt.job);
+        logs.say(job, &format!("Attempt {} begins.", attempt.epoch));
+        let mut tenths = 0;
+        let on_progress = |progress: Progress| {
+            let now = progress.permille() / 100;
+            if now > tenths {
+                tenths = now;
+                logs.say(job, &format!("{} % done.", now * 10));
+            }
+            report(progress);
+        };
+        let result = self.try_run(attempt, on_progress, stop).await;
+        self.logs.say(
+            job,
+            &match &result {
+                Ok(_) => "Done, and proven.".to_owned(),
+                Err(StopReason::Failed(failure)) => {
+                    format!("Failed ({}): {}", failure.code, failure.message)
+                }
+                Err(StopReason::Stopped) => "Stopped, as asked for.".to_owned(),
+            },
+        );
+        match result {
+            Ok(result) => Outcome::Finished(result),
+            Err(StopReason::Failed(failure)) => Outcome::Failed(failure),
+            Err(StopReason::Stopped) => Outcome::Stopped,
+        }
+    }
+
+    async fn try_run(
+        &self,
+        attempt: &AttemptTask,
+        on_progress: impl FnMut(Progress),
+        stop: &CancellationToken,
+    ) -> Result<JobResult, StopReason> {
+        let (job, epoch) = (attempt.job, attempt.epoch);
+        let begin = self.outbox.clone();
+        let folder = blocking(move || begin.begin(job, epoch)).await?;
+        let taken = self.early.take(attempt.video, &attempt.task, &folder);
+        let result = if stop.run_until_cancelled(taken).await == Some(true) {
+            self.say(job, "This part was rendered while the video was uploaded.");
+            self.hand_over(attempt, &folder, stop).await
+        } else {
+            let playing = attempt.unit.filter(|_| attempt.is_opening());
+            let on_progress = self.showing(playing, &folder, on_progress);
+            let made = self.fetch_and_produce(attempt, &folder, on_progress, stop);
+            let made = made.await;
+            if let (Err(_), Some((generation, _))) = (&made, playing) {
+                self.so_far.forget(generation);
+            }
+            made
+        };
+        // After a success it has been moved to the outbox.
+        let left = folder.clone();
+        if let Err(failure) = blocking(move || outbox::remove(&left)).await {
+            warn!(%job, detail = %failure.detail, "scratch folder not removed");
+        }
+        result
+    }
+
+    /// Lets a video play as soon as there is a part of it.
+    fn showing(
+        &self,
+        playing: Option<(GenerationId, Unit)>,
+        folder: &Path,
+        mut on_progress: impl FnMut(Progress),
+    ) -> impl FnMut(Progress) {
+        let (so_far, outbox) = (self.so_far.clone(), self.outbox.clone());
+        let folder = folder.to_owned();
+        move |progress| {
+            if let Some((generation, unit)) = playing
+                && !so_far.contains(generation)
+                && rendering::has_begun(&folder)
+            {
+                let folders = rendering::Folders {
+                    scratch: folder.clone(),
+                    outbox: outbox.unit(generation, unit),
+                };
+                so_far.note(generation, folders);
+            }
+            on_progress(progress);
+        }
+    }
+
+    async fn fetch_and_produce(
+        &self,
+        attempt: &AttemptTask,
+        folder: &Path,
+        on_progress: impl FnMut(Progress),
+        stop: &CancellationToken,
+    ) -> Result<JobResult, StopReason> {
+        let parts = self.parts(attempt, stop).await?;
+        let whole = parts.is_none().then_some(attempt.original);
+        for original in whole.into_iter().chain(attempt.recording) {
+            self.fetch(original, attempt.job, stop).await?;
+        }
+        let here = match parts {
+            None => "The original is here.",
+            Some(_) => "The parts of the original that are needed are fetched meanwhile.",
+        };
+        self.say(attempt.job, here);
+        self.check_space(attempt.needed_bytes)?;
+        let produced = self.produce(attempt, parts.as_ref(), folder, on_progress, stop);
+        produced.await
+    }
+
+    /// The original of a task that reads a part of it, if it is not on this node.
+    async fn parts(
+        &self,
+        attempt: &AttemptTask,
+        stop: &CancellationToken,
+    ) -> Result<Option<FetchedParts>, StopReason> {
+        if !attempt.reads_a_part() {
+            return Ok(None);
+        }
+        let parts = self.originals.parts(attempt.original);
+        match stop.run_until_cancelled(parts).await {
+            None => Err(StopReason::Stopped),
+            Some(Ok(parts)) => Ok(parts.map(FetchedParts::new)),
+            Some(Err(error)) => Err(unavailable(attempt.job, &error)),
+        }
+    }
+
+    /// Ensures that an original is on this node.
+    async fn fetch(
+        &self,
+        original: BlobHash,
+        job: JobId,
+        stop: &CancellationToken,
+    ) -> Result<(), StopReason> {
+        let fetched = self.originals.ensure(original);
+        match stop.run_until_cancelled(fetched).await {
+            None => Err(StopReason::Stopped),
+            Some(fetched) => fetched.map_err(|error| unavailable(job, &error)),
+        }
+    }
+
+    /// Renders into `folder`, verifies the result and moves it to the outbox.
+    async fn produce(
+        &self,
+        attempt: &AttemptTask,
+        parts: Option<&FetchedParts>,
+        folder: &Path,
+        on_progress: impl FnMut(Progress),
+        stop: &CancellationToken,
+    ) -> Result<JobResult, StopReason> {
+        let output = self
+            .render(attempt, parts, folder, on_progress, stop)
+            .await?;
+        match (output, attempt.unit) {
+            (Output::Probe(mut probe), None) => {
+                let recording = std::mem::take(&mut *probe.found.recording);
+                *probe.found.recording = kept(recording, self.keep_location);
+                verify::facts(&probe).map_err(Failure::from)?;
+                Ok(JobResult::Probe(probe))
+            }
+            (Output::Manifest, Some(_)) => self.hand_over(attempt, folder, stop).await,
+            _ => Err(Failure::from(verify::Error::WrongOutput).into()),
+        }
+    }
+
+    /// Verifies the files of a unit, and moves them to the outbox.
+    async fn hand_over(
+        &self,
+        attempt: &AttemptTask,
+        folder: &Path,
+        stop: &CancellationToken,
+    ) -> Result<JobResult, StopReason> {
+        let Some((generation, unit)) = attempt.unit else {
+            return Err(Failure::from(verify::Error::WrongOutput).into());
+        };
+        self.say(
+            attempt.job,
+            "The worker is done; its files are held against what was asked for.",
+        );
+        let (task, read) = (attempt.task.clone(), folder.to_owned());
+        let manifest = blocking(move || Ok(verify::unit(&read, &task))).await?;
+        let manifest = manifest.map_err(Failure::from)?;
+        if stop.is_cancelled() {
+            return Err(StopReason::Stopped);
+        }
+        self.deliver(attempt.job, folder, generation, unit).await?;
+        Ok(JobResult::Unit(totals(&manifest)))
+    }
+
+    async fn render(
+        &self,
+        attempt: &AttemptTask,
+        parts: Option<&FetchedParts>,
+        folder: &Path,
+        on_progress: impl FnMut(Progress),
+        stop: &CancellationToken,
+    ) -> Result<Output, StopReason> {
+        let mut task = attempt.task.clone();
+        if let (Some(recording), Some(hash)) = (task.recording_mut(), attempt.recording) {
+            recording.input = self.path_of(hash).await?;
+        }
+        let request = Request {
+            input: match parts {
+                Some(parts) => parts.path()?,
+                None => self.path_of(attempt.original).await?,
+            },
+            filename: attempt.filename.clone(),
+            output: process::path_text(folder).map_err(|error| not_started(&error))?,
+            task,
+        };
+        let mut clocks = Clocks::of(&attempt.task);
+        if !matches!(attempt.task, Task::Probe) {
+            clocks.stall = self.stall;
+        }
+        let stop_worker = stop.child_token();
+        let (logs, job) = (self.logs.clone(), attempt.job);
+        let on_stderr = move |text: &str| logs.say(job, text);
+        self.logs.say(job, "A worker begins.");
+        let supply = parts.map(|parts| parts as &dyn process::Parts);
+        let run = self.launcher.run_with_parts(
+            &request,
+            supply,
+            clocks,
+            on_progress,
+            on_stderr,
+            &stop_worker,
+        );
+        tokio::pin!(run);
+        let end = tokio::select! {
+            end = &mut run => end,
+            failure = self.disk_fills_up() => {
+                stop_worker.cancel();
+                run.await;
+                return Err(failure.into());
+            }
+        };
+        match end {
+            End::Done(output) => Ok(output),
+            End::Failed(failure) => Err(failure.into()),
+            End::Stopped => Err(parts
+                .and_then(FetchedParts::take_error)
+                .map_or(StopReason::Stopped, |error| unavailable(job, &error))),
+        }
+    }
+
+    /// Where an original that is on this node can be read.
+    async fn path_of(&self, original: BlobHash) -> Result<String, StopReason> {
+        let store = self.originals.store().clone();
+        let path = blocking(move || Ok(store.readable(&original))).await?;
+        // A file on a studio's storage may have been moved or changed a moment ago.
+        let path = path.ok_or(StopReason::Stopped)?;
+        // Workers have another working directory than the node.
+        let path = std::path::absolute(&path).unwrap_or(path);
+        Ok(process::path_text(&path).map_err(|error| not_started(&error))?)
+    }
+
+    async fn deliver(
+        &self,
+        job: JobId,
+        folder: &Path,
+        generation: GenerationId,
+        unit: Unit,
+    ) -> Result<(), Failure> {
+        let (outbox, from) = (self.outbox.clone(), folder.to_owned());
+        let to = blocking(move || outbox.deliver(&from, generation, unit)).await?;
+        tracing::debug!(%job, folder = %to.display(), "result delivered");
+        Ok(())
+    }
+
+    /// Returns once less disk space than the reserve is free.
+    async fn disk_fills_up(&self) -> Failure {
+        loop {
+            tokio::time::sleep(DISK_CHECK).await;
+            if let Err(failure) = self.check_space(0) {
+                return failure;
+            }
+        }
+    }
+
+    fn check_space(&self, needed_bytes: u64) -> Result<(), Failure> {
+        let free_bytes = self.outbox.free_bytes().map_err(|error| disk(&error))?;
+        let wanted_bytes = self.disk_reserve_bytes.saturating_add(needed_bytes);
+        if free_bytes >= wanted_bytes {
+            return Ok(());
+        }
+        let message = format!(
+            "The node's disk is too full to render: {} MiB are free, {} MiB are needed.",
+            free_bytes >> 20,
+            wanted_bytes >> 20,
+        );
+        Err(resource("disk_full", &message, ""))
+    }
+}
+
+/// What follows when an original, or a part of it, cannot be brought here.
+fn unavailable(job: JobId, error: &blob::transfer::Error) -> StopReason {
+    use blob::transfer::Error;
+    match error {
+        // This does not count as a failure of the job: its lease expires, and another node may have
+        // more luck.
+        Error::NoHolder(_) | Error::Alone | Error::Unwanted(_) | Error::Unread => {
+            warn!(%job, %error, "attempt given up: no original");
+            StopReason::Stopped
+        }
+        Error::NoSpace { .. } => {
+            let message = "The node's disk is too full for the original.";
+            resource("disk_full", message, &error.to_string()).into()
+        }
+        Error::Damaged(_) => {
+            let message = "The original is damaged on the node's disk, and no other node gives it; \
+                upload the file again.";
+            resource("original_damaged", message, &error.to_string()).into()
+        }
+        Error::Store(_) | Error::Io { .. } => {
+            let message = "The node could not bring the original here; its log says more.";
+            resource("original_missing", message, &error.to_string()).into()
+        }
+    }
+}
+
+/// Parts of an original, brought while a worker reads them.
+#[derive(Debug)]
+struct FetchedParts {
+    parts: blob::Parts,
+    /// Why one of them did not arrive.
+    error: Mutex<Option<blob::transfer::Error>>,
+}
+
+impl FetchedParts {
+    fn new(parts: blob::Parts) -> Self {
+        Self {
+            parts,
+            error: Mutex::default(),
+        }
+    }
+
+    fn path(&self) -> Result<String, StopReason> {
+        let path = self.parts.path();
+        // Workers have another working directory than the node.
+        let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+        Ok(process::path_text(&path).map_err(|error| not_started(&error))?)
+    }
+
+    fn take_error(&self) -> Option<blob::transfer::Error> {
+        self.error.lock().expect("no holder panics").take()
+    }
+}
+
+impl process::Parts for FetchedParts {
+    /// None for certain: chunks that no render has asked for may be dropped at any time.
+    fn here(&self) -> Here {
+        Here::new()
+    }
+
+    fn bring(&self, index: u32) -> BoxFuture<'_, bool> {
+        Box::pin(async move {
+            let brought = self.parts.bring(index).await;
+            let is_here = brought.is_ok();
+            if let Err(error) = brought {
+                *self.error.lock().expect("no holder panics") = Some(error);
+            }
+            is_here
+        })
+    }
+}
+
+/// The totals that the catalogue records.
+fn totals(manifest: &Manifest) -> UnitTotals {
+    let count = manifest.objects().count();
+    UnitTotals {
+        objects: u32::try_from(count).unwrap_or(u32::MAX),
+        size_bytes: manifest.size_bytes(),
+        frames: manifest.frames.map_or(0, FrameRange::len),
+    }
+}
+
+/// Runs work that blocks on the disk.
+async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> io::Result<T> + Send + 'static,
+) -> Result<T, Failure> {
+    match tokio::task::spawn_blocking(work).await {
+        Ok(result) => result.map_err(|error| disk(&error)),
+        Err(error) => Err(Failure::new(
+            FailureClass::Internal,
+            "runner_panicked",
+            "The node made a mistake while it handled the result; its log says more.",
+            error.to_string(),
+        )),
+    }
+}
+
+fn not_started(error: &process::Error) -> Failure {
+    let message = "The node could not start a worker; its log says why.";
+    resource("worker_not_started", message, &error.to_string())
+}
+
+fn disk(error: &io::Error) -> Failure {
+    let message = "The node's disk does not work; its log says more.";
+    resource("disk_failed", message, &error.to_string())
+}
+
+fn resource(code: &str, message: &str, detail: &str) -> Failure {
+    Failure::new(FailureClass::Resource, code, message, detail)
+}
+
+/// What is reported about a recording: its place only if the owner wants that.
+fn kept(recording: Recording, keep_location: bool) -> Recording {
+    Recording {
+        place: recording.place.filter(|_| keep_location),
+        ..recording
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_place_of_a_recording_is_kept_only_if_the_owner_wants_it() {
+        let recording = Recording {
+            camera: Some("Apple iPhone".to_owned()),
+            place: Some("48.8577,2.295".to_owned()),
+            ..Recording::default()
+        };
+        assert_eq!(kept(recording.clone(), true), recording);
+        let without = kept(recording.clone(), false);
+        assert_eq!((without.camera, without.place), (recording.camera, None));
+    }
+}

@@ -1,0 +1,83 @@
+//! A device that an attempt encodes on, given back when the attempt is over.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use protocol::worker::Device;
+
+use crate::gpu_devices::{Devices, Grant, UnexplainedFailure};
+
+/// The devices of this node, shared by its attempts.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Pool(Arc<Mutex<Devices>>);
+
+/// Goes back to its pool when it is dropped.
+#[derive(Debug)]
+pub(super) struct EncoderLease {
+    pool: Pool,
+    /// None once it has gone back.
+    grant: Option<Grant>,
+    device: Device,
+}
+
+/// What failed on a device and is now tried in software.
+#[derive(Debug)]
+pub(super) struct DeviceFailure {
+    pool: Pool,
+    failed: UnexplainedFailure,
+}
+
+impl Pool {
+    pub(super) fn new(devices: Devices) -> Self {
+        Self(Arc::new(Mutex::new(devices)))
+    }
+
+    /// See [`Devices::take`].
+    pub(super) fn lend(&self, sessions: u16) -> Option<EncoderLease> {
+        let grant = self.lock().take(sessions)?;
+        Some(EncoderLease {
+            pool: self.clone(),
+            device: grant.device.clone(),
+            grant: Some(grant),
+        })
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Devices> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl EncoderLease {
+    pub(super) fn device(&self) -> &Device {
+        &self.device
+    }
+
+    /// It did what it was asked for.
+    pub(super) fn succeeded(&self) {
+        if let Some(grant) = &self.grant {
+            self.pool.lock().note_success(grant);
+        }
+    }
+
+    /// It did not, and software is asked next.
+    pub(super) fn failed(mut self) -> Option<DeviceFailure> {
+        let grant = self.grant.take()?;
+        let failed = self.pool.lock().give_back(&grant);
+        let pool = self.pool.clone();
+        Some(DeviceFailure { pool, failed })
+    }
+}
+
+impl DeviceFailure {
+    /// Software did it: the device failed, and not the file.
+    pub(super) fn was_the_device(self) {
+        self.pool.lock().note_failure(self.failed);
+    }
+}
+
+impl Drop for EncoderLease {
+    fn drop(&mut self) {
+        if let Some(grant) = self.grant.take() {
+            self.pool.lock().give_back(&grant);
+        }
+    }
+}

@@ -1,0 +1,489 @@
+//! Runs the jobs that the catalogue assigns to this node.
+//!
+//! A loop compares the assignments in the catalogue with the running attempts, and starts, renews
+//! and stops attempts (see `reconcile`). Changes of the catalogue only wake it. An attempt belongs
+//! to one epoch of its lease. If the lease has not been renewed for two thirds of its duration, the
+//! node stops the attempt by itself: it may be disconnected, and another node may get the job.
+
+mod assignment;
+mod attempt;
+mod capabilities;
+mod clock;
+mod encoder_lease;
+mod reconcile;
+mod release;
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::command::RenewLease;
+use coordinator::raft;
+use node_base::config::YieldPolicy;
+use node_core::blob;
+use protocol::cluster::node_status::PauseReason;
+use protocol::id::JobId;
+use protocol::job::Progress;
+use protocol::time::Span;
+use protocol::worker::Encoder;
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+use tracing::{error, info, warn};
+
+use self::assignment::Assignment;
+use self::attempt::AttemptContext;
+pub use self::capabilities::{Abilities, encoders};
+use self::clock::LeaderClock;
+use self::encoder_lease::Pool;
+use self::reconcile::{Action, Assigned, Attempt, Rules, Why};
+use super::gpu_devices::Devices;
+use super::job_log::Logs;
+use super::outbox::Outbox;
+use super::process::{self, Launcher};
+use super::task::{AttemptTask, Resources};
+use crate::preview::rendering;
+use crate::preview::uploading;
+
+#[derive(Debug, Clone)]
+pub struct Options {
+    pub data_dir: PathBuf,
+    pub process: process::Options,
+    /// Concurrent renders, at least one.
+    pub slots: u16,
+    /// Threads that one render may use.
+    pub threads: u16,
+    /// Disk space that renders leave free.
+    pub disk_reserve_bytes: u64,
+    /// A worker without progress for this long is killed.
+    pub stall: Duration,
+    /// Why this node must not render now; `None` if it may.
+    pub rest: watch::Receiver<Option<PauseReason>>,
+    /// What happens to running attempts then.
+    pub yields: YieldPolicy,
+    /// Whether to use hardware encoders.
+    pub hardware: bool,
+    /// Whether to keep the place of a recording.
+    pub keep_location: bool,
+    /// What this node rendered while videos were uploaded.
+    pub early: uploading::Handle,
+    /// Videos that play while this node renders them.
+    pub so_far: rendering::Handle,
+}
+
+/// Jobs that run on this node, with their current progress.
+pub type Running = Arc<BTreeMap<JobId, Progress>>;
+
+/// Handle to the service. Cheap to clone.
+#[derive(Debug, Clone)]
+pub struct Handle {
+    progress: watch::Receiver<Running>,
+    abilities: watch::Receiver<Option<Abilities>>,
+    logs: Logs,
+}
+
+impl Handle {
+    /// Logs of the attempts on this node.
+    pub fn logs(&self) -> &Logs {
+        &self.logs
+    }
+
+    /// Current progress. The catalogue only learns it with each renewal of a lease.
+    pub fn progress(&self) -> watch::Receiver<Running> {
+        self.progress.clone()
+    }
+
+    /// `None` until they are known, some seconds after the start.
+    pub fn abilities(&self) -> watch::Receiver<Option<Abilities>> {
+        self.abilities.clone()
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error("cannot use {}: {source}", data_dir.display())]
+    Folders {
+        data_dir: PathBuf,
+        source: std::io::Error,
+    },
+    #[error(transparent)]
+    Process(#[from] process::Error),
+}
+
+/// The service that runs jobs.
+#[derive(Debug)]
+pub struct Service {
+    options: Options,
+    catalogue: raft::Handle,
+    context: Arc<AttemptContext>,
+    progress: watch::Sender<Running>,
+    abilities: watch::Sender<Option<Abilities>>,
+
+    resources: Resources,
+    pool: Pool,
+    began: Instant,
+    /// Since when the machine has been needed for something else.
+    paused_since: Option<Instant>,
+    clock: LeaderClock,
+    running: BTreeMap<JobId, Entry>,
+    /// Epochs of ended attempts that the catalogue still assigns to this node.
+    ended: BTreeMap<JobId, u32>,
+    attempts: JoinSet<JobId>,
+    renewals: JoinSet<Renewal>,
+}
+
+/// An attempt in progress.
+#[derive(Debug)]
+struct Entry {
+    attempt: Attempt,
+    stop: CancellationToken,
+    /// Set when only the result has to be reported. The assignment then ends because the catalogue
+    /// accepts the report.
+    has_ended: Arc<AtomicBool>,
+    task: tokio::task::Id,
+}
+
+#[derive(Debug)]
+struct Renewal {
+    job: JobId,
+    epoch: u32,
+    sent_ms: u64,
+    succeeded: bool,
+}
+
+/// Handles changes together that follow each other closely. Short, because users wait for jobs.
+const DEBOUNCE: Duration = Duration::from_millis(2);
+const SETUP_RETRY: Duration = Duration::from_secs(30);
+/// How often encoders are tested until one works.
+const ENCODER_TRIALS: u32 = 3;
+/// Time limit for releasing jobs at shutdown.
+const RELEASE_MAX: Duration = Duration::from_secs(3);
+
+impl Service {
+    /// Creates the service, and removes unfinished results of an earlier process.
+    ///
+    /// # Errors
+    /// The data folder cannot be used, or no thread can be started.
+    pub fn new(
+        options: Options,
+        catalogue: raft::Handle,
+        originals: blob::Fetcher,
+    ) -> Result<(Self, Handle), Error> {
+        let outbox = Outbox::open(&options.data_dir).map_err(|source| Error::Folders {
+            data_dir: options.data_dir.clone(),
+            source,
+        })?;
+        let context = AttemptContext {
+            launcher: Launcher::new(options.process.clone())?,
+            outbox,
+            originals,
+            disk_reserve_bytes: options.disk_reserve_bytes,
+            stall: options.stall,
+            keep_location: options.keep_location,
+            early: options.early.clone(),
+            so_far: options.so_far.clone(),
+            logs: Logs::default(),
+        };
+        let logs = context.logs.clone();
+        let (progress, progress_seen) = watch::channel(Running::default());
+        let (abilities, abilities_seen) = watch::channel(None);
+        let resources = Resources {
+            encoder: None,
+            device: None,
+            threads: options.threads,
+            whole: options.threads.saturating_mul(options.slots.max(1)),
+        };
+        let service = Self {
+            options,
+            catalogue,
+            context: Arc::new(context),
+            progress,
+            abilities,
+            resources,
+            pool: Pool::default(),
+            began: Instant::now(),
+            paused_since: None,
+            clock: LeaderClock::default(),
+            running: BTreeMap::new(),
+            ended: BTreeMap::new(),
+            attempts: JoinSet::new(),
+            renewals: JoinSet::new(),
+        };
+        let handle = Handle {
+            progress: progress_seen,
+            abilities: abilities_seen,
+            logs,
+        };
+        Ok((service, handle))
+    }
+
+    /// Runs until `shutdown`, and then stops all workers and releases their jobs.
+    pub async fn run(mut self, shutdown: CancellationToken) {
+        if shutdown.run_until_cancelled(self.set_up()).await.is_none() {
+            return;
+        }
+        let mut changes = self.catalogue.changes();
+        let mut rest = self.options.rest.clone();
+        while !shutdown.is_cancelled() {
+            let why = *rest.borrow_and_update();
+            self.yield_machine(why);
+            self.reconcile();
+            let tick = self.tick();
+            tokio::select! {
+                biased;
+                () = shutdown.cancelled() => {}
+                Some(ended) = self.attempts.join_next() => self.attempt_ended(ended),
+                Some(renewal) = self.renewals.join_next() => self.renewed(renewal),
+                changed = changes.changed() => {
+                    if changed.is_err() {
+                        break;
+                    }
+                    tokio::time::sleep(DEBOUNCE).await;
+                    changes.mark_unchanged();
+                }
+                Ok(()) = rest.changed() => {}
+                () = tokio::time::sleep(tick) => self.start_spares().await,
+            }
+        }
+        self.shut_down().await;
+    }
+
+    /// Finds out what this node can do, and retries until that succeeds.
+    async fn set_up(&mut self) {
+        let mut trials_left = ENCODER_TRIALS;
+        loop {
+            trials_left = trials_left.saturating_sub(1);
+            match Abilities::detect(&self.context.launcher, self.options.hardware).await {
+                Ok(abilities) => {
+                    let mut kinds = abilities.devices.iter().map(|device| device.encoder);
+                    self.resources.encoder = kinds.find(|kind| *kind == Encoder::X264);
+                    self.pool = Pool::new(Devices::new(&abilities.devices));
+                    let has_encoder = self.resources.encoder.is_some();
+                    if !has_encoder && trials_left > 0 {
+                        // A trial has a time limit, which a busy machine may exceed.
+                        info!("no encoder works here, trying again");
+                        self.abilities.send_replace(Some(abilities));
+                        tokio::time::sleep(SETUP_RETRY).await;
+                        continue;
+                    }
+                    if !has_encoder {
+                        warn!("no encoder works here: this node renders nothing");
+                    }
+                    info!(
+                        devices = ?abilities.devices,
+                        sandbox = %abilities.sandbox,
+                        "ready to render"
+                    );
+                    self.abilities.send_replace(Some(abilities));
+                    return;
+                }
+                Err(error) => {
+                    error!(%error, "cannot render, trying again later");
+                    // The catalogue limits the length of this text.
+                    let sandbox = error.to_string().chars().take(120).collect();
+                    let devices = Vec::new();
+                    self.abilities
+                        .send_replace(Some(Abilities { devices, sandbox }));
+                    tokio::time::sleep(SETUP_RETRY).await;
+                }
+            }
+        }
+    }
+
+    fn reconcile(&mut self) {
+        let now_ms = self.now_ms();
+        let node = self.catalogue.node();
+        let (lease, at, assigned) = self.catalogue.read(|catalog| {
+            let assigned: BTreeMap<JobId, Assigned> = catalog
+                .jobs_running_on(node)
+                .map(|job| {
+                    let (epoch, class) = (job.epoch, job.kind.class());
+                    (job.id, Assigned { epoch, class })
+                })
+                .collect();
+            (catalog.settings().lease, catalog.at(), assigned)
+        });
+        self.clock.saw(at, now_ms);
+        self.ended
+            .retain(|job, epoch| assigned.get(job).is_some_and(|a| a.epoch == *epoch));
+        let rules = Rules {
+            lease_ms: lease.as_millis(),
+            slots: usize::from(self.options.slots.max(1)),
+        };
+        let running = self
+            .running
+            .iter()
+            .map(|(job, entry)| (*job, entry.attempt))
+            .collect();
+        for action in reconcile::decide(now_ms, rules, &assigned, &running, &self.ended) {
+            match action {
+                Action::Start { job, epoch } => self.start(job, epoch, now_ms),
+                Action::Renew { job, epoch } => self.renew(job, epoch, lease, now_ms),
+                Action::Stop { job, why } => self.stop(job, why),
+            }
+        }
+    }
+
+    fn start(&mut self, job: JobId, epoch: u32, now_ms: u64) {
+        let found = self.catalogue.read(|catalog| {
+            let record = catalog.job(job).filter(|record| record.epoch == epoch)?;
+            let software = AttemptTask::new(catalog, record, &self.resources);
+            let sessions = software.as_ref().map_or(0, AttemptTask::sessions);
+            let hardware = self.pool.lend(sessions).and_then(|lease| {
+                let resources = Resources {
+                    device: Some(lease.device().clone()),
+                    ..self.resources.clone()
+                };
+                Some((AttemptTask::new(catalog, record, &resources).ok()?, lease))
+            });
+            Some((record.kind, software, hardware))
+        });
+        // The job has changed in the meantime, and that change wakes the loop again.
+        let Some((kind, software, hardware)) = found else {
+            return;
+        };
+        info!(%job, epoch, "attempt starts");
+        let stop = CancellationToken::new();
+        let has_ended = Arc::new(AtomicBool::new(false));
+        let task = Assignment {
+            context: Arc::clone(&self.context),
+            catalogue: self.catalogue.clone(),
+            progress: self.progress.clone(),
+            stop: stop.clone(),
+            has_ended: Arc::clone(&has_ended),
+            job,
+            epoch,
+            work: kind.work(),
+        };
+        let task = self.attempts.spawn(task.run(software, hardware)).id();
+        let attempt = Attempt {
+            epoch,
+            class: kind.class(),
+            stopping: false,
+            renewing: false,
+            renewed_ms: now_ms,
+            tried_ms: now_ms,
+        };
+        self.running.insert(
+            job,
+            Entry {
+                attempt,
+                stop,
+                has_ended,
+                task,
+            },
+        );
+    }
+
+    fn renew(&mut self, job: JobId, epoch: u32, lease: Span, now_ms: u64) {
+        let Some(entry) = self.running.get_mut(&job) else {
+            return;
+        };
+        entry.attempt.renewing = true;
+        entry.attempt.tried_ms = now_ms;
+        let progress = self.progress.borrow().get(&job).copied();
+        let command = Command::RenewLease(RenewLease {
+            job,
+            epoch,
+            node: self.catalogue.node(),
+            lease_until: self.clock.now(now_ms) + lease,
+            progress: progress.unwrap_or_default(),
+        });
+        let catalogue = self.catalogue.clone();
+        self.renewals.spawn(async move {
+            let reply = catalogue.propose(Caller::Node, command).await;
+            if let Err(error) = &reply {
+                warn!(%job, epoch, %error, "lease not renewed");
+            }
+            Renewal {
+                job,
+                epoch,
+                sent_ms: now_ms,
+                succeeded: reply.is_ok(),
+            }
+        });
+    }
+
+    fn renewed(&mut self, renewal: Result<Renewal, tokio::task::JoinError>) {
+        let Ok(renewal) = renewal else { return };
+        if let Some(entry) = self.running.get_mut(&renewal.job)
+            && entry.attempt.epoch == renewal.epoch
+        {
+            entry.attempt.renewing = false;
+            if renewal.succeeded {
+                entry.attempt.renewed_ms = renewal.sent_ms;
+            }
+        }
+    }
+
+    fn stop(&mut self, job: JobId, why: Why) {
+        if let Some(entry) = self.running.get_mut(&job) {
+            if !entry.has_ended.load(Ordering::Relaxed) {
+                info!(%job, epoch = entry.attempt.epoch, ?why, "attempt is stopped");
+            }
+            entry.attempt.stopping = true;
+            entry.stop.cancel();
+        }
+    }
+
+    fn attempt_ended(&mut self, ended: Result<JobId, tokio::task::JoinError>) {
+        let job = match ended {
+            Ok(job) => Some(job),
+            Err(error) => {
+                // Its lease is not renewed and expires, and the job is tried again.
+                error!(%error, "attempt panicked");
+                let mut entries = self.running.iter();
+                entries
+                    .find(|(_, entry)| entry.task == error.id())
+                    .map(|(job, _)| *job)
+            }
+        };
+        if let Some(job) = job
+            && let Some(entry) = self.running.remove(&job)
+        {
+            self.ended.insert(job, entry.attempt.epoch);
+            self.progress.send_modify(|running| {
+                Arc::make_mut(running).remove(&job);
+            });
+        }
+    }
+
+    async fn shut_down(mut self) {
+        for entry in self.running.values() {
+            entry.stop.cancel();
+        }
+        let running: Vec<(JobId, u32)> = self
+            .running
+            .iter()
+            .map(|(job, entry)| (*job, entry.attempt.epoch))
+            .collect();
+        while self.attempts.join_next().await.is_some() {}
+        let released = release::release(self.catalogue.clone(), running, "the node was shut down");
+        // Otherwise the leases expire.
+        let _elapsed = tokio::time::timeout(RELEASE_MAX, released).await;
+    }
+
+    fn now_ms(&self) -> u64 {
+        u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX)
+    }
+
+    /// Starts spare workers while this node is idle, so that the next job begins sooner.
+    async fn start_spares(&self) {
+        if self.running.is_empty()
+            && self.resources.encoder.is_some()
+            && let Err(error) = self.context.launcher.stand_by().await
+        {
+            warn!(%error, "no worker stands by");
+        }
+    }
+
+    fn tick(&self) -> Duration {
+        let lease = self.catalogue.read(|catalog| catalog.settings().lease);
+        (Duration::from(lease) / 12).clamp(Duration::from_millis(50), Duration::from_secs(2))
+    }
+}

@@ -1,0 +1,328 @@
+//! Pure: from a job in the catalogue to what its worker is asked to do.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use catalog::Catalog;
+use catalog::library::video::Video;
+use catalog::render::generation::Generation;
+use catalog::render::job::{Job, Kind};
+use catalog::render::scheduler::estimate;
+use protocol::failure::{Failure, FailureClass};
+use protocol::id::{BlobHash, GenerationId, JobId, VideoId};
+use protocol::job::Unit;
+use protocol::media::probe::Probe;
+use protocol::media::{Resolution, VideoCodec};
+use protocol::preset::Lut;
+use protocol::subclip::Mode;
+use protocol::worker::{
+    AudioTask, ClipTask, Device, Encoder, LadderTask, Recording, StillsTask, SubtitlesTask, Task,
+};
+
+use super::colour_transform;
+use worker::ladder::pipeline::KeyframeInterval;
+
+/// Widths of the posters in pixels.
+pub const STILL_WIDTHS: [u32; 3] = [320, 640, 1280];
+
+/// What a node puts into each of its workers.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Resources {
+    /// In software.
+    pub encoder: Option<Encoder>,
+    /// Where a ladder is encoded, if not in software.
+    pub device: Option<Device>,
+    /// Threads that one ladder may use.
+    pub threads: u16,
+    /// Threads of the whole node: for what a person asked for and waits for.
+    pub whole: u16,
+}
+
+/// One attempt, complete but for its folders.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AttemptTask {
+    pub job: JobId,
+    pub video: VideoId,
+    pub epoch: u32,
+    /// The unit that is made; none for a probe.
+    pub unit: Option<(GenerationId, Unit)>,
+    pub filename: String,
+    pub original: BlobHash,
+    /// The recording whose path the task gets once it is on the node.
+    pub recording: Option<BlobHash>,
+    pub task: Task,
+    /// Room that the result may take.
+    pub needed_bytes: u64,
+}
+
+impl AttemptTask {
+    /// What `job` asks of a node with `means`.
+    ///
+    /// # Errors
+    /// A record that is not there, media that is not offered, a node without an encoder.
+    pub fn new(catalog: &Catalog, job: &Job, means: &Resources) -> Result<Self, Failure> {
+        let video = catalog
+            .video(job.video)
+            .ok_or_else(|| missing("its video"))?;
+        let footage = catalog.footage(video);
+        let original = footage.blob.ok_or_else(|| missing("its original"))?;
+        let (unit, task) = match job.kind {
+            Kind::Probe => (None, Task::Probe),
+            Kind::Unit { generation, unit } => {
+                let record = catalog
+                    .generation(generation)
+                    .ok_or_else(|| missing("its generation"))?;
+                let task = match unit {
+                    Unit::Clip => clip(catalog, video, generation, means)?,
+                    Unit::Proxy => proxy(catalog, video, generation, means)?,
+                    unit => task(video, record, unit, means)?,
+                };
+                (Some((generation, unit)), task)
+            }
+        };
+        let recording = task.recording().and_then(|_| recording(catalog, video));
+        Ok(Self {
+            job: job.id,
+            video: job.video,
+            epoch: job.epoch,
+            unit,
+            filename: video.filename.clone(),
+            original,
+            recording: recording.map(|(hash, _)| hash),
+            task,
+            needed_bytes: estimate::result_bytes(catalog, job),
+        })
+    }
+
+    /// Whether the worker reads a few frames of a longer video, which it finds by the index.
+    pub fn reads_a_part(&self) -> bool {
+        matches!(&self.task, Task::Ladder(task)
+            if task.by_index
+                && task.probe.locates_parts()
+                && task.frames.len() < task.probe.video.frames)
+    }
+
+    /// Whether the worker encodes the first frames of the video, which can be watched before it is done.
+    pub fn is_opening(&self) -> bool {
+        matches!(&self.task, Task::Ladder(task) if task.frames.start == 0)
+    }
+
+    /// Encodes at once that hardware could take over; none where it could not.
+    pub fn sessions(&self) -> u16 {
+        match &self.task {
+            Task::Ladder(task) => {
+                let renditions = task.renditions.iter();
+                let of_h264 = renditions.filter(|rendition| *rendition.codec == VideoCodec::H264);
+                let sizes: Vec<Resolution> =
+                    of_h264.map(|rendition| rendition.resolution).collect();
+                let fits = sizes
+                    .iter()
+                    .copied()
+                    .all(worker::encode::encoder::supports_size);
+                let count = if fits { sizes.len() } else { 0 };
+                u16::try_from(count).unwrap_or(u16::MAX)
+            }
+            _ => 0,
+        }
+    }
+}
+
+fn task(
+    video: &Video,
+    generation: &Generation,
+    unit: Unit,
+    means: &Resources,
+) -> Result<Task, Failure> {
+    let probe = video.probe.as_deref().ok_or_else(|| missing("its probe"))?;
+    match unit {
+        Unit::Piece(number) => ladder(probe, generation, number, means).map(Task::Ladder),
+        Unit::Audio(number) => audio(probe, generation, number).map(Task::Audio),
+        Unit::Clip => Err(missing("its subclip")),
+        Unit::Proxy => Err(missing("its edit proxy")),
+        Unit::Subtitles => Ok(Task::Subtitles(SubtitlesTask {
+            probe: probe.clone(),
+        })),
+        Unit::Stills => Ok(Task::Stills(StillsTask {
+            probe: probe.clone(),
+            widths: STILL_WIDTHS.to_vec(),
+        })),
+    }
+}
+
+fn clip(
+    catalog: &Catalog,
+    video: &Video,
+    generation: GenerationId,
+    means: &Resources,
+) -> Result<Task, Failure> {
+    let probe = video.probe.as_deref().ok_or_else(|| missing("its probe"))?;
+    let clip = catalog
+        .clip_of_generation(generation)
+        .ok_or_else(|| missing("its subclip"))?;
+    worker::subclip::pipeline::offered(clip.mode, probe)?;
+    let encoder = match clip.mode {
+        Mode::Instant => None,
+        Mode::Smart | Mode::Encode => Some(means.encoder.ok_or_else(no_encoder)?),
+    };
+    Ok(Task::Clip(ClipTask {
+        probe: probe.clone(),
+        recording: recording(catalog, video).map(|(_, recording)| Box::new(recording)),
+        size_bytes: catalog.footage(video).size_bytes,
+        frames: clip.frames,
+        mode: clip.mode,
+        encoder,
+        threads: means.whole,
+    }))
+}
+
+fn proxy(
+    catalog: &Catalog,
+    video: &Video,
+    generation: GenerationId,
+    means: &Resources,
+) -> Result<Task, Failure> {
+    let probe = video.probe.as_deref().ok_or_else(|| missing("its probe"))?;
+    let proxy = catalog
+        .proxy_of_generation(generation)
+        .ok_or_else(|| missing("its edit proxy"))?;
+    let mut preset = proxy.preset.clone();
+    let lut = match preset.lut {
+        Some(lut) => Some(
+            catalog
+                .lut(lut)
+                .ok_or_else(|| missing("its look"))?
+                .as_ref(),
+        ),
+        None if *preset.look => colour_transform::of_video(catalog, video),
+        None => None,
+    };
+    preset.lut = lut.map(Lut::hash);
+    let mut task = worker::proxy::pipeline::task(probe, &preset, lut, means.whole)?;
+    if *preset.synced_sound {
+        task.recording = recording(catalog, video).map(|(_, recording)| Box::new(recording));
+    }
+    Ok(Task::Proxy(Box::new(task)))
+}
+
+/// The recording with which a video plays, if a node can read it.
+fn recording(catalog: &Catalog, video: &Video) -> Option<(BlobHash, Recording)> {
+    let pair = catalog.used_sound(video.id)?;
+    let sound = catalog.video(pair.recording)?;
+    if catalog.holders(sound).is_empty() {
+        return None;
+    }
+    let recording = Recording {
+        input: String::new(),
+        probe: sound.probe.as_deref()?.clone(),
+        start_ns: pair.start_ns,
+    };
+    Some((sound.blob?, recording))
+}
+
+/// Renders one piece of the video.
+pub(super) fn ladder(
+    probe: &Probe,
+    generation: &Generation,
+    number: u32,
+    means: &Resources,
+) -> Result<LadderTask, Failure> {
+    let frames = usize::try_from(number)
+        .ok()
+        .and_then(|number| generation.pieces.get(number))
+        .ok_or_else(|| missing("its piece"))?;
+    let device = means.device.as_ref();
+    let encoder = device.map(|device| device.encoder).or(means.encoder);
+    let encoder = encoder.ok_or_else(no_encoder)?;
+    let whole = frames.start == 0 && frames.end == probe.video.frames;
+    let kept = generation.keeps_top();
+    let (kept, renditions) = match generation.renditions.split_first() {
+        Some((top, rest)) if kept => (Some(top.clone()), rest.to_vec()),
+        _ => (None, generation.renditions.clone()),
+    };
+    let kept_top = kept.is_some();
+    let first_segment = generation.cuts.partition_point(|cut| *cut < frames.start);
+    let cuts = generation.cuts.iter().skip(first_segment);
+    let cuts = cuts.take_while(|cut| **cut < frames.end).copied().collect();
+    let apart = KeyframeInterval::min_distance(generation.gop_frames);
+    let keys = generation.keys(probe, *frames, apart.into());
+    Ok(LadderTask {
+        probe: probe.clone(),
+        frames: *frames,
+        renditions,
+        kept,
+        cuts,
+        first_segment: first_segment as u64,
+        keys,
+        gop_frames: generation.gop_frames,
+        segment_frames: generation.segment_frames,
+        threads: means.threads,
+        cells: Some(worker::thumbnails::sprites::pipeline::plan(probe)),
+        encoder,
+        device: device.cloned(),
+        by_index: !whole || kept_top,
+    })
+}
+
+/// Renders one piece of the sound.
+pub(super) fn audio(
+    probe: &Probe,
+    generation: &Generation,
+    number: u32,
+) -> Result<AudioTask, Failure> {
+    let range = usize::try_from(number)
+        .ok()
+        .and_then(|number| generation.sound.get(number))
+        .ok_or_else(|| missing("its piece of the sound"))?;
+    let outputs = worker::audio::pipeline::outputs(probe)?;
+    let rate = probe.video.frame_rate;
+    let cuts: Vec<u64> = (generation.cuts.iter())
+        .map(|cut| rate.frame_to_ns(*cut))
+        .collect();
+    let segment_ns = rate.frame_to_ns(u64::from(generation.segment_frames));
+    let frames_in_all = worker::audio::pipeline::frames(rate.frame_to_ns(probe.video.frames));
+    // Where the worker cuts segments, to the nanosecond.
+    let boundary = |frame: u64| {
+        let at_ns = if generation.cuts.is_empty() {
+            (frame / u64::from(generation.segment_frames.max(1))).saturating_mul(segment_ns)
+        } else {
+            rate.frame_to_ns(frame)
+        };
+        worker::audio::pipeline::first_frame(at_ns).min(frames_in_all)
+    };
+    let end = if range.end == probe.video.frames {
+        frames_in_all
+    } else {
+        boundary(range.end)
+    };
+    Ok(AudioTask {
+        probe: probe.clone(),
+        outputs,
+        kbps: generation.audio_kbps,
+        cuts_ns: cuts,
+        segment_ns,
+        frames: boundary(range.start)..end,
+        frames_in_all,
+    })
+}
+
+/// The catalogue changes this only by deleting the video, and the job goes with it.
+fn missing(what: &str) -> Failure {
+    Failure::new(
+        FailureClass::Internal,
+        "job_incomplete",
+        format!("The job cannot be carried out: {what} is not in the catalogue."),
+        "",
+    )
+}
+
+fn no_encoder() -> Failure {
+    Failure::new(
+        FailureClass::Resource,
+        "no_encoder",
+        "This node has no encoder that works; `reelmesh doctor` on the node says why.",
+        "",
+    )
+}

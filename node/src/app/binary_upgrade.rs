@@ -1,0 +1,107 @@
+//! Notices that an upgrade has replaced the program on disk, and starts it in place of this process.
+
+use std::fs::Metadata;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use tokio::process::Command;
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+use tracing::{info, warn};
+
+/// The very file that this process runs, even if an upgrade has replaced it.
+pub(crate) const OWN: &str = "/proc/self/exe";
+
+/// Pause between two looks. A file counts only if it is the same at two looks, so that a copy in
+/// progress is not started.
+const PAUSE: Duration = Duration::from_secs(5);
+/// Time for a program to print its version.
+const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
+
+/// Identifies a file and its content.
+type Mark = (u64, u64, i64, i64, u64);
+
+fn mark(file: &Metadata) -> Mark {
+    let (dev, ino) = (file.dev(), file.ino());
+    (dev, ino, file.mtime(), file.mtime_nsec(), file.size())
+}
+
+/// Path of the installed program: that of this process, without the note that the kernel adds once
+/// the file is replaced.
+pub(crate) fn installed() -> Option<PathBuf> {
+    let path = std::env::current_exe().ok()?;
+    let text = path.to_str()?;
+    Some(text.strip_suffix(" (deleted)").unwrap_or(text).into())
+}
+
+/// Watches the installed program until `shutdown`. `found` has its version while it is not the one
+/// that runs.
+pub(super) async fn watch(found: watch::Sender<Option<String>>, shutdown: CancellationToken) {
+    let (Some(path), Ok(own)) = (installed(), std::fs::metadata(OWN)) else {
+        return shutdown.cancelled().await;
+    };
+    let work = async {
+        let (own, mut seen, mut known) = (mark(&own), None, None);
+        loop {
+            tokio::time::sleep(PAUSE).await;
+            // Missing for a moment while it is replaced.
+            let Ok(file) = tokio::fs::metadata(&path).await else {
+                continue;
+            };
+            let now = mark(&file);
+            if seen.replace(now) != Some(now) || known == Some(now) {
+                continue;
+            }
+            known = Some(now);
+            if now == own {
+                found.send_replace(None);
+                continue;
+            }
+            let version = version(&path).await;
+            if let Some(version) = &version {
+                info!(
+                    version,
+                    "another version is installed and waits for its turn to start"
+                );
+            } else {
+                warn!(path = %path.display(), "the program was replaced by one that does not start, so this node goes on with the old one");
+            }
+            found.send_replace(version);
+        }
+    };
+    shutdown.run_until_cancelled(work).await;
+}
+
+/// The version that a program prints, as in `reelmesh 0.2.0`.
+async fn version(program: &Path) -> Option<String> {
+    let mut command = Command::new(program);
+    command.arg("--version").kill_on_drop(true);
+    let answer = tokio::time::timeout(ANSWERS_WITHIN, command.output());
+    let answer = answer.await.ok()?.ok()?;
+    let text = String::from_utf8(answer.stdout).ok()?;
+    let version = text.trim().strip_prefix("reelmesh ")?;
+    answer.status.success().then(|| version.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn only_a_program_that_starts_has_a_version() {
+        let dir = tempfile::tempdir().unwrap();
+        let program = |name: &str, text: &str| {
+            use std::os::unix::fs::PermissionsExt as _;
+            let path = dir.path().join(name);
+            std::fs::write(&path, format!("#!/bin/sh\n{text}\n")).unwrap();
+            std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).unwrap();
+            path
+        };
+        let good = program("good", "echo reelmesh 0.9.1");
+        assert_eq!(version(&good).await.as_deref(), Some("0.9.1"));
+        assert_eq!(version(&program("other", "echo hello")).await, None);
+        assert_eq!(version(&program("broken", "exit 1")).await, None);
+        assert_eq!(version(&dir.path().join("missing")).await, None);
+    }
+}

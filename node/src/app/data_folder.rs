@@ -1,0 +1,272 @@
+//! The data folder: locks it, and keeps programs out that do not know what is written in it.
+
+use std::fs::{self, DirBuilder, File, Permissions, TryLockError};
+use std::io::{self, Write as _};
+use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use anyhow::Context;
+use protocol::cluster::format_level::Level;
+use rustix::fs::{CWD, RenameFlags, renameat_with};
+use serde::{Deserialize, Serialize};
+use tracing::warn;
+
+/// Names the newest level whose records may be in the folder. Missing at the first level.
+const FORMAT: &str = "format.json";
+
+/// A file at the first level and a folder from then on. The program of the first level does not read
+/// [`FORMAT`], but it opens this file before anything else, and stops if it is a folder.
+const LOCK: &str = "lock";
+/// The locked file in that folder.
+const HELD: &str = "held";
+
+/// Mode of a folder that only the node's user can enter.
+const PRIVATE: u32 = 0o700;
+/// Subfolders with the catalogue, which contains review links and signing keys.
+const CATALOGUE: [&str; 3] = ["raft", "snap", "replaced"];
+
+/// How long a lock that is held is waited for.
+const FREE_WITHIN: Duration = Duration::from_millis(500);
+
+/// Contents of [`FORMAT`].
+#[derive(Debug, Serialize, Deserialize)]
+struct Format {
+    level: Level,
+    /// Version of the program that wrote it.
+    program: String,
+}
+
+/// The folder was written by a newer program. Nothing was changed.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "version {program} has written to the data folder {}, and this is version {}, which cannot read all of it; start version {program} or a newer one. Nothing was changed",
+    path.display(),
+    env!("CARGO_PKG_VERSION")
+)]
+pub(crate) struct TooNew {
+    path: PathBuf,
+    program: String,
+}
+
+/// The locked data folder. Unlocked when the last clone is dropped.
+#[derive(Debug, Clone)]
+pub(super) struct DataFolder {
+    path: PathBuf,
+    locks: Arc<Mutex<Vec<File>>>,
+}
+
+impl DataFolder {
+    /// Creates the folder if needed and locks it.
+    ///
+    /// # Errors
+    /// [`TooNew`]; the folder is in use, or cannot be written.
+    pub(super) fn open(path: &Path) -> anyhow::Result<Self> {
+        let unusable = || format!("cannot use the data folder {}", path.display());
+        let path = create(path)
+            .and_then(|()| fs::canonicalize(path))
+            .with_context(unusable)?;
+        let format = read(&path).with_context(unusable)?;
+        if let Some(Format { program, .. }) = format.filter(|found| found.level > Level::NEWEST) {
+            return Err(TooNew { path, program }.into());
+        }
+        let lock = lock_file(&path).with_context(unusable)?;
+        match take(&lock) {
+            Ok(()) => {}
+            Err(TryLockError::WouldBlock) => anyhow::bail!(
+                "the data folder {} is in use by a running node: stop that node first, or choose another folder with --data-dir",
+                path.display()
+            ),
+            Err(TryLockError::Error(error)) => {
+                return Err(error)
+                    .with_context(|| format!("cannot lock the data folder {}", path.display()));
+            }
+        }
+        protect(&path);
+        Ok(Self {
+            path,
+            locks: Arc::new(Mutex::new(vec![lock])),
+        })
+    }
+
+    pub(super) fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// Notes durably that records of `level` may be in the folder from now on. Blocks.
+    pub(super) fn support(&self, level: Level) -> io::Result<()> {
+        let mut locks = self.locks.lock().expect("never poisoned");
+        let known = read(&self.path)?.map_or(Level::FIRST, |format| format.level);
+        if known < level {
+            write(&self.path, level)?;
+        }
+        if level > Level::FIRST && !self.path.join(LOCK).is_dir() {
+            locks.push(lock_out_first_level(&self.path)?);
+        }
+        Ok(())
+    }
+}
+
+/// Creates the folder with mode 0700 unless it exists. Missing parents get the default mode.
+fn create(path: &Path) -> io::Result<()> {
+    if let Some(parent) = path.parent() {
+        fs::create_dir_all(parent)?;
+    }
+    DirBuilder::new().recursive(true).mode(PRIVATE).create(path)
+}
+
+/// Makes the catalogue private in a folder that existed before. The mode of the folder itself stays,
+/// because a web server or a backup job may read `origin` or `blobs` as another user.
+fn protect(path: &Path) {
+    let allows = |path: &Path, bits: u32| {
+        fs::metadata(path).is_ok_and(|found| found.permissions().mode() & bits != 0)
+    };
+    for folder in CATALOGUE.map(|name| path.join(name)) {
+        if allows(&folder, 0o077)
+            && let Err(error) = fs::set_permissions(&folder, Permissions::from_mode(PRIVATE))
+        {
+            warn!(folder = %folder.display(), %error, "cannot hide the catalogue from other users");
+        }
+    }
+    if allows(path, 0o007) {
+        warn!(folder = %path.display(), "all users of this machine can read the media in the data folder; run chmod o-rwx on it to prevent that");
+    }
+}
+
+/// Locks a file, and waits a moment for it: a process that the last owner has just started shares its
+/// lock until it runs its own program.
+fn take(lock: &File) -> Result<(), TryLockError> {
+    let began = Instant::now();
+    loop {
+        match lock.try_lock() {
+            Err(TryLockError::WouldBlock) if began.elapsed() < FREE_WITHIN => {
+                std::thread::sleep(FREE_WITHIN / 50);
+            }
+            taken => return taken,
+        }
+    }
+}
+
+fn read(path: &Path) -> io::Result<Option<Format>> {
+    match fs::read(path.join(FORMAT)) {
+        Ok(bytes) => Ok(Some(serde_json::from_slice(&bytes)?)),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(error),
+    }
+}
+
+fn write(path: &Path, level: Level) -> io::Result<()> {
+    let format = Format {
+        level,
+        program: env!("CARGO_PKG_VERSION").to_owned(),
+    };
+    let beside = path.join("format.json.new");
+    let mut file = File::create(&beside)?;
+    file.write_all(&serde_json::to_vec_pretty(&format)?)?;
+    file.sync_all()?;
+    fs::rename(&beside, path.join(FORMAT))?;
+    File::open(path)?.sync_all()
+}
+
+fn lock_file(path: &Path) -> io::Result<File> {
+    let lock = path.join(LOCK);
+    if lock.is_dir() {
+        return File::create(lock.join(HELD));
+    }
+    File::create(lock)
+}
+
+/// Replaces the lock file by a folder, and returns the locked file in it.
+fn lock_out_first_level(path: &Path) -> io::Result<File> {
+    let (lock, beside) = (path.join(LOCK), path.join("lock.new"));
+    match fs::remove_dir_all(&beside) {
+        Err(error) if error.kind() == io::ErrorKind::NotADirectory => fs::remove_file(&beside)?,
+        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+        _ => {}
+    }
+    fs::create_dir(&beside)?;
+    let held = File::create(beside.join(HELD))?;
+    held.try_lock()?;
+    // At no moment is there neither of them, so no other process can slip in.
+    if renameat_with(CWD, &beside, CWD, &lock, RenameFlags::EXCHANGE).is_ok() {
+        fs::remove_file(&beside)?;
+    } else {
+        // Some network file systems cannot exchange two names.
+        fs::remove_file(&lock)?;
+        fs::rename(&beside, &lock)?;
+    }
+    File::open(path)?.sync_all()?;
+    Ok(held)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// What the program of the first level does before anything else.
+    fn opens_at_first_level(path: &Path) -> bool {
+        File::create(path.join(LOCK)).is_ok_and(|file| take(&file).is_ok())
+    }
+
+    #[test]
+    fn a_folder_is_used_by_one_process_at_every_level() {
+        let dir = tempfile::tempdir().unwrap();
+        let folder = DataFolder::open(dir.path()).unwrap();
+        assert!(DataFolder::open(dir.path()).is_err());
+        assert!(!opens_at_first_level(dir.path()));
+        folder.support(Level::new(2)).unwrap();
+        let refused = DataFolder::open(dir.path()).unwrap_err().to_string();
+        assert!(refused.contains("in use"), "{refused}");
+        drop(folder);
+        assert!(!opens_at_first_level(dir.path()), "it cannot read level 2");
+        let folder = DataFolder::open(dir.path()).unwrap();
+        folder.support(Level::new(2)).unwrap();
+        drop(folder);
+        assert!(DataFolder::open(dir.path()).is_ok());
+    }
+
+    fn mode(path: &Path) -> u32 {
+        fs::metadata(path).unwrap().permissions().mode() & 0o777
+    }
+
+    #[test]
+    fn a_new_folder_is_private() {
+        let dir = tempfile::tempdir().unwrap();
+        let folder = DataFolder::open(&dir.path().join("missing/data")).unwrap();
+        assert_eq!(mode(folder.path()), 0o700);
+    }
+
+    #[test]
+    fn an_existing_folder_keeps_its_mode_but_its_catalogue_becomes_private() {
+        let dir = tempfile::tempdir().unwrap();
+        let folders = ["", "origin", "raft", "snap", "replaced"].map(|name| dir.path().join(name));
+        for folder in &folders {
+            fs::create_dir_all(folder).unwrap();
+            fs::set_permissions(folder, Permissions::from_mode(0o755)).unwrap();
+        }
+        DataFolder::open(dir.path()).unwrap();
+        let modes = folders.map(|folder| mode(&folder));
+        assert_eq!(modes, [0o755, 0o755, 0o700, 0o700, 0o700]);
+    }
+
+    #[test]
+    fn a_folder_of_the_first_level_stays_open_to_its_program() {
+        let dir = tempfile::tempdir().unwrap();
+        let folder = DataFolder::open(dir.path()).unwrap();
+        folder.support(Level::FIRST).unwrap();
+        drop(folder);
+        assert!(opens_at_first_level(dir.path()));
+        assert!(!dir.path().join(FORMAT).exists());
+    }
+
+    #[test]
+    fn a_folder_of_a_newer_program_is_refused_and_left_as_it_was() {
+        let dir = tempfile::tempdir().unwrap();
+        write(dir.path(), Level::NEWEST.next()).unwrap();
+        let error = DataFolder::open(dir.path()).unwrap_err();
+        assert!(error.is::<TooNew>(), "{error}");
+        let names: Vec<_> = fs::read_dir(dir.path()).unwrap().collect();
+        assert_eq!(names.len(), 1);
+    }
+}

@@ -1,0 +1,519 @@
+//! Checks of `reelmesh doctor` on the machine of a node, whether or not the node is running.
+
+use std::io::Write as _;
+use std::net::{SocketAddr, TcpListener, UdpSocket};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use node_base::config;
+use node_base::config::Config;
+use node_core::auth::oidc;
+use node_core::origin::check;
+use node_core::origin::check::{Outcome, Step};
+use node_ingest::in_place;
+use node_publish::folder_delivery;
+use node_render::process::{Clocks, End, Launcher};
+use protocol::worker::{Device, Encoder, Output, Request, Task};
+use tokio_util::sync::CancellationToken;
+
+/// A slower sync delays every upload.
+const SLOW_SYNC: Duration = Duration::from_millis(100);
+
+/// Number of writes to time.
+const SYNCS: u32 = 8;
+
+/// Runs all checks, and passes each result to `tell` as it is known. Leaves nothing on the disk.
+pub(crate) async fn examine(
+    config: &Config,
+    node: &config::Node,
+    environment: node_core::origin::Environment<'_>,
+    runs: bool,
+    mut tell: impl FnMut(Step),
+) {
+    let mut created = match config.origin.store() {
+        Ok(config::Store::Folder(path)) => missing(&node.data_dir.join(path)),
+        _ => Vec::new(),
+    };
+    created.extend(missing(&node.data_dir));
+    let mut timed = |name, began: Instant, (outcome, seen, mend): Seen| {
+        tell(Step {
+            name,
+            outcome,
+            seen,
+            mend,
+            took_ms: u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX),
+        });
+    };
+    for (name, step) in [
+        ("http_port", tcp(node.http, runs)),
+        ("quic_port", udp(node.quic, runs)),
+    ] {
+        timed(name, Instant::now(), step);
+    }
+    let began = Instant::now();
+    timed("data_folder", began, folder(&node.data_dir));
+    let began = Instant::now();
+    timed("disk", began, disk(&node.data_dir, config));
+    let began = Instant::now();
+    timed("fsync", began, sync(&node.data_dir));
+    let began = Instant::now();
+    timed("keys", began, keys(node, config));
+    for each in &config.delivery_folders {
+        if each.is_on(node) {
+            let began = Instant::now();
+            timed("delivery_folder", began, delivery(&each.path));
+        }
+    }
+    for each in config.places.iter().filter(|each| each.is_on(node)) {
+        let began = Instant::now();
+        let seen = match (&each.path, &each.bucket) {
+            (Some(path), _) => place(path),
+            (None, Some(section)) => bucket(section, &node.data_dir, environment).await,
+            (None, None) => continue,
+        };
+        timed("in_place", began, seen);
+    }
+    if let Some(provider) = oidc::Provider::new(config.oidc.clone()) {
+        let began = Instant::now();
+        let public = config.http.public_url.as_ref();
+        let page = public.map(|url| url.as_str().to_owned());
+        let page = page.or_else(|| node.page_url());
+        timed("oidc", began, directory(&provider, page).await);
+    }
+    if config.mail.address().is_some() {
+        let began = Instant::now();
+        let mailer = super::mailer(config, environment);
+        timed("mail", began, mail(&config.mail.server, mailer).await);
+    }
+    let began = Instant::now();
+    timed("rendering", began, worker(config, node).await);
+    let page = "https://player.example";
+    let report = check::run(&config.origin, &node.data_dir, environment, page).await;
+    for mut step in report.steps {
+        // Only needed if browsers read the store directly; `origin check` reports them.
+        if step.name.starts_with("cors") {
+            continue;
+        }
+        if step.name == "clock" && step.outcome == Outcome::Skipped {
+            continue;
+        }
+        step.seen = format!("origin: {}", step.seen);
+        tell(step);
+    }
+    for folder in created {
+        // One that is not empty stays, because the node has been started meanwhile.
+        drop(std::fs::remove_dir(folder));
+    }
+}
+
+/// Tries the company's directory for a web interface at `page`.
+async fn directory(provider: &oidc::Provider, page: Option<String>) -> Seen {
+    let Some(page) = page else {
+        return warning(
+            "the address of the web interface is not known, so the client cannot be tried at the company's directory",
+            "write that address as public_url under [http] in cluster.toml",
+        );
+    };
+    match provider.check(&oidc::redirect_uri(&page)).await {
+        Ok(()) if provider.settings.allows_any_google_account() => warning(
+            "any Google account can sign in, unless the OAuth client is internal",
+            "set groups_claim = \"hd\" and list your domain in allowed_groups under [oidc] in cluster.toml",
+        ),
+        Ok(()) => ok(format!(
+            "people can sign in with {}",
+            provider.settings.issuer
+        )),
+        Err(error) => failed(
+            error.to_string(),
+            "correct [oidc] in cluster.toml; docs/single-sign-on.md describes each key",
+        ),
+    }
+}
+
+/// Signs in to the mail server.
+async fn mail(server: &str, mailer: Option<node_notify::Mailer>) -> Seen {
+    let Some(mailer) = mailer else {
+        return failed(
+            "no mail is sent, because the address of the web interface is not known, and mails have links to it",
+            "write that address as public_url under [http] in cluster.toml",
+        );
+    };
+    match mailer.check().await {
+        Ok(()) => ok(format!("{server} takes mail")),
+        Err(error) => failed(
+            format!("cannot send mail through {server}: {error:#}"),
+            "correct [mail] in cluster.toml; docs/notifications.md describes each key",
+        ),
+    }
+}
+
+/// The folders that `create_dir_all` would create, the innermost first.
+fn missing(path: &Path) -> Vec<PathBuf> {
+    let parents = path.ancestors().filter(|path| !path.as_os_str().is_empty());
+    let missing = parents.take_while(|path| !path.exists());
+    missing.map(Path::to_owned).collect()
+}
+
+type Seen = (Outcome, String, Option<String>);
+
+fn ok(text: impl Into<String>) -> Seen {
+    (Outcome::Ok, text.into(), None)
+}
+
+fn failed(text: impl Into<String>, mend: impl Into<String>) -> Seen {
+    (Outcome::Failed, text.into(), Some(mend.into()))
+}
+
+fn warning(text: impl Into<String>, mend: impl Into<String>) -> Seen {
+    (Outcome::Warning, text.into(), Some(mend.into()))
+}
+
+fn port(
+    bound: std::io::Result<()>,
+    what: &str,
+    key: &str,
+    address: SocketAddr,
+    runs: bool,
+) -> Seen {
+    match bound {
+        Ok(()) if runs => warning(
+            format!("the node is running, but not on {what} {address}"),
+            format!("check that it uses this configuration file, in which {key} is {address}"),
+        ),
+        Ok(()) => ok(format!("{what} {address} is free")),
+        Err(error) if error.kind() == std::io::ErrorKind::AddrInUse && runs => {
+            ok(format!("the node is listening on {what} {address}"))
+        }
+        Err(error) => failed(
+            format!("cannot listen on {what} {address}: {error}"),
+            format!("stop the program that uses it, or change {key}"),
+        ),
+    }
+}
+
+fn tcp(address: SocketAddr, runs: bool) -> Seen {
+    port(
+        TcpListener::bind(address).map(drop),
+        "TCP",
+        "node.http",
+        address,
+        runs,
+    )
+}
+
+fn udp(address: SocketAddr, runs: bool) -> Seen {
+    port(
+        UdpSocket::bind(address).map(drop),
+        "UDP",
+        "node.quic",
+        address,
+        runs,
+    )
+}
+
+fn folder(data_dir: &Path) -> Seen {
+    let tried = std::fs::create_dir_all(data_dir).and_then(|()| {
+        let file = tempfile::NamedTempFile::new_in(data_dir)?;
+        std::fs::write(file.path(), b"reelmesh doctor")
+    });
+    match tried {
+        Ok(()) => ok(format!("{} is writable", data_dir.display())),
+        Err(error) => failed(
+            format!("cannot write to {}: {error}", data_dir.display()),
+            "run this as the user of the node or as root; that user must own the folder, or change node.data_dir",
+        ),
+    }
+}
+
+fn delivery(path: &Path) -> Seen {
+    let name = path.display();
+    match folder_delivery::folder::check(path) {
+        Ok(()) => ok(format!("files can be delivered into {name}")),
+        Err(error) => failed(
+            format!("cannot deliver files into {name}: {error}"),
+            "mount the folder and let the user of the node write there, or correct [[deliver]] in cluster.toml",
+        ),
+    }
+}
+
+fn place(path: &Path) -> Seen {
+    let name = path.display();
+    match std::fs::read_dir(path).and_then(|mut files| files.next().transpose()) {
+        Ok(Some(_)) => ok(format!("the files in {name} can be read")),
+        Ok(None) => warning(
+            format!("{name} is empty"),
+            "mount it, if it is a mount point",
+        ),
+        Err(error) => failed(
+            format!("cannot read {name}: {error}"),
+            "mount the folder and let the user of the node read it, or correct [[in_place]] in cluster.toml",
+        ),
+    }
+}
+
+/// Lists a bucket, and says what reading it takes.
+async fn bucket(
+    section: &config::Bucket,
+    data_dir: &Path,
+    environment: node_core::origin::Environment<'_>,
+) -> Seen {
+    let list = async {
+        let bucket = super::in_place::open_bucket(section, data_dir, environment)?;
+        in_place::videos(&bucket).await
+    };
+    let (files, requests) = match list.await {
+        Ok(found) => found,
+        Err(error) => {
+            return failed(
+                format!("cannot list {}: {}", section.url, error.reason()),
+                "correct the bucket of this [[in_place]] in cluster.toml, or its credentials in the environment of the node",
+            );
+        }
+    };
+    let mut all = in_place::Amount::default();
+    for state in files.values() {
+        all.add(state.size_bytes);
+    }
+    ok(format!(
+        "videos in {}: {}; a listing takes {requests} requests every 10 minutes, and reading them {}",
+        section.url,
+        all.files,
+        all.price(),
+    ))
+}
+
+/// Whether a worker has an element for a raw format of cameras.
+async fn reads_raw(launcher: &Launcher, scratch: &Path, format: &str) -> bool {
+    let (clip, output) = (scratch.join("clip"), scratch.join("output"));
+    let text = |path: &Path| path.to_string_lossy().into_owned();
+    if std::fs::write(&clip, "no clip").is_err() || std::fs::create_dir_all(&output).is_err() {
+        return false;
+    }
+    let request = Request {
+        input: text(&clip),
+        filename: format!("clip.{format}"),
+        output: text(&output),
+        task: Task::Probe,
+    };
+    let clocks = Clocks::of(&request.task);
+    let stop = CancellationToken::new();
+    // Without an element, the worker looks for a container that it knows.
+    match launcher.run(&request, clocks, |_| {}, &stop).await {
+        End::Failed(failure) => failure.code != "not_media",
+        _ => true,
+    }
+}
+
+/// The nearest parent folder that exists.
+fn standing(path: &Path) -> &Path {
+    let parents = path.ancestors().find(|path| path.is_dir());
+    parents.unwrap_or_else(|| Path::new("."))
+}
+
+fn disk(data_dir: &Path, config: &Config) -> Seen {
+    let free = match rustix::fs::statvfs(standing(data_dir)) {
+        Ok(stat) => stat.f_bavail.saturating_mul(stat.f_frsize),
+        Err(error) => {
+            return failed(
+                format!("cannot read the free disk space: {error}"),
+                "check the file system of node.data_dir",
+            );
+        }
+    };
+    let (free_mb, wanted) = (free >> 20, config.limits.disk_reserve.as_bytes());
+    if free < wanted {
+        return failed(
+            format!("{free_mb} MiB are free"),
+            format!(
+                "free disk space: below {} (limits.disk_reserve) the node accepts no uploads",
+                config.limits.disk_reserve
+            ),
+        );
+    }
+    if free < wanted.saturating_mul(4) {
+        return warning(format!("{free_mb} MiB are free"), "free disk space soon");
+    }
+    ok(format!("{free_mb} MiB are free"))
+}
+
+fn sync(data_dir: &Path) -> Seen {
+    let timed = || -> std::io::Result<Duration> {
+        let mut file = tempfile::tempfile_in(standing(data_dir))?;
+        let began = Instant::now();
+        for _ in 0..SYNCS {
+            file.write_all(&[0; 4096])?;
+            file.sync_data()?;
+        }
+        Ok(began.elapsed() / SYNCS)
+    };
+    match timed() {
+        Ok(took) if took > SLOW_SYNC => warning(
+            format!("a sync takes {} ms", took.as_millis()),
+            "every upload waits for syncs: move node.data_dir to a faster disk",
+        ),
+        Ok(took) => ok(format!(
+            "a sync takes {:.1} ms",
+            took.as_secs_f64() * 1000.0
+        )),
+        Err(error) => failed(
+            format!("cannot sync: {error}"),
+            "the node needs a file system with reliable syncs: move node.data_dir to another one",
+        ),
+    }
+}
+
+/// Checks the node's keys: they must exist in a cluster, and be readable only by their owner. They
+/// are valid for a century.
+fn keys(node: &config::Node, config: &Config) -> Seen {
+    use std::os::unix::fs::PermissionsExt as _;
+    let folder = node.data_dir.join("tls");
+    let files = match std::fs::read_dir(&folder) {
+        Ok(files) => files,
+        Err(_) if config.nodes.len() == 1 => return ok("none yet; the first start creates them"),
+        Err(_) => {
+            return warning(
+                "this machine has not joined the cluster",
+                "create a cluster with `reelmesh cluster init`, or join one with a token from `reelmesh token create`",
+            );
+        }
+    };
+    for file in files.flatten() {
+        let name = file.file_name();
+        let mode = file.metadata().map_or(0, |meta| meta.permissions().mode());
+        if name.to_string_lossy().contains("key") && mode & 0o077 != 0 {
+            return failed(
+                format!("other users can read {}", file.path().display()),
+                format!("chmod 600 {}", file.path().display()),
+            );
+        }
+    }
+    ok("this machine has its keys, and only their owner can read them")
+}
+
+/// Describes an encoder, for example `nvh264enc (8 at once)`.
+fn told(device: &Device) -> String {
+    match device.sessions {
+        Some(sessions) => format!("{} ({sessions} at once)", device.element),
+        None => device.element.clone(),
+    }
+}
+
+/// Starts a worker in the sandbox used for renders, to test the encoders.
+async fn worker(config: &Config, node: &config::Node) -> Seen {
+    let missing = "install GStreamer with its base, good, bad, ugly and libav plug-ins: scripts/setup.sh run names the packages";
+    let broken = |error: &dyn std::fmt::Display| failed(format!("no worker: {error}"), missing);
+    let scratch = match tempfile::tempdir() {
+        Ok(scratch) => scratch,
+        Err(error) => return broken(&error),
+    };
+    let at_work = tokio::sync::watch::channel(None).1;
+    let options = super::media_options(config, node, scratch.path(), 1, at_work);
+    let launcher = match Launcher::new(options.process) {
+        Ok(launcher) => launcher,
+        Err(error) => return broken(&error),
+    };
+    let level = match launcher.level().await {
+        Ok(level) => level,
+        Err(error) => {
+            return failed(
+                format!("the sandbox for workers does not work: {error}"),
+                "use a kernel, and in a container a runtime, with Landlock and seccomp, or set sandbox = \"best-effort\" in [render]",
+            );
+        }
+    };
+    // The plug-in registry only saves time, so a failure does not matter.
+    drop(launcher.prepare().await);
+    let request = Request {
+        input: String::new(),
+        filename: String::new(),
+        output: String::new(),
+        task: Task::Hardware(node_render::encoders(
+            config.render.hardware == config::Hardware::Auto,
+        )),
+    };
+    let clocks = Clocks::of(&request.task);
+    let stop = CancellationToken::new();
+    match launcher.run(&request, clocks, |_| {}, &stop).await {
+        End::Done(Output::Hardware { devices }) if devices.is_empty() => {
+            failed("no encoder works on this machine", missing)
+        }
+        End::Done(Output::Hardware { devices }) => {
+            let names: Vec<String> = devices.iter().map(told).collect();
+            let mut seen = format!(
+                "{} passed the test; worker sandbox: {level}",
+                names.join(", ")
+            );
+            let encodes_av1 = |device: &Device| device.encoder == Encoder::SvtAv1;
+            if config.render.av1 && !devices.iter().any(encodes_av1) {
+                return warning(
+                    format!("{seen}; none of them encodes AV1, so no video is made in AV1"),
+                    "install the GStreamer element svtav1enc, which Debian 13 has in gstreamer1.0-plugins-bad, on every machine that renders, or set render.av1 to false",
+                );
+            }
+            for format in &config.render.raw {
+                if !reads_raw(&launcher, scratch.path(), format).await {
+                    return failed(
+                        format!("no element of GStreamer reads camera raw of the format {format}"),
+                        "install it on this machine as docs/rendering.md describes, or remove the format from render.raw",
+                    );
+                }
+                seen = format!("{seen}; reads camera raw: {format}");
+            }
+            ok(seen)
+        }
+        End::Failed(failure) => broken(&failure.message),
+        _ => broken(&"it did not respond"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn the_client_is_not_blamed_when_the_own_address_is_missing() {
+        let settings = config::Oidc {
+            issuer: "http://127.0.0.1:9".to_owned(),
+            ..config::Oidc::default()
+        };
+        let provider = oidc::Provider::new(settings).unwrap();
+        let (outcome, _, mend) = directory(&provider, None).await;
+        assert_eq!(outcome, Outcome::Warning);
+        assert!(mend.unwrap().contains("public_url"));
+    }
+
+    #[tokio::test]
+    async fn mail_without_a_public_address_names_the_key_that_is_missing() {
+        let (outcome, _, mend) = mail("smtp.studio.example:587", None).await;
+        assert_eq!(outcome, Outcome::Failed);
+        assert!(mend.unwrap().contains("public_url"));
+    }
+
+    #[test]
+    fn a_delivery_folder_has_to_exist_and_is_left_empty() {
+        let dir = tempfile::tempdir().unwrap();
+        assert_eq!(delivery(dir.path()).0, Outcome::Ok);
+        assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 0);
+        let (outcome, _, mend) = delivery(&dir.path().join("away"));
+        assert_eq!(outcome, Outcome::Failed);
+        assert!(mend.unwrap().contains("mount the folder"));
+    }
+
+    #[test]
+    fn a_folder_in_place_has_to_have_files() {
+        let dir = tempfile::tempdir().unwrap();
+        assert_eq!(place(dir.path()).0, Outcome::Warning);
+        std::fs::write(dir.path().join("a.mov"), "a").unwrap();
+        assert_eq!(place(dir.path()).0, Outcome::Ok);
+        assert_eq!(place(&dir.path().join("away")).0, Outcome::Failed);
+    }
+
+    #[test]
+    fn only_folders_that_did_not_exist_are_missing() {
+        let dir = tempfile::tempdir().unwrap();
+        let inner = dir.path().join("data/origin");
+        let expected = vec![inner.clone(), dir.path().join("data")];
+        assert_eq!(missing(&inner), expected);
+        assert_eq!(missing(dir.path()), Vec::<PathBuf>::new());
+    }
+}

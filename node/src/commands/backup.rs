@@ -1,0 +1,175 @@
+//! `reelmesh backup` and `restore`: save the catalogue to a file and load it again.
+
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+
+use coordinator::raft::Backup;
+use node_base::config;
+use node_cli::client::Client;
+use node_cli::output::Part;
+use node_cli::{Error, Kind, Shared};
+
+use super::machine;
+use crate::app;
+use crate::app::restore::{Holds, Restored};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct BackupArgs {
+    /// File to write. An existing file is replaced only once the new backup is complete.
+    file: PathBuf,
+    /// Back up even if the cluster has no leader. The copy of this node may lack the latest
+    /// changes.
+    #[arg(long)]
+    without_leader: bool,
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct RestoreArgs {
+    #[command(flatten)]
+    machine: machine::Args,
+    /// File written by `reelmesh backup`.
+    file: PathBuf,
+    /// Restore even if the data folder already has a catalogue, intact or damaged. The old one is
+    /// moved to `replaced` in the same folder.
+    #[arg(long)]
+    replace: bool,
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub(crate) async fn backup(shared: &Shared, args: BackupArgs) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let mut part = Part::private(&args.file)?;
+    let temporary = part.temporary().map(Path::to_owned).ok_or_else(|| {
+        Error::new(
+            Kind::Usage,
+            "a backup cannot be verified in a pipe or device",
+        )
+        .hint("name a regular file")
+    })?;
+    let path = if args.without_leader {
+        "/cluster/backup?without_leader=true"
+    } else {
+        "/cluster/backup"
+    };
+    client.download(path, &mut part).await?;
+    // Check the new backup before it replaces an older one.
+    let backup = read(&temporary)?;
+    let size_bytes = part.size_bytes();
+    part.commit()?;
+    let holds = Holds::of(&backup.catalog);
+    if shared.json {
+        let file = &args.file;
+        println!(
+            "{}",
+            serde_json::json!({ "file": file, "size_bytes": size_bytes, "videos": holds.videos, "clips": holds.clips, "kept": holds.kept })
+        );
+        return Ok(());
+    }
+    println!(
+        "{} has the catalogue: {}, {size_bytes} bytes.",
+        args.file.display(),
+        in_words(holds)
+    );
+    if args.without_leader {
+        println!(
+            "The backup has the changes that had reached this node by {}. Later changes may exist on other nodes only.",
+            backup.catalog.at()
+        );
+    }
+    println!(
+        "Keep the file private: it contains the signing keys of private playback. It does not contain the originals, which are in `blobs` in the nodes' data folders."
+    );
+    Ok(())
+}
+
+pub(crate) async fn restore(shared: &Shared, args: RestoreArgs) -> Result<(), Error> {
+    let (config, node) = args.machine.load()?;
+    let backup = read(&args.file)?;
+    let restored = match app::restore(&config, &node, backup, args.replace).await {
+        Ok(restored) => restored,
+        Err(error @ app::restore::Error::InUse { .. }) => {
+            return Err(Error::new(Kind::Refused, error.to_string()).hint(
+                "choose an empty folder with --data-dir, or add --replace, which keeps the old catalogue in `replaced`",
+            ));
+        }
+        Err(app::restore::Error::Failed(error)) => return Err(super::failure(error)),
+    };
+    print_restored(shared, &node, &restored);
+    Ok(())
+}
+
+/// Prints what the restored catalogue contains, and which files are missing.
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Restored) {
+    if shared.json {
+        println!(
+            "{}",
+            serde_json::json!({
+                "data_dir": node.data_dir, "cluster": restored.cluster,
+                "videos": restored.holds.videos, "clips": restored.holds.clips,
+                "kept": restored.holds.kept, "originals": restored.originals,
+                "missing": restored.missing, "gone": restored.gone.as_ref().ok(),
+            })
+        );
+        return;
+    }
+    let data_dir = node.data_dir.display();
+    println!(
+        "{data_dir} now has the catalogue: {}. Start the node with `reelmesh serve`; each other machine needs a token to join.",
+        in_words(restored.holds)
+    );
+    if restored.missing > 0 {
+        println!(
+            "{} of {} originals are missing here. Copy `blobs` from the data folders of the old nodes to this or another machine before you start its node.",
+            restored.missing, restored.originals
+        );
+    }
+    let origin = &restored.origin;
+    match &restored.gone {
+        Ok(0) => {}
+        Ok(gone) => println!(
+            "The files of {} are missing from the origin {origin} and will be rendered again once the node runs. If you still have them, copy them there and restore again with --replace.",
+            count(*gone, "published render", "published renders")
+        ),
+        Err(error) => println!(
+            "Could not check the origin {origin} for published renders ({error}). If they are lost, restore again with --replace once the origin answers, and they will be rendered again."
+        ),
+    }
+}
+
+/// For example "3 videos, 1 subclip, 12 other files of cards".
+pub(crate) fn in_words(holds: Holds) -> String {
+    let videos = count(holds.videos, "video", "videos");
+    let clips = count(holds.clips, "subclip", "subclips");
+    if holds.kept == 0 {
+        return format!("{videos}, {clips}");
+    }
+    let kept = count(holds.kept, "other file of cards", "other files of cards");
+    format!("{videos}, {clips}, {kept}")
+}
+
+pub(crate) fn count(count: usize, one: &str, many: &str) -> String {
+    match count {
+        1 => format!("1 {one}"),
+        _ => format!("{count} {many}"),
+    }
+}
+
+fn read(file: &Path) -> Result<Backup, Error> {
+    Backup::read(file).map_err(|error| match error.kind() {
+        ErrorKind::NotFound => {
+            Error::new(Kind::NotFound, format!("{} does not exist", file.display()))
+        }
+        ErrorKind::InvalidData | ErrorKind::UnexpectedEof => Error::new(
+            Kind::Failed,
+            format!(
+                "{} is not a complete catalogue backup: {error}",
+                file.display()
+            ),
+        ),
+        _ => Error::new(
+            Kind::Failed,
+            format!("cannot read {}: {error}", file.display()),
+        ),
+    })
+}

@@ -1,0 +1,303 @@
+//! `reelmesh cluster init`, `join` and `apply`: create and change the membership of a cluster.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::Subcommand;
+use node_base::config::{Catalogue, Config, Role};
+use node_cli::client::Client;
+use node_cli::{Error, Kind, Shared, secret};
+use protocol::cluster::join::Token;
+use protocol::http::Page;
+use protocol::http::cluster::node::Node;
+use protocol::http::cluster::{Applied, Apply, ClusterLevel, Machine};
+use tokio::time::Instant;
+
+use super::{machine, recover};
+use crate::app;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Cluster {
+    /// Create a cluster: write its certificate authority to the data folder of the first node.
+    Init(machine::Args),
+    /// Recover from the permanent loss of most nodes. This node becomes the first of a new cluster
+    /// and keeps all its data. Stop it first.
+    Recover(recover::Args),
+    /// Raise the format level to the newest that all nodes support: from then on, nodes cannot go back to an older
+    /// version. Happens by itself an hour after the last node was upgraded.
+    Raise,
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct JoinArgs {
+    #[command(flatten)]
+    machine: machine::Args,
+    /// Token printed by `reelmesh token create`.
+    #[arg(
+        long,
+        value_name = "TOKEN",
+        env = "REELMESH_JOIN_TOKEN",
+        hide_env_values = true,
+        default_value = "",
+        hide_default_value = true,
+        value_parser = secret::Parser::<Token>::new()
+    )]
+    token: secret::OptionalArg<Token>,
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct ApplyArgs {
+    /// Configuration file of the cluster.
+    file: PathBuf,
+    /// Do not wait until the cluster matches the file.
+    #[arg(long)]
+    no_wait: bool,
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub(crate) fn init(shared: &Shared, args: &machine::Args) -> Result<(), Error> {
+    let (_, node) = args.load()?;
+    super::doctor::continue_as_owner(&node.data_dir)?;
+    let cluster = app::found(&node).map_err(super::failure)?;
+    let data_dir = node.data_dir.display();
+    if shared.json {
+        println!(
+            "{}",
+            serde_json::json!({ "cluster": cluster, "data_dir": node.data_dir })
+        );
+        return Ok(());
+    }
+    println!("Created cluster {cluster}; its keys are in {data_dir}/tls.");
+    println!(
+        "Start this node with `reelmesh serve`, then create a token for each other machine with `reelmesh token create`."
+    );
+    Ok(())
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub(crate) async fn raise(shared: &Shared) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let mut after: ClusterLevel = client.fetch("/cluster/level", &[]).await?;
+    // Each request raises the format level by one. Only the first fails if a node is in the way.
+    let mut is_first = true;
+    while after.next.is_some() && (is_first || after.waits_for.is_empty()) {
+        is_first = false;
+        after = match client.post_json("/cluster/level", &()).await {
+            Ok(raised) => raised,
+            Err(error) => {
+                // The leader may have raised it at the same time.
+                let now: ClusterLevel = client.fetch("/cluster/level", &[]).await?;
+                if now.level <= after.level {
+                    return Err(error);
+                }
+                now
+            }
+        };
+    }
+    if shared.json {
+        println!("{}", serde_json::json!(after));
+    } else {
+        println!("The cluster is at level {}.", after.level);
+    }
+    Ok(())
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub(crate) async fn join(shared: &Shared, args: JoinArgs) -> Result<(), Error> {
+    let (_, node) = args.machine.load()?;
+    let token = args.token.ok_or_else(|| {
+        Error::new(Kind::Usage, "a token is required to join")
+            .hint("create one with `reelmesh token create` on a node of the cluster, and pass it with --token or in REELMESH_JOIN_TOKEN")
+    })?;
+    super::doctor::continue_as_owner(&node.data_dir)?;
+    let id = app::join_only(&node, &token)
+        .await
+        .map_err(super::failure)?;
+    if shared.json {
+        println!("{}", serde_json::json!({ "node": id, "name": node.name }));
+    } else {
+        println!(
+            "{} is node {id} of the cluster. Start it with `reelmesh serve`.",
+            node.name
+        );
+    }
+    Ok(())
+}
+
+/// Time between two polls while the cluster changes.
+const LOOK_EVERY: Duration = Duration::from_millis(500);
+/// Longest wait without any change before the command gives up.
+const PATIENCE: Duration = Duration::from_secs(30);
+/// A node that has just joined reports within this time, so its silence is not mentioned earlier.
+const GREETING: Duration = Duration::from_secs(4);
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error> {
+    let usage = |error: node_base::config::Error| Error::new(Kind::Usage, error.to_string());
+    let config = Config::load(Some(&args.file)).map_err(usage)?;
+    let wanted = machines(&config)?;
+    let client = Client::new(shared)?;
+    let applied: Applied = client
+        .post_json(
+            "/cluster/apply",
+            &Apply {
+                nodes: wanted.clone(),
+                settings: Some(config.shared()),
+            },
+        )
+        .await?;
+    for sentence in &applied.sentences {
+        say(shared, sentence);
+    }
+    if !applied.compared_settings {
+        say(
+            shared,
+            "This node runs an older version, which reads only the machines from the file. Apply the file again through a node with the new version.",
+        );
+    }
+    if args.no_wait {
+        return Ok(());
+    }
+    let mut seen: BTreeMap<String, String> = BTreeMap::new();
+    let begun = Instant::now();
+    let mut changed = begun;
+    let silent = loop {
+        let page: Page<Node> = client.fetch("/nodes", &[]).await?;
+        let mut waiting = Vec::new();
+        for machine in &wanted {
+            let Some(node) = page.items.iter().find(|node| node.name == machine.name) else {
+                continue;
+            };
+            let step = step(node, wanted_member(&config, machine));
+            if let Some(step) = &step {
+                waiting.push(step.clone());
+                if node.seen_at.is_none() && begun.elapsed() < GREETING {
+                    continue;
+                }
+            }
+            let text = step.unwrap_or_else(|| {
+                format!("Node {} is a {}, as configured.", node.name, node.role)
+            });
+            if seen.insert(node.name.clone(), text.clone()).as_ref() != Some(&text) {
+                say(shared, &text);
+                changed = Instant::now();
+            }
+        }
+        if waiting.is_empty() {
+            break silent(&page.items, &wanted);
+        }
+        if changed.elapsed() > PATIENCE {
+            return Err(Error::new(
+                Kind::Failed,
+                "the cluster does not match the file yet; the changes continue in the background",
+            )
+            .hint("`reelmesh nodes` shows the progress"));
+        }
+        tokio::time::sleep(LOOK_EVERY).await;
+    };
+    let missing: Vec<&str> = (wanted.iter())
+        .map(|machine| machine.name.as_str())
+        .filter(|name| !seen.contains_key(*name))
+        .collect();
+    if !missing.is_empty() {
+        let message = format!("these nodes have not joined yet: {}", missing.join(", "));
+        return Err(Error::new(Kind::Failed, message).hint("run this again once they have joined"));
+    }
+    for sentence in &silent {
+        say(shared, sentence);
+    }
+    if !shared.json && silent.is_empty() {
+        println!("The cluster matches the file.");
+    }
+    Ok(())
+}
+
+/// Messages about configured nodes that have their role and do not respond.
+fn silent(nodes: &[Node], wanted: &[Machine]) -> Vec<String> {
+    let is_wanted = |node: &&Node| wanted.iter().any(|machine| machine.name == node.name);
+    let silent = nodes.iter().filter(is_wanted);
+    let silent = silent.filter(|node| node.state == "away");
+    silent
+        .map(|node| {
+            format!(
+                "Node {} does not respond at {}; start it, and allow UDP to that port.",
+                node.name, node.address
+            )
+        })
+        .collect()
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+fn say(shared: &Shared, sentence: &str) {
+    if shared.json {
+        println!("{}", serde_json::json!({ "step": sentence }));
+    } else {
+        println!("{sentence}");
+    }
+}
+
+/// What a machine is in Raft once the cluster matches the file.
+fn wanted_member(config: &Config, machine: &Machine) -> &'static str {
+    let mut nodes = config.nodes.iter();
+    let node = nodes.find(|node| node.name == machine.name);
+    match node.map(|node| (node.role, node.catalogue)) {
+        Some((Role::Voter, _)) => "voter",
+        Some((_, Catalogue::OwnWork)) => "none",
+        _ => "learner",
+    }
+}
+
+/// What `node` still needs before it is a `member`, or `None` if it is one.
+fn step(node: &Node, member: &str) -> Option<String> {
+    let name = &node.name;
+    if node.member == member {
+        return None;
+    }
+    if member == "none" {
+        return Some(format!(
+            "Node {name} gives up its copy of the catalogue once it is started with this file."
+        ));
+    }
+    Some(match node.member.as_str() {
+        "none" => format!("Node {name} becomes a learner and copies the catalogue."),
+        "learner" if node.seen_at.is_none() => {
+            format!(
+                "Node {name} has never answered at {}; start it there, and allow UDP to that port.",
+                node.address
+            )
+        }
+        "learner" if node.state == "away" => format!(
+            "Node {name} does not respond at {}; start it, and allow UDP to that port.",
+            node.address
+        ),
+        "learner" => format!("Node {name} becomes a voter once its catalogue has caught up."),
+        _ => format!("Node {name} stops being a voter."),
+    })
+}
+
+fn machines(config: &Config) -> Result<Vec<Machine>, Error> {
+    let machines = config.nodes.iter().map(|node| {
+        let address = node.peer_address().ok_or_else(|| {
+            Error::new(
+                Kind::Usage,
+                format!(
+                    "node {:?} listens on all addresses, so it needs a `peer` address",
+                    node.name
+                ),
+            )
+        })?;
+        Ok(Machine {
+            name: node.name.clone(),
+            site: node.site.clone(),
+            role: match node.role {
+                Role::Voter => "voter",
+                Role::Learner => "learner",
+                Role::Worker => "worker",
+            }
+            .to_owned(),
+            address,
+        })
+    });
+    machines.collect()
+}

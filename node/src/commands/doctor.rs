@@ -1,0 +1,266 @@
+//! `reelmesh doctor`: checks what a node needs of this machine, and says how to fix each failure.
+
+use std::os::unix::fs::MetadataExt as _;
+use std::os::unix::process::CommandExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use node_base::config::{self, Config};
+use node_base::runtime::now;
+use node_cli::client::Client;
+use node_cli::cluster::nodes::describe_level;
+use node_cli::{Error, Kind, Shared};
+use node_core::origin::check::{Outcome, Step};
+use protocol::http::Page;
+use protocol::http::cluster::ClusterLevel;
+use protocol::http::cluster::node::Node;
+use rustix::process::geteuid;
+use serde::Deserialize;
+
+use super::{machine, origin};
+use crate::app;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    #[command(flatten)]
+    machine: machine::Args,
+}
+
+/// Response of `/readyz`.
+#[derive(Debug, Deserialize)]
+struct Readiness {
+    reasons: Vec<String>,
+    #[serde(default)]
+    warnings: Vec<String>,
+}
+
+/// Configuration file, data folder and variables of the node that a package installs.
+const CONFIG: &str = "/etc/reelmesh/cluster.toml";
+const DATA_DIR: &str = "/var/lib/reelmesh";
+const VARIABLES: &str = "/etc/reelmesh/environment";
+
+pub(crate) async fn run(shared: &Shared, args: &Args) -> Result<(), Error> {
+    let (config, node) = load(&args.machine)?;
+    // Check the node of this configuration, whatever `--to` says.
+    let mut address = node.http;
+    if address.ip().is_unspecified() {
+        address.set_ip(std::net::Ipv4Addr::LOCALHOST.into());
+    }
+    let local = Shared {
+        to: Some(format!("http://{address}")),
+        ..shared.clone()
+    };
+    let client = Client::new(&local)?;
+    let running = client.readiness::<Readiness>().await;
+    let mut steps = Vec::new();
+    let runs = running.is_some();
+    app::examine(&config, &node, &node_cli::environment, runs, |step| {
+        origin::print_step(shared, &step);
+        steps.push(step);
+    })
+    .await;
+    for step in cluster(&client, running).await {
+        origin::print_step(shared, &step);
+        steps.push(step);
+    }
+    let failures = steps
+        .iter()
+        .filter(|s| s.outcome == Outcome::Failed)
+        .count();
+    if failures == 0 {
+        return Ok(());
+    }
+    let tried = steps.len();
+    Err(Error::new(
+        Kind::Failed,
+        format!("{failures} of {tried} checks failed"),
+    ))
+}
+
+/// Loads the configuration of the node to check. Starts this command again if it needs the user or
+/// the environment of that node.
+fn load(args: &machine::Args) -> Result<(Config, config::Node), Error> {
+    let loaded = args.load();
+    let is_installed = args.config.is_none() && Path::new(CONFIG).exists() && !is_here(&loaded);
+    if is_installed {
+        let text = std::fs::read_to_string(VARIABLES).unwrap_or_default();
+        let mut variables = vec![("REELMESH_CONFIG", CONFIG), ("REELMESH_DATA_DIR", DATA_DIR)];
+        variables.extend(variables_of(&text));
+        return Err(restart(Path::new(DATA_DIR), variables));
+    }
+    let (config, node) = loaded?;
+    continue_as_owner(&node.data_dir)?;
+    Ok((config, node))
+}
+
+/// Starts this command again as the owner of `data_dir` if it runs as root, because a file that root
+/// creates there would stop the node.
+pub(crate) fn continue_as_owner(data_dir: &Path) -> Result<(), Error> {
+    let owner = std::fs::metadata(data_dir).map_or(0, |folder| folder.uid());
+    if geteuid().is_root() && owner != 0 {
+        return Err(restart(data_dir, Vec::new()));
+    }
+    Ok(())
+}
+
+/// Whether options name a node, or one was started in this folder.
+fn is_here(loaded: &Result<(Config, config::Node), Error>) -> bool {
+    let usual = config::Node::default().data_dir;
+    let chosen = |node: &config::Node| node.data_dir != usual || usual.join("tls").exists();
+    loaded.as_ref().is_ok_and(|(_, node)| chosen(node))
+}
+
+/// Replaces this process by the same command with more `variables`, and if this one runs as root, as
+/// the owner of `data_dir` with all groups. Returns only if that fails.
+fn restart(data_dir: &Path, variables: Vec<(&str, &str)>) -> Error {
+    let program = app::binary_upgrade::installed().unwrap_or_else(|| PathBuf::from("reelmesh"));
+    let mut command = match std::fs::metadata(data_dir) {
+        Ok(folder) if geteuid().is_root() && folder.uid() != 0 => {
+            let mut command = Command::new("setpriv");
+            command.arg(format!("--reuid={}", folder.uid()));
+            command.arg(format!("--regid={}", folder.gid()));
+            command.args(["--init-groups", "--"]).arg(program);
+            command
+        }
+        _ => Command::new(program),
+    };
+    command.args(std::env::args_os().skip(1));
+    for (name, value) in variables {
+        if node_cli::environment(name).is_none() {
+            command.env(name, value);
+        }
+    }
+    let error = command.exec();
+    let program = command.get_program().display();
+    Error::new(Kind::Failed, format!("cannot start {program}: {error}"))
+        .hint("run this as the node's user")
+}
+
+/// The variables in a file that systemd reads with `EnvironmentFile`; values may be in quotes.
+fn variables_of(text: &str) -> impl Iterator<Item = (&str, &str)> {
+    let lines = text.lines().map(str::trim);
+    let lines = lines.filter(|line| !line.starts_with(['#', ';']));
+    lines.filter_map(|line| {
+        let (name, value) = line.split_once('=')?;
+        let value = value.trim();
+        let quoted = ['"', '\'']
+            .iter()
+            .find_map(|quote| value.strip_prefix(*quote)?.strip_suffix(*quote));
+        Some((name.trim(), quoted.unwrap_or(value)))
+    })
+}
+
+/// Checks of the running node and of the other nodes it knows.
+async fn cluster(client: &Client, running: Option<Readiness>) -> Vec<Step> {
+    let step = |name, outcome, seen: String, mend: Option<String>| Step {
+        name,
+        outcome,
+        seen,
+        mend,
+        took_ms: 0,
+    };
+    let Some(readiness) = running else {
+        let seen = "the node is not running, so the cluster was not checked".to_owned();
+        return vec![step("node", Outcome::Skipped, seen, None)];
+    };
+    let mut steps: Vec<Step> = Vec::new();
+    for reason in readiness.reasons {
+        steps.push(step("node", Outcome::Failed, reason, None));
+    }
+    for warning in readiness.warnings {
+        steps.push(step("node", Outcome::Warning, warning, None));
+    }
+    if steps.is_empty() {
+        steps.push(step(
+            "node",
+            Outcome::Ok,
+            "the node is ready".to_owned(),
+            None,
+        ));
+    }
+    match client.fetch::<Page<Node>>("/nodes", &[]).await {
+        Err(error) => {
+            let (outcome, mend) = unanswered(error.kind());
+            steps.push(step("cluster", outcome, error.to_string(), mend));
+        }
+        Ok(page) => {
+            // Older nodes do not have this route.
+            if let Ok(level) = client.fetch::<ClusterLevel>("/cluster/level", &[]).await {
+                let sentence = describe_level(&level, now());
+                if !sentence.is_empty() {
+                    steps.push(step("level", Outcome::Ok, sentence, None));
+                }
+            }
+            for node in page.items {
+                let (outcome, seen, mend) = look_at(&node);
+                steps.push(step("cluster", outcome, seen, mend));
+            }
+        }
+    }
+    steps
+}
+
+/// Outcome and hint if the node did not list the others.
+fn unanswered(kind: Kind) -> (Outcome, Option<String>) {
+    if kind != Kind::Refused {
+        return (Outcome::Failed, None);
+    }
+    // The node requires a token, which is not a fault.
+    let mend = "to see the others, run this as the node's user or as root, or give an API token with --api-token or in REELMESH_TOKEN";
+    (Outcome::Skipped, Some(mend.to_owned()))
+}
+
+/// Outcome, finding and hint for one node of the cluster.
+fn look_at(node: &Node) -> (Outcome, String, Option<String>) {
+    let Node { name, address, .. } = node;
+    if node.state != "away" {
+        let seen = format!("node {name} is {} and runs {}", node.state, node.version);
+        return match &node.installed_version {
+            None => (Outcome::Ok, seen, None),
+            Some(next) => {
+                let mend =
+                    format!("it restarts by itself, or with `reelmesh nodes restart {name}`");
+                let seen = format!("{seen}; {next} is installed and waits for a restart");
+                (Outcome::Warning, seen, Some(mend))
+            }
+        };
+    }
+    let start = format!("start it, and allow UDP to {address}");
+    if node.seen_at.is_none() {
+        // Expected for a node that has just joined, and for all nodes after a leader election.
+        let mend = format!("if this does not change, {start}");
+        let seen = format!("node {name} has not reported yet");
+        return (Outcome::Warning, seen, Some(mend));
+    }
+    let mend = format!("{start}; if its disk is lost, run `reelmesh nodes remove {name}`");
+    (
+        Outcome::Failed,
+        format!("node {name} is offline"),
+        Some(mend),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_variables_of_a_unit_are_read_as_systemd_does() {
+        let text = "# A comment\nREELMESH_NODE=berlin-1\n\n KEY = \"a=b c\" \nQUOTE='it'\nEMPTY=\n";
+        let expected = [
+            ("REELMESH_NODE", "berlin-1"),
+            ("KEY", "a=b c"),
+            ("QUOTE", "it"),
+            ("EMPTY", ""),
+        ];
+        assert_eq!(variables_of(text).collect::<Vec<_>>(), expected);
+    }
+
+    #[test]
+    fn a_node_that_requires_a_token_is_not_reported_as_failed() {
+        let (outcome, mend) = unanswered(Kind::Refused);
+        assert_eq!(outcome, Outcome::Skipped);
+        assert!(mend.is_some_and(|mend| mend.contains("REELMESH_TOKEN")));
+        assert_eq!(unanswered(Kind::Unreachable).0, Outcome::Failed);
+    }
+}

@@ -1,0 +1,45 @@
+//! Options of commands that run on a node's own machine: configuration file, node and data folder.
+
+use std::path::PathBuf;
+
+use node_base::config::{self, Config};
+use node_cli::{Error, Kind};
+
+#[derive(Debug, clap::Args)]
+#[group(id = "machine")]
+pub(crate) struct Args {
+    /// Configuration file of the cluster. Without it, a single node runs on loopback only.
+    #[arg(long, value_name = "FILE", env = "REELMESH_CONFIG")]
+    pub(crate) config: Option<PathBuf>,
+    /// Name of this machine's [[node]] section in the file.
+    #[arg(long, value_name = "NAME", env = "REELMESH_NODE")]
+    node: Option<String>,
+    /// Data folder of this node [default: `data_dir` of the file].
+    #[arg(long, value_name = "DIR", env = "REELMESH_DATA_DIR")]
+    data_dir: Option<PathBuf>,
+}
+
+impl Args {
+    /// Loads the file and a section, for commands that work with any node of the cluster.
+    pub(crate) fn load_any(&self) -> Result<(Config, config::Node), Error> {
+        let usage = |error: config::Error| Error::new(Kind::Usage, error.to_string());
+        if self.node.is_some() || self.data_dir.is_some() {
+            return self.load();
+        }
+        let config = Config::load(self.config.as_deref()).map_err(usage)?;
+        // Any section will do: the origin of a cluster is not in a data folder.
+        let node = config.nodes[0].clone();
+        Ok((config, node))
+    }
+
+    /// Loads the file and the section of this machine.
+    pub(crate) fn load(&self) -> Result<(Config, config::Node), Error> {
+        let usage = |error: config::Error| Error::new(Kind::Usage, error.to_string());
+        let config = Config::load(self.config.as_deref()).map_err(usage)?;
+        let mut node = config.node(self.node.as_deref()).map_err(usage)?.clone();
+        if let Some(data_dir) = &self.data_dir {
+            node.data_dir.clone_from(data_dir);
+        }
+        Ok((config, node))
+    }
+}

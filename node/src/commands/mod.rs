@@ -1,0 +1,88 @@
+//! The CLI commands that run on a node's own machine.
+
+mod backup;
+mod cluster;
+mod doctor;
+mod machine;
+mod origin;
+mod recover;
+mod serve;
+mod worker;
+
+use std::process::ExitCode;
+
+use clap::Subcommand;
+use cluster::Cluster;
+use coordinator::raft::OpenError;
+use node_cli::output::interruptible;
+use node_cli::{Error, Kind, NodeCommands, Shared, block_on};
+use protocol::cluster::join::ParseTokenError;
+
+use crate::app::TooNew;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Run a node.
+    #[command(display_order = 0)]
+    Serve(serve::Args),
+    /// Create a cluster, or recover one that has lost most of its nodes.
+    #[command(subcommand)]
+    Cluster(Cluster),
+    /// Join this machine to the cluster that issued the token.
+    Join(cluster::JoinArgs),
+    /// Make the running cluster match its configuration file.
+    Apply(cluster::ApplyArgs),
+    /// Back up the catalogue to a file while the node is running. Run it on a machine of the
+    /// cluster.
+    Backup(backup::BackupArgs),
+    /// Restore a catalogue backup into an empty data folder.
+    Restore(backup::RestoreArgs),
+    /// Check or clean up the origin, the store of all rendered files.
+    #[command(subcommand)]
+    Origin(origin::Origin),
+    /// Check that this machine has everything a node needs, and say how to fix each failure.
+    Doctor(doctor::Args),
+    /// Media worker: reads one job from standard input. Started by the node, not by hand.
+    #[command(name = "__worker", hide = true)]
+    Worker(worker::Args),
+    /// Writes a short test reel, for `make run`.
+    #[command(name = "__reel", hide = true)]
+    Reel(worker::ReelArgs),
+}
+
+impl NodeCommands for Command {
+    const OFFLINE: &[&str] = &["serve", "doctor"];
+
+    fn run(self, shared: &Shared) -> Result<ExitCode, Error> {
+        match self {
+            Self::Serve(args) => serve::run(args),
+            Self::Cluster(Cluster::Init(args)) => {
+                cluster::init(shared, &args).map(|()| ExitCode::SUCCESS)
+            }
+            Self::Cluster(Cluster::Recover(args)) => block_on(recover::run(shared, args)),
+            Self::Cluster(Cluster::Raise) => block_on(cluster::raise(shared)),
+            Self::Join(args) => block_on(cluster::join(shared, args)),
+            Self::Apply(args) => block_on(cluster::apply(shared, args)),
+            Self::Backup(args) => block_on(interruptible(backup::backup(shared, args))),
+            Self::Restore(args) => block_on(backup::restore(shared, args)),
+            Self::Origin(action) => block_on(origin::run(shared, action)),
+            Self::Doctor(args) => block_on(doctor::run(shared, &args)),
+            Self::Worker(args) => worker::run(&args),
+            Self::Reel(args) => worker::reel(&args),
+        }
+    }
+}
+
+/// Chooses the exit code for a failure. Those that a restart can't fix count as usage errors, so
+/// that systemd doesn't retry.
+#[expect(clippy::needless_pass_by_value, reason = "used with `map_err`")]
+fn failure(error: anyhow::Error) -> Error {
+    let is_newer =
+        error.is::<TooNew>() || matches!(error.downcast_ref(), Some(OpenError::Newer { .. }));
+    let kind = if is_newer || error.is::<ParseTokenError>() {
+        Kind::Usage
+    } else {
+        Kind::Failed
+    };
+    Error::new(kind, format!("{error:#}"))
+}

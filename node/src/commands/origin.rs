@@ -1,0 +1,213 @@
+//! `reelmesh origin check`, `sweep` and `accept`: checks, cleans up and adopts the origin.
+
+use std::time::Duration;
+
+use clap::Subcommand;
+use node_base::authority::Identity;
+use node_cli::client::Client;
+use node_cli::{Error, Kind, Shared};
+use node_core::origin::check;
+use node_core::origin::check::{Outcome, Report, Step};
+use node_core::origin::{Class, Origin as Store};
+use protocol::http::cluster::origin::{BeginSweep, Sweep, Sweeps};
+
+use super::machine;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Origin {
+    /// Try every operation that a node needs from the origin, and say how to fix each failure. Run
+    /// it on the machine of a node, with the node's environment.
+    Check(CheckArgs),
+    /// Remove unreferenced objects from the origin. Run it on a machine of the cluster.
+    Sweep(SweepArgs),
+    /// Adopt the configured origin as it is, even if it is empty or belonged to another cluster,
+    /// and render again what is missing there. Run it on the machine of a node.
+    Accept(machine::Args),
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct SweepArgs {
+    /// Only list what would be removed.
+    #[arg(long)]
+    dry_run: bool,
+    /// List at most this many objects; the others are only counted.
+    #[arg(long, value_name = "N", default_value_t = 1000)]
+    limit: usize,
+}
+
+/// Time between two polls of a running sweep.
+const LOOK_EVERY: Duration = Duration::from_millis(300);
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct CheckArgs {
+    #[command(flatten)]
+    machine: machine::Args,
+    /// Origin of a web page whose scripts read the store directly, to test its CORS rules.
+    #[arg(long, value_name = "URL", default_value = "https://player.example")]
+    page: String,
+}
+
+pub(crate) async fn run(shared: &Shared, action: Origin) -> Result<(), Error> {
+    match action {
+        Origin::Check(args) => check(shared, &args).await,
+        Origin::Sweep(args) => sweep(shared, &args).await,
+        Origin::Accept(args) => accept(shared, &args).await,
+    }
+}
+
+async fn check(shared: &Shared, args: &CheckArgs) -> Result<(), Error> {
+    let (config, node) = args.machine.load_any()?;
+    let report = check::run(
+        &config.origin,
+        &node.data_dir,
+        &node_cli::environment,
+        &args.page,
+    )
+    .await;
+    print(shared, &report);
+    let failures = report.failures();
+    if failures == 0 {
+        return Ok(());
+    }
+    let kind = match report.class {
+        Some(Class::Away) => Kind::Unreachable,
+        Some(Class::Refused) => Kind::Refused,
+        Some(Class::NoBucket) => Kind::NotFound,
+        Some(Class::Other) | None => Kind::Failed,
+    };
+    let tried = report.steps.len();
+    Err(Error::new(
+        kind,
+        format!("{failures} of {tried} checks of {} failed", report.url),
+    ))
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+fn print(shared: &Shared, report: &Report) {
+    if shared.json {
+        println!("{}", serde_json::json!(report));
+        return;
+    }
+    println!("{}", report.url);
+    for step in &report.steps {
+        print_step(shared, step);
+    }
+    if report.failures() == 0 {
+        let warnings = match report.warnings() {
+            0 => "no warnings".to_owned(),
+            1 => "one warning".to_owned(),
+            count => format!("{count} warnings"),
+        };
+        println!("A node can use this origin; {warnings}.");
+    }
+}
+
+/// Prints the outcome of one check, with a hint if it failed.
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub(crate) fn print_step(shared: &Shared, step: &Step) {
+    if shared.json {
+        println!("{}", serde_json::json!(step));
+        return;
+    }
+    let outcome = match step.outcome {
+        Outcome::Ok => "ok",
+        Outcome::Warning => "warning",
+        Outcome::Failed => "FAILED",
+        Outcome::Skipped => "-",
+    };
+    println!("  {outcome:<8} {:<15} {}", step.name, step.seen);
+    if let Some(mend) = &step.mend {
+        println!("  {:<24} hint: {mend}", "");
+    }
+}
+
+/// Leaves a marker object in the origin that the nodes look for, so it works whether or not they
+/// run.
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+async fn accept(shared: &Shared, args: &machine::Args) -> Result<(), Error> {
+    let (config, node) = args.load()?;
+    let failed = |error: &dyn std::fmt::Display| Error::new(Kind::Failed, error.to_string());
+    let identity = Identity::load(&node.data_dir.join("tls")).map_err(|error| failed(&error))?;
+    let identity = identity.ok_or_else(|| {
+        let why = format!("{} is not the data folder of a node", node.data_dir.display());
+        Error::new(Kind::NotFound, why)
+            .hint("choose the node's data folder with --data-dir, or its configuration file with --config")
+    })?;
+    let store = Store::from_section(&config.origin, &node.data_dir, &node_cli::environment);
+    let store = store.map_err(|error| failed(&error))?;
+    let accepted = store.accept(identity.cluster()).await;
+    accepted.map_err(|error| failed(&error))?;
+    if shared.json {
+        println!("{}", serde_json::json!({ "accepted": store.url() }));
+    } else {
+        println!(
+            "The cluster now publishes to {}. Files that are missing there are rendered again.",
+            store.url()
+        );
+    }
+    Ok(())
+}
+
+async fn sweep(shared: &Shared, args: &SweepArgs) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let begin = BeginSweep {
+        dry_run: args.dry_run,
+        limit: Some(args.limit),
+    };
+    let mut sweeps: Sweeps = client.post_json("/origin/sweep", &begin).await?;
+    // This ends: a sweep goes through the objects once.
+    while sweeps.running {
+        tokio::time::sleep(LOOK_EVERY).await;
+        sweeps = client.fetch("/origin/sweep", &[]).await?;
+    }
+    let gone = || {
+        Error::new(
+            Kind::Failed,
+            "the node has no result of the sweep; it was probably restarted, so run the command again",
+        )
+    };
+    let sweep = sweeps.last.ok_or_else(gone)?;
+    if let Some(error) = &sweep.error {
+        return Err(Error::new(
+            Kind::Failed,
+            format!("the sweep failed: {error}"),
+        ));
+    }
+    print_sweep(shared, &sweep);
+    Ok(())
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+fn print_sweep(shared: &Shared, sweep: &Sweep) {
+    if shared.json {
+        println!("{}", serde_json::json!(sweep));
+        return;
+    }
+    for orphan in &sweep.objects {
+        println!(
+            "{:<14} {:>12}  {}",
+            orphan.reason, orphan.size_bytes, orphan.key
+        );
+    }
+    for remark in &sweep.remarks {
+        println!("{remark}");
+    }
+    let went = if sweep.dry_run {
+        "to remove"
+    } else {
+        "removed"
+    };
+    for reason in &sweep.gone {
+        println!(
+            "{} objects with {} bytes {went} ({}): {}.",
+            reason.objects, reason.bytes, reason.reason, reason.text
+        );
+    }
+    if sweep.gone.is_empty() {
+        println!("There is nothing to remove.");
+    }
+    println!(
+        "{} objects are in use; {} unreferenced objects are too new to remove; {} do not belong to Reelmesh.",
+        sweep.needed.objects, sweep.young.objects, sweep.foreign.objects
+    );
+}

@@ -1,0 +1,86 @@
+//! `reelmesh cluster recover`: starts a new cluster from one node after the loss of most others.
+
+use node_cli::{Error, Kind, Shared};
+
+use super::backup::{count, in_words, print_restored};
+use super::machine;
+use crate::app::recover::{Named, Remaining};
+use crate::app::restore;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    #[command(flatten)]
+    machine: machine::Args,
+    /// Confirm that the other nodes are lost for good. Without it, the command only reports what
+    /// this node has.
+    #[arg(long)]
+    others_are_gone: bool,
+}
+
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let (config, node) = args.machine.load()?;
+    let left = Remaining::look(&node).await.map_err(refused)?;
+    print(shared, &left);
+    if !args.others_are_gone {
+        return Err(Error::new(
+            Kind::Refused,
+            "nothing was changed: confirm first that the other nodes are lost for good",
+        )
+        .hint("if they are, run the command again with --others-are-gone; if one of them can be repaired, start that one instead"));
+    }
+    let restored = left.begin_anew(&config, &node).await.map_err(refused)?;
+    print_restored(shared, &node, &restored);
+    Ok(())
+}
+
+fn refused(error: restore::Error) -> Error {
+    match error {
+        restore::Error::InUse { .. } => Error::new(Kind::Refused, error.to_string()),
+        restore::Error::Failed(error) => super::failure(error),
+    }
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+fn print(shared: &Shared, left: &Remaining) {
+    if shared.json {
+        println!(
+            "{}",
+            serde_json::json!({
+                "as_of": left.as_of,
+                "videos": left.holds.videos, "clips": left.holds.clips, "kept": left.holds.kept,
+                "without_original": left.without_original.names,
+                "without_original_count": left.without_original.count,
+                "uploads": left.uploads.names, "uploads_count": left.uploads.count,
+            })
+        );
+        return;
+    }
+    println!(
+        "This node has the catalogue as of {}: {}. Changes that had reached only other nodes are missing.",
+        left.as_of,
+        in_words(left.holds)
+    );
+    if left.without_original.count > 0 {
+        println!(
+            "{} missing here: {}. Copy `blobs` from the data folders of the other nodes if their disks are still readable.",
+            count(left.without_original.count, "original is", "originals are"),
+            listed(&left.without_original)
+        );
+    }
+    if left.uploads.count > 0 {
+        println!(
+            "{} interrupted and must be started again: {}.",
+            count(left.uploads.count, "upload was", "uploads were"),
+            listed(&left.uploads)
+        );
+    }
+}
+
+fn listed(named: &Named) -> String {
+    let mut text = named.names.join(", ");
+    let more = named.count - named.names.len();
+    if more > 0 {
+        text = format!("{text} and {more} more");
+    }
+    text
+}

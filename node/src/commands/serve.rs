@@ -1,0 +1,72 @@
+//! `reelmesh serve`: runs a node until it receives a signal to stop.
+
+use std::os::unix::process::CommandExt as _;
+use std::process::{Command, ExitCode};
+
+use node_cli::{Error, Kind, secret};
+use node_core::telemetry::logging;
+
+use super::machine;
+use crate::app::{App, Ended, JoinToken, Start, binary_upgrade};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    #[command(flatten)]
+    machine: machine::Args,
+    /// Token printed by `reelmesh token create`, for a machine that has not joined yet. A node that
+    /// has joined ignores it.
+    #[arg(
+        long,
+        value_name = "TOKEN",
+        env = "REELMESH_JOIN_TOKEN",
+        hide_env_values = true,
+        default_value = "",
+        hide_default_value = true,
+        value_parser = secret::Parser::<JoinToken>::new()
+    )]
+    join_token: secret::OptionalArg<JoinToken>,
+}
+
+/// Most threads for blocking disk access. One for each of many clients would only cost memory,
+/// because no disk gets faster from so many.
+const DISK_THREADS: usize = 64;
+
+pub(crate) fn run(args: Args) -> Result<ExitCode, Error> {
+    let (config, node) = args.machine.load()?;
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "only the command line reads the environment"
+    )]
+    let filter = std::env::var(logging::FILTER_VAR).ok();
+    logging::init(logging::Format::Auto, filter.as_deref())
+        .map_err(|error| Error::new(Kind::Usage, error.to_string()))?;
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .max_blocking_threads(DISK_THREADS)
+        .enable_all()
+        .build()
+        .map_err(|error| Error::new(Kind::Failed, format!("cannot start: {error}")))?;
+    let start = Start {
+        file: args.machine.config,
+        token: args.join_token,
+    };
+    let ended = runtime
+        .block_on(async {
+            let app = App::load(config, node, start).await?;
+            app.run().await
+        })
+        .map_err(super::failure)?;
+    match ended {
+        Ended::Stopped => Ok(ExitCode::SUCCESS),
+        Ended::Restart => Err(restart()),
+    }
+}
+
+/// Replaces this process by the installed program, with the same arguments. It keeps its process id,
+/// so a service manager sees no end. Returns only if that fails.
+fn restart() -> Error {
+    let program = binary_upgrade::installed().unwrap_or_else(|| binary_upgrade::OWN.into());
+    let mut command = Command::new(&program);
+    let error = command.args(std::env::args_os().skip(1)).exec();
+    let program = program.display();
+    Error::new(Kind::Failed, format!("cannot start {program}: {error}"))
+}

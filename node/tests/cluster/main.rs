@@ -1,0 +1,442 @@
+//! Tests of a cluster of three real nodes on loopback: set-up, uploads, playback and the loss of
+//! nodes.
+
+mod recovery;
+
+use std::fmt::Write as _;
+use std::fs;
+use std::io::{BufRead, BufReader};
+use std::net::{TcpListener, UdpSocket};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Output, Stdio};
+use std::time::{Duration, Instant};
+
+use protocol::http::Page;
+use protocol::http::cluster::node::Node;
+use protocol::http::library::video::{Video, VideoStatus};
+use protocol::id::BlobHash;
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_reelmesh");
+/// Much longer than any step takes, so only a failure reaches it.
+const PATIENCE: Duration = Duration::from_mins(4);
+const NAMES: [&str; 3] = ["a", "b", "c"];
+
+struct Machine {
+    name: &'static str,
+    url: String,
+    node: Option<Child>,
+}
+
+struct Cluster {
+    dir: tempfile::TempDir,
+    machines: Vec<Machine>,
+}
+
+impl Drop for Cluster {
+    fn drop(&mut self) {
+        for machine in &mut self.machines {
+            machine.kill();
+        }
+    }
+}
+
+impl Machine {
+    /// Kills the process like `kill -9`.
+    fn kill(&mut self) {
+        if let Some(mut node) = self.node.take() {
+            drop(node.kill());
+            drop(node.wait());
+        }
+    }
+}
+
+fn reelmesh(args: &[&str]) -> Output {
+    Command::new(PROGRAM)
+        .args(args)
+        .env_remove("REELMESH_CONFIG")
+        .output()
+        .expect("the program runs")
+}
+
+/// Runs a command that must succeed, and returns its output.
+fn done(args: &[&str]) -> String {
+    let output = reelmesh(args);
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+    assert!(
+        output.status.success(),
+        "{args:?}: {}{}",
+        text(&output.stdout),
+        text(&output.stderr)
+    );
+    text(&output.stdout)
+}
+
+/// Runs a command that must be refused, and returns its error output.
+fn refused(args: &[&str]) -> String {
+    let output = reelmesh(args);
+    assert!(!output.status.success(), "{args:?} must be refused");
+    String::from_utf8_lossy(&output.stderr).into_owned()
+}
+
+fn eventually<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
+    let start = Instant::now();
+    loop {
+        if let Some(found) = look() {
+            return found;
+        }
+        assert!(start.elapsed() < PATIENCE, "{what}: never");
+        std::thread::sleep(Duration::from_millis(100));
+    }
+}
+
+impl Cluster {
+    fn new() -> Self {
+        let dir = tempfile::tempdir().expect("a folder");
+        let mut file = format!(
+            "[origin]\nurl = \"file://{}\"\n[limits]\ndisk_reserve = \"16MiB\"\n\
+             [ingest]\ncopies = 2\n[render]\nlease = \"4s\"\nsandbox = \"best-effort\"\n",
+            dir.path().join("origin").display()
+        );
+        let mut machines = Vec::new();
+        // Keep all sockets open until all ports are known, so that the ports differ.
+        let mut held = Vec::new();
+        for name in NAMES {
+            let tcp = TcpListener::bind("127.0.0.1:0").expect("a port");
+            let udp = UdpSocket::bind("127.0.0.1:0").expect("a port");
+            let http = tcp.local_addr().expect("bound");
+            let quic = udp.local_addr().expect("bound");
+            held.push((tcp, udp));
+            let site = if name == "c" { "lyon" } else { "berlin" };
+            let data_dir = dir.path().join(name);
+            writeln!(
+                file,
+                "[[node]]\nname = \"{name}\"\nsite = \"{site}\"\nhttp = \"{http}\"\nquic = \"{quic}\"\ndata_dir = \"{}\"",
+                data_dir.display()
+            )
+            .expect("a string takes all");
+            machines.push(Machine {
+                name,
+                url: format!("http://{http}"),
+                node: None,
+            });
+        }
+        fs::write(dir.path().join("cluster.toml"), file).expect("written");
+        Self { dir, machines }
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.dir.path().join(name)
+    }
+
+    fn file(&self) -> String {
+        self.path("cluster.toml").display().to_string()
+    }
+
+    fn start(&mut self, at: usize, token: Option<&str>) {
+        let name = self.machines[at].name;
+        let log = fs::File::create(self.path(&format!("{name}.log"))).expect("written");
+        let mut command = Command::new(PROGRAM);
+        command
+            .args(["serve", "--config", &self.file(), "--node", name])
+            .env_remove("REELMESH_JOIN_TOKEN")
+            .stdin(Stdio::null())
+            .stdout(Stdio::null())
+            .stderr(log);
+        if let Some(token) = token {
+            command.env("REELMESH_JOIN_TOKEN", token);
+        }
+        self.machines[at].node = Some(command.spawn().expect("starts"));
+        // A health check is answered before the node has joined.
+        eventually("the node answers", || self.fetch(at, "/metrics"));
+    }
+
+    fn fetch(&self, at: usize, path: &str) -> Option<Vec<u8>> {
+        let url = format!("{}{path}", self.machines[at].url);
+        let get = async {
+            drop(rustls::crypto::ring::default_provider().install_default());
+            let answer = reqwest::get(url).await.ok()?;
+            let answer = answer.error_for_status().ok()?;
+            Some(answer.bytes().await.ok()?.to_vec())
+        };
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()
+            .expect("a runtime");
+        runtime.block_on(get)
+    }
+
+    /// Sends a tus request. Returns the status, the location or video id, and the offset.
+    fn tus(
+        &self,
+        at: usize,
+        (method, path): (&str, &str),
+        headers: &[(&str, &str)],
+        body: &[u8],
+    ) -> (u16, Option<String>, Option<u64>) {
+        let ask = async {
+            let method = reqwest::Method::from_bytes(method.as_bytes()).expect("a method");
+            let url = format!("{}{path}", self.machines[at].url);
+            let mut request = reqwest::Client::new().request(method, url);
+            request = request.header("Tus-Resumable", "1.0.0");
+            for (name, value) in headers {
+                request = request.header(*name, *value);
+            }
+            let answer = request.body(body.to_vec()).send().await.expect("an answer");
+            let header = |name| {
+                let value = answer.headers().get(name)?;
+                Some(value.to_str().ok()?.to_owned())
+            };
+            let place = header("location").or_else(|| header("reelmesh-video-id"));
+            let offset = header("upload-offset").and_then(|offset| offset.parse().ok());
+            (answer.status().as_u16(), place, offset)
+        };
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()
+            .expect("a runtime");
+        runtime.block_on(ask)
+    }
+
+    fn json<T: serde::de::DeserializeOwned>(&self, at: usize, path: &str) -> Option<T> {
+        serde_json::from_slice(&self.fetch(at, path)?).ok()
+    }
+
+    fn nodes(&self, at: usize) -> Vec<Node> {
+        self.json(at, "/api/v1/nodes")
+            .map_or_else(Vec::new, |page: Page<Node>| page.items)
+    }
+
+    fn token(&self, at: usize) -> String {
+        let url = &self.machines[at].url;
+        done(&["token", "create", "--to", url]).trim().to_owned()
+    }
+}
+
+#[test]
+fn a_video_uploaded_to_a_follower_becomes_ready_though_the_leader_is_killed() {
+    let mut cluster = Cluster::new();
+    let file = cluster.file();
+    let first = cluster.machines[0].url.clone();
+
+    let stray = refused(&["serve", "--config", &file, "--node", "a"]);
+    assert!(stray.contains("cluster init"), "{stray}");
+    done(&["cluster", "init", "--config", &file, "--node", "a"]);
+    let again = refused(&["cluster", "init", "--config", &file, "--node", "a"]);
+    assert!(again.contains("nothing was changed"), "{again}");
+    cluster.start(0, None);
+    let token = cluster.token(0);
+    cluster.start(1, Some(&token));
+    let used = refused(&["join", "--config", &file, "--node", "c", "--token", &token]);
+    assert!(used.contains("the join token is used"), "{used}");
+    let token = cluster.token(0);
+    let taken = cluster.path("d").display().to_string();
+    let taken = refused(&[
+        "join",
+        "--config",
+        &file,
+        "--node",
+        "b",
+        "--data-dir",
+        &taken,
+        "--token",
+        &token,
+    ]);
+    assert!(taken.contains("the name \"b\" is taken"), "{taken}");
+    cluster.start(2, Some(&token));
+    let applied = done(&["apply", &file, "--to", &first]);
+    assert!(applied.contains("as configured"), "{applied}");
+    eventually("all can render", || {
+        let nodes = cluster.nodes(2);
+        let able = |node: &Node| !node.encoders.is_empty() && node.state == "up";
+        (nodes.len() == 3 && nodes.iter().all(able)).then_some(())
+    });
+
+    a_restarted_follower_applies_a_changed_setting(&mut cluster);
+    an_upload_continues_on_another_node(&mut cluster);
+    a_tus_upload_continues_on_the_requested_node(&cluster);
+
+    let leader = eventually("a leader", || {
+        let nodes = cluster.nodes(0);
+        let leader = nodes.iter().find(|node| node.leader)?;
+        NAMES.iter().position(|name| leader.name == *name)
+    });
+    let followers: Vec<usize> = (0..3).filter(|&at| at != leader).collect();
+    let reel = cluster.path("reel.mp4");
+    let reel_text = reel.display().to_string();
+    done(&["__reel", &reel_text, "--seconds", "6"]);
+    let to = cluster.machines[followers[0]].url.clone();
+    done(&["upload", "--to", &to, &reel_text]);
+    let id = eventually("it renders", || {
+        let page: Page<Video> = cluster.json(followers[1], "/api/v1/videos?q=reel.mp4")?;
+        let video = page.items.first()?;
+        (video.status == VideoStatus::Rendering).then_some(video.id)
+    });
+    cluster.machines[leader].kill();
+
+    let source = BlobHash::of(&fs::read(&reel).expect("there"));
+    for &at in &followers {
+        let video = eventually("it is ready", || {
+            let video: Video = cluster.json(at, &format!("/api/v1/videos/{id}"))?;
+            assert_ne!(video.status, VideoStatus::Failed, "{:?}", video.error);
+            (video.status == VideoStatus::Ready).then_some(video)
+        });
+        let original = eventually("the original is given", || {
+            cluster.fetch(at, &format!("/api/v1/videos/{id}/original"))
+        });
+        assert_eq!(BlobHash::of(&original), source);
+        check_playlists(&cluster, at, &video.hls_url.expect("it plays"));
+    }
+    let nodes = cluster.nodes(followers[0]);
+    let led = nodes.iter().find(|node| node.leader).expect("one leads");
+    assert_ne!(led.name, NAMES[leader]);
+    recovery::goes_on_alone(&mut cluster, followers[0], followers[1], id);
+}
+
+/// Changes a setting in the file, and restarts a follower first.
+fn a_restarted_follower_applies_a_changed_setting(cluster: &mut Cluster) {
+    let follower = eventually("a leader", || {
+        let nodes = cluster.nodes(0);
+        nodes.iter().find(|node| node.leader)?;
+        let follows = |name: &&str| nodes.iter().any(|node| node.name == **name && !node.leader);
+        NAMES.iter().position(follows)
+    });
+    let text = fs::read_to_string(cluster.file()).expect("there");
+    let text = text.replace("[render]\n", "[render]\nmax_attempts = 4\n");
+    fs::write(cluster.file(), text).expect("written");
+    cluster.machines[follower].kill();
+    cluster.start(follower, None);
+    let log = cluster.path(&format!("{}.log", NAMES[follower]));
+    eventually("the setting arrives", || {
+        let log = fs::read_to_string(&log).ok()?;
+        log.contains("render.max_attempts is now 4; it was 3.")
+            .then_some(())
+    });
+    let to = cluster.machines[0].url.clone();
+    let applied = done(&["apply", &cluster.file(), "--to", &to]);
+    assert!(!applied.contains("max_attempts"), "{applied}");
+}
+
+/// Kills the node that receives an upload. The client must continue on another node without sending
+/// anything again, because every chunk was on two nodes before it was acknowledged.
+fn an_upload_continues_on_another_node(cluster: &mut Cluster) {
+    let file = cluster.path("long.bin");
+    let mut bytes = vec![0; 120 << 20];
+    blake3::Hasher::new().finalize_xof().fill(&mut bytes);
+    fs::write(&file, &bytes).expect("written");
+    let source = BlobHash::of(&bytes);
+
+    let config = cluster.file();
+    let file_text = file.display().to_string();
+    let mut client = Command::new(PROGRAM)
+        .args(["upload", "--json", "--config", &config, &file_text])
+        .env_remove("REELMESH_URL")
+        .stdout(Stdio::piped())
+        .spawn()
+        .expect("starts");
+    let lines = BufReader::new(client.stdout.take().expect("piped")).lines();
+    let (mut first, mut node, mut opened, mut uploaded) = (None, None, Vec::new(), None);
+    let mut events = Vec::new();
+    for line in lines {
+        let event: serde_json::Value = serde_json::from_str(&line.expect("text")).expect("JSON");
+        match event["event"].as_str() {
+            Some("node") => node = event["node"].as_str().map(str::to_owned),
+            Some("opened") => {
+                assert_eq!(event["copies"], 2, "{event}");
+                opened.push(event["resumed_bytes"].as_u64().expect("a number"));
+            }
+            Some("progress") if first.is_none() => {
+                first = event["stored_bytes"].as_u64();
+                let at = NAMES.iter().position(|name| node.as_deref() == Some(name));
+                cluster.machines[at.expect("a node takes it")].kill();
+            }
+            Some("uploaded") => uploaded = Some(event.clone()),
+            _ => {}
+        }
+        events.push(event);
+    }
+    assert!(client.wait().expect("ends").success(), "{events:#?}");
+    let killed = NAMES
+        .iter()
+        .position(|name| {
+            cluster
+                .machines
+                .iter()
+                .any(|m| m.name == *name && m.node.is_none())
+        })
+        .expect("one was killed");
+    let uploaded = uploaded.expect("it is uploaded");
+    assert_eq!(uploaded["blake3"], source.to_string());
+    assert_ne!(uploaded["node"], NAMES[killed]);
+    let resumed = *opened.last().expect("opened");
+    assert!(opened.len() >= 2 && Some(resumed) >= first, "{events:#?}");
+
+    // Upload the same file through another node under another name: nothing must be sent.
+    let again = cluster.path("again.bin");
+    fs::rename(&file, &again).expect("renamed");
+    let alive = (0..3).find(|&at| at != killed).expect("two are left");
+    let to = cluster.machines[alive].url.clone();
+    let known = done(&[
+        "upload",
+        "--json",
+        "--to",
+        &to,
+        &again.display().to_string(),
+    ]);
+    let last = known.lines().last().expect("a line");
+    let known: serde_json::Value = serde_json::from_str(last).expect("JSON");
+    assert_eq!(known["was_sent"], false, "{known}");
+    assert_ne!(known["video"], uploaded["video"]);
+    cluster.start(killed, None);
+}
+
+/// A browser that loses its node continues on another one, which fetches the data from the first.
+/// Only the partial last chunk is sent again.
+fn a_tus_upload_continues_on_the_requested_node(cluster: &Cluster) {
+    let mut bytes = vec![0; 11 << 20];
+    let mut noise = blake3::Hasher::new();
+    noise.update(b"moves").finalize_xof().fill(&mut bytes);
+    let length = bytes.len().to_string();
+    // The file name, encoded as tus requires.
+    let name = ("Upload-Metadata", "filename bW92ZXMubW92");
+    let new = [("Upload-Length", length.as_str()), name];
+    let (status, path, _) = cluster.tus(0, ("POST", "/api/v1/uploads"), &new, &[]);
+    let path = path.expect("a place");
+    assert_eq!(status, 201);
+    let chunk = ("Content-Type", "application/offset+octet-stream");
+    let patch = |at, from: usize, upto: usize| {
+        let offset = from.to_string();
+        let headers = [("Upload-Offset", offset.as_str()), chunk];
+        cluster.tus(at, ("PATCH", &path), &headers, &bytes[from..upto])
+    };
+    assert_eq!(patch(0, 0, 9 << 20), (204, None, Some(9 << 20)));
+    // This node is on another site than the second copies.
+    let (status, _, offset) = cluster.tus(2, ("HEAD", &path), &[], &[]);
+    assert_eq!((status, offset), (200, Some(8 << 20)));
+    let (status, video, offset) = patch(2, 8 << 20, bytes.len());
+    assert_eq!((status, offset), (204, Some(11 << 20)));
+    let id = video.expect("it is a video");
+    let original = eventually("the original is given", || {
+        cluster.fetch(1, &format!("/api/v1/videos/{id}/original"))
+    });
+    assert_eq!(BlobHash::of(&original), BlobHash::of(&bytes));
+    // A request to the first node must return the same state.
+    let known = (200, Some(id), Some(11 << 20));
+    assert_eq!(cluster.tus(0, ("HEAD", &path), &[], &[]), known);
+}
+
+/// Checks that everything listed in the playlists can be fetched.
+fn check_playlists(cluster: &Cluster, at: usize, path: &str) {
+    let bytes = cluster.fetch(at, path).unwrap_or_else(|| panic!("{path}"));
+    if Path::new(path).extension().is_none_or(|ext| ext != "m3u8") {
+        assert!(!bytes.is_empty(), "{path}");
+        return;
+    }
+    let base = path.rsplit_once('/').expect("a path").0;
+    let text = String::from_utf8(bytes).expect("text");
+    for line in text
+        .lines()
+        .filter(|line| !line.starts_with('#') && !line.is_empty())
+    {
+        check_playlists(cluster, at, &format!("{base}/{line}"));
+    }
+}

@@ -1,0 +1,50 @@
+//! Test of `reelmesh cluster recover` after the permanent loss of most nodes.
+
+use std::fs;
+
+use protocol::http::library::video::{Video, VideoStatus};
+use protocol::id::VideoId;
+
+use super::{Cluster, check_playlists, done, eventually, refused};
+
+/// Recovers the node `left`, while of the three nodes `left` and `other` are still running.
+pub(super) fn goes_on_alone(cluster: &mut Cluster, left: usize, other: usize, video: VideoId) {
+    let (file, name) = (cluster.file(), cluster.machines[left].name);
+    let recover = ["cluster", "recover", "--config", &file, "--node", name];
+    cluster.machines[left].kill();
+    let needless = refused(&recover);
+    assert!(needless.contains("still answers"), "{needless}");
+    cluster.machines[other].kill();
+    cluster.start(left, None);
+
+    let path = format!("/api/v1/videos/{video}");
+    let shown: Video = cluster.json(left, &path).expect("it can be read");
+    let playlist = shown.hls_url.expect("it plays");
+    check_playlists(cluster, left, &playlist);
+    cluster.machines[left].kill();
+
+    let asked = refused(&recover);
+    assert!(asked.contains("nothing was changed"), "{asked}");
+    let recovered = done(&[&recover[..], &["--others-are-gone"]].concat());
+    assert!(
+        recovered.contains("This node has the catalogue"),
+        "{recovered}"
+    );
+    assert!(fs::exists(cluster.path(name).join("replaced")).expect("readable"));
+    cluster.start(left, None);
+    eventually("it decides alone", || cluster.fetch(left, "/readyz"));
+    let shown: Video = cluster.json(left, &path).expect("it is still there");
+    assert_eq!(shown.status, VideoStatus::Ready);
+    check_playlists(cluster, left, &playlist);
+    eventually("its original is found", || {
+        cluster.fetch(left, &format!("{path}/original"))
+    });
+    // A lost machine joins the new cluster.
+    let token = cluster.token(left);
+    let gone = cluster.machines[other].name;
+    fs::remove_dir_all(cluster.path(gone)).expect("there");
+    cluster.start(other, Some(&token));
+    eventually("it belongs to the cluster", || {
+        cluster.json::<Video>(other, &path)
+    });
+}

@@ -1,0 +1,89 @@
+//! Pure: the secrets of API tokens, with which clients authenticate.
+
+use std::fmt;
+use std::str::FromStr;
+
+use bincode::{Decode, Encode};
+
+use crate::id::BlobHash;
+
+/// Prefix of every secret in text form.
+const PREFIX: &str = "rmt-";
+
+/// The secret of an API token. The cluster stores only its hash.
+#[derive(Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct Secret([u8; 32]);
+
+impl Secret {
+    pub const fn from_bytes(bytes: [u8; 32]) -> Self {
+        Self(bytes)
+    }
+
+    /// The hash by which the cluster identifies the token.
+    pub fn hash(&self) -> BlobHash {
+        BlobHash::of(&self.0)
+    }
+}
+
+/// Redacted, so that the secret never appears in a log.
+impl fmt::Debug for Secret {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Secret")
+    }
+}
+
+impl fmt::Display for Secret {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(PREFIX)?;
+        self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+    }
+}
+
+/// The text is not an API token.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("this is not an API token; copy the whole line that `reelmesh token create --api` printed")]
+pub struct ParseSecretError;
+
+impl FromStr for Secret {
+    type Err = ParseSecretError;
+
+    fn from_str(text: &str) -> Result<Self, ParseSecretError> {
+        let digits = text.trim().strip_prefix(PREFIX).ok_or(ParseSecretError)?;
+        if digits.len() != 64 || !digits.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+            return Err(ParseSecretError);
+        }
+        let mut bytes = [0; 32];
+        for (at, byte) in bytes.iter_mut().enumerate() {
+            *byte = u8::from_str_radix(&digits[2 * at..2 * at + 2], 16)
+                .map_err(|_| ParseSecretError)?;
+        }
+        Ok(Self(bytes))
+    }
+}
+
+/// Characters of the hash that the terminal and the page both show.
+const CODE_CHARS: usize = 8;
+
+/// Shown in the terminal and on the page, so that people see whether they belong together.
+pub fn device_code(key: &BlobHash) -> String {
+    let text: String = key.to_string().chars().take(CODE_CHARS).collect();
+    let (one, other) = text.split_at(text.len() / 2);
+    format!("{one}-{other}").to_uppercase()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_secret_round_trips_and_is_never_logged() {
+        let secret = Secret::from_bytes([0xa7; 32]);
+        let text = secret.to_string();
+        assert_eq!(text.parse(), Ok(secret));
+        assert_eq!(format!(" {text}\n").parse(), Ok(secret));
+        for bad in ["", "rmt-", &text[..text.len() - 1], &text[4..], "rmt-+7"] {
+            assert_eq!(bad.parse::<Secret>(), Err(ParseSecretError), "{bad}");
+        }
+        assert!(!format!("{secret:?}").contains("a7"));
+    }
+}

@@ -1,0 +1,87 @@
+//! Pure: protocol names for the TLS handshake (RFC 7301, ALPN).
+//!
+//! All protocols share one QUIC port. A name ends with the [`Level`] of the messages, as in
+//! `reelmesh-blob/2`. Both sides offer a name for each level that they support, so a connection has
+//! the newest level that both know, whatever the level of the cluster.
+
+use crate::cluster::format_level::Level;
+use crate::id::{ClusterId, NodeId};
+
+/// A protocol between nodes, or between a client and a node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Protocol(&'static str);
+
+/// Uploads from clients.
+pub const UPLOAD: Protocol = Protocol("reelmesh-upload");
+/// Transfer of originals and results between nodes.
+pub const BLOB: Protocol = Protocol("reelmesh-blob");
+/// Copies of upload chunks between nodes.
+pub const SPOOL: Protocol = Protocol("reelmesh-spool");
+/// Raft between nodes.
+pub const RAFT: Protocol = Protocol("reelmesh-raft");
+/// Status reports of nodes to the leader.
+pub const VITALS: Protocol = Protocol("reelmesh-vitals");
+/// Job logs, read from the node that ran the attempt.
+pub const LOG: Protocol = Protocol("reelmesh-log");
+/// Requests of new machines to join the cluster.
+pub const JOIN: Protocol = Protocol("reelmesh-join");
+
+impl Protocol {
+    /// Its ALPN names, newest level first, which is the order of preference.
+    pub fn names(self) -> Vec<Vec<u8>> {
+        (Level::FIRST.number()..=Level::NEWEST.number())
+            .rev()
+            .map(|level| format!("{}/{level}", self.0).into_bytes())
+            .collect()
+    }
+}
+
+/// The level of the messages on a connection with the ALPN name `name`.
+pub fn level_of(name: &[u8]) -> Level {
+    let name = str::from_utf8(name).unwrap_or_default();
+    let number = name
+        .rsplit_once('/')
+        .and_then(|(_, number)| number.parse().ok());
+    number.map_or(Level::FIRST, Level::new)
+}
+
+/// The name in every node's certificate, which is signed by the cluster's CA.
+pub const SERVER_NAME: &str = "reelmesh.internal";
+
+/// The name in the certificate of one node of one cluster, which its peers verify.
+pub fn peer_name(node: NodeId, cluster: ClusterId) -> String {
+    format!("n{node}.{cluster}.{SERVER_NAME}")
+}
+
+/// Parses a certificate name into node and cluster.
+pub fn parse_peer_name(name: &str) -> Option<(NodeId, ClusterId)> {
+    let name = name.strip_suffix(SERVER_NAME)?.strip_suffix('.')?;
+    let (node, cluster) = name.strip_prefix('n')?.split_once('.')?;
+    Some((NodeId(node.parse().ok()?), cluster.parse().ok()?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::time::Timestamp;
+
+    #[test]
+    fn every_level_has_a_name() {
+        let names = BLOB.names();
+        assert_eq!(
+            names.last().map(Vec::as_slice),
+            Some(&b"reelmesh-blob/1"[..])
+        );
+        assert_eq!(level_of(&names[0]), Level::NEWEST);
+        assert_eq!(level_of(b"h3"), Level::FIRST);
+    }
+
+    #[test]
+    fn certificate_names_round_trip() {
+        let cluster = ClusterId::derived(Timestamp::from_millis(1), 2, 3);
+        let name = peer_name(NodeId(7), cluster);
+        assert_eq!(parse_peer_name(&name), Some((NodeId(7), cluster)));
+        assert_eq!(parse_peer_name(SERVER_NAME), None);
+        assert_eq!(parse_peer_name("n7.x.reelmesh.internal"), None);
+    }
+}

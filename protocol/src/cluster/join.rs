@@ -1,0 +1,162 @@
+//! Pure: the protocol with which a machine joins the cluster: join token, request and response.
+
+use std::fmt;
+use std::str::FromStr;
+
+use bincode::{Decode, Encode};
+
+use crate::cluster::format_level::{Level, Levels, Since};
+use crate::codec;
+use crate::id::{BlobHash, NodeId};
+use crate::time::Timestamp;
+
+/// Prefix of every join token.
+const PREFIX: &str = "rmj-";
+/// Maximum length of a token in characters, without the prefix.
+const TEXT_MAX: usize = 4096;
+/// Maximum size of a request or response in bytes.
+pub const MESSAGE_MAX: usize = 64 << 10;
+/// Maximum clock difference; a machine with a larger one must correct its clock before it joins.
+pub const CLOCKS_DIFFER_MAX_MS: u64 = 30_000;
+
+/// A join token, valid for one machine and a limited time.
+#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Token {
+    /// Hash of the cluster's CA certificate, the only one that the machine trusts.
+    pub authority: BlobHash,
+    /// Presented by the machine; the cluster stores only its hash.
+    pub secret: [u8; 32],
+    pub expires_at: Timestamp,
+    /// Addresses of cluster nodes, best first.
+    pub addresses: Vec<String>,
+}
+
+impl Token {
+    /// The hash by which the cluster identifies the token.
+    pub fn hash(&self) -> BlobHash {
+        BlobHash::of(&self.secret)
+    }
+}
+
+impl fmt::Debug for Token {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Token")
+            .field("authority", &self.authority)
+            .field("expires_at", &self.expires_at)
+            .finish_non_exhaustive()
+    }
+}
+
+impl fmt::Display for Token {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let bytes = codec::encode(self).map_err(|_| fmt::Error)?;
+        f.write_str(PREFIX)?;
+        bytes.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+    }
+}
+
+/// The text is not a join token.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("this is not a join token; copy the whole line that `reelmesh token create` printed")]
+pub struct ParseTokenError;
+
+impl FromStr for Token {
+    type Err = ParseTokenError;
+
+    fn from_str(text: &str) -> Result<Self, ParseTokenError> {
+        let digits = text.trim().strip_prefix(PREFIX).ok_or(ParseTokenError)?;
+        if digits.len() > TEXT_MAX || !digits.is_ascii() || !digits.len().is_multiple_of(2) {
+            return Err(ParseTokenError);
+        }
+        let bytes: Option<Vec<u8>> = (0..digits.len())
+            .step_by(2)
+            .map(|at| u8::from_str_radix(&digits[at..at + 2], 16).ok())
+            .collect();
+        codec::decode(&bytes.ok_or(ParseTokenError)?).map_err(|_| ParseTokenError)
+    }
+}
+
+/// The request of a machine that joins.
+#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Request {
+    pub secret: [u8; 32],
+    pub name: String,
+    pub site: String,
+    /// Address for connections from other nodes.
+    pub address: String,
+    /// P-256 public key, uncompressed.
+    pub public_key: Vec<u8>,
+    /// Time of the machine's clock.
+    pub at: Timestamp,
+    /// Levels that its program supports.
+    pub levels: Since<2, Levels>,
+}
+
+/// The response.
+#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum Answer {
+    Admitted(Box<Admission>) = 0,
+    /// The reason, and what to do about it.
+    Refused(String) = 1,
+}
+
+/// Everything that a new node needs.
+#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Admission {
+    pub node: NodeId,
+    pub certificate_pem: String,
+    pub authority_pem: String,
+    /// Only for voters, so that any remaining voter can admit new nodes.
+    pub authority_key_pem: Option<String>,
+    /// The level of the cluster, whose records the new node will store.
+    pub level: Since<2, Level>,
+}
+
+impl fmt::Debug for Request {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Request")
+            .field("name", &self.name)
+            .field("address", &self.address)
+            .finish_non_exhaustive()
+    }
+}
+
+impl fmt::Debug for Answer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Admitted(admission) => admission.fmt(f),
+            Self::Refused(why) => f.debug_tuple("Refused").field(why).finish(),
+        }
+    }
+}
+
+impl fmt::Debug for Admission {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Admission")
+            .field("node", &self.node)
+            .finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_token_round_trips_and_other_texts_are_refused() {
+        let token = Token {
+            authority: BlobHash::of(b"authority"),
+            secret: [7; 32],
+            expires_at: Timestamp::from_millis(1_795_377_600_000),
+            addresses: vec!["127.0.0.1:7443".to_owned()],
+        };
+        let text = token.to_string();
+        assert_eq!(text.parse(), Ok(token.clone()));
+        assert_eq!(format!(" {text}\n").parse(), Ok(token));
+        for bad in ["", "rmj-", "rmj-zz", &text[..text.len() - 2], &text[4..]] {
+            assert_eq!(bad.parse::<Token>(), Err(ParseTokenError), "{bad}");
+        }
+        assert!(!format!("{:?}", text.parse::<Token>()).contains("0707"));
+    }
+}

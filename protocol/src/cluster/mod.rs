@@ -1,0 +1,7 @@
+//! Pure: nodes, membership and cluster-wide settings.
+
+pub mod alpn;
+pub mod format_level;
+pub mod join;
+pub mod node_status;
+pub mod raft;

@@ -1,0 +1,102 @@
+//! Pure: status reports that nodes send to the leader every few seconds. They are not replicated.
+
+use bincode::{Decode, Encode};
+use serde::{Deserialize, Serialize};
+
+use crate::cluster::format_level::Since;
+use crate::id::NodeId;
+use crate::time::Timestamp;
+
+/// Status report of one node.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+pub struct Vitals {
+    pub node: NodeId,
+    /// Time of the report by the node's own clock.
+    pub at: Timestamp,
+    /// CPU load of all cores, 0 to 1000.
+    pub cpu_permille: u16,
+    pub memory_total_bytes: u64,
+    pub memory_used_bytes: u64,
+    /// Size of the file system with the data folder.
+    pub disk_total_bytes: u64,
+    pub disk_free_bytes: u64,
+    /// Index of the last log entry applied to its copy of the catalogue.
+    pub applied: u64,
+    /// Disk space that the node keeps free: it refuses a job that would use part of it.
+    pub disk_reserve_bytes: u64,
+    /// Speed of its last transfer of an original from another node; 0 if there was none.
+    pub link_bytes_per_s: u64,
+    /// Why it accepts no work now.
+    pub rest: Option<PauseReason>,
+    /// Connections to the other nodes.
+    pub links: Vec<Link>,
+    /// Disk space used by cached segments.
+    pub cache_bytes: u64,
+    /// Disk space used by unfinished work.
+    pub scratch_bytes: u64,
+    /// Version of the program that is installed, if it is not the one that runs.
+    pub installed: Since<2, Option<String>>,
+    /// Hashes of a name and the address that sent many wrong passwords for it to this node.
+    pub wrong_passwords: Since<2, Vec<WrongPasswords>>,
+}
+
+impl Vitals {
+    /// A report that says nothing yet.
+    pub fn empty(node: NodeId, at: Timestamp) -> Self {
+        Self {
+            node,
+            at,
+            cpu_permille: 0,
+            memory_total_bytes: 0,
+            memory_used_bytes: 0,
+            disk_total_bytes: 0,
+            disk_free_bytes: 0,
+            applied: 0,
+            disk_reserve_bytes: 0,
+            link_bytes_per_s: 0,
+            rest: None,
+            links: Vec::new(),
+            cache_bytes: 0,
+            scratch_bytes: 0,
+            installed: Since::default(),
+            wrong_passwords: Since::default(),
+        }
+    }
+}
+
+/// Wrong passwords for one name from one address.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+pub struct WrongPasswords {
+    /// Hash of the name and the address.
+    pub of: u64,
+    pub count: u32,
+}
+
+/// The network connection to another node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+pub struct Link {
+    pub to: NodeId,
+    /// Round-trip time in microseconds; `None` if the other node did not answer.
+    pub rtt_us: Option<u32>,
+    /// Speed of the last transfer of an original from there; 0 if there was none.
+    pub bytes_per_s: u64,
+}
+
+/// Why a node temporarily accepts no work. Append only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[repr(u8)]
+pub enum PauseReason {
+    /// Outside its configured working hours.
+    OffHours = 0,
+    /// A user is working on the machine.
+    InUse = 1,
+}
+
+/// The leader's response to a report: the latest reports of all nodes.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct VitalsReply {
+    /// Time of the leader's clock.
+    pub now: Timestamp,
+    /// Dated by the leader's clock, independent of the clocks of the nodes.
+    pub reports: Vec<Vitals>,
+}

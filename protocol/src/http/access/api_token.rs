@@ -1,0 +1,86 @@
+//! Pure: HTTP bodies for API tokens.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::id::ProjectId;
+use crate::role::AccessLevel;
+use crate::time::Timestamp;
+
+/// The API token to create.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct CreateApiToken {
+    /// Display name; no other API token may have it.
+    pub name: String,
+    /// Limit for the total size of the originals uploaded with this token, in bytes; unlimited if
+    /// `null` or left out.
+    #[serde(default)]
+    pub quota_bytes: Option<u64>,
+    #[serde(default)]
+    pub access: TokenAccess,
+}
+
+/// What an API token may do, and for how long.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct TokenAccess {
+    /// Its level in each project, by id. If `null` or left out, it may do everything that a manager
+    /// may, in all projects.
+    #[serde(default)]
+    pub projects: Option<BTreeMap<ProjectId, AccessLevel>>,
+    /// When it stops being accepted; never if `null` or left out.
+    #[serde(default)]
+    pub valid_until: Option<Timestamp>,
+}
+
+/// A new API token. Its secret is returned only this once.
+#[derive(Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct NewApiToken {
+    /// The secret, to be sent as `Authorization: Bearer`.
+    pub token: String,
+    pub name: String,
+}
+
+/// Redacted, so that the token never appears in a log.
+impl fmt::Debug for NewApiToken {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("NewApiToken")
+            .field("name", &self.name)
+            .finish_non_exhaustive()
+    }
+}
+
+/// How to replace the secret of an API token.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ReplaceSecret {
+    /// How long the previous secret is accepted too, in seconds, so that programs can be changed one
+    /// after another.
+    pub previous_valid_for_s: u64,
+}
+
+/// The new quota of an API token.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ChangeApiToken {
+    /// Limit in bytes; unlimited if `null` or left out. Videos above a new limit are kept.
+    pub quota_bytes: Option<u64>,
+}
+
+/// An API token, without its secret.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ApiToken {
+    pub name: String,
+    /// Limit in bytes; `null` if unlimited.
+    pub quota_bytes: Option<u64>,
+    /// Total size of the originals uploaded with it. Unfinished uploads count in full.
+    pub used_bytes: u64,
+    pub created_at: Timestamp,
+    #[serde(default)]
+    pub access: TokenAccess,
+}

@@ -1,0 +1,175 @@
+//! Pure: HTTP bodies for edit proxies, their presets and the relink check.
+
+use serde::{Deserialize, Serialize};
+
+use crate::http::library::video::VideoError;
+use crate::id::{ProxyId, VideoId};
+use crate::media::Resolution;
+use crate::preset::{BurnIn, EditCodec};
+use crate::time::Timestamp;
+
+/// Status of an edit proxy; it can be downloaded when `ready`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub enum ProxyStatus {
+    Queued,
+    Rendering,
+    Ready,
+    Failed,
+}
+
+/// An edit proxy: a smaller file that edit software can relink to the original.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Proxy {
+    pub id: ProxyId,
+    pub video_id: VideoId,
+    /// Name of the preset.
+    pub preset: String,
+    /// Version of the preset when the proxy was requested.
+    pub preset_version: u32,
+    pub codec: EditCodec,
+    /// Frame size as stored in the file; `null` if unknown.
+    pub resolution: Option<Resolution>,
+    pub burn_in: BurnIn,
+    pub status: ProxyStatus,
+    /// Progress of rendering, 0 to 1000.
+    pub progress_permille: u16,
+    /// The file name that edit software expects: that of the original, with the extension `.mov`.
+    pub filename: String,
+    /// `null` until it is ready.
+    pub size_bytes: Option<u64>,
+    pub created_at: Timestamp,
+    /// Why rendering failed; `null` if it did not fail.
+    pub error: Option<VideoError>,
+}
+
+/// The edit proxy to create.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct NewProxy {
+    /// Name of a preset; by default that of the project, or else `prores-proxy`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub preset: Option<String>,
+}
+
+/// All edit proxies of a video.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Proxies {
+    /// Oldest first.
+    pub items: Vec<Proxy>,
+    pub total: u64,
+}
+
+/// A preset for edit proxies.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Preset {
+    pub name: String,
+    /// Increases with every change.
+    pub version: u32,
+    /// Built-in presets cannot be changed or deleted.
+    pub built_in: bool,
+    pub codec: EditCodec,
+    /// Maximum length of the shorter side in pixels. It may be exceeded to divide the size of the
+    /// original by a whole number.
+    pub lines: u32,
+    /// Hash of the LUT that is applied; `null` for none.
+    pub lut: Option<String>,
+    pub burn_in: BurnIn,
+    /// Whether the look of the video is applied.
+    #[serde(default)]
+    pub look: bool,
+    /// Whether the recording with which the video plays is added.
+    #[serde(default)]
+    pub synced_sound: bool,
+}
+
+/// All presets, sorted by name.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Presets {
+    pub items: Vec<Preset>,
+    pub total: u64,
+}
+
+/// The settings of a preset.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct PresetChange {
+    pub codec: EditCodec,
+    /// Maximum length of the shorter side in pixels, 64 to 4320; 540 if `null` or left out.
+    #[serde(default)]
+    pub lines: Option<u32>,
+    /// Hash of the LUT to apply, as returned by `POST /luts`; none if `null` or left out.
+    #[serde(default)]
+    pub lut: Option<String>,
+    #[serde(default)]
+    pub burn_in: BurnIn,
+    /// Whether to apply the look of the video, unless there is a LUT.
+    #[serde(default)]
+    pub look: bool,
+    /// Whether to add the recording with which the video plays, behind the tracks of the camera.
+    #[serde(default)]
+    pub synced_sound: bool,
+}
+
+/// An uploaded LUT.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Lut {
+    /// Identifies the LUT. This is not the hash of the uploaded file.
+    pub blake3: String,
+    pub name: String,
+    /// Number of points on each axis.
+    pub size: u8,
+}
+
+/// Whether edit software will relink the proxy to its original, from a comparison of both files.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Report {
+    pub proxy_id: ProxyId,
+    /// File name of the original.
+    pub original: String,
+    /// File name of the proxy.
+    pub proxy: String,
+    pub rules: Vec<Rule>,
+    pub editors: Vec<Editor>,
+}
+
+/// A property that edit software compares when relinking.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Rule {
+    /// `name`, `timecode`, `duration`, `frame_rate`, `audio`, `reel`, `field_order`, `size`,
+    /// `pixel_aspect`, `colour`, `pictures`.
+    pub rule: String,
+    /// Whether the proxy matches the original.
+    pub holds: bool,
+    /// Value in the original.
+    pub original: String,
+    /// Value in the proxy.
+    pub proxy: String,
+    /// Consequence of the difference, as a full sentence; empty if the proxy matches.
+    pub note: String,
+}
+
+/// Whether one edit program will relink the proxy.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Editor {
+    /// `Premiere Pro`, `DaVinci Resolve`, `Avid Media Composer`, `Final Cut Pro`.
+    pub editor: String,
+    pub relinks: bool,
+    /// Rules that do not hold and prevent relinking.
+    pub blocked_by: Vec<String>,
+    /// Rules that do not hold, but do not prevent relinking.
+    pub warnings: Vec<String>,
+    /// How to relink in this program.
+    pub how: String,
+}

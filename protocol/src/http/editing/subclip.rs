@@ -1,0 +1,148 @@
+//! Pure: HTTP bodies for subclips.
+
+use serde::{Deserialize, Serialize};
+
+use crate::http::library::video::VideoError;
+use crate::id::{ClipId, VideoId};
+use crate::subclip::Mode;
+use crate::time::Timestamp;
+
+/// Status of a subclip. A `virtual` one plays from the segments of its video and has no file. The
+/// other values are the status of its file, which can be downloaded when `ready`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub enum ClipStatus {
+    Virtual,
+    Queued,
+    Rendering,
+    Ready,
+    Failed,
+}
+
+/// A subclip: a range of frames of a video.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Clip {
+    pub id: ClipId,
+    pub video_id: VideoId,
+    pub name: String,
+    pub mode: Mode,
+    /// How `mode` produces the video track of the file, as a sentence.
+    pub made_by: String,
+    pub status: ClipStatus,
+    /// Progress of rendering the file, 0 to 1000.
+    pub progress_permille: u16,
+    /// First frame, counted from 0 at the start of the source.
+    pub in_frame: u64,
+    /// First frame after the subclip.
+    pub out_frame: u64,
+    /// In point as a timecode of the source; `null` if the frame rate has no timecode.
+    #[serde(rename = "in")]
+    pub in_timecode: Option<String>,
+    /// Out point as a timecode of the source; `null` if the frame rate has no timecode.
+    #[serde(rename = "out")]
+    pub out_timecode: Option<String>,
+    pub duration_frames: u64,
+    /// HLS multivariant playlist; `null` until the video is completely rendered. Playback may load
+    /// frames before the in point: `EXT-X-START` marks the exact start, and the player has to stop
+    /// after `duration_frames`.
+    pub hls_url: Option<String>,
+    /// Size of the file; `null` until it is ready.
+    pub size_bytes: Option<u64>,
+    pub created_at: Timestamp,
+    /// Why rendering the file failed; `null` if it did not fail.
+    pub error: Option<VideoError>,
+}
+
+/// The subclip to create. Give each point either as a frame or as a timecode.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct NewClip {
+    /// If left out, the name consists of the video's name and the in point.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// First frame, counted from 0 at the start of the source.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub in_frame: Option<u64>,
+    /// First frame after the subclip.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub out_frame: Option<u64>,
+    /// In point as a timecode of the source, such as `01:00:00:00`.
+    #[serde(rename = "in", skip_serializing_if = "Option::is_none")]
+    pub in_timecode: Option<String>,
+    /// Out point as a timecode of the source.
+    #[serde(rename = "out", skip_serializing_if = "Option::is_none")]
+    pub out_timecode: Option<String>,
+    #[serde(default)]
+    pub mode: Mode,
+    /// Render the subclip to a file immediately.
+    #[serde(default)]
+    pub render: bool,
+}
+
+/// Changes to a subclip; fields that are left out keep their value. Give each point either as a
+/// frame or as a timecode.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ClipChange {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub in_frame: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub out_frame: Option<u64>,
+    #[serde(rename = "in", skip_serializing_if = "Option::is_none")]
+    pub in_timecode: Option<String>,
+    #[serde(rename = "out", skip_serializing_if = "Option::is_none")]
+    pub out_timecode: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mode: Option<Mode>,
+}
+
+/// The cuts of a list from edit software, and what became of them.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct CutList {
+    /// Number of new subclips.
+    pub new_clips: u64,
+    /// Number of new markers.
+    pub new_markers: u64,
+    pub cuts: Vec<Cut>,
+}
+
+/// One cut of a list.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Cut {
+    /// File or reel that the list names.
+    pub media: String,
+    pub outcome: CutOutcome,
+    /// Why no video matches; `null` if one does.
+    pub reason: Option<String>,
+    /// The video that matches by name or reel, and timecode.
+    pub video_id: Option<VideoId>,
+    pub filename: Option<String>,
+    /// Name of the subclip.
+    pub name: Option<String>,
+    /// First frame, counted from 0 at the start of the source.
+    pub in_frame: Option<u64>,
+    /// First frame after the subclip.
+    pub out_frame: Option<u64>,
+    /// Number of its markers that are new.
+    pub new_markers: u64,
+}
+
+/// What became of a cut: `new` is a subclip that is created, or would be in a dry run, `known` one
+/// that the video has already, `marker` only has markers, and `missed` matches no video.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub enum CutOutcome {
+    New,
+    Known,
+    Marker,
+    Missed,
+}

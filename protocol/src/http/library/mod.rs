@@ -1,0 +1,5 @@
+//! Pure: videos, and how they are found, organised and deleted.
+
+pub mod folder;
+pub mod trash;
+pub mod video;

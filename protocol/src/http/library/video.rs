@@ -1,0 +1,302 @@
+//! Pure: HTTP bodies for videos.
+
+use serde::{Deserialize, Serialize};
+
+use crate::http::editing::colour_transform::Look;
+use crate::http::editing::subclip::Clip;
+use crate::http::review::review_link::{Awaited, Verdict};
+use crate::id::{BinId, CardId, GenerationId, ProjectId, UploadId, VideoId};
+use crate::media::{FrameRate, Resolution, VideoCodec};
+use crate::review_link::ReviewState;
+use crate::time::Timestamp;
+
+/// Status of a video. `probing`: its original is being analysed. `kept`: it is not a video but
+/// another file of a camera card, and appears in no list of videos.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub enum VideoStatus {
+    Uploading,
+    Probing,
+    Rendering,
+    Ready,
+    Failed,
+    Kept,
+}
+
+/// A video with its original, renditions, subclips and labels.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Video {
+    pub id: VideoId,
+    pub filename: String,
+    pub size_bytes: u64,
+    /// Hash of the original; `null` until the upload is complete.
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
+    pub blake3: Option<String>,
+    pub status: VideoStatus,
+    /// Progress of the current status, 0 to 1000: of the bytes while uploading, of the frames while
+    /// rendering.
+    pub progress_permille: u16,
+    pub created_at: Timestamp,
+    /// Number of frames. This and the other properties of the source are `null` until the original
+    /// has been analysed.
+    pub duration_frames: Option<u64>,
+    pub frame_rate: Option<FrameRate>,
+    /// `null` also if the source has no timecode.
+    pub start_timecode: Option<String>,
+    /// Width in pixels as displayed: upright, with square pixels.
+    pub width: Option<u32>,
+    /// Height in pixels as displayed.
+    pub height: Option<u32>,
+    /// `none` for a file with only sound, which is shown with a plain picture.
+    pub video_codec: Option<String>,
+    /// Whether the original is HDR (PQ or HLG).
+    #[serde(default)]
+    pub hdr: Option<bool>,
+    /// Bits of each colour.
+    #[serde(default)]
+    pub bit_depth: Option<u8>,
+    /// Maker and model of the camera, if the file names them.
+    #[serde(default)]
+    pub camera: Option<String>,
+    /// The log curve in which the camera recorded, if the file names it: `s-log2`, `s-log3`,
+    /// `s-log3-cine`, `logc3`, `logc4`, `v-log` or `d-log`.
+    #[serde(default)]
+    pub log: Option<String>,
+    /// How it is shown; `null` for HDR, and for footage that nobody has chosen a look for and whose file names
+    /// no log curve.
+    #[serde(default)]
+    pub look: Option<Look>,
+    /// Name of the reel, tape or card, if the file names it.
+    #[serde(default)]
+    pub reel: Option<String>,
+    /// As the camera or sound recorder wrote it, such as `12A`; so are the next three.
+    #[serde(default)]
+    pub scene: Option<String>,
+    #[serde(default)]
+    pub take: Option<String>,
+    /// Whether the take was marked as a good one; `null` if the file names no take.
+    #[serde(default)]
+    pub circled: Option<bool>,
+    #[serde(default)]
+    pub note: Option<String>,
+    /// When it was recorded, as the file says: RFC 3339, without an offset if it names no time zone.
+    #[serde(default)]
+    pub recorded_at: Option<String>,
+    pub container: Option<String>,
+    /// Audio tracks of the source.
+    pub audio_tracks: Vec<AudioTrack>,
+    /// The qualities that players can choose from.
+    pub renditions: Vec<Rendition>,
+    /// Why the highest rendition is not a copy of the source, as a clause such as
+    /// `it has 60000 kbit/s, more than 20000`; `null` if it is a copy, or if the source is in a
+    /// format that is never copied.
+    pub encoded_because: Option<String>,
+    /// HLS multivariant playlist; `null` until the video is playable. The playlists grow while the
+    /// video is rendered.
+    pub hls_url: Option<String>,
+    /// Whether playback needs a grant from `POST /videos/{id}/grant`.
+    #[serde(default)]
+    pub private: bool,
+    /// The project that it belongs to.
+    #[serde(default)]
+    pub project: ProjectId,
+    /// Index of the sprite sheets with thumbnails for scrubbing, as JSON (see `Sprites`);
+    /// `sprites.vtt` in the same folder has the same content as `WebVTT`. `null` until the video is
+    /// playable. It grows while the video is rendered.
+    pub sprites_url: Option<String>,
+    /// Index of the waveforms, as JSON (see `Outlines`); `null` until all sound is rendered, and
+    /// for videos without sound.
+    pub peaks_url: Option<String>,
+    /// The poster image in several sizes; empty until it exists.
+    pub thumbnails: Vec<Thumbnail>,
+    /// The finished render that is played; `null` until there is one.
+    pub generation: Option<GenerationId>,
+    /// Subclips in the order that a user chose; the others follow, sorted by in point.
+    pub clips: Vec<Clip>,
+    /// In alphabetical order.
+    pub tags: Vec<String>,
+    /// The bins that contain it.
+    pub bins: Vec<BinId>,
+    /// Number of markers that are not resolved.
+    pub open_markers: u64,
+    /// The nodes that have the original.
+    pub copies: Vec<Copy>,
+    /// Names of the nodes that receive, analyse or render it now, in alphabetical order.
+    #[serde(default)]
+    pub at_work: Vec<String>,
+    /// Unusual properties of the source that were corrected for, in full sentences.
+    pub remarks: Vec<String>,
+    /// Why the video failed; `null` if it did not fail.
+    pub error: Option<VideoError>,
+    /// The unfinished upload; `null` if there is none.
+    pub upload: Option<VideoUpload>,
+    /// Where it is on camera cards.
+    #[serde(default)]
+    pub cards: Vec<CardPlace>,
+    /// Where the original lies, if it stays on a studio's storage.
+    #[serde(default)]
+    pub in_place: Option<VideoPlace>,
+    /// Number of this version, from 1.
+    #[serde(default)]
+    pub version: u64,
+    /// Number of all versions of the film.
+    #[serde(default)]
+    pub versions: u64,
+    #[serde(default)]
+    pub verdicts: Vec<Verdict>,
+    /// What all verdicts come to; `null` if nobody gave one or is asked for one.
+    #[serde(default)]
+    pub review: Option<ReviewState>,
+    /// Whose verdict it waits for.
+    #[serde(default)]
+    pub waits_for: Vec<Awaited>,
+}
+
+/// Where a file is on a camera card.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct CardPlace {
+    pub card: CardId,
+    /// Name of the card.
+    pub name: String,
+    /// Relative to the card's folder, separated by `/`.
+    pub path: String,
+}
+
+/// Where an original lies on a studio's storage.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct VideoPlace {
+    /// Name of the storage.
+    pub folder: String,
+    /// Below the folder, separated by `/`.
+    pub path: String,
+    pub state: PlaceState,
+    /// Since when the file is missing; `null` if it is not.
+    pub missing_since: Option<Timestamp>,
+}
+
+/// `there`: nodes can read the original. `listed`: the same, but it has not been analysed yet, and is not
+/// about to be. `away`: no running node has the storage mounted. `missing`: the file is gone, or was
+/// changed so that it is not recognised. `replaced`: another file has its path.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub enum PlaceState {
+    There,
+    Listed,
+    Away,
+    Missing,
+    Replaced,
+}
+
+/// The unfinished upload of a video.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct VideoUpload {
+    #[cfg_attr(feature = "openapi", schema(value_type = String))]
+    pub id: UploadId,
+    /// Name of the node that receives it.
+    pub node: String,
+    /// Name of a second node that stores all data before it is acknowledged; `null` if there is
+    /// none.
+    pub second_node: Option<String>,
+    /// Whether the client has to send data again if `node` is lost.
+    pub sent_again_if_lost: bool,
+}
+
+/// A size of the poster image.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Thumbnail {
+    /// `320w`, `640w` or `1280w`.
+    pub size: String,
+    /// URL of a JPEG image.
+    pub url: String,
+    /// URL of the same image in the smaller WebP format.
+    pub webp_url: String,
+    /// In pixels.
+    pub width: u32,
+    /// In pixels.
+    pub height: u32,
+}
+
+/// A node that has the original.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Copy {
+    /// Name of the node.
+    pub node: String,
+    pub site: String,
+}
+
+/// An audio track of the source.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct AudioTrack {
+    pub codec: String,
+    pub channels: u16,
+    /// In hertz.
+    pub sample_rate: u32,
+    /// ISO 639 code; `null` if the source names no language.
+    pub language: Option<String>,
+    /// Name of the track in the source, such as `Boom`; `null` if it has none.
+    #[serde(default)]
+    pub label: Option<String>,
+}
+
+/// A quality that players can choose.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Rendition {
+    /// Such as `720p`.
+    pub name: String,
+    pub resolution: Resolution,
+    #[serde(default)]
+    pub codec: VideoCodec,
+    pub video_kbps: u32,
+    /// Whether it is a copy of the source's video track instead of an encoded one.
+    pub copy: bool,
+}
+
+/// Why a video, a subclip or an edit proxy failed.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct VideoError {
+    /// Stable identifier, such as `not_a_video`.
+    pub code: String,
+    /// Explanation in full sentences.
+    pub message: String,
+    /// Technical details; may be empty.
+    pub detail: String,
+    /// Whether `POST /jobs/{id}/retry` can help.
+    pub retryable: bool,
+}
+
+/// Which source frame each output frame shows, for a source with a variable frame rate.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct FrameMap {
+    /// The constant frame rate of the output.
+    pub frame_rate: FrameRate,
+    /// For each output frame the number of its source frame, counted from 0 in display order.
+    pub pictures: Vec<u32>,
+}
+
+/// Changes to a video; fields that are left out keep their value.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct VideoChange {
+    pub filename: Option<String>,
+}
+
+/// The files that an archive would have.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ArchiveSummary {
+    pub files: u64,
+    pub size_bytes: u64,
+}

@@ -1,0 +1,76 @@
+//! Pure: HTTP bodies for cards.
+
+use serde::{Deserialize, Serialize};
+
+use crate::http::library::video::VideoStatus;
+use crate::id::{CardId, VideoId};
+use crate::time::Timestamp;
+
+/// A camera card: a folder that was uploaded with all of its files.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Card {
+    pub id: CardId,
+    /// Name of the folder.
+    pub name: String,
+    pub created_at: Timestamp,
+    /// Number of videos.
+    pub videos: u64,
+    /// Number of other files, such as sidecars.
+    pub other_files: u64,
+    /// Total size of all files.
+    pub size_bytes: u64,
+}
+
+/// A camera card with its files, grouped by recording.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct CardContents {
+    #[serde(flatten)]
+    pub card: Card,
+    pub recordings: Vec<Recording>,
+    /// Files that belong to no single recording.
+    pub others: Vec<CardFile>,
+}
+
+/// A single recording of a camera, with everything that belongs to it.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Recording {
+    /// Its video files in playback order. Cameras start a new file at 2 or 4 GiB.
+    pub parts: Vec<CardFile>,
+    /// Metadata, thumbnails, small proxies and separate audio.
+    pub sidecars: Vec<CardFile>,
+}
+
+/// A file on a camera card.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct CardFile {
+    /// Relative to the card's folder, separated by `/`.
+    pub path: String,
+    pub size_bytes: u64,
+    /// `null` for an empty file. `/videos/{id}/original` returns the content, also of files that
+    /// are not videos.
+    pub id: Option<VideoId>,
+    /// `kept` for files that are not videos; `null` for an empty file.
+    pub status: Option<VideoStatus>,
+    /// Hash of the content; `null` until the upload is complete, and for an empty file.
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
+    pub blake3: Option<String>,
+}
+
+/// Adds a file to a camera card.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct CardFiling {
+    /// Identifies the card: any text that is the same for all its files and differs between cards.
+    pub key: String,
+    /// Name of the card, used if this is its first file.
+    pub name: String,
+    /// Relative to the card's folder, separated by `/`.
+    pub path: String,
+    /// The uploaded file; `null` for an empty file.
+    pub video: Option<VideoId>,
+}

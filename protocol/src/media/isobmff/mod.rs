@@ -1,0 +1,239 @@
+//! Pure: reads the boxes of MP4 and MOV files (ISO/IEC 14496-12, 4.2): of originals, and of what the
+//! worker hands over.
+//!
+//! The files are not trusted: nothing is read past the end, and nothing panics. Nothing here writes,
+//! so that a check of a rendered file shares no code with its writer.
+
+pub mod fragment;
+mod locate_index;
+
+pub use locate_index::{IndexPlace, find_index};
+
+/// Reads consecutive big-endian fields; returns `None` where the bytes end.
+///
+/// What reads sample tables, which have millions of entries, is marked `inline`: the worker is always
+/// optimised, and this crate is not.
+#[derive(Debug, Clone, Copy)]
+pub struct Reader<'a> {
+    rest: &'a [u8],
+}
+
+impl<'a> Reader<'a> {
+    #[inline]
+    pub const fn new(bytes: &'a [u8]) -> Self {
+        Self { rest: bytes }
+    }
+
+    #[inline]
+    pub fn take(&mut self, count: usize) -> Option<&'a [u8]> {
+        let (head, rest) = self.rest.split_at_checked(count)?;
+        self.rest = rest;
+        Some(head)
+    }
+
+    #[inline]
+    pub fn array<const N: usize>(&mut self) -> Option<[u8; N]> {
+        self.take(N)?.try_into().ok()
+    }
+
+    pub fn skip(&mut self, count: usize) -> Option<()> {
+        self.take(count).map(|_| ())
+    }
+
+    pub fn u16(&mut self) -> Option<u16> {
+        self.array().map(u16::from_be_bytes)
+    }
+
+    #[inline]
+    pub fn u32(&mut self) -> Option<u32> {
+        self.array().map(u32::from_be_bytes)
+    }
+
+    pub fn i32(&mut self) -> Option<i32> {
+        self.array().map(i32::from_be_bytes)
+    }
+
+    #[inline]
+    pub fn u64(&mut self) -> Option<u64> {
+        self.array().map(u64::from_be_bytes)
+    }
+
+    pub fn i64(&mut self) -> Option<i64> {
+        self.array().map(i64::from_be_bytes)
+    }
+
+    /// A field that is there only if `present`, or else `otherwise`.
+    fn u32_if(&mut self, present: bool, otherwise: u32) -> Option<u32> {
+        if present { self.u32() } else { Some(otherwise) }
+    }
+
+    /// The version and flags of a full box.
+    pub fn version_flags(&mut self) -> Option<(u8, u32)> {
+        let word = self.u32()?;
+        Some((word.to_be_bytes()[0], word & 0x00ff_ffff))
+    }
+
+    #[inline]
+    pub const fn rest(self) -> &'a [u8] {
+        self.rest
+    }
+}
+
+/// The header of a box.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Header {
+    pub kind: [u8; 4],
+    /// Size of the header itself.
+    pub head_bytes: u64,
+    /// Size of the whole box.
+    pub size_bytes: u64,
+}
+
+impl Header {
+    /// Maximum size of a header.
+    pub const MAX: usize = 16;
+
+    /// Parses the header at the start of `bytes`. `available` is the number of bytes from there to
+    /// the end of the container, in which the whole box must fit.
+    pub fn parse(bytes: &[u8], available: u64) -> Option<Self> {
+        let header = Self::raw(bytes)?;
+        let size_bytes = match (header.head_bytes, header.size_bytes) {
+            // To the end of the container.
+            (8, 0) => available,
+            (_, size_bytes) => size_bytes,
+        };
+        let fits = (header.head_bytes..=available).contains(&size_bytes);
+        fits.then_some(Self {
+            size_bytes,
+            ..header
+        })
+    }
+
+    /// The header at the start of `bytes` with its size as it is written, unchecked: 0 means to the
+    /// end of the container, and a truncated file has less.
+    pub fn raw(bytes: &[u8]) -> Option<Self> {
+        let mut reader = Reader::new(bytes);
+        let size = reader.u32()?;
+        let kind = reader.array()?;
+        let (head_bytes, size_bytes) = match size {
+            1 => (16, reader.u64()?),
+            size => (8, u64::from(size)),
+        };
+        Some(Self {
+            kind,
+            head_bytes,
+            size_bytes,
+        })
+    }
+}
+
+/// The boxes that lie side by side in `rest`; ends at the first that does not fit.
+#[derive(Debug, Clone)]
+pub struct Boxes<'a> {
+    rest: &'a [u8],
+}
+
+impl<'a> Boxes<'a> {
+    pub const fn new(bytes: &'a [u8]) -> Self {
+        Self { rest: bytes }
+    }
+
+    /// The content of the first box of this kind.
+    pub fn find(self, kind: [u8; 4]) -> Option<&'a [u8]> {
+        let mut boxes = self;
+        boxes.find_map(|(found, content)| (found == kind).then_some(content))
+    }
+
+    /// What comes after the boxes read so far. At the end this is empty, unless there is something
+    /// that is not a whole box.
+    pub const fn rest(&self) -> &'a [u8] {
+        self.rest
+    }
+}
+
+impl<'a> Iterator for Boxes<'a> {
+    /// Kind and content, without the header.
+    type Item = ([u8; 4], &'a [u8]);
+
+    fn next(&mut self) -> Option<Self::Item> {
+        let header = Header::parse(self.rest, self.rest.len() as u64)?;
+        let size = usize::try_from(header.size_bytes).ok()?;
+        let (whole, rest) = self.rest.split_at_checked(size)?;
+        let content = whole.get(usize::try_from(header.head_bytes).ok()?..)?;
+        self.rest = rest;
+        Some((header.kind, content))
+    }
+}
+
+/// The content of the box that lies along `path`.
+pub fn descend<'a>(bytes: &'a [u8], path: &[[u8; 4]]) -> Option<&'a [u8]> {
+    path.iter()
+        .try_fold(bytes, |bytes, kind| Boxes::new(bytes).find(*kind))
+}
+
+/// Ticks per second in `mvhd` or `mdhd`, which begin alike (8.2.2, 8.4.2).
+pub fn timescale(header: &[u8]) -> Option<u32> {
+    let mut reader = Reader::new(header);
+    let (version, _) = reader.version_flags()?;
+    // Two times come first, of 8 bytes each in version 1.
+    reader.skip(if version == 1 { 16 } else { 8 })?;
+    reader.u32()
+}
+
+/// The kind of a track, such as `vide` or `soun`, in `hdlr` (8.4.3).
+pub fn handler(hdlr: &[u8]) -> Option<[u8; 4]> {
+    let mut reader = Reader::new(hdlr);
+    reader.skip(8)?;
+    reader.array()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn boxes_end_where_a_size_does_not_fit() {
+        let bytes = [
+            &[0, 0, 0, 9][..],
+            b"free",
+            &[7],
+            &[0, 0, 0, 200],
+            b"moov",
+            &[1, 2],
+        ]
+        .concat();
+        let mut boxes = Boxes::new(&bytes);
+        let all: Vec<_> = boxes.by_ref().collect();
+        assert_eq!(all, [(*b"free", &[7][..])]);
+        assert_eq!(boxes.rest().len(), 10);
+    }
+
+    #[test]
+    fn a_size_below_the_header_ends_the_walk() {
+        for size in 2..8 {
+            let bytes = [&[0, 0, 0, size][..], b"free"].concat();
+            assert_eq!(Boxes::new(&bytes).next(), None);
+        }
+    }
+
+    #[test]
+    fn a_header_has_a_size_that_is_possible() {
+        // A size below the header, a size beyond the end.
+        assert_eq!(Header::parse(b"\0\0\0\x07moof", 100), None);
+        assert_eq!(Header::parse(b"\0\0\0\x65moof", 100), None);
+        let raw = Header::raw(b"\0\0\0\x65moof");
+        assert_eq!(raw.map(|header| header.size_bytes), Some(101));
+        let open = Header::parse(b"\0\0\0\0mdat", 100);
+        assert_eq!(open.map(|header| header.size_bytes), Some(100));
+        let large = b"\0\0\0\x01mdat\0\0\0\0\0\0\0\x10";
+        assert_eq!(Header::parse(&large[..15], 100), None);
+        assert_eq!(
+            Header::parse(large, 100),
+            Some(Header {
+                kind: *b"mdat",
+                head_bytes: 16,
+                size_bytes: 16,
+            })
+        );
+    }
+}

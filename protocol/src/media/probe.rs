@@ -1,0 +1,320 @@
+//! Pure: the result of probing a source file: its container, tracks and timecode.
+
+use bincode::{Decode, Encode};
+use serde::{Deserialize, Serialize};
+
+use crate::cluster::format_level::Since;
+use crate::media::{FrameRate, Resolution};
+
+/// Technical properties of a source file.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Probe {
+    /// Short name of the container, such as `mp4`, `mov`, `mkv`, `webm`, `mxf`, `ts` or `avi`.
+    pub container: String,
+    /// Whether the video track can be published without re-encoding.
+    pub web: Web,
+    /// The video track that is rendered. A file with only sound has a plain picture of the codec
+    /// `none`.
+    pub video: VideoTrack,
+    /// Audio tracks in the order of the file.
+    pub audio: Vec<AudioTrack>,
+    /// Start timecode; `null` if the file has none.
+    pub timecode: Option<SourceTimecode>,
+    /// Name of the reel, tape or card of the recording; `null` if the file has none.
+    pub reel: Option<String>,
+    /// Keyframes, number of source frames, and origin of the reel name.
+    pub found: Found,
+    /// Unusual properties of the file that are corrected for, such as a variable frame rate, in
+    /// full sentences.
+    pub remarks: Vec<String>,
+    /// Text subtitles in the order of the file. Bitmap subtitles are not supported.
+    #[serde(default)]
+    pub subtitles: Vec<SubtitleTrack>,
+}
+
+/// Details of a probe result that few clients need.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Found {
+    /// Origin of the reel name: `tmcd` for the timecode track, `mxf` for the source package of an MXF
+    /// file, or else the metadata key; `null` if there is no reel name.
+    pub reel_source: Option<String>,
+    pub key_pictures: Keyframes,
+    /// Number of frames in the file if its frame rate is variable, otherwise `null`. Such a video
+    /// is converted to a constant frame rate: each output frame shows the source frame that is
+    /// visible at its time.
+    pub pictures: Option<u64>,
+    /// When the file was recorded, and with what.
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(value_type = Recording))]
+    pub recording: Since<2, Recording>,
+}
+
+/// When and where a file was recorded, with which camera or sound recorder, and what was noted about
+/// the take.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeRecording))]
+pub struct Recording {
+    /// In RFC 3339 format; without an offset if the file names no time zone.
+    pub at: Option<String>,
+    /// Maker and model.
+    pub camera: Option<String>,
+    pub lens: Option<String>,
+    /// Latitude and longitude in degrees, such as `48.8577,2.295`. Always `null` unless
+    /// `render.keep_location` is set in `cluster.toml`.
+    pub place: Option<String>,
+    /// The log curve of the picture, such as `s-log3`, `logc3` or `v-log`.
+    pub log: Option<String>,
+    pub scene: Option<String>,
+    pub take: Option<String>,
+    /// Whether the take was marked as a good one.
+    #[serde(default)]
+    pub circled: bool,
+    pub note: Option<String>,
+    /// Time of day of the first sample, in samples since midnight, as sound recorders write it.
+    pub first_sample: Option<u64>,
+}
+
+impl Probe {
+    /// Whether the place of each frame is known from a small part of the file: the index of an MP4 or
+    /// MOV file.
+    pub fn locates_parts(&self) -> bool {
+        matches!(self.container.as_str(), "mp4" | "mov")
+    }
+
+    /// Whether the file has only sound.
+    pub fn is_sound(&self) -> bool {
+        self.video.codec == VideoTrack::PLAIN
+    }
+
+    /// Number of source frames that are displayed, before any conversion of the frame rate.
+    pub fn pictures(&self) -> u64 {
+        self.found.pictures.unwrap_or(self.video.frames)
+    }
+}
+
+/// The keyframes of a video, at which decoding can start.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = KeyPictures))]
+pub struct Keyframes {
+    pub count: u64,
+    /// Largest distance from a keyframe to the next one, or to the end of the video, in frames.
+    pub longest_gap: u64,
+    /// Frame numbers of the keyframes, in order. If there are more than 512, only every n-th one is
+    /// listed.
+    pub frames: Vec<u32>,
+}
+
+impl Keyframes {
+    /// Maximum number of listed keyframes: one every seven seconds for an hour.
+    pub const NOTED_MAX: usize = 512;
+
+    /// The keyframes at `frames`, in any order, of a video with `length` frames.
+    pub fn of(mut frames: Vec<u32>, length: u64) -> Self {
+        frames.sort_unstable();
+        frames.dedup();
+        let ends = frames.iter().skip(1).map(|frame| u64::from(*frame));
+        let gaps = frames.iter().zip(ends.chain([length]));
+        let longest = gaps.map(|(frame, end)| end.saturating_sub(u64::from(*frame)));
+        let longest_gap = longest.max().unwrap_or(length);
+        let count = frames.len() as u64;
+        let step = frames.len().div_ceil(Self::NOTED_MAX).max(1);
+        Self {
+            count,
+            longest_gap,
+            frames: frames.into_iter().step_by(step).collect(),
+        }
+    }
+}
+
+/// Whether a video track can be published without re-encoding, and where it can be cut.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Web {
+    /// Numbers of the frames at which a segment can begin, in order: IDR frames after which no
+    /// frame refers to an earlier one. Some are left out if there are very many.
+    pub entries: Vec<u32>,
+    /// Bit rate of the video track in kbit/s; 0 if the track must be re-encoded.
+    pub kbps: u32,
+    /// Why the track must be re-encoded, as a clause such as `it is interlaced`; `null` if it need
+    /// not be, or if its format is never copied.
+    pub refused: Option<String>,
+}
+
+/// The video track of a source file.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct VideoTrack {
+    /// Short name of the codec, such as `h264`, `hevc`, `vp9`, `av1`, `mpeg2`, `prores`, `dnxhd` or
+    /// `mjpeg`; `none` if the file has only sound.
+    pub codec: String,
+    /// Frame size as stored, before rotation and pixel aspect ratio are applied.
+    pub coded: Resolution,
+    /// Frame size as displayed: upright, with square pixels.
+    pub display: Resolution,
+    /// Pixel aspect ratio as width and height; both are 1 for square pixels.
+    pub pixel_aspect: (u32, u32),
+    /// Clockwise rotation in degrees that makes the frames upright: 0, 90, 180 or 270.
+    pub rotation: u16,
+    pub frame_rate: FrameRate,
+    /// Whether the frame rate of the file is variable; the video is then converted to the constant
+    /// `frame_rate`.
+    pub variable_frame_rate: bool,
+    /// Number of displayed frames, counted in the file and not computed from the duration. With a
+    /// variable frame rate it is the number after conversion, and `found.pictures` is the number in
+    /// the file.
+    pub frames: u64,
+    /// Time from the start of the first frame to the end of the last one, in nanoseconds.
+    pub duration_ns: u64,
+    /// Bits per sample: 8, 10 or 12.
+    pub bit_depth: u8,
+    /// Chroma subsampling: `4:2:0`, `4:2:2`, `4:4:4`, `rgb` or `gray`.
+    pub chroma: String,
+    /// `progressive`, `tff` (top field first) or `bff` (bottom field first).
+    pub field_order: String,
+    /// Colorimetry in GStreamer's notation, such as `bt709` or `bt2100-pq`; empty if unknown.
+    pub colorimetry: String,
+    /// Colorimetry as code points of ITU-T H.273.
+    pub colour: Colour,
+    /// Whether the video is HDR, with a PQ or HLG transfer function.
+    pub hdr: bool,
+    /// Whether any part can be decoded from a keyframe shortly before it, so that several nodes can
+    /// render the video together.
+    pub random_access: bool,
+}
+
+impl VideoTrack {
+    /// The codec of the plain picture that is shown with sound.
+    pub const PLAIN: &'static str = "none";
+
+    /// The plain picture of a file with only sound, `duration_ns` long. The sound ends within the last
+    /// of its frames.
+    pub fn plain(frame_rate: FrameRate, duration_ns: u64) -> Self {
+        /// Less than a sample.
+        const ROUNDING_NS: u64 = 1000;
+        let size = |width, height| Resolution { width, height };
+        let whole = frame_rate.ns_to_frame(duration_ns);
+        let is_longer = duration_ns > frame_rate.frame_to_ns(whole) + ROUNDING_NS;
+        let frames = (whole + u64::from(is_longer)).max(1);
+        Self {
+            codec: Self::PLAIN.to_owned(),
+            // Too small for any edit codec, so that no program makes edit proxies of it.
+            coded: size(2, 2),
+            // Small, because it is encoded like any other, and large enough for every decoder.
+            display: size(160, 90),
+            pixel_aspect: (1, 1),
+            rotation: 0,
+            frame_rate,
+            variable_frame_rate: false,
+            frames,
+            duration_ns: frame_rate.frame_to_ns(frames),
+            bit_depth: 8,
+            chroma: "4:2:0".to_owned(),
+            field_order: "progressive".to_owned(),
+            colorimetry: "bt709".to_owned(),
+            colour: Colour {
+                primaries: 1,
+                transfer: 1,
+                matrix: 1,
+                full_range: false,
+            },
+            hdr: false,
+            random_access: true,
+        }
+    }
+}
+
+/// An audio track of a source file.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeAudioTrack))]
+pub struct AudioTrack {
+    /// Short name of the codec, such as `aac`, `opus`, `pcm`, `ac3` or `mp3`.
+    pub codec: String,
+    /// Number of channels.
+    pub channels: u16,
+    /// In hertz.
+    pub sample_rate: u32,
+    /// ISO 639 code; `null` if the file names no language.
+    pub language: Option<String>,
+    /// In nanoseconds.
+    pub duration_ns: u64,
+    /// Name of the track in the file, such as `Boom`; `null` if it has none.
+    pub label: Option<String>,
+    /// Channel layout: `mono`, `stereo`, `5.1`, `7.1`, or a list of channels such as `L R C`; empty
+    /// if unknown.
+    pub layout: String,
+    /// Bits per uncompressed sample; 0 for codecs without a fixed sample size.
+    pub sample_bits: u16,
+}
+
+/// A text subtitle track of a source file.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct SubtitleTrack {
+    /// Subtitle format: `ass`, `text`, `tx3g` or `webvtt`.
+    pub codec: String,
+    /// ISO 639 code; `null` if the file names no language.
+    pub language: Option<String>,
+    /// Name of the track in the file, such as `Director's comments`; `null` if it has none.
+    pub label: Option<String>,
+}
+
+/// Colorimetry as code points of ITU-T H.273; 0 if the file does not specify it.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeColour))]
+pub struct Colour {
+    pub primaries: u16,
+    pub transfer: u16,
+    pub matrix: u16,
+    /// Whether samples use the full range, such as 0 to 255 with 8 bits, instead of the limited
+    /// range of television.
+    pub full_range: bool,
+}
+
+/// A start timecode and its origin.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct SourceTimecode {
+    /// In the notation of SMPTE ST 12-1: `01:00:00:00`, or `01:00:00;00` with drop-frame counting.
+    pub text: String,
+    pub drop_frame: bool,
+    /// Where it was found: `tmcd` (timecode track), `mxf` (MXF stream), `tag` (file metadata),
+    /// `rtmd` (metadata that Sony cameras record with each frame) or `bext` (time reference of a sound
+    /// recorder).
+    pub source: String,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_plain_picture_is_as_long_as_the_sound() {
+        let frames = |rate: (u32, u32), ns| {
+            let rate = FrameRate::new(rate.0, rate.1).unwrap();
+            VideoTrack::plain(rate, ns).frames
+        };
+        assert_eq!(frames((25, 1), 0), 1);
+        assert_eq!(frames((25, 1), 2_000_000_000), 50);
+        assert_eq!(frames((25, 1), 2_000_020_833), 51);
+        assert_eq!(frames((30_000, 1001), 1_001_000_000), 30);
+        assert_eq!(frames((24_000, 1001), 41_708_333), 1);
+    }
+
+    #[test]
+    fn keyframes_are_counted_and_long_lists_are_thinned_out() {
+        let of = |frames: &[u32], length| {
+            let keys = Keyframes::of(frames.to_vec(), length);
+            (keys.count, keys.longest_gap, keys.frames)
+        };
+        assert_eq!(of(&[24, 0, 12], 30), (3, 12, vec![0, 12, 24]));
+        assert_eq!(of(&[0], 100), (1, 100, vec![0]));
+        assert_eq!(of(&[], 9), (0, 9, vec![]));
+        let all: Vec<u32> = (0..5000).collect();
+        let keys = Keyframes::of(all, 5000);
+        assert_eq!((keys.count, keys.longest_gap), (5000, 1));
+        assert!(keys.frames.len() <= Keyframes::NOTED_MAX);
+        assert_eq!(keys.frames[1] - keys.frames[0], 10);
+    }
+}

@@ -1,0 +1,245 @@
+//! Pure: render modes of subclips, and conversion between source frames and timecodes.
+
+use bincode::{Decode, Encode};
+use serde::{Deserialize, Serialize};
+
+use crate::media::probe::{Probe, VideoTrack};
+use crate::media::timecode::{self, Counting, Timecode};
+use crate::media::{FrameRange, FrameRate};
+
+/// How a subclip is rendered to a file. `smart`: the video is copied from the first keyframe on,
+/// and the frames before it are re-encoded; all of it is re-encoded if the source does not allow
+/// this. `instant`: the video is copied, and an edit list hides the frames before the in point.
+/// `encode`: all of the video is re-encoded.
+// Append only.
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Encode,
+    Decode,
+    Serialize,
+    Deserialize,
+)]
+#[serde(rename_all = "snake_case")]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[repr(u8)]
+pub enum Mode {
+    #[default]
+    Smart = 0,
+    Instant = 1,
+    Encode = 2,
+}
+
+impl Mode {
+    pub const ALL: [Self; 3] = [Self::Smart, Self::Instant, Self::Encode];
+
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Smart => "smart",
+            Self::Instant => "instant",
+            Self::Encode => "encode",
+        }
+    }
+}
+
+impl std::fmt::Display for Mode {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(self.as_str())
+    }
+}
+
+/// Whether the encoded frames of `video` can share a track with newly encoded ones.
+///
+/// # Errors
+/// The reason why they cannot, as a clause.
+pub fn joins(video: &VideoTrack) -> Result<(), &'static str> {
+    if video.codec != "h264" {
+        return Err("only H.264 can be copied in part");
+    }
+    if (video.bit_depth, video.chroma.as_str()) != (8, "4:2:0") {
+        return Err("only 8-bit 4:2:0 H.264 can be copied in part");
+    }
+    if video.variable_frame_rate {
+        return Err("a variable frame rate is converted to a constant one");
+    }
+    if video.field_order != "progressive" {
+        return Err("interlaced video cannot be copied in part");
+    }
+    if video.rotation != 0 || video.coded != video.display {
+        return Err("rotated or anamorphic video cannot be copied in part");
+    }
+    if video.coded != video.coded.even() {
+        return Err("video with odd dimensions cannot be copied in part");
+    }
+    Ok(())
+}
+
+impl Mode {
+    /// Describes how this mode renders the frames of a subclip of `video`, as a sentence.
+    pub fn told(self, video: &VideoTrack) -> String {
+        if video.codec == VideoTrack::PLAIN {
+            return "The sound is written to a WAV file, sample by sample.".to_owned();
+        }
+        match (self, joins(video)) {
+            (Self::Instant, _) => {
+                "The video is copied; an edit list hides the frames before the in point.".to_owned()
+            }
+            (Self::Encode, _) => "The whole video is re-encoded.".to_owned(),
+            (Self::Smart, Ok(())) => {
+                "The video is copied from the first keyframe on; the frames before it are re-encoded."
+                    .to_owned()
+            }
+            (Self::Smart, Err(why)) => {
+                format!(
+                    "The whole video is re-encoded, unless it begins with a keyframe: {why}."
+                )
+            }
+        }
+    }
+}
+
+/// Converts between the frames of a source, counted from zero, and its timecodes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Clock {
+    rate: FrameRate,
+    start: Timecode,
+}
+
+/// Why a text is not a valid point on a clock.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum PointError {
+    #[error(transparent)]
+    Timecode(#[from] timecode::Error),
+    #[error("the source counts without drop-frame, so its timecodes are written HH:MM:SS:FF")]
+    NotDropFrame,
+}
+
+impl Clock {
+    /// The clock of a source. Without a start timecode it begins at 00:00:00:00.
+    ///
+    /// `None` if the rate is too high for timecodes.
+    pub fn of(probe: &Probe) -> Option<Self> {
+        let rate = probe.video.frame_rate;
+        let told = probe.timecode.as_ref();
+        let told = told.and_then(|told| Timecode::parse(&told.text, rate).ok());
+        let start = match told {
+            Some(start) => start,
+            None => Timecode::from_frame(0, Counting::new(rate, false)?),
+        };
+        Some(Self { rate, start })
+    }
+
+    /// A clock for video at `rate` that begins at the timecode `start`.
+    ///
+    /// # Errors
+    /// `start` is not a valid timecode at this rate.
+    pub fn starting(rate: FrameRate, start: &str) -> Result<Self, timecode::Error> {
+        let start = Timecode::parse(start, rate)?;
+        Ok(Self { rate, start })
+    }
+
+    pub const fn start(&self) -> Timecode {
+        self.start
+    }
+
+    pub const fn rate(&self) -> FrameRate {
+        self.rate
+    }
+
+    /// The timecode of `frame`, which may be after midnight.
+    pub fn at(&self, frame: u64) -> Timecode {
+        self.start.plus(frame)
+    }
+
+    /// The frame at the timecode `text`, at most 24 hours after the start.
+    ///
+    /// A `:` before the frames is also accepted for a drop-frame source, since its timecodes are
+    /// unambiguous.
+    ///
+    /// # Errors
+    /// The text is not a valid timecode of this source.
+    pub fn frame_of(&self, text: &str) -> Result<u64, PointError> {
+        let counting = self.start.counting();
+        let drop_frame = counting.is_drop_frame();
+        let mark = text.rfind([':', ';', '.', ',']);
+        let mark = mark.ok_or(timecode::Error::Shape)?;
+        if !drop_frame && !text[mark..].starts_with(':') {
+            return Err(PointError::NotDropFrame);
+        }
+        let own = if drop_frame { ";" } else { ":" };
+        let text = format!("{}{own}{}", &text[..mark], &text[mark + 1..]);
+        let point = Timecode::parse(&text, self.rate)?;
+        let day = counting.frames_in_day();
+        let frames = (u64::from(point.frame()) + u64::from(day)) - u64::from(self.start.frame());
+        Ok(frames % u64::from(day))
+    }
+}
+
+impl FrameRange {
+    /// Whether the range is not empty and within the first `frames` frames.
+    pub const fn is_within(self, frames: u64) -> bool {
+        !self.is_empty() && self.end <= frames
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn clock(num: u32, den: u32, start: &str) -> Clock {
+        Clock::starting(FrameRate::new(num, den).unwrap(), start).unwrap()
+    }
+
+    #[test]
+    fn timecodes_round_trip_at_every_rate_and_across_midnight() {
+        for (num, den, mark) in [
+            (24000, 1001, ':'),
+            (24, 1, ':'),
+            (25, 1, ':'),
+            (30000, 1001, ':'),
+            (30000, 1001, ';'),
+            (30, 1, ':'),
+            (50, 1, ':'),
+            (60000, 1001, ';'),
+            (60, 1, ':'),
+        ] {
+            let clock = clock(num, den, &format!("23:59:58{mark}00"));
+            for frame in [0, 1, 47, 48, 59, 119, 120, 121, 10_000, 1_000_000] {
+                let text = clock.at(frame).to_string();
+                assert_eq!(clock.frame_of(&text), Ok(frame), "{text} at {num}/{den}");
+            }
+        }
+    }
+
+    #[test]
+    fn drop_frame_accepts_a_colon_but_other_sources_require_it() {
+        let drop = clock(30000, 1001, "01:00:00;00");
+        assert_eq!(drop.frame_of("01:01:00:02"), Ok(1800));
+        assert_eq!(
+            drop.frame_of("01:01:00:01"),
+            Err(timecode::Error::Dropped.into())
+        );
+        let whole = clock(25, 1, "00:00:00:00");
+        assert_eq!(whole.frame_of("00:00:01;00"), Err(PointError::NotDropFrame));
+        for bad in ["", "1", "00:00:00", "é:;é", "00:00:00:25"] {
+            assert!(whole.frame_of(bad).is_err(), "{bad:?}");
+        }
+    }
+
+    #[test]
+    fn a_range_is_within_if_it_is_not_empty_and_ends_in_time() {
+        let range = |start, end| FrameRange { start, end };
+        assert!(range(0, 10).is_within(10));
+        assert!(range(9, 10).is_within(10));
+        assert!(!range(9, 11).is_within(10));
+        assert!(!range(5, 5).is_within(10));
+        assert!(!range(6, 5).is_within(10));
+    }
+}
