@@ -13,7 +13,7 @@ pub enum Kind {
     NotFound = 3,
     Unreachable = 4,
     Refused = 5,
-    /// What shells report for Ctrl-C.
+    /// The exit code that shells report for Ctrl-C.
     Interrupted = 130,
 }
 
@@ -36,7 +36,7 @@ pub struct Error {
     kind: Kind,
     message: String,
     hints: Vec<String>,
-    /// Code of the node's answer, if it came from one.
+    /// Error code from the node's response, if there was one.
     code: String,
 }
 
@@ -50,7 +50,7 @@ impl Error {
         }
     }
 
-    /// Adds the code of the node's answer.
+    /// Adds the error code from the node's response.
     #[must_use]
     pub(super) fn coded(mut self, code: String) -> Self {
         self.code = code;
@@ -68,7 +68,7 @@ impl Error {
         self.kind
     }
 
-    /// The code of the node's answer, such as `token_unknown`; empty if there was none.
+    /// The error code from the node's response, such as `token_unknown`; empty if there was none.
     pub(super) fn code(&self) -> &str {
         &self.code
     }

@@ -135,24 +135,24 @@ enum Command {
     Cards(upload::cards::Args),
     /// Mark a subclip. With `-o`, render it to a file and download it.
     Clip(editing::subclip::Args),
-    /// Make subclips from the cut lists of edit software.
+    /// Create subclips from a timeline exported by an NLE.
     #[command(subcommand)]
     Clips(editing::timeline_import::one_step::Action),
-    /// Find the cuts of a list from edit software, and make subclips, files or a new list of them.
+    /// Import a timeline from an NLE, and turn its events into subclips, files or a new timeline.
     Import(editing::timeline_import::Args),
-    /// Put markers from edit software onto a video.
+    /// Import markers from an NLE into a video.
     #[command(subcommand)]
     Markers(editing::marker_import::Action),
-    /// Create or list edit proxies, or check whether edit software accepts one.
+    /// Create or list edit proxies, or check whether NLEs can relink one.
     Proxy(editing::proxy::Args),
-    /// Have edit proxies made by rule, such as for everything that comes from one camera.
+    /// Manage rules that create edit proxies automatically, such as for all videos from one camera.
     #[command(subcommand)]
     Rules(editing::proxy_rules::Rules),
-    /// Show which recording is the sound of which video, and change it.
+    /// Show or change which audio recording is synced to which video.
     Sound(editing::audio_sync::Args),
-    /// Choose how log footage is shown, or list the looks.
+    /// Choose the LUT or colour transform for log footage, or list the available ones.
     Look(editing::colour_transform::Args),
-    /// Export subclips for edit software.
+    /// Export subclips for an NLE.
     Export(editing::export::Args),
     /// Render finished videos again, or only what is missing from the origin.
     Render(render::rerender::Args),
@@ -166,25 +166,25 @@ enum Command {
     /// Manage tokens for joining the cluster and for API access.
     #[command(subcommand)]
     Token(access::token::TokenAction),
-    /// Manage the people who sign in.
+    /// Manage users.
     #[command(subcommand)]
     People(access::users::People),
-    /// Manage projects: videos with the people who may use them.
+    /// Manage projects and their members.
     #[command(subcommand)]
     Projects(access::projects::Projects),
-    /// Make a link by which people without an account watch, comment and approve.
+    /// Create a review link, with which guests can watch, comment and approve without an account.
     Share(review::review_link::Args),
-    /// Tell other programs what happens.
+    /// Manage webhooks, which notify other services of events.
     #[command(subcommand)]
     Webhooks(notify::webhooks::Webhooks),
     /// Sign in, so that commands on this machine act on your behalf.
     Login(access::login::Args),
     /// Sign out.
     Logout,
-    /// List who changed what.
+    /// Show the audit log: who changed what.
     Trail(library::trash::TrailArgs),
-    /// Print a configuration for keepalived or a reverse proxy, so that users need a single address
-    /// while any node may fail.
+    /// Print a configuration for keepalived or a reverse proxy, which gives users a single address
+    /// that keeps working if any node fails.
     Address(cluster::address::Args),
 }
 
@@ -219,7 +219,7 @@ fn has_json_flag() -> bool {
     options.any(|argument| argument == "--json")
 }
 
-/// The command line. Commands that work on this machine alone do not offer the options for a connection.
+/// Builds the CLI definition. Commands that only work locally hide the connection options.
 fn definition<N: NodeCommands>() -> clap::Command {
     let all = Cli::<N>::command();
     let connection: Vec<clap::Arg> = (all.get_arguments())
@@ -231,7 +231,7 @@ fn definition<N: NodeCommands>() -> clap::Command {
     })
 }
 
-/// Ends the program without a backtrace when what reads its output has ended, as in `ls | head`.
+/// Installs a panic hook that exits quietly on a broken pipe, as in `ls | head`.
 fn end_quietly_without_reader() {
     let usual = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
@@ -289,7 +289,7 @@ pub fn block_on(command: impl Future<Output = Result<(), Error>>) -> Result<Exit
         .map(|()| ExitCode::SUCCESS)
 }
 
-/// Reads an environment variable; only the command line may do so. An empty one counts as unset.
+/// Reads an environment variable; only the CLI is allowed to. An empty value counts as unset.
 pub fn environment(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }

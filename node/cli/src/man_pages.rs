@@ -32,7 +32,7 @@ pub(crate) fn run(args: &Args, program: &Command) -> Result<ExitCode, Error> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Without what `--help` leaves out, because `clap_complete` would offer it.
+/// Returns `program` without its hidden options and commands, which `clap_complete` would offer.
 fn without_hidden(program: &Command) -> Command {
     let options = program
         .get_arguments()

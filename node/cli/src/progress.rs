@@ -152,7 +152,7 @@ impl Progress {
         self.bar.set_message(message);
     }
 
-    /// Prints a line of detail, only on a terminal.
+    /// Prints a detail message, but only on a terminal.
     pub(crate) fn detail(&self, text: &str) {
         if self.is_watched {
             self.bars.suspend(|| print_note(text));

@@ -1,5 +1,6 @@
-//! Parses tokens from arguments and the environment: an empty one counts as unset, and errors never
-//! repeat the value.
+//! Parses tokens from arguments and environment variables.
+//!
+//! An empty token counts as unset, and error messages never include the value.
 
 use std::ffi::OsStr;
 use std::fmt::Display;
@@ -15,7 +16,7 @@ use clap::{Arg, Command};
 /// the default `""`.
 pub type OptionalArg<T> = Option<T>;
 
-/// Parses a [`OptionalArg`] token without repeating the value in errors.
+/// Parses an [`OptionalArg`] token without including the value in errors.
 #[derive(Debug)]
 pub struct Parser<T>(PhantomData<fn() -> T>);
 

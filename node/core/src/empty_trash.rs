@@ -1,4 +1,4 @@
-//! Deletes videos in the trash for good: when their time is over, and earlier when a disk runs full.
+//! Purges videos from the trash when they expire, or earlier if a disk is almost full.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -66,7 +66,7 @@ pub async fn run(catalog: Handle, fleet: watch::Receiver<Table>, shutdown: Cance
     }
 }
 
-/// The commands that delete the videos and comments whose time is over.
+/// Returns the commands that delete expired videos and comments.
 fn over(catalog: &Catalog, now: Timestamp) -> Vec<TrashCommand> {
     let is_over = |kept_until, video| kept_until <= now && !is_locked(catalog, video, now);
     let videos = catalog
@@ -91,7 +91,7 @@ fn is_locked(catalog: &Catalog, video: VideoId, now: Timestamp) -> bool {
     until.is_some_and(|until| now < until)
 }
 
-/// The oldest videos in the trash whose originals take up the space that full disks lack.
+/// Chooses the oldest videos in the trash whose originals would free enough space on full disks.
 fn for_space(
     catalog: &Catalog,
     fleet: &BTreeMap<NodeId, Vitals>,
@@ -102,7 +102,7 @@ fn for_space(
     oldest.sort_by_key(|one| one.deleted_at);
     let mut chosen = BTreeSet::new();
     for vitals in fleet.values() {
-        // Below the reserve a node takes no uploads, so some room above it is kept free.
+        // A node rejects uploads below the reserve, so keep some headroom above it.
         let wanted_bytes = vitals.disk_reserve_bytes.saturating_mul(2);
         let mut missing_bytes = wanted_bytes.saturating_sub(vitals.disk_free_bytes);
         for one in &oldest {

@@ -17,8 +17,8 @@ use crate::app::restore::{Holds, Restored};
 pub(crate) struct BackupArgs {
     /// File to write. An existing file is replaced only once the new backup is complete.
     file: PathBuf,
-    /// Back up even if the cluster has no leader. The copy of this node may lack the latest
-    /// changes.
+    /// Back up even if the cluster has no leader. This node's copy of the catalogue may lack the
+    /// latest changes.
     #[arg(long)]
     without_leader: bool,
 }

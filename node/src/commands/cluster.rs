@@ -24,8 +24,8 @@ pub(crate) enum Cluster {
     /// Recover from the permanent loss of most nodes. This node becomes the first of a new cluster
     /// and keeps all its data. Stop it first.
     Recover(recover::Args),
-    /// Raise the format level to the newest that all nodes support: from then on, nodes cannot go back to an older
-    /// version. Happens by itself an hour after the last node was upgraded.
+    /// Raise the format level to the newest that all nodes support. After that, nodes cannot be
+    /// downgraded. This happens automatically an hour after the last node is upgraded.
     Raise,
 }
 
@@ -79,7 +79,8 @@ pub(crate) fn init(shared: &Shared, args: &machine::Args) -> Result<(), Error> {
 pub(crate) async fn raise(shared: &Shared) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let mut after: ClusterLevel = client.fetch("/cluster/level", &[]).await?;
-    // Each request raises the format level by one. Only the first fails if a node is in the way.
+    // Each request raises the format level by one. A node that blocks the raise is an error only on
+    // the first request.
     let mut is_first = true;
     while after.next.is_some() && (is_first || after.waits_for.is_empty()) {
         is_first = false;
@@ -127,9 +128,10 @@ pub(crate) async fn join(shared: &Shared, args: JoinArgs) -> Result<(), Error> {
 
 /// Time between two polls while the cluster changes.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
-/// Longest wait without any change before the command gives up.
+/// The command gives up if nothing changes for this long.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// A node that has just joined reports within this time, so its silence is not mentioned earlier.
+/// Grace period for the first report of a node that has just joined. It is not shown as
+/// unresponsive before then.
 const GREETING: Duration = Duration::from_secs(4);
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
@@ -213,7 +215,7 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
     Ok(())
 }
 
-/// Messages about configured nodes that have their role and do not respond.
+/// Returns messages about configured nodes that have their role but do not respond.
 fn silent(nodes: &[Node], wanted: &[Machine]) -> Vec<String> {
     let is_wanted = |node: &&Node| wanted.iter().any(|machine| machine.name == node.name);
     let silent = nodes.iter().filter(is_wanted);
@@ -237,7 +239,7 @@ fn say(shared: &Shared, sentence: &str) {
     }
 }
 
-/// What a machine is in Raft once the cluster matches the file.
+/// Returns the Raft membership that a machine has once the cluster matches the file.
 fn wanted_member(config: &Config, machine: &Machine) -> &'static str {
     let mut nodes = config.nodes.iter();
     let node = nodes.find(|node| node.name == machine.name);
@@ -248,7 +250,8 @@ fn wanted_member(config: &Config, machine: &Machine) -> &'static str {
     }
 }
 
-/// What `node` still needs before it is a `member`, or `None` if it is one.
+/// Describes the next step for `node` to reach the membership `member`; `None` if it has reached
+/// it.
 fn step(node: &Node, member: &str) -> Option<String> {
     let name = &node.name;
     if node.member == member {

@@ -1,4 +1,4 @@
-//! `reelmesh doctor`: checks what a node needs of this machine, and says how to fix each failure.
+//! `reelmesh doctor`: checks that this machine can run a node, and explains each failure.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::os::unix::process::CommandExt as _;
@@ -34,7 +34,7 @@ struct Readiness {
     warnings: Vec<String>,
 }
 
-/// Configuration file, data folder and variables of the node that a package installs.
+/// Configuration file, data folder and environment file of a node installed from a package.
 const CONFIG: &str = "/etc/reelmesh/cluster.toml";
 const DATA_DIR: &str = "/var/lib/reelmesh";
 const VARIABLES: &str = "/etc/reelmesh/environment";
@@ -77,7 +77,7 @@ pub(crate) async fn run(shared: &Shared, args: &Args) -> Result<(), Error> {
     ))
 }
 
-/// Loads the configuration of the node to check. Starts this command again if it needs the user or
+/// Loads the configuration of the node to check. Re-executes this command if it needs the user or
 /// the environment of that node.
 fn load(args: &machine::Args) -> Result<(Config, config::Node), Error> {
     let loaded = args.load();
@@ -93,8 +93,8 @@ fn load(args: &machine::Args) -> Result<(Config, config::Node), Error> {
     Ok((config, node))
 }
 
-/// Starts this command again as the owner of `data_dir` if it runs as root, because a file that root
-/// creates there would stop the node.
+/// When run as root, re-executes this command as the owner of `data_dir`, because a file owned by
+/// root in that folder would break the node.
 pub(crate) fn continue_as_owner(data_dir: &Path) -> Result<(), Error> {
     let owner = std::fs::metadata(data_dir).map_or(0, |folder| folder.uid());
     if geteuid().is_root() && owner != 0 {
@@ -103,15 +103,15 @@ pub(crate) fn continue_as_owner(data_dir: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-/// Whether options name a node, or one was started in this folder.
+/// Whether the options select a node, or a node has been started in the current folder.
 fn is_here(loaded: &Result<(Config, config::Node), Error>) -> bool {
     let usual = config::Node::default().data_dir;
     let chosen = |node: &config::Node| node.data_dir != usual || usual.join("tls").exists();
     loaded.as_ref().is_ok_and(|(_, node)| chosen(node))
 }
 
-/// Replaces this process by the same command with more `variables`, and if this one runs as root, as
-/// the owner of `data_dir` with all groups. Returns only if that fails.
+/// Re-executes this command with the additional environment `variables`. When run as root, it also
+/// switches to the owner of `data_dir`, with supplementary groups. Returns only on failure.
 fn restart(data_dir: &Path, variables: Vec<(&str, &str)>) -> Error {
     let program = app::binary_upgrade::installed().unwrap_or_else(|| PathBuf::from("reelmesh"));
     let mut command = match std::fs::metadata(data_dir) {
@@ -136,7 +136,7 @@ fn restart(data_dir: &Path, variables: Vec<(&str, &str)>) -> Error {
         .hint("run this as the node's user")
 }
 
-/// The variables in a file that systemd reads with `EnvironmentFile`; values may be in quotes.
+/// Parses a systemd `EnvironmentFile`. Values can be quoted.
 fn variables_of(text: &str) -> impl Iterator<Item = (&str, &str)> {
     let lines = text.lines().map(str::trim);
     let lines = lines.filter(|line| !line.starts_with(['#', ';']));
@@ -150,7 +150,7 @@ fn variables_of(text: &str) -> impl Iterator<Item = (&str, &str)> {
     })
 }
 
-/// Checks of the running node and of the other nodes it knows.
+/// Checks the running node and the other nodes that it knows.
 async fn cluster(client: &Client, running: Option<Readiness>) -> Vec<Step> {
     let step = |name, outcome, seen: String, mend: Option<String>| Step {
         name,
@@ -200,12 +200,12 @@ async fn cluster(client: &Client, running: Option<Readiness>) -> Vec<Step> {
     steps
 }
 
-/// Outcome and hint if the node did not list the others.
+/// Returns the outcome and hint for a failed request for the list of nodes.
 fn unanswered(kind: Kind) -> (Outcome, Option<String>) {
     if kind != Kind::Refused {
         return (Outcome::Failed, None);
     }
-    // The node requires a token, which is not a fault.
+    // The node requires a token, which is not an error.
     let mend = "to see the others, run this as the node's user or as root, or give an API token with --api-token or in REELMESH_TOKEN";
     (Outcome::Skipped, Some(mend.to_owned()))
 }

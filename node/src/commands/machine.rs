@@ -1,4 +1,4 @@
-//! Options of commands that run on a node's own machine: configuration file, node and data folder.
+//! Options for commands that run on a node's machine: configuration file, node, data folder.
 
 use std::path::PathBuf;
 
@@ -20,7 +20,7 @@ pub(crate) struct Args {
 }
 
 impl Args {
-    /// Loads the file and a section, for commands that work with any node of the cluster.
+    /// Loads the configuration file and any node's section, for commands that work with every node.
     pub(crate) fn load_any(&self) -> Result<(Config, config::Node), Error> {
         let usage = |error: config::Error| Error::new(Kind::Usage, error.to_string());
         if self.node.is_some() || self.data_dir.is_some() {
@@ -32,7 +32,7 @@ impl Args {
         Ok((config, node))
     }
 
-    /// Loads the file and the section of this machine.
+    /// Loads the configuration file and this machine's node section.
     pub(crate) fn load(&self) -> Result<(Config, config::Node), Error> {
         let usage = |error: config::Error| Error::new(Kind::Usage, error.to_string());
         let config = Config::load(self.config.as_deref()).map_err(usage)?;

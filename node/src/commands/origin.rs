@@ -15,8 +15,8 @@ use super::machine;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Origin {
-    /// Try every operation that a node needs from the origin, and say how to fix each failure. Run
-    /// it on the machine of a node, with the node's environment.
+    /// Try every operation that a node needs from the origin, and explain how to fix each failure.
+    /// Run it on a node's machine, with the node's environment.
     Check(CheckArgs),
     /// Remove unreferenced objects from the origin. Run it on a machine of the cluster.
     Sweep(SweepArgs),
@@ -121,8 +121,8 @@ pub(crate) fn print_step(shared: &Shared, step: &Step) {
     }
 }
 
-/// Leaves a marker object in the origin that the nodes look for, so it works whether or not they
-/// run.
+/// Writes a marker object to the origin, which the nodes poll for. This works whether or not they
+/// are running.
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn accept(shared: &Shared, args: &machine::Args) -> Result<(), Error> {
     let (config, node) = args.load()?;
@@ -155,7 +155,7 @@ async fn sweep(shared: &Shared, args: &SweepArgs) -> Result<(), Error> {
         limit: Some(args.limit),
     };
     let mut sweeps: Sweeps = client.post_json("/origin/sweep", &begin).await?;
-    // This ends: a sweep goes through the objects once.
+    // The loop terminates, because a sweep makes a single pass over the objects.
     while sweeps.running {
         tokio::time::sleep(LOOK_EVERY).await;
         sweeps = client.fetch("/origin/sweep", &[]).await?;

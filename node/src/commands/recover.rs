@@ -11,8 +11,8 @@ use crate::app::restore;
 pub(crate) struct Args {
     #[command(flatten)]
     machine: machine::Args,
-    /// Confirm that the other nodes are lost for good. Without it, the command only reports what
-    /// this node has.
+    /// Confirm that the other nodes are permanently lost. Without this flag, the command only
+    /// reports which data this node has.
     #[arg(long)]
     others_are_gone: bool,
 }

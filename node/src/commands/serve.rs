@@ -27,8 +27,8 @@ pub(crate) struct Args {
     join_token: secret::OptionalArg<JoinToken>,
 }
 
-/// Most threads for blocking disk access. One for each of many clients would only cost memory,
-/// because no disk gets faster from so many.
+/// Maximum number of threads for blocking disk I/O. A thread per client would only cost memory,
+/// because no disk benefits from that much concurrency.
 const DISK_THREADS: usize = 64;
 
 pub(crate) fn run(args: Args) -> Result<ExitCode, Error> {
@@ -61,8 +61,8 @@ pub(crate) fn run(args: Args) -> Result<ExitCode, Error> {
     }
 }
 
-/// Replaces this process by the installed program, with the same arguments. It keeps its process id,
-/// so a service manager sees no end. Returns only if that fails.
+/// Re-executes the installed binary with the same arguments. The process id stays the same, so a
+/// service manager sees no exit. Returns only on failure.
 fn restart() -> Error {
     let program = binary_upgrade::installed().unwrap_or_else(|| binary_upgrade::OWN.into());
     let mut command = Command::new(&program);

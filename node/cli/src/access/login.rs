@@ -1,5 +1,6 @@
-//! `reelmesh login` and `logout`: a personal token for this machine, kept in a file that only this
-//! user can read.
+//! `reelmesh login` and `logout`: manage a personal token for this machine.
+//!
+//! The token is stored in a file that only the current user can read.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -13,17 +14,17 @@ use crate::client::{Client, addresses};
 use crate::output::Part;
 use crate::{Error, Kind, Shared, environment, prompt};
 
-/// How long a terminal waits for a browser to sign it in.
+/// How long the CLI waits for the user to confirm the sign-in in a browser.
 const BROWSER_WITHIN: Duration = Duration::from_mins(10);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Name to sign in with, by a password, which can be piped to standard input. Without a name, a
-    /// browser signs this terminal in.
+    /// User name, to sign in with a password. The password can be piped to standard input. Without
+    /// a name, you sign in through a browser.
     name: Option<String>,
 }
 
-/// The file with the tokens, by the address of the node.
+/// Path of the file that stores the tokens, keyed by node address.
 fn file() -> Option<PathBuf> {
     let config = environment("XDG_CONFIG_HOME").map(PathBuf::from);
     let config = config.or_else(|| Some(PathBuf::from(environment("HOME")?).join(".config")));
@@ -36,7 +37,8 @@ fn read() -> BTreeMap<String, String> {
         .unwrap_or_default()
 }
 
-/// The API token of the command, or else the personal token for one of its addresses.
+/// Returns the API token given to the command, or else the stored token for one of its node
+/// addresses.
 pub(crate) fn token(shared: &Shared) -> Option<Secret> {
     shared.api_token.or_else(|| {
         let known = read();
@@ -91,18 +93,18 @@ fn no_people() -> Error {
     )
 }
 
-/// Fails if nobody can sign in at this node, before a browser is asked to.
+/// Fails if the node has no users. Called before the user is sent to a browser.
 pub(crate) async fn check_people(stranger: &Client) -> Result<(), Error> {
     match stranger.fetch::<Me>("/me", &[]).await {
         Ok(me) if !me.has_people => Err(no_people()),
-        // A command on the machine itself needs no account, but may use one.
+        // A command on the node's own machine needs no account, but can use one.
         Ok(_) => Ok(()),
         Err(error) if error.code() == "token_missing" => Ok(()),
         Err(error) => Err(error),
     }
 }
 
-/// Prints an address that a browser opens, and waits until the person there agrees.
+/// Prints a URL to open in a browser, and waits until the user confirms the sign-in there.
 #[expect(clippy::print_stderr, reason = "a request beside the output")]
 async fn by_browser(shared: &Shared) -> Result<Done, Error> {
     check_people(&Client::new(shared)?.without_token()).await?;
@@ -131,7 +133,7 @@ async fn by_browser(shared: &Shared) -> Result<Done, Error> {
                 return Ok(Done { person, token });
             }
             Ok(_) => return Err(no_people()),
-            // Nobody has agreed yet.
+            // The user has not confirmed yet.
             Err(error) if error.code() == "token_unknown" => {}
             Err(error) => return Err(error),
         }
@@ -173,7 +175,7 @@ pub(crate) async fn logout(shared: &Shared) -> Result<(), Error> {
     let known: Vec<String> = addresses(shared).map(key).collect();
     let is_known = known.iter().any(|address| tokens.contains_key(address));
     if is_known {
-        // The token is forgotten here in any case.
+        // Delete the local token even if the node cannot revoke it.
         let ended = Client::new(shared)?.delete("/session").await;
         tokens.retain(|address, _| !known.contains(address));
         write(&tokens)?;

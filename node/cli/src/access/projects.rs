@@ -1,4 +1,4 @@
-//! `reelmesh projects`: who may use which videos.
+//! `reelmesh projects`: manages projects and their members.
 
 use clap::Subcommand;
 use node_base::config::Span;
@@ -22,17 +22,17 @@ pub(crate) enum Projects {
     Ls,
     /// Create a project.
     Add { name: String },
-    /// Add a person or a group to a project, or change what they may do there.
+    /// Add a user or group to a project, or change their role in it.
     Member {
         project: String,
-        /// Name of a person or a group.
+        /// Name of a user or group.
         name: String,
-        /// viewer: watch; reviewer: comment too; editor: upload and change; manager: everything;
-        /// none: remove the member.
+        /// Role in the project. viewer: can watch; reviewer: can also comment; editor: can also
+        /// upload and edit; manager: can do everything; none: remove the member.
         #[arg(value_parser = ["viewer", "reviewer", "editor", "manager", "none"])]
         level: String,
     },
-    /// Change the quota, the copies, the share of the renders or other settings of a project.
+    /// Change a project's quota, number of copies, render share or other settings.
     Set {
         project: String,
         #[command(flatten)]
@@ -40,8 +40,9 @@ pub(crate) enum Projects {
     },
     /// Move videos, with all their versions, into a project.
     ///
-    /// They leave the bins and review links of their old project, which are listed first, and rejoin
-    /// them if you move them back. A deletion lock moves with them.
+    /// The videos are removed from the bins and review links of their old project, and return to
+    /// them if you move them back. The command lists the affected bins and links first. A deletion
+    /// lock moves with the videos.
     Move {
         project: String,
         /// Ids or file names of the videos.
@@ -55,7 +56,7 @@ pub(crate) enum Projects {
     Seal { project: String },
     /// Let all administrators see a sealed project again.
     Unseal { project: String },
-    /// Put a project away: nobody sees its videos until `open`.
+    /// Close a project: its videos are hidden from all users until `open`.
     Close { project: String },
     /// Open a closed project.
     Open { project: String },
@@ -63,24 +64,25 @@ pub(crate) enum Projects {
     Remove { project: String },
 }
 
-/// Settings of a project; those that are left out stay.
+/// Project settings. Omitted settings are unchanged.
 #[derive(Debug, clap::Args)]
 #[group(required = true, multiple = true)]
 pub(crate) struct Settings {
-    /// Originals that it may keep, such as 2TB, or "none".
+    /// Storage quota for originals, such as 2TB, or "none".
     #[arg(long, value_name = "SIZE")]
     quota: Option<Quota>,
-    /// Number of machines that store each original; 0: as many as in the rest of the cluster.
+    /// Number of machines that store each original; 0 uses the cluster's setting.
     #[arg(long, value_name = "NUMBER")]
     copies: Option<u32>,
-    /// While several projects wait for renders, each gets them in proportion to its share: 1 to
-    /// 1000, and 10 for a new project.
+    /// Scheduling weight, from 1 to 1000. Projects with queued jobs share the farm in proportion to
+    /// their weights. A new project has 10.
     #[arg(long, value_name = "NUMBER")]
     share: Option<u32>,
-    /// Preset of edit proxies for which none is named, or "none".
+    /// Default preset for edit proxies, or "none".
     #[arg(long, value_name = "NAME")]
     preset: Option<String>,
-    /// For this long, such as 90d, nobody can delete an original for good. It can only be extended.
+    /// Prevent originals from being permanently deleted for this long, such as 90d. A lock can only
+    /// be extended.
     #[arg(long, value_name = "SPAN")]
     lock: Option<Span>,
 }
@@ -214,7 +216,7 @@ fn change(settings: Settings) -> Result<ProjectChange, Error> {
         preset,
         lock,
     } = settings;
-    // For the API it means no quota, and for a token that nothing may be uploaded.
+    // Zero is ambiguous: in this API it means no quota, but for a token it means no uploads.
     if quota == Some(Quota(Some(0))) {
         return Err(
             Error::new(Kind::Usage, "a project cannot have a quota of 0").hint(
@@ -297,7 +299,7 @@ fn closed(is_closed: bool) -> ProjectChange {
     }
 }
 
-/// Changes a project, and prints `done` about it.
+/// Changes a project, and prints `done` with `{}` replaced by the project's name.
 async fn set(
     shared: &Shared,
     client: &Client,
@@ -312,7 +314,7 @@ async fn set(
     Ok(())
 }
 
-/// The id of a member, or of a person or group that can become one.
+/// Returns the id of a member, or of a user or group that can become one.
 async fn find_member(client: &Client, project: &Project, name: &str) -> Result<String, Error> {
     let known = project.members.iter().find(|one| is_same(&one.name, name));
     if let Some(known) = known {

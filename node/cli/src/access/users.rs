@@ -1,4 +1,4 @@
-//! `reelmesh people`: who can sign in.
+//! `reelmesh people`: manages users.
 
 use clap::Subcommand;
 use protocol::http::Page;
@@ -11,34 +11,34 @@ use crate::{Error, Kind, Shared, table};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum People {
-    /// List people.
+    /// List users.
     Ls,
-    /// Add a person, and print the link with which they choose a password. They get it by mail too,
-    /// if the cluster sends mail and the name is an address. The first one has to be an
-    /// administrator; from then on, everybody has to sign in.
+    /// Add a user, and print the link with which they set a password. The link is also emailed if
+    /// the cluster sends mail and the name is an email address. The first user must be an
+    /// administrator; after that, sign-in is required.
     Add {
-        /// What the person signs in with, such as an e-mail address.
+        /// User name for signing in, such as an email address.
         name: String,
         /// Shown beside comments and changes.
         #[arg(long, value_name = "NAME", default_value = "")]
         full_name: String,
-        /// May manage people, projects and nodes.
+        /// Make the user an administrator, who can manage users, projects and nodes.
         #[arg(long)]
         admin: bool,
     },
-    /// Print a new link with which a person chooses a password.
+    /// Print a new link with which a user sets a password.
     Link { name: String },
-    /// Make a person an administrator, or an administrator a normal person.
+    /// Grant or revoke a user's administrator role.
     Admin {
         name: String,
         #[arg(value_parser = ["yes", "no"], default_value = "yes")]
         admin: String,
     },
-    /// Sign a person out everywhere, until `enable`.
+    /// Disable a user: sign them out everywhere and block sign-in until `enable`.
     Disable { name: String },
-    /// Let a person sign in again.
+    /// Let a disabled user sign in again.
     Enable { name: String },
-    /// Remove a person. The history loses their name; `disable` keeps it.
+    /// Remove a user. This removes their name from the audit log; `disable` keeps it.
     Remove { name: String },
 }
 

@@ -1,4 +1,4 @@
-//! Sends requests to one node, and explains why it does not serve them.
+//! Sends requests to one node, and turns failures into errors with hints.
 
 use std::error::Error as StdError;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -29,16 +29,16 @@ const TOKEN: &str = "give an API token with --api-token or in REELMESH_TOKEN; on
 #[derive(Debug)]
 pub(super) struct Request<'a> {
     pub(super) method: Method,
-    /// Path below that of the API.
+    /// Path relative to the API root.
     pub(super) path: &'a str,
     pub(super) query: &'a [(&'a str, String)],
     pub(super) body: Option<Vec<u8>>,
     /// Content type of the body.
     pub(super) kind: &'static str,
     pub(super) timeout: Option<Duration>,
-    /// Makes the request take effect once, however often it is sent.
+    /// Idempotency key: the request takes effect once, however often it is sent.
     pub(super) key: Option<String>,
-    /// Leaves out the first bytes of the file with this tag.
+    /// Resumes a download: the offset for `Range` and the entity tag for `If-Range`.
     pub(super) rest: Option<(u64, HeaderValue)>,
 }
 
@@ -69,11 +69,11 @@ impl<'a> Request<'a> {
 /// Why a node did not serve a request.
 #[derive(Debug)]
 pub(super) enum Failure {
-    /// It did nothing: it was not reached, or cannot serve the request now.
+    /// The node did nothing: it was unreachable or temporarily unavailable.
     Unserved(Error),
-    /// It may have carried out the request, but its answer did not arrive.
+    /// The node may have carried out the request, but its response did not arrive.
     Unanswered(Error),
-    /// It refused the request, and so would every other node.
+    /// The node refused the request, and so would every other node.
     Refused(Error),
 }
 
@@ -205,7 +205,7 @@ impl Endpoint {
         Err(self.failure(status, response).await)
     }
 
-    /// Maps an error response.
+    /// Converts an error response into a [`Failure`].
     async fn failure(&self, status: StatusCode, response: Response) -> Failure {
         let kind = match status {
             StatusCode::NOT_FOUND => Kind::NotFound,
@@ -234,7 +234,7 @@ impl Endpoint {
             }
         };
         match status {
-            // A node says so before it changes anything; a proxy may say so at any time.
+            // A node returns 503 before it changes anything; a proxy can return it at any time.
             StatusCode::SERVICE_UNAVAILABLE if is_from_node => Failure::Unserved(error),
             StatusCode::BAD_GATEWAY
             | StatusCode::SERVICE_UNAVAILABLE

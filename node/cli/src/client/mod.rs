@@ -1,4 +1,4 @@
-//! Client of the HTTP API, which goes to another node if one does not answer.
+//! HTTP API client that fails over to another node if one does not respond.
 
 mod endpoint;
 
@@ -22,16 +22,16 @@ use super::{Error, Kind, Shared};
 use crate::access::login;
 use endpoint::{Endpoint, Failure, Request};
 
-/// Long, because a file may be large and the link slow.
+/// Download timeout. It is long because a file may be large and the link slow.
 const DOWNLOAD_MAX: Duration = Duration::from_hours(24);
 
-/// Longest wait for a connection.
+/// Connect timeout.
 const CONNECT_MAX: Duration = Duration::from_secs(5);
 
-/// Longest wait for a connection if there are other nodes.
+/// Connect timeout if there are other nodes to try.
 const CONNECT_MAX_OF_SEVERAL: Duration = Duration::from_secs(2);
 
-/// Paths whose changes take no `Idempotency-Key`, so they are never sent twice.
+/// Path prefixes that do not support `Idempotency-Key`, so changes to them are never sent twice.
 const ONCE_ONLY: [&str; 9] = [
     "/api-tokens",
     "/cluster/",
@@ -44,30 +44,30 @@ const ONCE_ONLY: [&str; 9] = [
     "/tokens",
 ];
 
-/// Hint for a change whose answer did not arrive.
+/// Hint for a change whose response did not arrive.
 const DOUBT: &str = "it is not known whether the change was made: check before you repeat it";
 
-/// Client of the nodes in `--to` or `REELMESH_URL`. It stays at the node that served the last
-/// request, and goes to the next one if that one does not answer or cannot serve a request now.
+/// Client for the nodes in `--to` or `REELMESH_URL`. It keeps using the node that served the last
+/// request, and fails over to the next if that node does not respond or is temporarily unavailable.
 #[derive(Debug)]
 pub struct Client {
     /// At least one.
     nodes: Vec<Endpoint>,
-    /// Position of the node that served the last request.
+    /// Index of the node that served the last request.
     current: AtomicUsize,
     token: Option<Secret>,
 }
 
-/// Longest search text of a node of an older version, in characters.
+/// Longest search text that older nodes accept, in characters.
 const SEARCHED_CHARS: usize = 200;
 
-/// Text by which a node finds the video called `name`: its beginning, if it is too long for nodes of
-/// older versions.
+/// Returns the search text for the video called `name`, truncated if it is too long for older
+/// nodes.
 fn searched(name: &str) -> String {
     if name.chars().count() <= SEARCHED_CHARS {
         return name.to_owned();
     }
-    // Cut as the node compares it, not between a letter and its accent.
+    // Normalise to NFC first, as the node does, so that no letter is cut off from its accent.
     name::composed(name).chars().take(SEARCHED_CHARS).collect()
 }
 
@@ -151,7 +151,7 @@ impl Client {
         self.exchange(&Request::get(path, query)).await
     }
 
-    /// Like [`Self::bytes`], with the response header `name`.
+    /// Like [`Self::bytes`], but also returns the response header `name`.
     pub(crate) async fn bytes_with(
         &self,
         path: &str,
@@ -177,7 +177,7 @@ impl Client {
         self.exchange_with(&request, name).await
     }
 
-    /// The name that a download proposes for its file.
+    /// Returns the file name in the `Content-Disposition` header of a download.
     pub(crate) async fn filename(&self, path: &str) -> Result<String, Error> {
         let response = self.open(&Request::get(path, &[])).await?;
         let value = response.headers().get(header::CONTENT_DISPOSITION);
@@ -311,7 +311,8 @@ impl Client {
         self.download_seen(path, part, &mut |_| ()).await
     }
 
-    /// Like [`Self::download`], of what the node answers to a form; passes every chunk to `see`.
+    /// Like [`Self::download`], but posts a form and downloads the response. Passes every chunk to
+    /// `see`.
     pub(crate) async fn download_form(
         &self,
         path: &str,
@@ -340,7 +341,7 @@ impl Client {
     ) -> Result<(), Error> {
         request.timeout = Some(DOWNLOAD_MAX);
         let mut response = self.open(&request).await?;
-        // Each other node gets one chance: a damaged file breaks off at the same place everywhere.
+        // Try each other node only once: a damaged file fails at the same offset on all of them.
         let mut others = self.nodes.len() - 1;
         loop {
             match response.chunk().await {
@@ -364,7 +365,7 @@ impl Client {
         part.close()
     }
 
-    /// Continues a download at the next node; `None` if that one does not have the same file.
+    /// Resumes a download on the next node; `None` if that node does not have the same file.
     async fn rest(&self, request: &Request<'_>) -> Result<Option<Response>, Error> {
         let next = (self.current.load(Ordering::Relaxed) + 1) % self.nodes.len();
         self.current.store(next, Ordering::Relaxed);
@@ -407,8 +408,8 @@ impl Client {
         }
     }
 
-    /// A request that changes something. If there are several nodes, it has a key where that is
-    /// possible, so that it can be sent again.
+    /// Builds a mutating request. If there are several nodes and the path supports it, the request
+    /// gets an idempotency key so that it can be retried.
     fn changing<'a>(&self, method: Method, path: &'a str, body: Option<Vec<u8>>) -> Request<'a> {
         let is_once_only = ONCE_ONLY.iter().any(|prefix| path.starts_with(prefix));
         let has_key = self.nodes.len() > 1 && !is_once_only;
@@ -429,7 +430,7 @@ impl Client {
         self.at_any(request, attempt).await
     }
 
-    /// Like [`Self::exchange`], with the response header `name`.
+    /// Like [`Self::exchange`], but also returns the response header `name`.
     async fn exchange_with(
         &self,
         request: &Request<'_>,
@@ -446,14 +447,14 @@ impl Client {
         self.at_any(request, attempt).await
     }
 
-    /// Sends a request and returns the response once it begins.
+    /// Sends a request and returns the response as soon as its headers arrive.
     async fn open(&self, request: &Request<'_>) -> Result<Response, Error> {
         let attempt = async |node: &Endpoint| node.send(request, self.token).await;
         self.at_any(request, attempt).await
     }
 
-    /// Makes `attempt` at one node after the other until one serves the request. A change that may
-    /// have been made is repeated only if it has a key.
+    /// Runs `attempt` on each node in turn until one serves the request. A change that may already
+    /// have been applied is retried only if it has an idempotency key.
     async fn at_any<T>(
         &self,
         request: &Request<'_>,
@@ -502,9 +503,9 @@ fn json(body: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec(body).expect("requests are always JSON")
 }
 
-/// The error to show if no node served a request; `errors` has at least one.
+/// Returns the error to show if no node served a request. `errors` must not be empty.
 fn unserved(mut errors: Vec<Error>) -> Error {
-    // A node that answered says more than a connection that failed.
+    // An error response is more informative than a failed connection.
     let answered = errors
         .iter()
         .position(|error| error.kind() != Kind::Unreachable);
@@ -559,7 +560,7 @@ mod tests {
             Self { url, requests }
         }
 
-        /// A server that has ended.
+        /// A server that has stopped listening.
         async fn gone() -> Self {
             let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
             Self {
@@ -618,7 +619,7 @@ mod tests {
         post(&client, "/tokens").await.unwrap();
         post(&client, "/tokens").await.unwrap();
         assert_eq!(client.shown(), fine.url);
-        // The second request begins where the first one succeeded.
+        // The second request goes straight to the node that served the first.
         assert_eq!((busy.requests().len(), fine.requests().len()), (1, 2));
     }
 
@@ -635,7 +636,7 @@ mod tests {
         }
     }
 
-    /// Regression: `login` waited ten minutes for a browser, whatever the node had said.
+    /// Regression: `login` waited ten minutes for a browser, regardless of the node's response.
     #[tokio::test]
     async fn a_terminal_asks_for_a_browser_only_if_somebody_can_sign_in() {
         let ask = async |status: &str, body: &str| {
@@ -679,7 +680,7 @@ mod tests {
         part.commit().unwrap();
         assert_eq!(std::fs::read(&file).unwrap(), b"reeler");
         assert!(second.requests()[0].contains("range: bytes=3-\r\n"));
-        // Another file under the same name does not continue this one.
+        // The download is not resumed from a different file with the same name.
         let (first, other) = (Node::new(half).await, Node::new(FINE).await);
         let client = self::client(&[&first, &other]);
         let error = client

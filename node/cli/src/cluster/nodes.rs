@@ -21,8 +21,8 @@ pub(crate) struct Args {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Give a node no new jobs, and wait until it is idle and its originals have copies on other
-    /// nodes.
+    /// Stop assigning jobs to a node, and wait until it is idle and its originals have copies on
+    /// other nodes.
     Drain {
         name: String,
         /// Let the node take jobs again.
@@ -32,8 +32,8 @@ enum Action {
         #[arg(long)]
         no_wait: bool,
     },
-    /// Restart a node with the installed version, if all other nodes are up. The cluster does this by
-    /// itself after an upgrade.
+    /// Restart a node with the installed version, if all other nodes are up. The cluster does this
+    /// automatically after an upgrade.
     Restart { name: String },
     /// Remove a node from the cluster permanently.
     Remove { name: String },
@@ -183,7 +183,7 @@ fn row(node: &Node) -> [String; 11] {
     } else {
         "learner"
     };
-    // A worker may do without a copy of the catalogue.
+    // A worker does not need a copy of the catalogue.
     let has_role = node.member == wanted || (node.role == "worker" && node.member == "none");
     if !has_role {
         role = format!("{role} (now {})", node.member);

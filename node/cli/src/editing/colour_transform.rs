@@ -1,4 +1,4 @@
-//! `reelmesh look`: how log footage is shown.
+//! `reelmesh look`: chooses the LUT or colour transform for log footage.
 
 use std::path::PathBuf;
 
@@ -13,18 +13,20 @@ use crate::{Error, Kind, Shared, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Id or file name of a video; without one, all looks are listed.
+    /// Id or file name of a video. Without one, all colour transforms and LUTs are listed.
     video: Option<String>,
-    /// The look: a log curve such as `s-log3`, a LUT by its name or hash, or `off`.
+    /// Colour transform to apply: a log curve such as `s-log3`, the name or hash of a LUT, or
+    /// `off`.
     #[arg(conflicts_with = "reset")]
     look: Option<String>,
-    /// Choose it for all clips of this camera in the project, or for the whole project.
+    /// Apply it to this video, to all videos from its camera in the project, or to the whole
+    /// project.
     #[arg(long = "for", value_name = "WHAT", default_value = "video", value_parser = ["video", "camera", "project"])]
     chosen_for: String,
-    /// Take the choice back.
+    /// Reset the choice to the default.
     #[arg(long, requires = "video")]
     reset: bool,
-    /// Save the look of the video as a `.cube` file for edit software.
+    /// Save the video's colour transform as a `.cube` LUT for an NLE.
     #[arg(short, long, value_name = "FILE", requires = "video")]
     output: Option<PathBuf>,
 }
@@ -76,7 +78,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     Ok(())
 }
 
-/// The hash of the LUT with this name, or the text as it is.
+/// Returns the hash of the LUT with this name, or `text` unchanged if there is none.
 fn by_name(luts: &[Lut], text: String) -> String {
     let found = luts.iter().find(|lut| lut.name == text);
     found.map_or(text, |lut| lut.blake3.clone())

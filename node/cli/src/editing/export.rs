@@ -1,4 +1,4 @@
-//! `reelmesh export`: writes subclips in the formats of edit software.
+//! `reelmesh export`: exports subclips in NLE interchange formats.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -10,7 +10,7 @@ use crate::progress::print_note;
 use crate::{Error, Kind, Shared, output};
 use media::interchange::Format;
 
-/// Header with what a format could not hold.
+/// Response header with warnings about data that the format could not represent.
 pub(crate) const REMARKS: &str = "reelmesh-remarks";
 
 #[derive(Debug, clap::Args)]
@@ -24,11 +24,11 @@ pub(crate) struct Args {
     /// Files to link to: the originals, or the newest edit proxy of each video.
     #[arg(long, value_parser = ["originals", "proxies"], default_value = "originals")]
     media: String,
-    /// Folder of the media on the machine of the edit software. Files of a card lie there as on the
-    /// card, and `{card}` stands for its name [default: files are named alone].
+    /// Media folder on the editing machine. Files from a card keep their paths within it, and
+    /// `{card}` is replaced by the card's name [default: file names without a folder].
     #[arg(long, value_name = "FOLDER")]
     media_folder: Option<String>,
-    /// Begin a CSV with a byte-order mark, by which Excel recognises letters with accents.
+    /// Start a CSV with a byte-order mark, so that Excel reads accented letters correctly.
     #[arg(long)]
     bom: bool,
     /// File to write [default: standard output].
@@ -43,7 +43,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         ids.push(client.video(name).await?.id);
     }
     let mut query = vec![("format", args.format.clone())];
-    // Nodes of the first release refuse parameters that they do not know.
+    // Nodes of the first release reject unknown parameters.
     if args.media != "originals" {
         query.push(("media", args.media.clone()));
     }
@@ -63,7 +63,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     write(shared, &args, &document, remarks.as_deref())
 }
 
-/// Reads the value of [`REMARKS`].
+/// Decodes the value of [`REMARKS`].
 pub(crate) fn decoded(remarks: &str) -> String {
     let remarks = percent_decode_str(remarks);
     remarks.decode_utf8_lossy().into_owned()
@@ -79,7 +79,7 @@ fn write(
     if let Some(remarks) = remarks
         && !shared.json
     {
-        // Standard output may be the document.
+        // Print to standard error, because the document may go to standard output.
         print_note(remarks);
     }
     let Some(path) = &args.output else {

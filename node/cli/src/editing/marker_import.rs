@@ -1,4 +1,4 @@
-//! `reelmesh markers`: puts markers from edit software onto a video.
+//! `reelmesh markers`: imports markers from an NLE into a video.
 
 use std::path::PathBuf;
 
@@ -11,24 +11,24 @@ use crate::{Error, Shared, table};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Action {
-    /// Create markers from a list: an EDL of timeline markers from Resolve, a text file from Media
-    /// Composer, a CSV from Premiere, FCPXML, Final Cut Pro 7 XML, or a CSV as `export` writes it.
+    /// Import markers from a file: an EDL of timeline markers from Resolve, a text file from Media
+    /// Composer, a CSV from Premiere, FCPXML, Final Cut Pro 7 XML, or a CSV written by `export`.
     ///
-    /// Markers that the video has already are not created again.
+    /// Markers that the video already has are skipped.
     Import(ImportArgs),
 }
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct ImportArgs {
-    /// Id or file name of the video that was made from the timeline.
+    /// Id or file name of the video that was rendered from the timeline.
     video: String,
-    /// The marker list.
+    /// Marker file to import.
     list: PathBuf,
-    /// Timecode of the timeline at the first frame of the video [default: found by the list and the
+    /// Timeline timecode at the first frame of the video [default: inferred from the file and the
     /// video].
     #[arg(long, value_name = "TIMECODE")]
     start: Option<String>,
-    /// Only say what would be created.
+    /// Only show what would be created.
     #[arg(long)]
     dry_run: bool,
 }

@@ -1,4 +1,4 @@
-//! `reelmesh proxy`: makes edit proxies, and reports whether edit software accepts them.
+//! `reelmesh proxy`: creates edit proxies, and reports whether NLEs can relink them.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -26,22 +26,22 @@ pub(crate) struct Args {
     /// Id or file name of the video.
     #[arg(required = true)]
     video: Option<String>,
-    /// Preset to render with; `reelmesh proxy presets` lists them. Without it, that of the project, or
-    /// else prores-proxy.
+    /// Preset to render with; `reelmesh proxy presets` lists them. Defaults to the project's
+    /// preset, or else prores-proxy.
     #[arg(long, value_name = "NAME")]
     preset: Option<String>,
     /// Wait for the proxy and download it to this file. If the path is a folder or ends with `/`, the
     /// file gets the name that NLEs expect.
     #[arg(short, long, value_name = "PATH")]
     output: Option<PathBuf>,
-    /// Replace a different file that has the proxy's name in the folder.
+    /// Overwrite a file in the folder that has the proxy's name but different content.
     #[arg(long, requires = "output")]
     force: bool,
 }
 
 #[derive(Debug, clap::Subcommand)]
 enum Action {
-    /// Report rule by rule whether edit software accepts a proxy as a replacement for its original.
+    /// Check a proxy against each rule that NLEs apply when they relink it to its original.
     Report {
         /// Id of the edit proxy.
         proxy: ProxyId,
@@ -221,7 +221,7 @@ pub(crate) fn line(proxy: &Proxy) -> String {
 }
 
 impl Client {
-    /// Also returns whether the proxy is new.
+    /// Creates a proxy, or finds the existing one. Also returns whether it is new.
     async fn make_proxy(&self, video: VideoId, new: &NewProxy) -> Result<(Proxy, bool), Error> {
         let path = format!("/videos/{video}/proxies");
         self.create(&path, new).await

@@ -1,4 +1,4 @@
-//! `reelmesh rules`: rules by which edit proxies are made.
+//! `reelmesh rules`: manages rules that create edit proxies automatically.
 
 use std::collections::BTreeMap;
 use std::io::IsTerminal as _;
@@ -19,71 +19,74 @@ use crate::{Error, Kind, Shared, table};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Rules {
-    /// List rules, and what has come of them.
+    /// List rules and their progress.
     Ls,
-    /// Make an edit proxy of each video that matches, from now on.
+    /// Add a rule that creates an edit proxy of every matching video from now on.
     Add {
         name: String,
         #[command(flatten)]
         which: Which,
-        /// Only videos of this project. Without it: all projects, which only administrators may choose.
+        /// Only videos in this project. Without it, the rule applies to all projects, which
+        /// requires an administrator.
         #[arg(long, value_name = "NAME")]
         project: Option<String>,
-        /// Preset to render with; `reelmesh proxy presets` lists them. Without it, that of the project, or
-        /// else prores-proxy.
+        /// Preset to render with; `reelmesh proxy presets` lists them. Defaults to the project's
+        /// preset, or else prores-proxy.
         #[arg(long, value_name = "NAME")]
         preset: Option<String>,
-        /// Also make those of the videos that are there already.
+        /// Also apply the rule to existing videos.
         #[arg(long)]
         past: bool,
-        /// Do not ask how much `--past` may make.
+        /// Skip the confirmation that shows how much `--past` will render.
         #[arg(long, requires = "past")]
         yes: bool,
-        /// When they are rendered: after everything else, in turn with the videos, or before them.
+        /// Priority of the proxy jobs: after all other jobs (low), equal to those of videos
+        /// (normal), or before them (high).
         #[arg(long, value_name = "PRIORITY", default_value = "low")]
         priority: PriorityArg,
     },
-    /// Change a rule. Filters replace all those that it had.
+    /// Change a rule. If you give any filters, they replace all existing ones.
     Set {
         rule: String,
         #[command(flatten)]
         which: Which,
         #[arg(long, value_name = "NAME")]
         name: Option<String>,
-        /// With another preset, everything that the rule has made is made again.
+        /// New preset. All proxies that the rule has created are rendered again.
         #[arg(long, value_name = "NAME")]
         preset: Option<String>,
-        /// Also changes that of the edit proxies that wait already.
+        /// New priority. Also applies to edit proxies that are already queued.
         #[arg(long, value_name = "PRIORITY")]
         priority: Option<PriorityArg>,
     },
-    /// Turn a rule on. Videos that came meanwhile are made up for.
+    /// Enable a rule. Also applies the rule to videos added while it was disabled.
     On { rule: String },
-    /// Turn a rule off.
+    /// Disable a rule.
     Off { rule: String },
-    /// Delete a rule. The edit proxies that it has made stay.
+    /// Delete a rule. The edit proxies that it created are kept.
     Rm { rule: String },
 }
 
-/// Which videos. Names match in any case, and `*` stands for any letters.
+/// The filters of a rule. Names are case-insensitive, and `*` matches any text.
 #[derive(Debug, Default, clap::Args)]
 pub(crate) struct Which {
-    /// Only videos of this camera, by maker and model, such as "ARRI*".
+    /// Only videos from this camera, by make and model, such as "ARRI*".
     #[arg(long, value_name = "NAME")]
     camera: Option<String>,
-    /// Only videos of this card, such as "A*"; for an uploaded folder its name.
+    /// Only videos from this card, such as "A*". For an uploaded folder, use the folder's name.
     #[arg(long, value_name = "NAME")]
     card: Option<String>,
-    /// Only videos whose originals lie below this folder of a storage, such as "san/Day 4" or "*/A001".
+    /// Only videos whose originals are under this folder on external storage, such as "san/Day 4"
+    /// or "*/A001".
     #[arg(long, value_name = "PATH")]
     folder: Option<String>,
-    /// Only videos of this reel.
+    /// Only videos from this reel.
     #[arg(long, value_name = "NAME")]
     reel: Option<String>,
-    /// Only videos in this bin and those inside it.
+    /// Only videos in this bin or its sub-bins.
     #[arg(long, value_name = "NAME")]
     bin: Option<String>,
-    /// Only videos with this tag; several times for several tags.
+    /// Only videos with this tag. Repeat the option for several tags.
     #[arg(long, value_name = "TAG")]
     tag: Vec<String>,
     /// Only videos that were recorded on this day, such as 2026-12-20.
@@ -92,7 +95,7 @@ pub(crate) struct Which {
     /// Only videos with this frame rate, such as 25 or 29.97.
     #[arg(long, value_name = "FPS")]
     rate: Option<String>,
-    /// Only videos that a search for these words finds.
+    /// Only videos that match a search for these words.
     #[arg(long, value_name = "WORDS")]
     search: Option<String>,
 }
@@ -181,7 +184,7 @@ pub(crate) async fn run(shared: &Shared, action: Rules) -> Result<(), Error> {
     }
 }
 
-/// Says what the rule makes of the videos that are there, and asks whether that is wanted.
+/// Shows an estimate of the proxies for existing videos, and asks for confirmation.
 async fn ask(client: &Client, new: &NewProxyRule) -> Result<(), Error> {
     let all: ProxyRuleEstimate = client.post_json("/rules/estimate", new).await?;
     if all.proxies == 0 {
@@ -207,7 +210,7 @@ async fn ask(client: &Client, new: &NewProxyRule) -> Result<(), Error> {
     Err(Error::new(Kind::Usage, "nothing was changed"))
 }
 
-/// Hours and minutes, or seconds below a minute, rounded up.
+/// Formats a duration as hours and minutes, or as seconds if it is at most a minute. Rounds up.
 fn length(ms: u64) -> String {
     let minutes = ms.div_ceil(60_000);
     match (minutes / 60, minutes % 60) {

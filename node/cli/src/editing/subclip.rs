@@ -26,7 +26,7 @@ pub(crate) struct Args {
     /// End of the subclip, exclusive: the first frame after it, in the same notation.
     #[arg(long = "out", value_name = "TC")]
     end: String,
-    /// How the file is made.
+    /// How the subclip is rendered.
     #[arg(long, value_enum, default_value_t = ModeArg::Smart)]
     mode: ModeArg,
     /// Name of the subclip [default: made from the video's name and the in point].
@@ -40,11 +40,11 @@ pub(crate) struct Args {
 /// [`Mode`] as a command-line value.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 pub(crate) enum ModeArg {
-    /// Copy what can be copied, and encode only around the cuts.
+    /// Copy the source where possible, and re-encode only around the cuts.
     Smart,
     /// Copy everything; an edit list hides the frames before the in point.
     Instant,
-    /// Encode everything.
+    /// Re-encode all frames.
     Encode,
 }
 

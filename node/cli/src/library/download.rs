@@ -1,4 +1,4 @@
-//! `reelmesh download`: saves the files of many videos as one ZIP archive, or the file of one video.
+//! `reelmesh download`: downloads several videos as a ZIP archive, or one as a plain file.
 
 use std::path::{Path, PathBuf};
 

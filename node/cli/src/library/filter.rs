@@ -1,4 +1,4 @@
-//! Which videos a command is about: the filters of the library, and saved searches.
+//! Options that select videos: library filters and saved searches.
 
 use jiff::ToSpan as _;
 use jiff::civil::Date;
@@ -16,25 +16,25 @@ pub(crate) struct Filter {
     /// Only videos in this state.
     #[arg(long, value_parser = ["uploading", "probing", "rendering", "ready", "failed", "kept"])]
     status: Option<String>,
-    /// Only videos with this tag; several times for several tags.
+    /// Only videos with this tag. Repeat the option for several tags.
     #[arg(long, value_name = "TAG")]
     tag: Vec<String>,
-    /// Only videos in this bin and those inside it.
+    /// Only videos in this bin or its sub-bins.
     #[arg(long, value_name = "NAME")]
     bin: Option<String>,
-    /// Only videos of this card.
+    /// Only videos from this card.
     #[arg(long, value_name = "NAME")]
     card: Option<String>,
-    /// Only videos whose originals lie in this folder of a storage, such as "san/Day 4".
+    /// Only videos whose originals are in this folder on external storage, such as "san/Day 4".
     #[arg(long, value_name = "PATH")]
     folder: Option<String>,
-    /// Only videos of this project.
+    /// Only videos in this project.
     #[arg(long, value_name = "NAME")]
     project: Option<String>,
-    /// Only videos of this camera, by maker and model.
+    /// Only videos from this camera, by make and model.
     #[arg(long, value_name = "NAME")]
     camera: Option<String>,
-    /// Only videos of this reel.
+    /// Only videos from this reel.
     #[arg(long, value_name = "NAME")]
     reel: Option<String>,
     /// Only videos that were recorded on this day, such as 2026-12-20.
@@ -49,16 +49,16 @@ pub(crate) struct Filter {
     /// Only videos with this frame rate, such as 25 or 29.97.
     #[arg(long, value_name = "FPS")]
     rate: Option<String>,
-    /// Only videos whose verdicts come to this.
+    /// Only videos with this approval status.
     #[arg(long, value_parser = ["waiting", "needs_changes", "approved"])]
     review: Option<String>,
-    /// Only films that wait for the verdict of this person, or `me`.
+    /// Only videos that are waiting for approval from this user, or from `me`.
     #[arg(long, value_name = "NAME")]
     waits_for: Option<String>,
-    /// Only the newest version of each film.
+    /// Only the newest version of each video.
     #[arg(long)]
     newest: bool,
-    /// Only videos that a saved search finds.
+    /// Only videos that match this saved search.
     #[arg(long, value_name = "NAME")]
     saved: Option<String>,
 }
@@ -123,7 +123,7 @@ fn day(text: &str) -> Result<Date, &'static str> {
         .map_err(|_| "write the day as year, month and day, such as 2026-12-20")
 }
 
-/// Whatever the case and composition.
+/// Compares two names, ignoring case and Unicode normalisation.
 fn is_called(known: &str, name: &str) -> bool {
     folded(known) == folded(name)
 }
@@ -132,7 +132,7 @@ fn missing(what: &str, name: &str) -> Error {
     Error::new(Kind::NotFound, format!("there is no {what} {name:?}"))
 }
 
-/// The local midnight that begins `day`, or the day `later` days after it.
+/// Returns local midnight at the start of the day that is `later` days after `day`.
 fn start_of(day: Date, later: i64) -> Result<String, Error> {
     let day = day.checked_add(later.days());
     let start = day.and_then(|day| day.to_zoned(TimeZone::system()));
@@ -140,7 +140,7 @@ fn start_of(day: Date, later: i64) -> Result<String, Error> {
     Ok(start.timestamp().to_string())
 }
 
-/// Parameters that mean the same in the address of the library and in the API.
+/// Query parameters that mean the same in the web UI's library URL and in the API.
 const SAME: [&str; 17] = [
     "q",
     "status",
@@ -161,7 +161,7 @@ const SAME: [&str; 17] = [
     "versions",
 ];
 
-/// Converts the parameters of the library's address into those of the API, and the tags.
+/// Converts the query string of a library URL into API parameters and a list of tags.
 fn of_address(query: &str) -> Result<(Parameters, Vec<String>), Error> {
     let (mut found, mut tags) = (Parameters::new(), Vec::new());
     for pair in query.split('&') {

@@ -105,7 +105,7 @@ pub(crate) fn status(video: &Video) -> String {
     let percent = table::percent(video.progress_permille);
     match video.status {
         VideoStatus::Uploading => format!("uploading {percent}"),
-        // A file on a studio's storage whose turn has not come.
+        // An in-place file that is still queued for probing.
         VideoStatus::Probing if is_listed(video) => "waiting".to_owned(),
         VideoStatus::Probing => "probing".to_owned(),
         VideoStatus::Rendering => format!("rendering {percent}"),

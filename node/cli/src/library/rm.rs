@@ -11,7 +11,7 @@ pub(crate) struct Args {
     /// Ids or file names of the videos.
     #[arg(required = true)]
     videos: Vec<String>,
-    /// Delete for good at once, not into the trash.
+    /// Delete permanently instead of moving to the trash.
     #[arg(long)]
     forever: bool,
 }
@@ -27,7 +27,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         deleted.push(video.id);
         if args.forever {
             match client.delete(&format!("/trash/{}", video.id)).await {
-                // Unfinished uploads, and all videos below level 2, do not go into the trash.
+                // Unfinished uploads skip the trash, as do all videos below format level 2.
                 Err(error) if error.kind() == Kind::NotFound => {}
                 Err(error) if error.kind() == Kind::Refused => {
                     // A refused command changes nothing, so the video must not stay in the trash.

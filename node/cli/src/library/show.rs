@@ -17,10 +17,10 @@ use crate::{Error, Shared, table};
 pub(crate) struct Args {
     /// Id or file name of the video.
     video: String,
-    /// Print a media hash list (ASC MHL) of the original instead, to verify a downloaded copy.
+    /// Print a checksum file (ASC MHL) for the original instead, to verify a downloaded copy.
     #[arg(long)]
     mhl: bool,
-    /// Hash algorithm of the list.
+    /// Hash algorithm for the checksum file.
     #[arg(long, requires = "mhl", default_value = "xxh128", value_parser = ["xxh128", "xxh3", "xxh64", "md5", "sha1", "c4"])]
     hash: String,
 }

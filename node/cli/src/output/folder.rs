@@ -1,4 +1,4 @@
-//! Writes files under names that Reelmesh chooses, without replacing or keeping a different file.
+//! Writes files whose names Reelmesh chooses, and detects conflicts with existing files.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -50,7 +50,8 @@ impl Folder {
         }
     }
 
-    /// Names come from a node and are untrusted: one could point outside the folder.
+    /// Returns the output path for `name`. Names come from a node and are untrusted: one could
+    /// point outside the folder.
     fn path(&self, name: &str) -> Result<PathBuf, Error> {
         check_path(name).map_err(|error| {
             let message = format!("{name:?} was not downloaded: {error}");
@@ -131,12 +132,13 @@ impl Folder {
         Ok(path.is_some_and(|path| path.with_extension("PART").exists()))
     }
 
-    /// Starts the file `name`, which is a relative path.
+    /// Starts writing the file `name`, which is a relative path.
     pub(crate) fn stage(&self, name: &str) -> Result<Part, Error> {
         Part::staged(&self.path(name)?, 0o666, Rc::clone(&self.folders))
     }
 
-    /// Gives `part` its name. A file that appeared after the inspection is never replaced.
+    /// Renames `part` to its final name. A file that appeared after the inspection is never
+    /// replaced.
     pub(crate) fn place(&self, part: Part) -> Result<(), Error> {
         match self.existing.get(&part.path) {
             Some(Existing::Same) => Ok(()),
@@ -145,7 +147,7 @@ impl Folder {
         }
     }
 
-    /// Inspects and checks the names of complete `parts`.
+    /// Closes the finished `parts` and checks their paths for conflicts.
     pub(crate) async fn prepare(&mut self, parts: &mut [Part]) -> Result<(), Error> {
         for part in parts {
             part.close()?;

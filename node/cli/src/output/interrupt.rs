@@ -40,12 +40,13 @@ impl Interrupt {
     }
 }
 
-/// Runs a command that has only files to clean up.
+/// Runs a command so that a signal drops it. For commands that have only local files to clean up.
 pub async fn interruptible(command: impl Future<Output = Result<(), Error>>) -> Result<(), Error> {
     Interrupt::listen().guard(Box::pin(command)).await
 }
 
-/// Bit mask of the signals that the parent process disabled, as `nohup` does. They stay disabled.
+/// Bit mask of the signals that the parent process set to be ignored, as `nohup` does. They stay
+/// ignored.
 fn ignored_signals() -> u64 {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));

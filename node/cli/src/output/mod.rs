@@ -1,8 +1,9 @@
-//! Writes files on the user's disk. Commands have no other way to do so; `xtask` checks this.
+//! Writes the CLI's output files. Commands must not write files any other way.
 //!
-//! A file that the user named is a [`Part`], which replaces it atomically. Files that Reelmesh names
-//! go through a [`Folder`], which refuses to replace a different file. Dropping either removes its
-//! temporary files and its new, empty folders, so commands run under [`interruptible`].
+//! `xtask` enforces this. A file that the user named is written as a [`Part`], which replaces it
+//! atomically. Files that Reelmesh names go through a [`Folder`], which refuses to replace a
+//! different file. Dropping either removes its temporary files and its new, empty folders. Commands
+//! run under [`interruptible`] so that this also happens on Ctrl-C.
 
 mod folder;
 mod interrupt;

@@ -29,7 +29,8 @@ pub struct Part {
 }
 
 impl Part {
-    /// Starts the file that the user named. Call it before slow work, so that a bad path fails early.
+    /// Starts writing the file that the user named. Call it before slow work, so that a bad path
+    /// fails early.
     pub(crate) fn replacing(path: &Path) -> Result<Self, Error> {
         Self::explicit(path, None)
     }
@@ -95,7 +96,8 @@ impl Part {
         Ok(())
     }
 
-    /// Syncs and closes the file, so that thousands of parts can wait for their commit.
+    /// Syncs and closes the file, so that thousands of uncommitted parts do not exhaust file
+    /// descriptors.
     pub(crate) fn close(&mut self) -> Result<(), Error> {
         match self.file.take() {
             Some(file) if self.temporary.is_some() => {
@@ -128,7 +130,7 @@ impl Part {
         Err(Error::new(Kind::Failed, message).hint("run the command again"))
     }
 
-    /// Gives the file its name.
+    /// Renames the file to its final name.
     pub fn commit(self) -> Result<(), Error> {
         let can_replace = self.is_explicit;
         self.rename(can_replace)

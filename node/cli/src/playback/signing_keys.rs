@@ -68,8 +68,8 @@ pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
     Ok(())
 }
 
-/// Formats the keys for `cdn`. Fails without the next key: a CDN that lacks it would refuse viewers
-/// once it signs.
+/// Formats the keys for `cdn`. Fails if the next key is missing, because the CDN would reject
+/// viewers once that key is used for signing.
 fn configuration(cdn: Cdn, keys: &[SigningKey]) -> Result<String, Error> {
     if !keys.iter().any(|key| key.announced) {
         return Err(Error::new(

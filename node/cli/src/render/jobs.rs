@@ -1,4 +1,4 @@
-//! `reelmesh jobs`: lists jobs and why they wait, retries, cancels and prioritises them.
+//! `reelmesh jobs`: lists, retries, cancels and prioritises jobs.
 
 use clap::Subcommand;
 use protocol::http::Page;

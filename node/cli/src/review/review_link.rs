@@ -1,4 +1,4 @@
-//! `reelmesh share`: links for people without an account.
+//! `reelmesh share`: manages review links for guests without an account.
 
 use std::io::IsTerminal as _;
 
@@ -26,10 +26,10 @@ pub(crate) struct Args {
     /// Ids or file names of the videos, all from one project.
     #[arg(required = true)]
     videos: Vec<String>,
-    /// Show the newest version of each video, also one that comes later.
+    /// Always show the newest version of each video, including versions added later.
     #[arg(long)]
     newest: bool,
-    /// Shown above the videos; by default the name of the first one.
+    /// Title shown above the videos. Defaults to the name of the first video.
     #[arg(
         long,
         value_name = "TEXT",
@@ -37,44 +37,44 @@ pub(crate) struct Args {
         hide_default_value = true
     )]
     title: String,
-    /// Ask for a passphrase, which guests have to type. Without a terminal, it is read from standard
+    /// Prompt for a password that guests must enter. Without a terminal, it is read from standard
     /// input.
     #[arg(long)]
     passphrase: bool,
-    /// End the link after this time, such as 14d.
+    /// Expire the link after this time, such as 14d.
     #[arg(long, value_name = "SPAN")]
     ends_in: Option<Span>,
     /// Guests cannot comment.
     #[arg(long)]
     no_comments: bool,
-    /// Guests cannot approve, nor ask for changes.
+    /// Guests cannot approve or request changes.
     #[arg(long)]
     no_verdicts: bool,
-    /// What guests can download, separated by commas.
+    /// Kinds of file that guests can download, separated by commas.
     #[arg(long, value_name = "KINDS", value_delimiter = ',', value_parser = ["proxy", "subclip", "original"])]
     download: Vec<String>,
 }
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// List links, and how many people used them.
+    /// List review links and how many guests used them.
     Ls,
-    /// Print the address of a link, who used it, and how far they watched.
+    /// Show a review link's URL, its guests, and how much they watched.
     Show {
         /// Id or title.
         link: String,
     },
-    /// End a link at once, playback included.
+    /// Disable a review link immediately, including playback in progress.
     End {
         /// Id or title.
         link: String,
     },
-    /// Open a link again that was ended.
+    /// Re-enable a disabled review link.
     Open {
         /// Id or title.
         link: String,
     },
-    /// Delete a link, and what is known about its guests. What they wrote stays.
+    /// Delete a review link and the data about its guests. Their comments are kept.
     Rm {
         /// Id or title.
         link: String,
@@ -181,7 +181,7 @@ async fn set_ended(
     Ok(())
 }
 
-/// The link with this id, address or title; of several, the newest.
+/// Finds the review link with this id, URL or title. If several match, returns the newest.
 async fn find(client: &Client, name: &str) -> Result<Share, Error> {
     let page: Page<Share> = client.fetch("/shares", &[]).await?;
     let is_wanted =

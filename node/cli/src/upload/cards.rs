@@ -20,7 +20,7 @@ use media::checksum::mhl::{self, Listed, Written, WrittenFile};
 use media::checksum::{Algorithm, Hasher};
 use media::text::decode_xml;
 
-/// Folder in which ASC MHL keeps its hash lists.
+/// Folder in which ASC MHL keeps its checksum files.
 const LISTS: &str = "ascmhl";
 
 /// The ASC MHL chain file, to which every download appends its checksum file.
@@ -30,12 +30,13 @@ const CHAIN: &str = "ascmhl/ascmhl_chain.xml";
 pub(crate) struct Args {
     /// Id or name of a card, to list its files grouped by recording.
     card: Option<String>,
-    /// Download all files of the card into this folder under their original paths, with a media
-    /// hash list (ASC MHL). Identical files are not downloaded again. If a different file has one of
-    /// the paths, nothing is written. A name that ends with `.zip` gets one archive instead.
+    /// Download all files of the card into this folder under their original paths, with a checksum
+    /// file (ASC MHL). Identical files are not downloaded again. If a different file exists at one
+    /// of the paths, nothing is written. If the name ends with `.zip`, a ZIP archive is written
+    /// instead.
     #[arg(short, long, value_name = "FOLDER", requires = "card")]
     output: Option<PathBuf>,
-    /// Replace different files that have the same paths in the folder.
+    /// Overwrite files in the folder that have the same path but different content.
     #[arg(long, requires = "output")]
     force: bool,
     /// Remove the card. Its videos stay in the library. Files that were stored only for this card, such
@@ -195,7 +196,7 @@ fn say(shared: &Shared, line: &serde_json::Value, text: &str) {
     }
 }
 
-/// An existing folder stays one, whatever its name.
+/// Whether `path` names a ZIP archive. An existing folder never does, whatever its name.
 fn is_archive(path: &Path) -> bool {
     let ending = path.extension();
     ending.is_some_and(|ending| ending.eq_ignore_ascii_case("zip")) && !output::is_folder(path)
@@ -279,7 +280,7 @@ async fn fetch(
             target.place(part)?;
             hashes.listed()
         };
-        // A hash list does not cover the folder of hash lists.
+        // A checksum file does not cover the `ascmhl` folder itself.
         if !file.path.starts_with(LISTS) {
             listed.push(WrittenFile {
                 path: file.path.clone(),
@@ -323,8 +324,8 @@ fn blake3_of(file: &CardFile) -> Result<String, Error> {
     }
 }
 
-/// Whether the chain in `folder` has every entry of the card's own chain. An earlier download has
-/// appended to it, so it is different without being a conflict.
+/// Whether the chain in `folder` starts with all entries of the card's own chain. If so, an earlier
+/// download has appended to it, and the difference is not a conflict.
 async fn is_chain_continued(
     client: &Client,
     file: &CardFile,
@@ -370,19 +371,20 @@ impl Hashes {
     }
 }
 
-/// The hash lists that a folder has already.
+/// The checksum files that already exist in a folder.
 #[derive(Debug, Default)]
 struct Earlier {
-    /// Number of the newest list.
+    /// Sequence number of the newest checksum file.
     number: u32,
-    /// Entries of all lists, oldest first.
+    /// Entries of all checksum files, oldest first.
     files: Vec<Listed>,
-    /// The kind of hash to compare for each file, by its composed path.
+    /// The hash algorithm to compare for each file, keyed by its path in Unicode NFC.
     kinds: BTreeMap<String, Algorithm>,
 }
 
 impl Earlier {
-    /// A list that cannot be read contributes no hashes and is left unchanged.
+    /// Reads the checksum files in `lists`. An unreadable one contributes no hashes and is left
+    /// unchanged.
     fn read(lists: &Path) -> Result<Self, Error> {
         let mut earlier = Self::default();
         let entries = match fs::read_dir(lists) {
@@ -394,7 +396,7 @@ impl Earlier {
             .map(|entry| entry.path())
             .filter(|path| path.extension().is_some_and(|ending| ending == "mhl"))
             .collect();
-        // ASC MHL numbers its lists.
+        // ASC MHL file names start with a sequence number, so this sorts them by age.
         paths.sort();
         for path in paths {
             let name = path.file_name().and_then(|name| name.to_str());
@@ -412,14 +414,14 @@ impl Earlier {
         Ok(earlier)
     }
 
-    /// The kinds of hash to compute for a file: the usual one, and that of the first list, without
-    /// which nobody could say whether the file is still the same.
+    /// Returns the hash algorithms to compute for a file: the default, and that of the first
+    /// checksum file, which is needed to tell whether the file has changed.
     fn kinds(&self, path: &str) -> BTreeSet<Algorithm> {
         let before = self.kinds.get(&*composed(path)).copied();
         before.into_iter().chain([Algorithm::Xxh128]).collect()
     }
 
-    /// Paths of the files whose hash is not the one of the first list.
+    /// Returns the paths of the files whose hash differs from the first one recorded.
     fn changed(&self, files: &[WrittenFile]) -> Vec<String> {
         let mut first = BTreeMap::new();
         for file in &self.files {
@@ -438,17 +440,17 @@ impl Earlier {
         changed.map(|file| file.path.clone()).collect()
     }
 
-    /// Writes the next hash list of the folder and adds it to the ASC MHL chain.
+    /// Writes the next checksum file of the folder and adds it to the ASC MHL chain.
     fn write_next(
         &self,
         lists: &Path,
         name: &str,
         files: &[WrittenFile],
     ) -> Result<PathBuf, Error> {
-        // The download may have added the card's own lists.
+        // The download may have added the card's own checksum files.
         let number = Self::read(lists)?.number + 1;
         let now = jiff::Timestamp::now();
-        // The host name is optional in a hash list.
+        // The host name is optional in ASC MHL.
         let host = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
         let text = mhl::write(&Written {
             files,
@@ -475,7 +477,7 @@ impl Earlier {
             .as_deref()
             .map(|known| decode_xml(known).unwrap_or_default());
         list.commit()?;
-        // An unreadable chain is left unchanged; the new list is valid without it.
+        // An unreadable chain is left unchanged; the new checksum file is valid without it.
         if let Some(longer) = mhl::chain(known.as_deref(), number, &title, &c4.text()) {
             output::write(&chain, longer.as_bytes())?;
         }
@@ -494,8 +496,8 @@ fn cannot_read(path: &Path, error: &io::Error) -> Error {
 mod tests {
     use super::*;
 
-    /// The second list has to say whether files are still the same, which only a hash of the first
-    /// list's kind can tell.
+    /// The second checksum file must record whether files have changed, which requires the hash
+    /// algorithm of the first.
     #[test]
     fn a_folder_with_lists_of_another_kind_gets_comparable_hashes() {
         let dir = tempfile::tempdir().unwrap();

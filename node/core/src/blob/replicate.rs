@@ -1,9 +1,8 @@
-//! Replication: keeps the configured number of copies of each original, on nodes of different
-//! sites.
+//! Replication: keeps the configured number of copies of each original, spread across sites.
 //!
-//! Every node applies the same rule to the catalogue, so no coordinator is needed. A node that
-//! should have a copy fetches it, computes its hash from its own disk, and only then records the
-//! copy in the catalogue.
+//! Every node applies the same placement rule to the catalogue, so no coordinator is needed. A node
+//! that should have a copy fetches it, computes its hash from its own disk, and only then records
+//! the copy in the catalogue.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -24,19 +23,20 @@ use tracing::{debug, info, warn};
 use super::Fetcher;
 use crate::node_status::Table;
 
-/// Shortest time between two checks, however much changes.
+/// Minimum interval between two checks, however often the catalogue changes.
 const PAUSE: Duration = Duration::from_secs(2);
-/// A node that has not reported for this long may be lost for good, so its copies are replaced.
+/// A node that has not reported for this long may be permanently lost, so its copies are replaced.
 const GONE_FOR: Span = Span::from_secs(600);
-/// Copies made before the next check.
+/// Maximum number of originals copied before the next check.
 const AT_ONCE: usize = 4;
-/// Videos checked at once in addition to those that changed: reading the catalogue blocks `apply`.
+/// Number of videos scanned per check, in addition to those that changed. It is limited because
+/// reading the catalogue blocks `apply`.
 const PER_LOOK: usize = 2_000;
-/// Largest number of videos remembered because they changed or their original is missing here. The
-/// next walk finds the rest.
+/// Maximum number of videos tracked because they changed or their original is missing here. The
+/// next full scan finds the rest.
 const REMEMBERED_MAX: usize = 10_000;
-/// Time between two walks through the whole library: a snapshot from the leader reports no
-/// individual changes.
+/// Interval between full scans of the library. They are needed because installing a snapshot from
+/// the leader emits no change events.
 const WALK_EVERY: Span = Span::from_secs(1800);
 
 pub async fn run(
@@ -86,23 +86,23 @@ pub async fn run(
 }
 
 /// Finds the originals that this node should have a copy of but does not, according to the
-/// catalogue. Checks the videos that changed. At the start, and when the nodes that keep originals
-/// change, it also walks through all videos, a part at a time.
+/// catalogue. Normally checks only the videos that changed. At startup, and when the set of storage
+/// nodes changes, it also scans all videos in batches.
 #[derive(Debug)]
 struct MissingCopies {
     me: NodeId,
-    /// What the walk depends on.
+    /// The placement rule of the current scan. If it changes, the scan restarts.
     rule: Rule,
     walk: Scan,
     /// Videos to check again: they changed, or their original was missing at the last check.
     open: BTreeSet<VideoId>,
 }
 
-/// How many copies there should be, and where.
+/// Placement rule: how many copies there should be, and on which nodes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 struct Rule {
     copies: usize,
-    /// Projects with a number of their own.
+    /// Projects that override the number of copies.
     of_projects: BTreeMap<ProjectId, usize>,
     /// The nodes that keep originals, with their sites.
     keepers: BTreeMap<NodeId, String>,
@@ -137,7 +137,7 @@ impl MissingCopies {
         }
     }
 
-    /// The next originals to copy.
+    /// Returns the next originals to copy.
     fn look(
         &mut self,
         catalog: &Catalog,
@@ -149,7 +149,7 @@ impl MissingCopies {
         let of_projects = (catalog.projects())
             .filter_map(|project| Some((project.id, count(project.copies?))))
             .collect();
-        // A node that has not reported since this one started may not have had time to.
+        // Measure silence from this node's start at the earliest: others need time to report to it.
         let is_there = |id: NodeId| {
             let heard = fleet.get(&id).map_or(began, |report| report.at.max(began));
             id == self.me || now.since(heard) < GONE_FOR
@@ -190,7 +190,7 @@ impl MissingCopies {
         missing
     }
 
-    /// Checks the next part of the library, if a walk is in progress.
+    /// Checks the next batch of videos, if a scan is in progress.
     fn step(&mut self, catalog: &Catalog, now: Timestamp) {
         let Scan::At(after) = self.walk else { return };
         let mut last = None;
@@ -214,7 +214,7 @@ impl MissingCopies {
     fn missing(&self, video: &Video) -> Option<BlobHash> {
         let blob = video.blob.filter(|_| !video.is_unread())?;
         let of_project = self.rule.of_projects.get(&video.project);
-        // What lies on a studio's storage is copied only if its project asks for it.
+        // In-place media is copied only if its project sets a number of copies.
         let usual = if video.in_place.is_some() {
             0
         } else {
@@ -226,8 +226,8 @@ impl MissingCopies {
     }
 }
 
-/// The nodes that should hold a copy: first those that already do and stay, then others, preferring
-/// sites without a copy. The order differs between videos.
+/// Returns the nodes that should hold a copy: first the current holders that are still eligible,
+/// then others, preferring sites without a copy. The order differs between videos.
 fn chosen(video: &Video, keepers: &BTreeMap<NodeId, String>, wanted: usize) -> BTreeSet<NodeId> {
     let mut chosen: BTreeSet<NodeId> = video
         .copies
@@ -247,7 +247,7 @@ fn chosen(video: &Video, keepers: &BTreeMap<NodeId, String>, wanted: usize) -> B
     chosen
 }
 
-/// A number that is the same on every node and spreads videos evenly.
+/// Rendezvous hash of a video and a node. It is the same on every node and spreads videos evenly.
 fn lot(video: VideoId, node: NodeId) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new();
     hasher.update(video.as_uuid().as_bytes());

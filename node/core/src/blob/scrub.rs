@@ -1,7 +1,7 @@
-//! Scrubbing: reads originals again to find silent disk errors, each soon after its upload and then
-//! every four weeks.
+//! Scrubbing: re-reads originals to detect silent data corruption.
 //!
-//! Damaged originals, however they were detected, are repaired from another node.
+//! Each original is verified soon after its upload, and then every four weeks. Damaged originals,
+//! however they were detected, are repaired from another node.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
@@ -15,12 +15,12 @@ use tracing::{debug, error, warn};
 
 use super::{Fetcher, Store};
 
-/// Time in which all originals are read. Each has a time of its own in it, so no restart makes one
-/// late.
+/// Length of one scrub cycle. Each original has a fixed offset in the cycle, derived from its hash,
+/// so restarts do not delay it.
 const ROUND: Duration = Duration::from_hours(28 * 24);
-/// Time between two looks at which originals are due.
+/// Interval between checks for originals that are due.
 const LOOK_EVERY: Duration = Duration::from_mins(10);
-/// Originals that were due this long before a start are still read.
+/// Originals that were due up to this long before startup are still verified.
 const MISSED_UP_TO: Span = Span::from_secs(24 * 3600);
 
 /// Time between two attempts to repair an original.
@@ -31,7 +31,7 @@ const NEWS_EVERY: Duration = Duration::from_mins(10);
 /// Age at which an original is first read from the disk: it has been rendered by then, so it no
 /// longer has to stay in the page cache.
 const NEW_FROM: Duration = Duration::from_hours(1);
-/// Older originals were checked before the node was restarted.
+/// Originals older than this are assumed to have had their first check before the node restarted.
 const NEW_UNTIL: Duration = Duration::from_hours(24);
 
 pub async fn run(
@@ -97,7 +97,7 @@ async fn list(store: &Store) -> Vec<BlobHash> {
     }
 }
 
-/// Whether the time of an original in the round lies between two times.
+/// Whether the original's offset in the scrub cycle falls between `from` and `until`.
 fn is_due(hash: &BlobHash, from: Timestamp, until: Timestamp) -> bool {
     let round = i128::try_from(ROUND.as_millis()).unwrap_or(i128::MAX);
     let number = hash
@@ -109,7 +109,7 @@ fn is_due(hash: &BlobHash, from: Timestamp, until: Timestamp) -> bool {
     waited < i128::from(until.as_millis()) - i128::from(from.as_millis())
 }
 
-/// Reads one original. [`mend`] repairs it if it is damaged.
+/// Verifies one original. [`mend`] repairs it if it is damaged.
 async fn check(store: &Store, hash: BlobHash) {
     let verify = store.clone();
     match tokio::task::spawn_blocking(move || verify.verify(&hash)).await {
@@ -208,7 +208,7 @@ mod tests {
         let round = i64::try_from(ROUND.as_millis()).unwrap();
         for number in 0..50_u8 {
             let hash = BlobHash::of(&[number]);
-            // Looks are late now and then.
+            // The polls are unevenly spaced, because real ones are sometimes late.
             let looks: Vec<i64> = (0..=100)
                 .map(|look| start + round * look * look / 10_000)
                 .collect();

@@ -53,7 +53,7 @@ impl Handler for Server {
     }
 }
 
-/// A range of an original that lies in a bucket which this node can read.
+/// Reads a range of an original from a bucket, if this node has access to it.
 async fn of_bucket(store: &Store, want: &ReadRange, length: u64) -> Option<(u64, Bytes)> {
     let object = store.object(&want.blob)?;
     let size_bytes = object.state.size_bytes;

@@ -1,5 +1,4 @@
-//! Deletes originals that no video refers to any more, and copies that were fetched for a finished
-//! job.
+//! Deletes unreferenced originals, and copies that were fetched for a job that has finished.
 
 use std::time::{Duration, SystemTime};
 
@@ -21,8 +20,8 @@ const EVERY: Duration = Duration::from_mins(10);
 /// upload, so this is far longer than needed.
 const GRACE: Duration = Duration::from_mins(10);
 
-/// Decides whether an original stays: it does if this node should keep a copy, uses it, or may have
-/// the only one.
+/// Decides whether to keep an original. It is kept if this node is a designated holder, is using
+/// it, or may have the only copy.
 fn fate(catalog: &Catalog, hash: &BlobHash, me: NodeId) -> LocalStatus {
     let mut videos = catalog.originals_of_blob(hash).peekable();
     if videos.peek().is_none() {

@@ -286,7 +286,7 @@ async fn a_node_sends_no_damaged_bytes_to_others() {
 async fn a_render_gets_only_the_chunks_that_it_reads() {
     let bytes = original();
     let world = world(&bytes, &bytes).await;
-    // Without chunk hashes, nothing would show that a part is right.
+    // Without chunk hashes, a single chunk cannot be verified.
     assert!(world.fetcher.parts(world.hash).await.unwrap().is_none());
     assert!(world.holder.verify(&world.hash).unwrap());
     let parts = world.fetcher.parts(world.hash).await.unwrap().unwrap();
@@ -302,7 +302,7 @@ async fn a_render_gets_only_the_chunks_that_it_reads() {
     assert!(read[..chunk].iter().all(|byte| *byte == 0));
     assert!(!world.fetcher.store().contains(&world.hash));
 
-    // What the next render needs from the same file is still there when the holder is gone.
+    // Fetched chunks stay cached, so the next render can read them after the holder loses the file.
     drop((parts, beside));
     world.holder.remove(&world.hash).unwrap();
     let next = world.fetcher.parts(world.hash).await.unwrap().unwrap();

@@ -35,9 +35,9 @@ use crate::telemetry::metrics;
 
 /// Ranges requested at once: a single stream is limited by its flow-control window.
 const PARTS_AT_ONCE: usize = 4;
-/// Time limit for a request, and for the header of its answer.
+/// Timeout for sending a request, and for receiving the header of its response.
 pub(super) const FRAME_TIMEOUT: Duration = Duration::from_secs(10);
-/// Time limit for one range; allows for slow links.
+/// Timeout for one range; allows for slow links.
 pub(super) const PART_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Why an original could not be fetched.
@@ -208,8 +208,8 @@ impl Fetcher {
         self.fetch(hash).await
     }
 
-    /// As [`Self::ensure`], for an original that the node is to keep: a file that lies on a studio's
-    /// storage is copied.
+    /// Like [`Self::ensure`], for an original that this node must store itself: in-place media is
+    /// copied into the store.
     ///
     /// # Errors
     /// No node supplies it, or this disk cannot store it.
@@ -236,7 +236,7 @@ impl Fetcher {
         Err(Error::Alone)
     }
 
-    /// Held while the original is fetched.
+    /// Returns the lock that is held while the original is fetched.
     fn lock(&self, hash: BlobHash) -> Arc<tokio::sync::Mutex<()>> {
         let mut in_progress = self.inner.in_progress.lock().expect("never poisoned");
         in_progress.retain(|_, lock| lock.strong_count() > 0);
@@ -246,7 +246,7 @@ impl Fetcher {
         lock
     }
 
-    /// Whether the original lies on a studio's storage, and its hash is not known yet.
+    /// Whether the original is in-place media whose hash has not been computed yet.
     pub(super) fn is_unread(&self, hash: BlobHash) -> bool {
         self.inner.catalog.read(|catalog| {
             let mut videos = catalog.originals_of_blob(&hash);
@@ -345,7 +345,7 @@ impl Fetcher {
         Err(Error::NoHolder(failed.join("; ")))
     }
 
-    /// Path of the file of an original that is being fetched.
+    /// Path of the temporary file into which an original is fetched.
     pub(super) fn incoming(&self, hash: BlobHash) -> PathBuf {
         self.inner.folder.join(format!("{hash}.part"))
     }
@@ -361,8 +361,9 @@ impl Fetcher {
         Ok(())
     }
 
-    /// Size of the original and the nodes that have it, those of this site first. Of nodes that would
-    /// read it from a bucket, only those with a copy are listed if this node can read it there too.
+    /// Returns the size of the original and the nodes that have it, those at this site first. If
+    /// this node can read the original from a bucket itself, only nodes with their own copy are
+    /// listed.
     pub(super) fn holders(&self, hash: BlobHash) -> Result<(u64, Vec<(NodeId, String)>), Error> {
         let me = self.inner.catalog.node();
         let is_in_bucket = self.inner.store.object(&hash).is_some();
@@ -429,7 +430,7 @@ impl Fetcher {
         Err(PeerError::Wrong)
     }
 
-    /// Moves a complete file into the store; removes it and returns false if it has another hash.
+    /// Moves a complete file into the store. If its hash is wrong, removes it and returns false.
     async fn adopt(&self, hash: BlobHash, size_bytes: u64, path: PathBuf) -> Result<bool, Error> {
         let store = self.inner.store.clone();
         let entered = blocking(move || {
@@ -466,7 +467,7 @@ impl Fetcher {
         Ok(bytes)
     }
 
-    /// As [`Self::read`], with a check of the data; a node whose data fails `prove` is skipped.
+    /// Like [`Self::read`], but verifies the data. A node whose data fails `prove` is skipped.
     pub(super) async fn read_proven<T: Send + 'static>(
         &self,
         hash: BlobHash,

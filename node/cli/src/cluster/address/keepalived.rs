@@ -1,4 +1,4 @@
-//! The configuration of keepalived, which moves an address between the machines of the nodes.
+//! Generates the keepalived configuration, which moves a virtual IP address between nodes.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -9,7 +9,8 @@ use super::template::Values;
 use super::{answering, machine};
 use crate::{Error, Kind};
 
-/// The configuration for the machine of `me`. Without `addresses`, the one in `public_url` moves.
+/// Returns the configuration for the machine of `me`. If `addresses` is empty, the IP address in
+/// `public_url` is the virtual one.
 pub(super) fn configuration(
     config: &Config,
     me: &Node,
@@ -42,7 +43,7 @@ pub(super) fn configuration(
     values.set("mine", [number(me)]);
     values.set("first-peer", [machine(peers[0])]);
     values.set("peer", peers.iter().map(|peer| number(peer)));
-    // keepalived tells the others only of addresses of the family in which it speaks to them.
+    // VRRP advertisements can only carry addresses of the IP family that they are sent over.
     let is_ipv6 = machine(me).parse::<Ipv6Addr>().is_ok();
     let (told, others): (Vec<IpAddr>, Vec<IpAddr>) =
         moving.iter().partition(|ip| ip.is_ipv6() == is_ipv6);
@@ -53,11 +54,11 @@ pub(super) fn configuration(
     Ok(values.fill(include_str!("keepalived.conf")))
 }
 
-/// Hint for a missing or impossible address.
+/// Hint for a virtual IP address that is missing or already in use.
 const FREE: &str =
     "choose one of the machines' network that none of them has, such as --address 10.0.0.100";
 
-/// The addresses that move; at least one.
+/// Returns the virtual IP addresses; at least one.
 fn moving(config: &Config, given: &[IpAddr]) -> Result<Vec<IpAddr>, Error> {
     if !given.is_empty() {
         return Ok(given.to_vec());
@@ -71,7 +72,7 @@ fn moving(config: &Config, given: &[IpAddr]) -> Result<Vec<IpAddr>, Error> {
     })
 }
 
-/// The address of a machine, which keepalived takes only as a number.
+/// Returns the node's address for keepalived, which accepts IP addresses but no host names.
 fn number(node: &Node) -> String {
     let host = machine(node);
     if host.parse::<IpAddr>().is_ok() {
@@ -81,7 +82,7 @@ fn number(node: &Node) -> String {
     }
 }
 
-/// Where a program on the same machine reaches a node that listens at `http`.
+/// Returns the address at which a local process reaches a node that listens on `http`.
 fn local(http: SocketAddr) -> SocketAddr {
     let ip = match http.ip() {
         IpAddr::V4(ip) if ip.is_unspecified() => Ipv4Addr::LOCALHOST.into(),

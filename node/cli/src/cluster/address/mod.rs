@@ -1,5 +1,6 @@
-//! `reelmesh address`: prints a configuration for keepalived or a reverse proxy, so that users need
-//! a single address while any node may fail.
+//! `reelmesh address`: prints a configuration for keepalived or a reverse proxy.
+//!
+//! Either gives users a single address that keeps working if any node fails.
 
 mod keepalived;
 mod proxy;
@@ -23,21 +24,23 @@ pub(crate) struct Args {
     /// For keepalived: name of the [[node]] section of the machine on which it will run.
     #[arg(long, value_name = "NAME", env = "REELMESH_NODE")]
     node: Option<String>,
-    /// For keepalived: the address that moves between the machines. For a proxy: the address at
-    /// which it listens, instead of all of its machine.
+    /// For keepalived: the virtual IP address. For a proxy: the address to listen on, instead of
+    /// all addresses of its machine.
     #[arg(long, value_name = "IP", num_args = 1..)]
     address: Vec<IpAddr>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Program {
-    /// Moves an address to another machine if a node fails. Needs no proxy, but one network.
+    /// Moves a virtual IP address to another machine if a node fails. Needs no proxy, but the nodes
+    /// must be on one network.
     Keepalived,
-    /// Reverse proxy that checks the nodes every two seconds.
+    /// Reverse proxy that checks the health of the nodes every two seconds.
     Haproxy,
-    /// Reverse proxy that notices a failed node by the first request without an answer.
+    /// Reverse proxy that detects a failed node when a request gets no response.
     Nginx,
-    /// Reverse proxy that checks the nodes every two seconds and gets its certificate by itself.
+    /// Reverse proxy that checks the health of the nodes every two seconds and obtains its
+    /// certificate automatically.
     Caddy,
 }
 
@@ -63,13 +66,14 @@ pub(crate) fn run(shared: &Shared, args: &Args) -> Result<(), Error> {
     Ok(())
 }
 
-/// Nodes that answer browsers. A worker only renders, and may be a laptop.
+/// Returns the nodes that serve browsers. Workers are excluded: they only render, and may be
+/// laptops.
 fn answering(config: &Config) -> impl Iterator<Item = &Node> {
     let nodes = config.nodes.iter();
     nodes.filter(|node| node.role != Role::Worker)
 }
 
-/// Host name or IP address of the machine of `node`, for other machines.
+/// Host name or IP address at which other machines reach `node`.
 fn machine(node: &Node) -> String {
     let address = node.peer_address();
     let host = address
@@ -85,7 +89,7 @@ mod tests {
 
     use super::*;
 
-    /// The cluster for which the files of `docs/proxy` were printed.
+    /// The example cluster from which the files in `docs/proxy` were generated.
     fn example() -> Config {
         let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/proxy/cluster.toml");
         Config::load(Some(&file)).unwrap()

@@ -1,4 +1,4 @@
-//! Configurations of reverse proxies in front of the nodes.
+//! Generates configurations for reverse proxies in front of the nodes.
 
 use std::net::IpAddr;
 
@@ -8,7 +8,8 @@ use super::template::Values;
 use super::{answering, machine};
 use crate::{Error, Kind};
 
-/// The configuration of haproxy, which listens at `addresses`, or at all of its machine.
+/// Returns the haproxy configuration. It listens on `addresses`, or on all addresses if that is
+/// empty.
 pub(super) fn haproxy(config: &Config, addresses: &[IpAddr]) -> Result<String, Error> {
     let (mut values, servers) = common(config)?;
     let named = servers
@@ -46,7 +47,7 @@ struct Server<'a> {
     host: String,
 }
 
-/// The nodes behind a proxy, and what every template needs.
+/// Returns the template values that all proxies share, and the nodes behind the proxy.
 fn common(config: &Config) -> Result<(Values, Vec<Server<'_>>), Error> {
     let public = config.http.public_url.as_ref().ok_or_else(|| {
         let message = "the file does not say at which address browsers will open the page";
@@ -67,7 +68,7 @@ fn common(config: &Config) -> Result<(Values, Vec<Server<'_>>), Error> {
     values.set("url", [public.as_str()]);
     values.set("name", [name]);
     values.set("port", [port]);
-    // A proxy beside a node can use its certificate.
+    // A proxy on the same machine as a node can use that node's certificate.
     let files = own
         .map(|node| [&node.certificate, &node.private_key].map(|file| file.display().to_string()));
     let pair = files.as_ref().map(|files| files.join(" "));
@@ -83,7 +84,7 @@ fn common(config: &Config) -> Result<(Values, Vec<Server<'_>>), Error> {
     Ok((values, servers.collect()))
 }
 
-/// Refuses nodes that no proxy can use together.
+/// Fails if a single proxy cannot serve all of these nodes.
 fn check(nodes: &[&Node]) -> Result<(), Error> {
     let (with, without): (Vec<&Node>, Vec<&Node>) =
         nodes.iter().partition(|node| has_certificate(node));
@@ -118,7 +119,7 @@ fn has_certificate(node: &Node) -> bool {
 fn host(node: &Node) -> String {
     let url = node.page_url();
     let host = url.as_deref().and_then(|url| url.split_once("://"));
-    // Only a node without a cluster may leave it open where its machine is: the proxy is beside it.
+    // Only a standalone node can omit its address, so assume that the proxy is on the same machine.
     host.map_or_else(
         || format!("127.0.0.1:{}", node.http.port()),
         |(_scheme, host)| host.to_owned(),
@@ -129,14 +130,15 @@ fn host(node: &Node) -> String {
 pub(super) fn host_and_port(public: &WebOrigin) -> (&str, &str) {
     let authority = public.authority();
     match authority.rsplit_once(':') {
-        // The end of an IPv6 address is no port.
+        // A colon inside a bracketed IPv6 address does not start a port.
         Some((host, port)) if !port.ends_with(']') => (host, port),
         _ if public.is_https() => (authority, "443"),
         _ => (authority, "80"),
     }
 }
 
-/// What precedes a port: each address with a colon, or `all`.
+/// Returns the prefixes for the listening port: each address with a colon, or `all` if there is
+/// none.
 fn listening(addresses: &[IpAddr], all: &str) -> Vec<String> {
     if addresses.is_empty() {
         return vec![all.to_owned()];
@@ -148,7 +150,7 @@ fn listening(addresses: &[IpAddr], all: &str) -> Vec<String> {
     each.collect()
 }
 
-/// Caddy's directives to ask one node after the other for a file, until one has it.
+/// Returns Caddy directives that try each node in turn until one has the requested file.
 fn assets(hosts: &[&str]) -> String {
     let (mut begin, mut end) = (Vec::new(), Vec::new());
     for at in 0..hosts.len() {

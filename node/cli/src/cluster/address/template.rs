@@ -6,7 +6,7 @@
     clippy::iter_over_hash_type
 )]
 
-/// The values of each name in a template.
+/// The values of each placeholder in a template.
 #[derive(Debug, Default)]
 pub(super) struct Values(Vec<(&'static str, Vec<String>)>);
 

@@ -1,4 +1,4 @@
-//! Waits for the files of subclips, and downloads them into a folder.
+//! Waits for subclips to render, and downloads them into a folder.
 
 use std::collections::BTreeSet;
 
@@ -55,7 +55,7 @@ pub(super) async fn download(
     Ok(parts)
 }
 
-/// A name that Windows shares accept too: subclips are named after their timecode.
+/// Makes a file name valid on Windows shares too. Subclip names contain timecodes, and so colons.
 fn plain(name: &str) -> String {
     let is_refused = |c: char| c.is_control() || "<>:\"/\\|?*".contains(c);
     let plain: String = (name.chars())
@@ -69,7 +69,8 @@ fn plain(name: &str) -> String {
     }
 }
 
-/// Adds a number to a name that an earlier cut of the list has, ignoring case as many disks do.
+/// Appends a number if an earlier event has the same file name. Ignores case, as many file systems
+/// do.
 fn unique(filename: &str, taken: &mut BTreeSet<String>) -> String {
     let (stem, ending) = filename.rsplit_once('.').unwrap_or((filename, ""));
     let mut number = 1;

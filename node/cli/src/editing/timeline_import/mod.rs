@@ -1,4 +1,4 @@
-//! `reelmesh import`: makes subclips, files or a new list of the cuts in a list from edit software.
+//! `reelmesh import`: turns an NLE timeline into subclips, files or a new timeline.
 
 mod files;
 pub(crate) mod one_step;
@@ -18,47 +18,47 @@ use crate::progress::print_note;
 use crate::{Error, Shared, table};
 use media::interchange::Format;
 
-/// Cuts in one request, so that none takes long.
+/// Maximum number of events per request, so that no request takes long.
 const AT_ONCE: usize = 200;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// The cut list: EDL, ALE, FCPXML, Final Cut Pro 7 XML, OTIO, or a table with columns such as File,
-    /// In and Out.
+    /// Timeline file to import: EDL, ALE, FCPXML, Final Cut Pro 7 XML, OTIO, or a table with
+    /// columns such as File, In and Out.
     list: PathBuf,
-    /// Only say what each line means.
+    /// Only show which video each event matches; create nothing.
     #[arg(long)]
     dry_run: bool,
-    /// Id or file name of the video that the whole list is for, if it names none.
+    /// Id or file name of the video that all events refer to, if the file names none.
     #[arg(long)]
     video: Option<String>,
-    /// Frames to add before and after each cut.
+    /// Frames to add before and after each event.
     #[arg(long, value_name = "FRAMES", default_value_t = 0)]
     handles: u64,
-    /// Leave out doubtful and missing lines of the output.
+    /// Omit events with a doubtful or missing match from the printed table.
     #[arg(long)]
     sure_only: bool,
-    /// Render each cut, wait for it, and write the file into this folder.
+    /// Render each event, wait for it, and download the file into this folder.
     #[arg(long, value_name = "FOLDER", conflicts_with_all = ["dry_run", "format"])]
     files: Option<PathBuf>,
-    /// Replace different files that have the same names in the folder.
+    /// Overwrite files in the folder that have the same name but different content.
     #[arg(long, requires = "files")]
     force: bool,
-    /// How the files are made.
+    /// How the files are rendered.
     #[arg(long, value_enum, default_value_t = ModeArg::Smart)]
     mode: ModeArg,
-    /// Write a new list in this format instead of making subclips.
+    /// Write a new timeline in this format instead of creating subclips.
     #[arg(id = "format", long = "list", value_name = "FORMAT", requires = "output",
         conflicts_with = "dry_run", value_parser = Format::ALL.map(Format::as_str))]
     format: Option<String>,
-    /// File of the new list.
+    /// File to write the new timeline to.
     #[arg(short, long, value_name = "FILE", requires = "format")]
     output: Option<PathBuf>,
-    /// Files that the new list links to: the originals, or the newest edit proxy of each video.
+    /// Files that the new timeline links to: the originals, or the newest edit proxy of each video.
     #[arg(long, value_parser = ["originals", "proxies"], default_value = "originals")]
     media: String,
-    /// Folder of the media on the machine of the edit software. Files of a card lie there as on the
-    /// card, and `{card}` stands for its name.
+    /// Media folder on the editing machine. Files from a card keep their paths within it, and
+    /// `{card}` is replaced by the card's name.
     #[arg(long, value_name = "FOLDER")]
     media_folder: Option<String>,
 }
@@ -96,13 +96,14 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     Ok(())
 }
 
-/// Reads a list. Final Cut Pro also saves a folder that has one.
+/// Reads a timeline file. Final Cut Pro can also export a bundle, which is a folder that contains
+/// one.
 fn read(path: &Path) -> Result<Vec<u8>, Error> {
     let inner = path.join("Info.fcpxml");
     one_step::read(if path.is_dir() { &inner } else { path })
 }
 
-/// The cut of a line that needs no decision.
+/// Returns the cut for an event whose match is unambiguous.
 fn sure(line: &ImportLine) -> Option<ImportCut> {
     let markers_only = match line.matched {
         ImportMatch::Sure => false,
@@ -171,7 +172,7 @@ async fn apply(
     }
 }
 
-/// Creates the markers of the cuts. This is the last request, because it cannot be rolled back.
+/// Creates the markers of the events. This comes last, because it cannot be rolled back.
 async fn add_markers(
     client: &Client,
     wanted: &ImportCuts,
@@ -210,7 +211,7 @@ async fn post(
     client.post_json("/imports/clips", &some).await
 }
 
-/// Writes the cuts as a new list.
+/// Writes the events as a new timeline.
 async fn write(
     client: &Client,
     args: &Args,
@@ -274,7 +275,7 @@ fn show(args: &Args, import: &Import) {
     }
 }
 
-/// Says what was made, and counts what was left out.
+/// Prints what was created and how many events were skipped.
 fn tell(
     shared: &Shared,
     args: &Args,

@@ -1,4 +1,4 @@
-//! `reelmesh clips`: makes subclips and markers from the cut lists of edit software.
+//! `reelmesh clips`: creates subclips and markers from a timeline exported by an NLE.
 
 use std::path::{Path, PathBuf};
 
@@ -9,18 +9,19 @@ use crate::{Error, Kind, Shared, table};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Action {
-    /// Create subclips and markers from a cut list: EDL, FCPXML, Final Cut Pro 7 XML, OTIO, ALE,
-    /// or a CSV as `export` writes it.
+    /// Create subclips and markers from a timeline: EDL, FCPXML, Final Cut Pro 7 XML, OTIO, ALE, or
+    /// a CSV written by `export`.
     ///
-    /// Each cut becomes a subclip of the video that has its reel or file name, and its timecodes.
+    /// Each event becomes a subclip of the video that matches its reel or file name and its
+    /// timecodes.
     Import(ImportArgs),
 }
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct ImportArgs {
-    /// The cut list.
+    /// Timeline file to import.
     list: PathBuf,
-    /// Only say what matches.
+    /// Only show the matches; create nothing.
     #[arg(long)]
     dry_run: bool,
 }
@@ -35,7 +36,7 @@ pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
     Ok(())
 }
 
-/// Reads a list of edit software.
+/// Reads a file exported by an NLE.
 pub(crate) fn read(path: &Path) -> Result<Vec<u8>, Error> {
     std::fs::read(path).map_err(|error| {
         let kind = match error.kind() {

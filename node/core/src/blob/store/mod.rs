@@ -77,7 +77,7 @@ pub struct Store {
     entrance: Arc<Mutex<()>>,
     lists: HashLists,
     damage: Damage,
-    /// Originals that stay on a studio's storage; empty until the catalogue is open.
+    /// Locates in-place media on external storage. Unset until the catalogue is open.
     in_place: Arc<OnceLock<InPlace>>,
 }
 
@@ -106,18 +106,19 @@ impl Store {
         })
     }
 
-    /// Also reads originals that lie in folders of this machine. They are never written.
+    /// Lets the store also read in-place media from folders on this machine. It never writes to
+    /// them.
     pub fn read_in_place(&self, in_place: InPlace) {
         // Set once, when the node starts.
         drop(self.in_place.set(in_place));
     }
 
-    /// Moves the file at `from`, whose verified hash is `hash`, into the store: synced, made
-    /// read-only, renamed. `from` must be on the same file system.
+    /// Moves the file at `from`, whose verified hash is `hash`, into the store: makes it read-only,
+    /// syncs it and renames it. `from` must be on the same file system.
     ///
-    /// Idempotent: if the blob exists, it is verified, and `from` replaces it only if it is damaged.
-    /// An intact file stays, because a sandboxed worker may open only the inode that it started with.
-    /// Its age for the garbage collector starts again.
+    /// Idempotent: if the blob exists, it is verified, and `from` replaces it only if it is
+    /// damaged. An intact file stays, because a sandboxed worker can open only the inode that it
+    /// started with. The blob's age, which the garbage collector uses, is reset.
     ///
     /// # Errors
     /// The disk fails, or the existing file under this name has a different size and a different
@@ -241,7 +242,8 @@ impl Store {
         set_mode(0o444).and(written).map_err(failed)
     }
 
-    /// Prevents blobs from being added, so that a decision about one holds until it is removed.
+    /// Locks out the addition of blobs, so that a decision to remove one stays valid until it is
+    /// removed.
     pub(super) fn entrance(&self) -> MutexGuard<'_, ()> {
         self.entrance.lock().expect("no holder panics")
     }
@@ -256,7 +258,7 @@ impl Store {
         self.root.join(&name[..2]).join(name)
     }
 
-    /// Whether the blob can be read on this node, here or where it lies.
+    /// Whether this node can read the blob, from the store or in place.
     pub fn contains(&self, hash: &BlobHash) -> bool {
         self.readable(hash).is_some()
     }
@@ -266,14 +268,14 @@ impl Store {
         self.path(hash).is_file()
     }
 
-    /// Path of an original that stays on a studio's storage, as this machine has it mounted.
+    /// Path of an in-place original under this machine's mount point.
     pub fn place(&self, video: &Video) -> Option<PathBuf> {
         let place = video.in_place.as_deref()?;
         let folder = self.in_place.get()?.folders.get(&place.folder)?;
         Some(folder.join(&place.path))
     }
 
-    /// Path at which the blob can be read: in the store, or where it lies on a studio's storage.
+    /// Path at which the blob can be read: in the store, or in place on external storage.
     pub fn readable(&self, hash: &BlobHash) -> Option<PathBuf> {
         let path = self.path(hash);
         if path.is_file() {
@@ -282,7 +284,7 @@ impl Store {
         self.in_place.get()?.find(hash)
     }
 
-    /// The original in a bucket from which it can be fetched.
+    /// The bucket object from which the original can be fetched, if there is one.
     pub fn object(&self, hash: &BlobHash) -> Option<Object> {
         self.in_place.get()?.object(hash)
     }
@@ -329,8 +331,8 @@ impl Store {
     /// The blob does not exist, or the disk fails for another reason than lost data.
     pub fn verify(&self, hash: &BlobHash) -> Result<bool, Error> {
         let file = self.open_blob(hash)?;
-        // Pages in the cache prove nothing about the disk. Where the kernel cannot drop them, they
-        // are verified instead.
+        // Drop cached pages so that the data comes from the disk. If the kernel cannot drop them,
+        // the cached pages are verified instead.
         let forget = |offset, length| {
             let _ = rustix::fs::fadvise(&file, offset, NonZeroU64::new(length), Advice::DontNeed);
         };
@@ -381,10 +383,7 @@ impl Store {
         }
     }
 
-    /// Restarts the age of the blob for the garbage collector.
-    ///
-    /// # Errors
-    /// The blob does not exist, or the disk fails.
+    /// Resets the age of the blob, which the garbage collector uses.
     pub fn renew(&self, hash: &BlobHash) -> Result<(), Error> {
         let path = self.path(hash);
         // Updates the inode change time, which the garbage collector uses.
