@@ -1,4 +1,4 @@
-//! State that all handlers share: service handles, and live figures outside the catalogue.
+//! State shared by all handlers: service handles, and live statistics outside the catalogue.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -40,7 +40,7 @@ const MANIFEST_READERS_MAX: usize = 4;
 /// watched at the same time.
 const GROWING_MAX: usize = 64;
 
-/// Figures that change too fast for the catalogue. A service without figures supplies a closed
+/// Statistics that change too fast for the catalogue. A service that has none supplies a closed
 /// channel.
 #[derive(Debug, Clone)]
 pub struct Live {
@@ -52,14 +52,14 @@ pub struct Live {
     pub vitals: watch::Receiver<Arc<BTreeMap<NodeId, Vitals>>>,
     /// State of this node's watched folders.
     pub watches: Vec<watch::Receiver<Status>>,
-    /// What this node renders while videos are uploaded to it.
+    /// Early renders: videos that this node renders while they are still being uploaded to it.
     pub early: uploading::Handle,
-    /// Videos that play while this node renders them.
+    /// Videos that are playable while this node is still rendering them.
     pub so_far: rendering::Handle,
 }
 
 impl Live {
-    /// No figures at all.
+    /// Returns an instance without any statistics.
     pub fn none() -> Self {
         Self {
             uploads: watch::channel(Arc::default()).1,
@@ -115,29 +115,30 @@ pub struct Api {
     pub membership: Option<Membership>,
     /// Fetches originals that are stored on other nodes.
     pub originals: blob::Fetcher,
-    /// Addresses of the web interface on all nodes.
+    /// Addresses of the web UI on all nodes.
     pub pages: Pages,
     /// See `cluster.raise_level_after` in the configuration.
     pub raise_level_after: Option<Span>,
     /// Whether the API requires a token.
     pub require_token: bool,
-    /// The company's directory, by which people sign in.
+    /// The identity provider for single sign-on.
     pub oidc: Option<Provider>,
-    /// Sends invitations; `None`: no mail.
+    /// Sends invitations; `None` if email is not configured.
     pub mailer: Option<Mailer>,
-    /// How long this node answers people after it has lost the other nodes.
+    /// How long this node keeps serving users after it has lost contact with the other nodes.
     pub stale_for: Duration,
-    /// How long no majority of the nodes has confirmed what this one knows.
+    /// Time since a quorum last confirmed that this node's catalogue is current.
     pub out_of_contact: Reading<Duration>,
     /// Why the cluster rejects this node, if it does.
     pub trouble: watch::Receiver<Option<String>>,
     /// Cluster-wide settings from this node's configuration file; `None` without a file.
     pub file: watch::Receiver<Option<Shared>>,
-    /// Why the cluster rejects what this node announces about itself, if it does.
+    /// Why the cluster rejects this node's announcement, if it does.
     pub unannounced: watch::Receiver<Option<String>>,
     /// Nodes that appear to publish to a different origin than this one.
     pub strangers: watch::Receiver<Vec<NodeId>>,
-    /// Warnings of services that need an operator although the node serves, as whole sentences.
+    /// Warnings from services, as full sentences. They need an operator's attention but don't stop
+    /// the node from serving.
     pub warnings: Vec<watch::Receiver<Vec<String>>>,
     /// Reads the logs of job attempts from any node.
     pub logs: job_log::Reader,

@@ -50,7 +50,7 @@ pub(crate) async fn create(
     Ok((StatusCode::CREATED, axum::Json(made)))
 }
 
-/// Limit what an API token may do
+/// Restrict the access of an API token
 #[utoipa::path(put, path = "/api/v1/api-tokens/{name}/access", tag = "access",
     params(("name" = String, Path)), request_body = TokenAccess,
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
@@ -67,7 +67,7 @@ pub(crate) async fn limit(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// `None` for a token without limits, which nodes of every version understand.
+/// Returns `None` for an unrestricted token, which nodes of every version understand.
 fn scope(wanted: TokenAccess) -> Option<api_token::Scope> {
     let TokenAccess {
         projects,
@@ -79,9 +79,9 @@ fn scope(wanted: TokenAccess) -> Option<api_token::Scope> {
     })
 }
 
-/// Give an API token another secret
+/// Rotate the secret of an API token
 ///
-/// Its quota and its videos stay with it.
+/// The token keeps its quota and its videos.
 #[utoipa::path(post, path = "/api/v1/api-tokens/{name}/secret", tag = "access",
     params(("name" = String, Path)), request_body = ReplaceSecret,
     responses((status = 200, body = NewApiToken), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]

@@ -1,4 +1,4 @@
-//! Serves `/api/v1/trail`: who changed what.
+//! Serves `/api/v1/trail`: the audit log.
 
 use axum::extract::State;
 use catalog::access::audit_action::Action;
@@ -20,13 +20,12 @@ use crate::library::video;
 use crate::server::extract::Query;
 use crate::state::Api;
 
-/// Files of old entries that one request reads.
+/// Maximum number of archive files that one request reads.
 const ARCHIVES_MAX: usize = 5;
-/// For this long, range requests belong to the download that has an entry.
+/// For this long after a download is logged, further range requests count as part of it.
 const DOWNLOAD_LASTS: protocol::time::Span = protocol::time::Span::from_secs(3600);
 
-/// Records that something was read that one has to account for. Before there are people, nobody asks
-/// who did.
+/// Records a sensitive read in the audit log. Does nothing until the cluster has users.
 pub(crate) async fn record(api: &Api, caller: Caller, note: Note) -> Result<(), Error> {
     if !api.catalog.read(Catalog::has_people) {
         return Ok(());
@@ -71,7 +70,7 @@ pub(crate) struct List {
     /// Only changes to this video.
     #[param(value_type = Option<String>)]
     video: Option<VideoId>,
-    /// Only entries after this number, oldest first, for programs that follow the history.
+    /// Only entries after this number, oldest first. Use this to tail the audit log.
     after: Option<u64>,
     /// Page size, 1 to 200; the default is 50.
     limit: Option<usize>,
@@ -79,13 +78,14 @@ pub(crate) struct List {
     cursor: Option<String>,
 }
 
-/// List who changed what, newest first
+/// List audit log entries, newest first
 ///
-/// A page may be empty although another one follows: only a `next_cursor` of `null` is the end.
+/// A page can be empty even though more follow. The list ends only when `next_cursor` is `null`.
 ///
-/// Managers see the entries of their projects. Administrators also see those about the cluster, but not
-/// those of a sealed project that they are not a member of. `total` counts the entries that the caller
-/// can see; if that is not all of them, it leaves out those that were archived to the origin.
+/// Managers see the entries of their projects. Administrators also see entries about the cluster,
+/// but not those of a sealed project that they are not a member of. `total` counts the entries that
+/// the caller can see. If the caller cannot see all entries, it excludes those that were archived
+/// to the origin.
 #[utoipa::path(get, path = "/api/v1/trail", tag = "history", params(List),
     responses((status = 200, body = Page<HistoryEntry>), (status = 400, body = Problem)))]
 pub(crate) async fn list(
@@ -109,7 +109,7 @@ pub(crate) async fn list(
         project,
         video,
     };
-    // One more shows whether there is another page.
+    // Fetch one extra entry to find out whether there is another page.
     let room = limit + 1;
     let found = match after {
         Some(after) => oldest_first(&api, &filter, cursor.unwrap_or(after), room).await?,
@@ -128,7 +128,7 @@ pub(crate) async fn list(
     }))
 }
 
-/// The entries that a request is about.
+/// Selects the entries that match the query and are visible to the caller.
 struct Filter {
     access: Access,
     project: Option<ProjectId>,
@@ -169,11 +169,11 @@ impl Filter {
     }
 }
 
-/// Entries for a page.
+/// The entries collected for one page.
 #[derive(Default)]
 struct Found {
     entries: Vec<HistoryEntry>,
-    /// The number at which the next page goes on, if there are files that were not read.
+    /// The entry number at which the next page continues, if some archive files were not read.
     unread: Option<u64>,
 }
 
@@ -187,7 +187,8 @@ async fn oldest_first(
     let mut found = Found::default();
     for read in 0..=ARCHIVES_MAX {
         let left = room - found.entries.len();
-        // Entries move into files meanwhile, so one look tells whether any are missing before these.
+        // Entries can be archived concurrently, so check for a gap before them in the same
+        // catalogue read.
         let (newer, is_next) = api.catalog.read(|catalog| {
             let mut entries = catalog.history_after(from).map(AsRef::as_ref).peekable();
             let first: Option<&&Entry> = entries.peek();
@@ -204,7 +205,7 @@ async fn oldest_first(
         }
         let entries = audit_archive::after(api.edge.origin(), from).await?;
         let Some(last) = entries.last() else {
-            // Those between were deleted.
+            // The entries in the gap were deleted.
             found.entries.extend(newer);
             break;
         };
@@ -254,7 +255,7 @@ async fn newest_first(
     Ok(found)
 }
 
-/// The name of who made a change.
+/// The display name of the actor in an audit log entry.
 pub(crate) fn name_of(catalog: &Catalog, who: &Who) -> String {
     match who {
         &Who::CLUSTER => "Reelmesh".to_owned(),

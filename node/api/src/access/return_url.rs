@@ -1,4 +1,4 @@
-//! Pure: where a browser goes after signing in.
+//! Pure: validates the redirect target after sign-in, to prevent open redirects.
 
 #![deny(
     clippy::disallowed_methods,
@@ -8,11 +8,11 @@
 
 use reqwest::Url;
 
-/// Longest path that is kept.
+/// Maximum length of the target path.
 const PATH_MAX_BYTES: usize = 1000;
 
-/// The path and query of `wanted` if they are on this very site, or else the start page. Browsers read
-/// `//x`, `/\x` and paths with line feeds as other sites.
+/// Returns the path and query of `wanted` if it is on this site, and `/` otherwise. Browsers
+/// interpret `//x`, `/\x` and paths with line feeds as links to other sites.
 pub(crate) fn path(wanted: &str) -> String {
     let home = || "/".to_owned();
     let is_plain = wanted.starts_with('/')
@@ -64,7 +64,7 @@ mod tests {
         ] {
             assert_eq!(path(bad), "/", "{bad:?}");
         }
-        // It stays a path here, whatever a browser decodes later.
+        // An encoded backslash stays a local path, whatever a browser decodes later.
         assert_eq!(path("/%5Cx"), "/%5Cx");
         assert_eq!(path(&format!("/{}", "a".repeat(1000))), "/");
     }

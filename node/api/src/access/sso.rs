@@ -1,4 +1,4 @@
-//! Signs people in with the directory of their company (`/api/v1/sign-in/oidc`).
+//! Single sign-on with OpenID Connect (`/api/v1/sign-in/oidc`).
 
 use axum::extract::{Form, Query, State};
 use axum::http::header::{self, HeaderMap, HeaderValue};
@@ -24,22 +24,23 @@ use crate::prerender;
 use crate::server::cookie::{self, Cookie};
 use crate::state::Api;
 
-/// How long a browser stays signed in: whoever leaves the company is out after that, and for everybody
-/// else the directory signs in again by itself.
+/// Session lifetime. A user who leaves the organisation loses access after this time. Other users
+/// are signed in again automatically by the identity provider.
 const SIGNED_IN_FOR: Span = Span::from_secs(12 * 3600);
 
-/// Cookie with the [`Flow`] of a sign-in; the first characters of its state follow, since several tabs
-/// can sign in at once.
+/// Name prefix of the cookie that holds a sign-in's [`Flow`]. The first characters of the flow's
+/// state are appended, so that several tabs can sign in at once.
 const FLOW_COOKIE: &str = "reelmesh_oidc_";
-/// How long the provider's pages may take, in seconds.
+/// Time limit in seconds for completing the sign-in at the identity provider.
 const FLOW_LIFE_S: u32 = 600;
-/// Most bytes of the flows of one browser: proxies limit the length of all cookies.
+/// Maximum total size of one browser's flow cookies, because proxies limit the size of the `Cookie`
+/// header.
 const FLOWS_MAX_BYTES: usize = 4000;
-/// Cookie of a browser that signed in by the directory, so that it does so again without a question.
+/// Marks a browser that has used single sign-on, so that it skips the sign-in page next time.
 const AUTO_SIGN_IN_COOKIE: &str = "reelmesh_usual";
 const AUTO_SIGN_IN_LIFE_S: u32 = 365 * 86_400;
 
-/// Where a browser signs in by the directory and then goes to `next`.
+/// The URL that starts single sign-on and then redirects to `next`.
 pub(crate) fn address(next: &str) -> String {
     format!(
         "{SIGN_IN}/oidc?next={}",
@@ -51,7 +52,8 @@ pub(crate) fn address(next: &str) -> String {
 pub(crate) struct Begin {
     #[serde(default)]
     next: String,
-    /// Whether the browser was sent here from a node's own address. A proxy may hide which one it used.
+    /// Whether the browser was already redirected here from a node's own address. This prevents a
+    /// redirect loop when a proxy hides the host that the browser used.
     #[serde(default)]
     is_moved: bool,
 }
@@ -62,7 +64,7 @@ pub(crate) async fn begin(
     headers: HeaderMap,
     Query(Begin { next, is_moved }): Query<Begin>,
 ) -> Response {
-    // The provider sends the browser to the public address, where it needs the cookie of this sign-in.
+    // The provider redirects back to the public address, so the flow cookie must be set there.
     if let Some(public) = api.pages.public()
         && !is_moved
         && !host(&uri, &headers).is_some_and(|host| host.eq_ignore_ascii_case(public.authority()))
@@ -81,22 +83,23 @@ pub(crate) async fn begin(
     }
 }
 
-/// What gets the directory's account: the person of an invitation, or the one who is signed in.
+/// Selects the account to link: the invited user's, or else the signed-in user's.
 #[derive(Deserialize)]
 pub(crate) struct Join {
     #[serde(default)]
     invitation: Option<String>,
 }
 
-/// Connects an account here with one of the directory. A form has to ask for it, so that no other site
-/// can connect its own.
+/// Links a local account to a single sign-on identity. It requires a form submission, so that
+/// another site cannot link an identity of its own (CSRF).
 pub(crate) async fn join(
     State(api): State<Api>,
     uri: Uri,
     headers: HeaderMap,
     Form(Join { invitation }): Form<Join>,
 ) -> Response {
-    // As above; the form has to be sent again there.
+    // As in `begin`, the flow must start at the public address. The user submits the form again
+    // there.
     let page = headers.get(header::ORIGIN).map(HeaderValue::as_bytes);
     if let Some(public) = api.pages.public()
         && page.is_some_and(|page| page != public.as_str().as_bytes())
@@ -126,7 +129,8 @@ pub(crate) async fn join(
     }
 }
 
-/// Leads to another site after a form was sent: browsers let no redirect do that, by the page's policy.
+/// Redirects with a meta refresh. The CSP's `form-action` blocks HTTP redirects to another site
+/// after a form submission.
 fn redirect_by_page(address: &str) -> Response {
     let address = prerender::escaped(address);
     Html(format!(
@@ -168,7 +172,8 @@ fn flow_cookie(state: &str) -> String {
     format!("{FLOW_COOKIE}{}", letters.take(8).collect::<String>())
 }
 
-/// Cookies of the oldest flows, which make room for a new one of `size` bytes.
+/// Names of the oldest flow cookies that must be deleted to make room for a new one of `size`
+/// bytes.
 fn forgotten(headers: &HeaderMap, size: usize) -> Vec<&str> {
     let mut sum = size;
     let begun = cookie::all(headers).filter(|(name, _)| name.starts_with(FLOW_COOKIE));
@@ -179,7 +184,7 @@ fn forgotten(headers: &HeaderMap, size: usize) -> Vec<&str> {
     forgotten.map(|(name, _)| name).collect()
 }
 
-/// Scheme and host by which the browser knows this cluster.
+/// The scheme and host under which the browser reaches this cluster.
 fn here(api: &Api, uri: &Uri, headers: &HeaderMap) -> String {
     if let Some(public) = api.pages.public() {
         return public.as_str().to_owned();
@@ -196,7 +201,7 @@ fn here(api: &Api, uri: &Uri, headers: &HeaderMap) -> String {
     format!("{scheme}://{}", host(uri, headers).unwrap_or_default())
 }
 
-/// Host and port that the request names.
+/// The host and port of the request.
 fn host<'a>(uri: &'a Uri, headers: &'a HeaderMap) -> Option<&'a str> {
     let named = headers
         .get(header::HOST)
@@ -205,7 +210,7 @@ fn host<'a>(uri: &'a Uri, headers: &'a HeaderMap) -> Option<&'a str> {
     authority.or(named)
 }
 
-/// Sets a cookie that only the pages for signing in get.
+/// Sets a cookie that is scoped to the sign-in pages.
 fn set_cookie(response: &mut Response, here: &str, name: &str, value: &str, life_s: u32) {
     let cookie = Cookie {
         name,
@@ -217,12 +222,12 @@ fn set_cookie(response: &mut Response, here: &str, name: &str, value: &str, life
     cookie.set(response);
 }
 
-/// From now on the browser shows the sign-in page first.
+/// Makes the browser show the sign-in page again instead of using single sign-on automatically.
 pub(crate) fn stop_automatic_sign_in(response: &mut Response) {
     set_cookie(response, "", AUTO_SIGN_IN_COOKIE, "", 0);
 }
 
-/// Whether this browser signs in by the directory without a question.
+/// Whether this browser skips the sign-in page and goes straight to single sign-on.
 pub(crate) fn signs_in_automatically(api: &Api, headers: &HeaderMap) -> bool {
     api.oidc.is_some() && cookie::value(headers, AUTO_SIGN_IN_COOKIE).is_some()
 }
@@ -239,7 +244,7 @@ pub(crate) struct Answer {
     error_description: Option<String>,
 }
 
-/// The provider sends the browser back here.
+/// The callback (redirect URI) to which the identity provider returns the browser.
 pub(crate) async fn finish(
     State(api): State<Api>,
     uri: Uri,
@@ -390,7 +395,8 @@ pub(crate) struct SignedOut {
     logout_token: String,
 }
 
-/// The provider says that somebody signed out there (Back-Channel Logout 1.0).
+/// Handles a logout notification from the identity provider (OpenID Connect Back-Channel Logout
+/// 1.0).
 pub(crate) async fn signed_out(
     State(api): State<Api>,
     Form(SignedOut { logout_token }): Form<SignedOut>,
@@ -410,7 +416,8 @@ pub(crate) async fn signed_out(
             .filter(|identity| catalog.person_with(identity).is_some()),
         oidc::Logout::Session(session) => catalog.identity_in_session(&issuer, session).cloned(),
     });
-    // Nothing that a stranger sends again and again may fill the log.
+    // Only propose for a known identity, so that an unauthenticated client cannot flood the Raft
+    // log with repeated requests.
     if let Some(identity) = identity {
         let leave = PeopleCommand::LeaveByDirectory { identity };
         api.catalog

@@ -1,4 +1,4 @@
-//! Serves `/api/v1/people` and `/api/v1/groups`.
+//! Users and groups: serves `/api/v1/people` and `/api/v1/groups`.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -21,7 +21,7 @@ use crate::server::extract::{Id, Json};
 use crate::server::local_client::Local;
 use crate::state::Api;
 
-/// How long a link to choose a password is valid.
+/// How long an invitation link is valid.
 const LINK_VALID_FOR: Span = Span::from_secs(7 * 86_400);
 
 pub(crate) fn shown(person: &catalog::access::users::Person) -> Person {
@@ -49,7 +49,7 @@ async fn propose(api: &Api, caller: Caller, command: PeopleCommand) -> Result<()
     Ok(())
 }
 
-/// List people by name
+/// List users by name
 #[utoipa::path(get, path = "/api/v1/people", tag = "people",
     responses((status = 200, body = Page<Person>)))]
 pub(crate) async fn list(State(api): State<Api>) -> axum::Json<Page<Person>> {
@@ -64,9 +64,9 @@ pub(crate) async fn list(State(api): State<Api>) -> axum::Json<Page<Person>> {
     })
 }
 
-/// List who may watch a video, by name
+/// List the users who can view a video, by name
 ///
-/// They can be mentioned in its comments.
+/// These users can be mentioned in the video's comments.
 #[utoipa::path(get, path = "/api/v1/videos/{id}/people", tag = "people", params(("id" = VideoId, Path)),
     responses((status = 200, body = Page<Person>), (status = 404, body = Problem)))]
 pub(crate) async fn of_video(
@@ -86,10 +86,10 @@ pub(crate) async fn of_video(
     }))
 }
 
-/// Add a person
+/// Add a user
 ///
-/// Returns a link with which the person chooses a password. The first person is an administrator;
-/// from then on, everybody has to sign in.
+/// Returns an invitation link at which the user chooses a password. The first user is an
+/// administrator. Once a user exists, the cluster requires sign-in.
 #[utoipa::path(post, path = "/api/v1/people", tag = "people", request_body = NewPerson,
     responses((status = 201, body = Invitation), (status = 403, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn create(
@@ -112,7 +112,7 @@ pub(crate) async fn create(
     Ok((StatusCode::CREATED, axum::Json(invitation)))
 }
 
-/// A new link and what the catalogue stores of it.
+/// Creates an invitation link, and the record that the catalogue stores for it.
 fn link(api: &Api) -> Result<(String, catalog::access::users::Invitation), Error> {
     let secret = new_secret()?;
     let invitation = catalog::access::users::Invitation {
@@ -122,7 +122,7 @@ fn link(api: &Api) -> Result<(String, catalog::access::users::Invitation), Error
     Ok((format!("/api/v1/invitation?code={secret}"), invitation))
 }
 
-/// Give a person a new link to choose a password
+/// Create a new invitation link for a user to choose a password
 #[utoipa::path(post, path = "/api/v1/people/{id}/invitation", tag = "people",
     params(("id" = PersonId, Path)),
     responses((status = 200, body = Invitation), (status = 403, body = Problem), (status = 404, body = Problem)))]
@@ -144,7 +144,8 @@ pub(crate) async fn invite(
     Ok(axum::Json(invitation))
 }
 
-/// Sends the link to the person too, if the cluster has mail and the name is an address.
+/// Builds the invitation response. Also emails the link if email is configured and the user's name
+/// is an email address.
 async fn told(
     api: &Api,
     person: PersonId,
@@ -164,7 +165,7 @@ async fn told(
     })
 }
 
-/// Change a person
+/// Update a user
 #[utoipa::path(patch, path = "/api/v1/people/{id}", tag = "people",
     params(("id" = PersonId, Path)), request_body = PersonChange,
     responses((status = 200, body = Person), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
@@ -187,10 +188,10 @@ pub(crate) async fn change(
     one(&api, person).map(axum::Json)
 }
 
-/// Remove a person
+/// Remove a user
 ///
-/// What the person uploaded and wrote stays, but the history loses the name. To keep it, disable the
-/// person instead.
+/// The user's uploads and comments are kept, but the audit log no longer shows their name. To keep
+/// the name, disable the user instead.
 #[utoipa::path(delete, path = "/api/v1/people/{id}", tag = "people",
     params(("id" = PersonId, Path)),
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
@@ -279,7 +280,7 @@ async fn put_group(
 
 /// Remove a group
 ///
-/// Its members lose what they could do only through it.
+/// Its members lose any permissions that they had only through this group.
 #[utoipa::path(delete, path = "/api/v1/groups/{id}", tag = "people",
     params(("id" = GroupId, Path)),
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]

@@ -67,7 +67,7 @@ pub(crate) async fn backup(
     let mut left_bytes = size_bytes;
     let stream = stream.inspect_ok(move |part| {
         left_bytes = left_bytes.saturating_sub(part.len() as u64);
-        // A download that breaks off is no backup.
+        // Only a complete download counts as a backup.
         if left_bytes == 0 {
             metrics::backed_up(now());
         }

@@ -1,4 +1,4 @@
-//! Serves `/api/v1/cluster/level`: the level of the cluster, and what the next one waits for.
+//! Serves `/api/v1/cluster/level`: the cluster's format level, and obstacles to raising it.
 
 use axum::extract::State;
 use node_core::cluster::format_level::begins_at;
@@ -11,16 +11,16 @@ use crate::error::Error;
 use crate::server::local_client::Local;
 use crate::state::Api;
 
-/// Get the level of the cluster
+/// Get the cluster's format level
 #[utoipa::path(get, path = "/api/v1/cluster/level", tag = "nodes",
     responses((status = 200, body = ClusterLevel)))]
 pub(crate) async fn level(State(api): State<Api>) -> axum::Json<ClusterLevel> {
     axum::Json(describe(&api))
 }
 
-/// Begin the next level
+/// Raise the cluster's format level
 ///
-/// From then on, nodes cannot go back to an older version.
+/// After this, nodes cannot be downgraded to an older version.
 #[utoipa::path(post, path = "/api/v1/cluster/level", tag = "nodes",
     responses((status = 200, body = ClusterLevel), (status = 403, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn raise_level(
@@ -50,7 +50,7 @@ fn describe(api: &Api) -> ClusterLevel {
     };
     let Some(next) = next else { return answer };
     let mut waits_for = api.catalog.obstacles();
-    // Only the leader knows which members answer; every node hears of their reports.
+    // Only the leader knows which members respond, but every node receives their status reports.
     for node in node::all(api) {
         if node.state != "up" && waits_for.iter().all(|(id, _)| *id != node.id) {
             waits_for.push((node.id, format!("{} does not answer", node.name)));

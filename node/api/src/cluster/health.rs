@@ -20,7 +20,7 @@ use serde::Serialize;
 
 use crate::state::Api;
 
-/// Liveness: the process answers.
+/// Liveness check: succeeds whenever the process can respond.
 pub(crate) async fn healthz() -> Response {
     uncached((StatusCode::OK, axum::Json(Health { ok: true })))
 }
@@ -56,7 +56,7 @@ pub(crate) async fn readyz(State(api): State<Api>) -> Response {
     uncached((status, axum::Json(body)))
 }
 
-/// The answer of `/readyz` until the node has read its catalogue.
+/// The `/readyz` response until the node has loaded its catalogue.
 pub(crate) fn starting() -> Response {
     let body = Readiness {
         ready: false,
@@ -66,10 +66,11 @@ pub(crate) fn starting() -> Response {
     uncached((StatusCode::SERVICE_UNAVAILABLE, axum::Json(body)))
 }
 
-/// Why this node should get no requests, as whole sentences; empty if it should.
+/// Reasons why this node is not ready, as full sentences; empty if it is ready.
 fn reasons(api: &Api) -> Vec<String> {
     let mut reasons = Vec::new();
-    // A removed node hears of no leader, and must not be told to recover the cluster.
+    // A removed node sees no leader either, but its operator must not be advised to recover the
+    // cluster.
     if !api.catalog.has_majority() && api.trouble.borrow().is_none() {
         reasons.push(no_leader(api));
     }
@@ -190,7 +191,7 @@ fn damaged_originals(api: &Api) -> Vec<String> {
             };
             return videos.map(|video| sentence(video)).collect();
         }
-        // Strangers read this too.
+        // Unauthenticated clients can read this, so leave out the file names.
         let count = videos.count();
         let sentence = format!(
             "Damaged originals on this node's disk: {count}. `reelmesh nodes` names them. Each is {remedy}"
@@ -247,7 +248,7 @@ async fn measure(api: &Api) {
         metrics::vitals(vitals);
     }
     if api.catalog.knows_own_work_only() {
-        // What it could count is not the library.
+        // This node's partial catalogue would give wrong counts for the library.
         return;
     }
     let originals_under_replicated = under_replicated(&api.catalog).await;
@@ -263,7 +264,7 @@ async fn measure(api: &Api) {
     metrics::voters(up, voters.count());
 }
 
-/// Videos that are counted at once: reading the catalogue blocks its writers.
+/// Number of videos counted per catalogue read, because a read blocks writers.
 const PER_READ: usize = 2_000;
 
 /// Number of originals with fewer copies than configured.
@@ -281,8 +282,9 @@ async fn under_replicated(catalog: &Handle) -> u64 {
     }
 }
 
-/// Counts in the next [`PER_READ`] videos, and returns the last of them. A cluster with fewer nodes
-/// than copies cannot have more than one on each, and a copy on a draining node will be gone.
+/// Counts under-replicated originals in the next [`PER_READ`] videos, and returns the count with
+/// the last video's id. The required number of copies is capped at the number of nodes that can
+/// store one. Copies on draining nodes don't count.
 fn under_replicated_after(catalog: &Catalog, after: Option<VideoId>) -> (u64, Option<VideoId>) {
     let keeps = |node: &&Node| node.role != Role::Worker && !node.draining;
     let keepers: BTreeSet<NodeId> = (catalog.members().filter(keeps))

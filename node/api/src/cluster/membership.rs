@@ -26,17 +26,17 @@ use crate::server::extract::Json;
 use crate::server::local_client::Local;
 use crate::state::Api;
 
-/// Longest lifetime of a join token in seconds.
+/// Maximum lifetime of a join token in seconds.
 const TOKEN_MAX: u64 = 7 * 24 * 3600;
-/// Most nodes in one configuration file.
+/// Maximum number of nodes in one configuration file.
 const MACHINES_MAX: usize = 1000;
 
 /// How this node admits machines to the cluster.
 #[derive(Debug, Clone)]
 pub struct Membership {
-    /// Hash of the authority's certificate.
+    /// Hash of the certificate of the cluster's certificate authority (CA).
     pub authority: BlobHash,
-    /// Whether this node has the authority's key and can admit machines.
+    /// Whether this node has the CA's key and can therefore admit machines.
     pub admits: bool,
 }
 
@@ -90,7 +90,7 @@ pub(crate) async fn create_token(
     }))
 }
 
-/// Addresses of the voters, this node first: only voters have the authority's key.
+/// Addresses of the voters, this node first. Only voters have the CA's key.
 fn addresses(api: &Api) -> Vec<String> {
     let me = api.catalog.node();
     let admits = api.membership.as_ref().is_some_and(|m| m.admits);
@@ -166,8 +166,8 @@ impl From<settings::Error> for Error {
 }
 
 /// Assigns roles and addresses as in `wanted`, promoting new voters before demoting old ones. The
-/// leader then changes the membership. Returns, as sentences, what was changed and what the
-/// operator has to do.
+/// leader then changes the membership. Returns sentences that describe the changes and any steps
+/// left for the operator.
 ///
 /// # Errors
 /// The catalogue rejects a change, or the cluster has no leader.
@@ -220,7 +220,7 @@ pub async fn apply(
     Ok(sentences)
 }
 
-/// Drain a node, or give it work again
+/// Drain a node, or put it back into service
 #[utoipa::path(post, path = "/api/v1/nodes/{name}/drain", tag = "nodes",
     params(("name" = String, Path)), request_body = Drain,
     responses((status = 200, body = Node), (status = 403, body = Problem), (status = 404, body = Problem)))]
@@ -239,9 +239,9 @@ pub(crate) async fn drain(
     super::node::shown(&api, &access, &name).map(axum::Json)
 }
 
-/// Restart a node with the program that is installed
+/// Restart a node with the installed binary
 ///
-/// All other nodes must be up. The cluster does this by itself after an upgrade.
+/// All other nodes must be up. The cluster does this automatically after an upgrade.
 #[utoipa::path(post, path = "/api/v1/nodes/{name}/restart", tag = "nodes",
     params(("name" = String, Path)),
     responses((status = 202), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]

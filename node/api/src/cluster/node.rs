@@ -41,7 +41,7 @@ pub(crate) async fn one(
     shown(&api, &access, &name).map(axum::Json)
 }
 
-/// Names of files on this node, of which each account sees those in its projects.
+/// File names in this node's status. Each account only sees those in its own projects.
 #[derive(Debug, Clone)]
 pub(crate) struct FileNames {
     me: NodeId,
@@ -64,13 +64,13 @@ impl FileNames {
         }
     }
 
-    /// Whether accounts see different things of `node`.
+    /// Whether `node` contains file names, and so has to be filtered for each account.
     pub(crate) fn are_in(&self, node: &Node) -> bool {
         let has_watches = node.watches.as_ref().is_some_and(|all| !all.is_empty());
         has_watches || node.id == self.me && !self.damaged.is_empty()
     }
 
-    /// The node as an account with these rights sees it.
+    /// Returns `node` with only the file names that `rights` allow.
     pub(crate) fn shown(&self, node: Node, rights: &Rights) -> Node {
         // A watched folder may have files for any project.
         let sees_watches = rights.is_admin || rights.sees_all();

@@ -1,5 +1,4 @@
-//! Addresses of the web interface on all nodes, so that pages and players can continue at another
-//! node.
+//! The web UI's address on each node, so that browsers and players can fail over.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,7 +6,7 @@ use std::sync::Arc;
 use axum::http::HeaderValue;
 use node_base::config::WebOrigin;
 
-/// Addresses of the web interface by node name; cheap to clone.
+/// Addresses of the web UI by node name; cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Pages {
     by_node: Arc<BTreeMap<String, String>>,
@@ -39,18 +38,18 @@ impl Pages {
         }
     }
 
-    /// Adds the address of a proxy in front of the web interface.
+    /// Sets the public address of a reverse proxy in front of the web UI.
     #[must_use]
     pub fn behind(self, public: Option<WebOrigin>) -> Self {
         Self { public, ..self }
     }
 
-    /// Where browsers reach the web interface through a proxy.
+    /// The public address of the web UI, if it is behind a proxy.
     pub(crate) const fn public(&self) -> Option<&WebOrigin> {
         self.public.as_ref()
     }
 
-    /// Address of the web interface on `node`, if it is configured.
+    /// Address of the web UI on `node`, if it is configured.
     pub(crate) fn of(&self, node: &str) -> Option<&str> {
         self.by_node.get(node).map(String::as_str)
     }
@@ -60,13 +59,13 @@ impl Pages {
         &self.policy
     }
 
-    /// Whether pages and players can change to another node. Behind a public address they never
-    /// do: the proxy chooses the node.
+    /// Whether browsers and players can fail over to another node. Behind a public address they
+    /// never do, because the proxy chooses the node.
     pub(crate) fn has_others(&self) -> bool {
         self.public.is_none() && self.by_node.len() > 1
     }
 
-    /// Web origins of all nodes between which pages may change.
+    /// Web origins of all nodes between which the web UI can fail over.
     pub(crate) fn origins(&self) -> Vec<String> {
         if !self.has_others() {
             return Vec::new();
@@ -99,7 +98,8 @@ impl Pages {
     }
 }
 
-/// Scripts come only from the node of the page; `nodes` answer the rest too.
+/// Builds the CSP. Scripts load only from the node that served the page; other resources can also
+/// come from `nodes`.
 fn policy(nodes: &str) -> String {
     format!(
         "default-src 'self'; script-src 'self'; style-src 'self' 'unsafe-inline'; \
@@ -118,14 +118,14 @@ struct Address<'a> {
 }
 
 impl<'a> Address<'a> {
-    /// Parses `http://10.0.0.1:8080`; the port is always there.
+    /// Parses a URL such as `http://10.0.0.1:8080`. The port is required.
     fn of(url: &'a str) -> Option<Self> {
         let (scheme, authority) = url.split_once("://")?;
         let (host, port) = authority.rsplit_once(':')?;
         Some(Self { scheme, host, port })
     }
 
-    /// As browsers send it, without the default port.
+    /// The host and port as browsers send them, omitting a default port.
     fn authority(&self) -> String {
         let Self { scheme, host, port } = self;
         match (*scheme, *port) {

@@ -1,4 +1,4 @@
-//! Serves the looks of log footage, and LUTs as files.
+//! Sets the colour transform for log footage, and serves LUTs as files.
 
 use axum::extract::State;
 use axum::http::{HeaderValue, header};
@@ -25,10 +25,11 @@ use crate::state::Api;
 
 const OFF: &str = "off";
 
-/// Choose how a video is shown
+/// Set the colour transform of a video
 ///
-/// Log footage is shown with the look of its curve if the file names it. A choice counts for everybody: for one
-/// video before its camera, and for that before its project. Nothing is rendered again.
+/// By default, log footage is displayed with the LUT for its log curve, if the file identifies the
+/// curve. The setting applies to all viewers. A setting for the video overrides one for its camera,
+/// which overrides one for its project. Nothing is re-rendered.
 #[utoipa::path(put, path = "/api/v1/videos/{id}/look", tag = "videos",
     params(("id" = VideoId, Path)), request_body = LookChange,
     responses((status = 200, body = Option<body::Look>), (status = 404, body = Problem), (status = 422, body = Problem)))]
@@ -76,7 +77,7 @@ fn read(text: &str) -> Result<Look, Error> {
     })
 }
 
-/// How a video is shown.
+/// The colour transform that applies to a video, and the scope in which it was set.
 pub(crate) fn shown(catalog: &Catalog, video: &Video) -> Option<body::Look> {
     let (look, of) = catalog.look(video)?;
     Some(body::Look {
@@ -97,14 +98,15 @@ pub(crate) fn shown(catalog: &Catalog, video: &Video) -> Option<body::Look> {
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Size {
-    /// Most points on each axis, 2 to 65.
+    /// Maximum number of points per axis, from 2 to 65.
     #[serde(default)]
     points: Option<u8>,
 }
 
 /// Download a LUT as a `.cube` file
 ///
-/// Also that of a log curve, by its name such as `s-log3`: from the colours and the curve of the camera to BT.709.
+/// You can also pass the name of a log curve, such as `s-log3`, to get a LUT that converts the
+/// camera's gamut and curve to BT.709.
 #[utoipa::path(get, path = "/api/v1/luts/{hash}", tag = "presets",
     params(("hash" = String, Path), Size),
     responses((status = 200, content_type = "text/plain"), (status = 404, body = Problem)))]

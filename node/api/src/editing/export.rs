@@ -1,4 +1,4 @@
-//! Exports subclips and markers to edit software (`/api/v1/export`, `/api/v1/videos/{id}/export`).
+//! Exports subclips and markers to an NLE (`/api/v1/export`, `/api/v1/videos/{id}/export`).
 
 use axum::extract::State;
 use axum::http::{HeaderName, HeaderValue, header};
@@ -28,22 +28,23 @@ use media::interchange::{
     TimecodeOrigin, Verdict,
 };
 
-/// Most videos in one document.
+/// Maximum number of videos in one document.
 const VIDEOS_MAX: usize = 100;
 
 /// Title of a document with several videos.
 const TITLE: &str = "Subclips";
 
-/// Longest folder of the media, in bytes.
+/// Maximum length of the media folder's path in bytes.
 const FOLDER_BYTES_MAX: usize = 1000;
 
-/// What the format could not hold, as percent-encoded sentences.
+/// Header with warnings about data that the format cannot represent, as percent-encoded sentences.
 const REMARKS: HeaderName = HeaderName::from_static("reelmesh-remarks");
 
-/// Longest value of [`REMARKS`]; many clients and proxies limit all headers to 8 KiB.
+/// Maximum length of the [`REMARKS`] value. Many clients and proxies limit all headers to 8 KiB in
+/// total.
 const REMARKS_BYTES_MAX: usize = 4000;
 
-/// The files that the edit software links to.
+/// The media files that the exported document links to.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum MediaFiles {
@@ -64,11 +65,11 @@ pub(crate) struct Wanted {
     #[serde(default)]
     #[param(inline)]
     media: MediaFiles,
-    /// Folder of the media on the machine of the edit software. Files of a card lie there as on the
-    /// card, and `{card}` stands for its name.
+    /// The media folder on the editing workstation. Files from a camera card keep their card paths
+    /// inside it, and `{card}` is replaced with the card's name.
     #[serde(default)]
     media_folder: Option<String>,
-    /// Whether a `csv` begins with a byte-order mark, by which Excel recognises UTF-8.
+    /// Start a `csv` export with a byte-order mark, so that Excel recognises it as UTF-8.
     #[serde(default)]
     bom: bool,
 }
@@ -85,18 +86,19 @@ pub(crate) struct WantedOfMany {
     #[serde(default)]
     #[param(inline)]
     media: MediaFiles,
-    /// Folder of the media on the machine of the edit software. Files of a card lie there as on the
-    /// card, and `{card}` stands for its name.
+    /// The media folder on the editing workstation. Files from a camera card keep their card paths
+    /// inside it, and `{card}` is replaced with the card's name.
     #[serde(default)]
     media_folder: Option<String>,
-    /// Whether a `csv` begins with a byte-order mark, by which Excel recognises UTF-8.
+    /// Start a `csv` export with a byte-order mark, so that Excel recognises it as UTF-8.
     #[serde(default)]
     bom: bool,
 }
 
-/// Export the subclips and markers of a video for edit software
+/// Export the subclips and markers of a video to an NLE
 ///
-/// The header `Reelmesh-Remarks` names what the format could not hold, as percent-encoded text.
+/// The `Reelmesh-Remarks` header lists anything that the format cannot represent, as
+/// percent-encoded text.
 #[utoipa::path(get, path = "/api/v1/videos/{id}/export", tag = "clips",
     params(("id" = VideoId, Path), Wanted),
     responses(
@@ -113,9 +115,10 @@ pub(crate) async fn of_one(
     export(&api, &wanted, &[id])
 }
 
-/// Export the subclips and markers of several videos for edit software
+/// Export the subclips and markers of several videos to an NLE
 ///
-/// The header `Reelmesh-Remarks` names what the format could not hold, as percent-encoded text.
+/// The `Reelmesh-Remarks` header lists anything that the format cannot represent, as
+/// percent-encoded text.
 #[utoipa::path(get, path = "/api/v1/export", tag = "clips", params(WantedOfMany),
     responses(
         (status = 200, content_type = "application/octet-stream"),
@@ -170,7 +173,7 @@ fn export(api: &Api, wanted: &Wanted, ids: &[VideoId]) -> Result<Response, Error
     document(format, &title, wanted.media, exported, bom)
 }
 
-/// The format with this name.
+/// Parses the `format` parameter.
 pub(crate) fn format(name: &str) -> Result<Format, Error> {
     let mut formats = Format::ALL.into_iter();
     formats.find(|known| known.as_str() == name).ok_or_else(|| {
@@ -179,7 +182,7 @@ pub(crate) fn format(name: &str) -> Result<Format, Error> {
     })
 }
 
-/// The folder of the media, which may be empty.
+/// Validates the `media_folder` parameter. Returns an empty string if it is missing.
 pub(crate) fn folder(wanted: Option<&str>) -> Result<&str, Error> {
     let folder = wanted.unwrap_or_default();
     if folder.len() > FOLDER_BYTES_MAX || folder.chars().any(char::is_control) {
@@ -188,7 +191,7 @@ pub(crate) fn folder(wanted: Option<&str>) -> Result<&str, Error> {
     Ok(folder)
 }
 
-/// Answers with a document for edit software.
+/// Builds the download response with the exported document.
 pub(crate) fn document(
     format: Format,
     title: &str,
@@ -227,7 +230,7 @@ pub(crate) fn document(
     Ok(response)
 }
 
-/// Sentences as the value of a header.
+/// Percent-encodes warnings as a header value, truncated to [`REMARKS_BYTES_MAX`].
 fn encoded(remarks: &[String]) -> HeaderValue {
     const ENCODED: AsciiSet = CONTROLS.add(b'%');
     let mut text = String::new();
@@ -243,20 +246,21 @@ fn encoded(remarks: &[String]) -> HeaderValue {
     HeaderValue::from_str(&text).expect("everything else is encoded")
 }
 
-/// A video as an export names it.
+/// A video prepared for export.
 pub(crate) struct Exported {
     pub(crate) source: Source,
-    /// Name of the original.
+    /// File name of the original.
     original: String,
     pub(crate) is_proxy: bool,
 }
 
-/// A video with its subclips and markers, with originals that are named alone.
+/// Collects a video with its subclips and markers, referring to the original by file name only.
 pub(crate) fn source(catalog: &Catalog, id: VideoId) -> Result<Source, Error> {
     exported(catalog, MediaFiles::Originals, "", id).map(|exported| exported.source)
 }
 
-/// A video with all its subclips and markers. Without `folder`, its file is named alone.
+/// Collects a video with all its subclips and markers. If `folder` is empty, the media is referred
+/// to by file name only.
 pub(crate) fn exported(
     catalog: &Catalog,
     media: MediaFiles,
@@ -280,14 +284,14 @@ pub(crate) fn exported(
         MediaFiles::Proxies => newest_proxy(catalog, id),
     };
     let size = proxy.and_then(|proxy| proxy.preset.size(&probe.video).ok());
-    // Of a camera that records raw and a proxy side by side, edit software wants the raw file.
+    // If the camera recorded a raw file alongside a proxy, the NLE should link to the raw file.
     let raw = catalog.raw_beside(video).filter(|_| proxy.is_none());
     let original = raw.map_or(video, |(_, raw)| raw);
     let filename = match proxy {
         None => original.filename.clone(),
         Some(_) => view::proxy_name(&video.filename),
     };
-    // In the user's order, so that the edit software shows the same order.
+    // Keep the user's order, so that the NLE shows the same order.
     let clips: Vec<Subclip> = catalog
         .clips_of_video(id)
         .map(|clip| Subclip {
@@ -318,7 +322,7 @@ pub(crate) fn exported(
     })
 }
 
-/// The recording with which a video plays.
+/// The external audio recording that is synced to a video, if any.
 fn recording(catalog: &Catalog, folder: &str, video: VideoId) -> Option<Recording> {
     let pair = catalog.used_sound(video)?;
     let sound = catalog.video(pair.recording)?;
@@ -343,7 +347,8 @@ pub(crate) fn newest_proxy(catalog: &Catalog, video: VideoId) -> Option<&Proxy> 
     finished.last().map(AsRef::as_ref)
 }
 
-/// The file lies in the folder of the media as it did on its card.
+/// Locates a file in the media folder, keeping the relative path that it had on its card or
+/// external storage.
 fn location(catalog: &Catalog, folder: &str, video: &Video, filename: &str) -> Location {
     if folder.is_empty() {
         return Location::Name(filename.to_owned());
@@ -386,10 +391,11 @@ pub(crate) fn reel(catalog: &Catalog, video: &Video, probe: &Probe) -> Reel {
     }
 }
 
-/// Whether the library has another video of this name, whatever its extension: every card has a
-/// C0001.
+/// Whether the library has another video with this name, ignoring the extension. This is common:
+/// every card has a C0001.
 fn has_namesake(catalog: &Catalog, video: &Video) -> bool {
-    /// Enough for the files of one name; more only cost the short form of the reel.
+    /// Enough for the files that share one name. Missing one only affects the short form of the
+    /// reel name.
     const LOOKED_AT: usize = 16;
 
     let stem = |filename: &str| {
@@ -439,7 +445,7 @@ fn without_replies(marker: &catalog::review::comment::Marker) -> Marker {
     }
 }
 
-/// Each with the name of its author.
+/// The replies to a comment, each prefixed with its author's name.
 fn replies(catalog: &Catalog, marker: MarkerId) -> impl Iterator<Item = String> {
     let replies = catalog.comments_of_marker(marker);
     replies.map(|reply| {
@@ -460,7 +466,8 @@ fn verdicts(catalog: &Catalog, id: VideoId) -> Vec<Verdict> {
     verdicts.collect()
 }
 
-/// What edit software may bring back of what was exported.
+/// The exported comments and approvals of a video, so that they are recognised when an NLE's
+/// markers are imported again.
 pub(crate) fn known(catalog: &Catalog, id: VideoId) -> Known {
     let mut known = Known::default();
     for verdict in verdicts(catalog, id) {

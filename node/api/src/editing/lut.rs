@@ -8,13 +8,13 @@ use protocol::cluster::format_level::{Level, Only};
 use protocol::codec;
 use protocol::preset::{LUT_SIZE_MAX, Lut};
 
-/// Room in a log entry for what surrounds a LUT.
+/// Bytes reserved in a Raft log entry for the data around the LUT.
 const OVERHEAD: usize = 1 << 10;
 
-/// Points an axis of the largest LUT that fits into one command.
+/// Points per axis of the largest LUT that fits in one command.
 const WHOLE_SIZE_MAX: u8 = 19;
 
-/// Points an axis of the largest LUT that the cluster can store now.
+/// Points per axis of the largest LUT that the cluster can store at its current format level.
 pub(crate) fn size_max(catalog: &Handle) -> u8 {
     if catalog.level() < Level::new(2) {
         WHOLE_SIZE_MAX
@@ -26,7 +26,8 @@ pub(crate) fn size_max(catalog: &Handle) -> u8 {
 /// Saves `lut` with one command if it fits, otherwise in parts.
 ///
 /// # Errors
-/// The cluster is at a level that has no parts, has too many LUTs, or has no leader.
+/// The cluster's format level doesn't support parts, there are too many LUTs, or there is no
+/// leader.
 pub(crate) async fn save(catalog: &Handle, caller: Caller, lut: Lut) -> Result<(), raft::Error> {
     let fits = |bytes: Vec<u8>| bytes.len() + OVERHEAD <= raft::ENTRY_MAX;
     if codec::encode(&lut).is_ok_and(fits) {
@@ -38,8 +39,9 @@ pub(crate) async fn save(catalog: &Handle, caller: Caller, lut: Lut) -> Result<(
             .map(drop);
     }
     let catalog = catalog.clone();
-    // In a task of its own, without the idempotency key of the request: the parts are idempotent by
-    // themselves, and stored replies would leave out those that were dropped since.
+    // Use a separate task, which doesn't inherit the request's idempotency key. Saving a part is
+    // already idempotent, and replaying stored replies would skip parts that have since been
+    // dropped.
     let parts = tokio::spawn(async move {
         for part in lut.parts() {
             let command = ProxyCommand::SaveLutPart(Only(part));

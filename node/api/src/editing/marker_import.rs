@@ -1,4 +1,4 @@
-//! Serves `/api/v1/videos/{id}/markers/import`: puts markers from edit software onto a video.
+//! Serves `/api/v1/videos/{id}/markers/import`: imports an NLE's markers as comments.
 
 use axum::extract::State;
 use catalog::Command;
@@ -28,20 +28,21 @@ use crate::state::Api;
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct How {
-    /// Whether to only say what would be created.
+    /// Only report which markers would be imported; don't create anything.
     #[serde(default)]
     dry_run: bool,
-    /// Timecode of the timeline at the first frame of the video. Without it, the list decides, or the
-    /// timecode of the video, or 01:00:00:00 or 00:00:00:00 if more markers fit then.
+    /// The timeline's timecode at the first frame of the video. By default, it is taken from the
+    /// marker list or from the video's timecode. 01:00:00:00 or 00:00:00:00 is used instead if more
+    /// markers then fall within the video.
     #[serde(default)]
     start: Option<String>,
 }
 
-/// Create markers from a marker list of edit software
+/// Import markers from an NLE
 ///
-/// The body is a marker EDL of Resolve, the text file of Media Composer, the CSV of Premiere, FCPXML,
-/// the XML of Final Cut Pro 7, or a table as `csv` exports it. What the video has already is not
-/// created again.
+/// The body is a Resolve marker EDL, a Media Composer text file, a Premiere CSV, FCPXML, Final Cut
+/// Pro 7 XML, or a table in the format of the `csv` export. Markers that the video already has are
+/// not created again.
 #[utoipa::path(post, path = "/api/v1/videos/{id}/markers/import", tag = "review",
     params(("id" = VideoId, Path), How),
     request_body(content = String, content_type = "application/octet-stream"),

@@ -62,7 +62,7 @@ pub(crate) async fn mark(
         mode: new.mode,
     });
     if new.render {
-        // Checked before the subclip is created.
+        // Check the mode first, so that no subclip is created if it cannot be rendered.
         source.check_mode(new.mode)?;
     }
     api.catalog.propose(caller, command).await?;
@@ -246,7 +246,7 @@ impl Source {
         self.frames
     }
 
-    /// Checks that subclips of this video can be rendered by `mode`.
+    /// Checks that subclips of this video can be rendered in `mode`.
     pub(crate) fn check_mode(&self, mode: Mode) -> Result<(), Error> {
         offered(mode, &self.probe).map_err(|error| {
             Error::bad_clip(
@@ -256,7 +256,7 @@ impl Source {
         })
     }
 
-    /// Resolves a point that was given as a frame number, as a timecode, or not at all.
+    /// Resolves an in or out point that was given as a frame number, as a timecode, or not at all.
     pub(crate) fn point(
         &self,
         point: Point,
@@ -310,7 +310,8 @@ impl Source {
         Ok(frames)
     }
 
-    /// Formats a frame as timecode, or as a frame number where the rate has none, for messages.
+    /// Formats a frame for error messages: as timecode, or as a frame number if the frame rate has
+    /// no timecode.
     fn told(&self, frame: u64) -> String {
         match &self.clock {
             Some(clock) => format!("{} (frame {frame})", clock.at(frame)),

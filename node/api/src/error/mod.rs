@@ -96,7 +96,8 @@ impl Error {
         Self::new(StatusCode::NOT_FOUND, "share_not_found", detail)
     }
 
-    /// For guests: the same words for a link that has ended and one that never was.
+    /// For guests. An expired or revoked review link gets the same message as one that never
+    /// existed.
     pub(super) fn link_not_found() -> Self {
         let detail = "This link has ended, or its address is not complete. Ask whoever sent it for a new one.";
         Self::new(StatusCode::NOT_FOUND, "link_not_found", detail)
@@ -118,7 +119,7 @@ impl Error {
             .with(header::RETRY_AFTER, HeaderValue::from_static("5"))
     }
 
-    /// A subclip request that is invalid.
+    /// An invalid subclip request.
     pub(super) fn bad_clip(code: &'static str, detail: impl Into<String>) -> Self {
         Self::new(StatusCode::UNPROCESSABLE_ENTITY, code, detail)
     }
@@ -144,7 +145,7 @@ impl Error {
         Self::new(StatusCode::CONFLICT, "proxy_not_ready", detail)
     }
 
-    /// Nothing to put into an archive.
+    /// There are no files to put in an archive.
     pub(super) fn no_files(detail: &str) -> Self {
         Self::new(StatusCode::CONFLICT, "no_files", detail)
     }
@@ -231,7 +232,7 @@ impl Error {
             .with(header::CACHE_CONTROL, HeaderValue::from_static("max-age=1"))
     }
 
-    /// Caches must not store this: a segment that is missing now may exist a moment later.
+    /// Cached for only a second, because a segment that is missing now may exist a moment later.
     pub(super) fn object_not_found() -> Self {
         Self::new(
             StatusCode::NOT_FOUND,
@@ -299,12 +300,12 @@ impl Error {
         Self::new(StatusCode::FORBIDDEN, "forbidden", detail)
     }
 
-    /// The person may not enter at all.
+    /// The user is not allowed to sign in at all.
     pub(super) fn not_allowed(detail: &'static str) -> Self {
         Self::new(StatusCode::FORBIDDEN, "forbidden", detail)
     }
 
-    /// This node has no page and no API; `other` is one that has.
+    /// This node serves neither the web UI nor the API; `other` is a node that does.
     pub(super) fn only_renders(other: Option<&str>) -> Self {
         let other = other.unwrap_or("another one");
         let detail = format!("This node only renders. Use {other}.");

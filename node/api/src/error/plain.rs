@@ -8,7 +8,7 @@ use axum::response::{IntoResponse, Response};
 
 use super::Error;
 
-/// Longest error text that is read, in bytes.
+/// Maximum number of bytes read from an error body.
 const TEXT_MAX_BYTES: usize = 4 << 10;
 
 /// Middleware: replaces an error response that is plain text or empty, and keeps its headers.

@@ -1,4 +1,4 @@
-//! Collects what changed since the last events were sent.
+//! Collects the changes since the last round of events.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ use protocol::id::{ClipId, JobId, MarkerId, ProjectId, ProxyId, VideoId};
 
 use crate::state::{Api, Figures};
 
-/// Uploads and jobs whose progress is sent in one round.
+/// Maximum number of uploads and jobs whose progress is sent in one round.
 const MOVED_MAX: usize = 150;
 
 /// Changes since the last round.
@@ -27,7 +27,7 @@ pub(super) struct Changed {
     pub(super) deleted_markers: BTreeSet<(MarkerId, VideoId)>,
     pub(super) bins: bool,
     pub(super) shares: bool,
-    /// What concerns single people.
+    /// Notifications for individual users.
     pub(super) told: Vec<Notice>,
     pub(super) jobs: BTreeSet<JobId>,
     pub(super) nodes: bool,
@@ -112,7 +112,7 @@ impl Changed {
             Effect::Told(ref notice) => self.told.push(Notice::clone(notice)),
             Effect::MarkerChanged(id) => {
                 self.markers.insert(id);
-                // The video includes its number of open markers.
+                // The video's record includes its number of unresolved comments.
                 let video = api
                     .catalog
                     .read(|c| c.marker(id).map(|marker| marker.video));
@@ -126,7 +126,7 @@ impl Changed {
         }
     }
 
-    /// Records which videos can be played since the table was `old`.
+    /// Records the videos that became playable between the `old` and `new` tables.
     pub(super) fn note_begun(&mut self, api: &Api, old: &rendering::Table, new: &rendering::Table) {
         let begun = new.keys().filter(|id| !old.contains_key(id));
         api.catalog.read(|catalog| {
@@ -136,8 +136,9 @@ impl Changed {
         });
     }
 
-    /// Records what differs between the live figures of two rounds. If more than [`MOVED_MAX`] things move,
-    /// they take turns, which `round` counts: so much progress must not make all pages load anew.
+    /// Records the uploads and jobs whose progress differs between two rounds. If there are more
+    /// than [`MOVED_MAX`], they are reported round-robin by `round`, so that progress alone never
+    /// triggers a `reset` that makes every client reload.
     pub(super) fn compare(&mut self, api: &Api, old: &Figures, new: &Figures, round: usize) {
         let turns = (new.uploads.len() + new.jobs.len())
             .div_ceil(MOVED_MAX)

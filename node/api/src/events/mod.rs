@@ -39,7 +39,7 @@ use crate::access::authenticate::Identity;
 use crate::access::permissions::Access;
 use crate::server::extract::Query;
 
-/// Shortest time between two events about the same object.
+/// Minimum interval between two events about the same object.
 pub(super) const PACE: Duration = Duration::from_millis(100);
 
 /// Interval of node events when nothing changes, so that clients see the current load.
@@ -51,13 +51,13 @@ pub(super) const HEARTBEAT: Duration = Duration::from_secs(15);
 /// Rounds that a subscriber may lag behind before it gets `reset`: several seconds.
 const LAG_MAX: usize = 64;
 
-/// Most open streams. A page that gets none asks for changes now and then instead.
+/// Maximum open streams. When the web UI is refused a stream, it falls back to polling.
 const STREAMS_MAX: usize = 4000;
 
-/// How much later than the one before it a stream gets an event. Thousands that are written to at once
-/// would keep everything else waiting, health checks included.
+/// Delay between consecutive streams when an event is fanned out. Writing to thousands of streams
+/// at once would starve all other tasks, including health checks.
 const TURN: Duration = Duration::from_micros(60);
-/// With fewer streams than this, all of them get an event at once.
+/// With fewer streams than this, events are sent without staggering.
 const TURNS_FROM: usize = 200;
 
 /// Subscribes clients to events; cheap to clone.
@@ -67,7 +67,7 @@ pub(super) struct Handle {
     events: broadcast::Sender<Arc<[Text]>>,
     subscribers: Subscribers,
     stopping: CancellationToken,
-    /// Streams that were opened so far.
+    /// Number of streams opened so far.
     opened: Arc<AtomicUsize>,
 }
 
@@ -82,7 +82,7 @@ impl Handle {
         }
     }
 
-    /// How long the stream that was opened as number `place` waits with an event.
+    /// How long to delay events for the stream with sequence number `place`.
     fn turn(&self, place: usize) -> Duration {
         let streams = self.events.receiver_count();
         if streams < TURNS_FROM {
@@ -91,12 +91,12 @@ impl Handle {
         TURN * u32::try_from(place % streams).unwrap_or(0)
     }
 
-    /// Ends all streams. Browsers reconnect by themselves, here or to another node.
+    /// Ends all streams. Browsers reconnect automatically, to this node or another.
     pub(super) fn stop(&self) {
         self.stopping.cancel();
     }
 
-    /// Returns when all streams have to end.
+    /// Waits until [`Self::stop`] is called.
     pub(super) async fn stopped(&self) {
         self.stopping.cancelled().await;
     }
@@ -105,7 +105,7 @@ impl Handle {
         self.stopping.is_cancelled()
     }
 
-    /// Sends the events about `changed`, and returns the pauses that their size calls for.
+    /// Sends the events for `changed`, and returns how long to pause, based on their size.
     fn send(&self, api: &Api, changed: &Changed) -> Pauses {
         let streams = self.events.receiver_count() as u64;
         if streams == 0 {
@@ -116,7 +116,7 @@ impl Handle {
         for text in &round {
             let readers = text.topic.map(|topic| self.subscribers.of(topic));
             of_all += text.data.len() as u64 * readers.unwrap_or(streams);
-            // Figures of nodes come at their own pace, which no pause changes.
+            // Node statistics are sent at a fixed interval, so a pause would not reduce them.
             if text.topic != Some(Topic::Nodes) {
                 of_one += text.data.len() as u64;
             }
@@ -137,8 +137,8 @@ pub(super) struct Follow {
     /// `reset`.
     #[serde(default)]
     since: Option<u64>,
-    /// Some of `library`, `jobs` and `nodes`, with commas; all if it is missing. The node that answers
-    /// always reports itself.
+    /// Comma-separated topics: `library`, `jobs` or `nodes`. The default is all of them. Events
+    /// about the responding node itself are always sent.
     #[serde(default)]
     about: Option<String>,
 }
@@ -194,7 +194,7 @@ pub(super) async fn follow(
                 () = stopping.cancelled() => break,
             };
             if is_first {
-                // What has arrived by then is written together with it.
+                // Events that arrive during the delay are sent in the same write.
                 tokio::time::sleep(handle.turn(place)).await;
             }
             let round = match round {
@@ -222,7 +222,7 @@ pub(super) async fn follow(
                         let now = catalog.now();
                         let new = catalog.read(|catalog| identity.rights(catalog, now));
                         if new == Rights::NONE {
-                            // The browser connects again, and learns that it has to sign in.
+                            // The browser reconnects and is asked to sign in.
                             break 'stream;
                         }
                         if new != *rights {
@@ -237,7 +237,7 @@ pub(super) async fn follow(
     Ok(response(stream))
 }
 
-/// The response with a stream of events.
+/// Builds a server-sent events response from `stream`.
 pub(super) fn response(
     stream: impl Stream<Item = Result<Frame, Infallible>> + Send + 'static,
 ) -> Response {

@@ -1,5 +1,6 @@
-//! Pure: how long changes are collected before they are sent. Many changes and many pages together could
-//! take all of a node's time.
+//! Pure: computes how long to batch changes before sending them.
+//!
+//! Without throttling, many changes sent to many clients could use all of a node's CPU time.
 
 #![deny(
     clippy::disallowed_methods,
@@ -11,16 +12,16 @@ use std::time::Duration;
 
 use super::PACE;
 
-/// What a page gets in a second, on average.
+/// Target average data rate for one client.
 const PAGE_BYTES_PER_S: u64 = 100_000;
-/// What all pages together get in a second.
+/// Target data rate for all clients together.
 const ALL_BYTES_PER_S: u64 = 20_000_000;
-/// Longest time until a change is sent.
+/// Maximum delay before a change is sent.
 const CHANGES_MAX: Duration = Duration::from_secs(2);
-/// The same for progress, which nobody misses.
+/// Maximum delay for progress updates, which are less urgent.
 const PROGRESS_MAX: Duration = Duration::from_secs(30);
 
-/// Times until the next round.
+/// Delays until the next round of changes and of progress updates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Pauses {
     pub(super) changes: Duration,
@@ -28,7 +29,7 @@ pub(super) struct Pauses {
 }
 
 impl Pauses {
-    /// The pauses after a round of so many bytes for one page, and for all of them together.
+    /// The delays after a round that sent `page_bytes` to one client and `all_bytes` in total.
     pub(super) fn after(page_bytes: u64, all_bytes: u64) -> Self {
         let of_page = page_bytes.saturating_mul(1000) / PAGE_BYTES_PER_S;
         let of_all = all_bytes.saturating_mul(1000) / ALL_BYTES_PER_S;

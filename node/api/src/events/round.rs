@@ -1,4 +1,4 @@
-//! Turns what has changed into the events of one round, each serialised once for all streams.
+//! Converts changes into one round of events, each serialised once for all streams.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use crate::cluster::node::{self, FileNames};
 use crate::state::{Api, Figures};
 use crate::view::{self, Reasons};
 
-/// More changes of a topic than this are sent as one `reset`.
+/// If a topic has more changes than this, a single `reset` is sent instead.
 const CHANGES_MAX: usize = 500;
 
 /// A serialised event, shared by all subscribers.
@@ -23,21 +23,21 @@ const CHANGES_MAX: usize = 500;
 pub(super) struct Text {
     pub(super) name: String,
     pub(super) data: String,
-    /// `None` for all streams.
+    /// `None` if the event goes to all streams.
     pub(super) topic: Option<Topic>,
     pub(super) audience: Audience,
 }
 
-/// Who may see an event.
+/// The clients that receive an event.
 #[derive(Debug)]
 pub(super) enum Audience {
     Everybody,
-    /// Everybody, but with different names of files.
+    /// All clients, with file names filtered by each client's permissions.
     Named(Box<Node>, Arc<FileNames>),
-    /// Those who see the project.
+    /// Clients with access to the project.
     Project(ProjectId),
     Person(PersonId),
-    /// Nobody: rights have changed, so each stream looks up what its client may see now.
+    /// Not sent. Signals that permissions changed, so each stream rechecks its client's access.
     Nobody,
 }
 
@@ -62,7 +62,7 @@ impl Text {
     }
 }
 
-/// The events of a round, in the order in which they are sent, but for topics without `subscribers`.
+/// Returns the events of a round in sending order, skipping topics that have no subscribers.
 pub(super) fn events(api: &Api, changed: &Changed, subscribers: &Subscribers) -> Vec<Text> {
     let mut round = Vec::new();
     if changed.access {
@@ -164,7 +164,7 @@ fn jobs(api: &Api, figures: &Figures, changed: &Changed) -> Vec<(Event, Audience
     jobs.into_iter().map(event).collect()
 }
 
-/// Every stream hears of this node, which tells its client that events arrive.
+/// Every stream gets this node's own event, which shows the client that the stream is alive.
 fn nodes(api: &Api, are_others_wanted: bool) -> Vec<Text> {
     let (me, names) = (api.catalog.node(), Arc::new(FileNames::of(api)));
     let nodes = node::all(api).into_iter();

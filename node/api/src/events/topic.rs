@@ -1,5 +1,7 @@
-//! Which events a stream asks for. A farm changes hundreds of jobs and nodes every second, and few
-//! people look at them.
+//! The topics that an event stream can subscribe to.
+//!
+//! A render farm changes hundreds of jobs and nodes every second, and few clients need those
+//! events.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -7,7 +9,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 /// A group of events.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Topic {
-    /// Videos, and all that belongs to them but their jobs.
+    /// Videos and everything that belongs to them, except their jobs.
     Library,
     Jobs,
     Nodes,
@@ -24,8 +26,8 @@ impl Topic {
         }
     }
 
-    /// The topics in a list with commas, or all without one. Unknown names are left out, since they may
-    /// be those of a newer program.
+    /// Parses a comma-separated list of topics; `None` selects all. Unknown names are ignored,
+    /// since they may come from a newer client.
     pub(super) fn named(list: Option<&str>) -> Vec<Self> {
         let is_named = |topic: &Self| {
             list.is_none_or(|list| list.split(',').any(|name| name.trim() == topic.name()))
@@ -59,7 +61,7 @@ impl Subscribers {
     }
 }
 
-/// The topics of one stream, which count until it is dropped.
+/// The topics of one stream. It counts as a subscriber to them until it is dropped.
 #[derive(Debug)]
 pub(super) struct Subscription {
     subscribers: Subscribers,

@@ -1,4 +1,4 @@
-//! Serves `/api/v1/videos/{id}/original.mhl`: a media hash list for checking a downloaded original.
+//! Serves `/api/v1/videos/{id}/original.mhl`: a checksum file for verifying a download.
 
 use axum::extract::State;
 use axum::http::{HeaderValue, header};
@@ -22,9 +22,9 @@ pub(crate) struct Asked {
     hash: Option<String>,
 }
 
-/// Get a hash list of the original (ASC MHL 2.0)
+/// Get a checksum file for the original (ASC MHL 2.0)
 ///
-/// The answer takes a while, because the whole original is read to compute the hash.
+/// The response can take a while, because the whole original is read to compute the hash.
 #[utoipa::path(get, path = "/api/v1/videos/{id}/original.mhl", tag = "videos",
     params(("id" = VideoId, Path), ("hash" = Option<String>, Query, description = "xxh128 (the default), xxh3, xxh64, md5, sha1 or c4")),
     responses((status = 200, content_type = "application/xml"), (status = 400, body = Problem), (status = 404, body = Problem)))]

@@ -1,4 +1,4 @@
-//! Lists the folders of a studio's storage (`/api/v1/folders`).
+//! Lists the folders on external storage (`/api/v1/folders`).
 
 use axum::extract::State;
 use protocol::http::library::folder::{FolderCount, Folders};
@@ -12,13 +12,13 @@ use crate::state::Api;
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Place {
-    /// A folder such as `san/Day 4`; left out: the storages.
+    /// The parent folder, such as `san/Day 4`. Omit it to list the storage locations themselves.
     within: Option<String>,
 }
 
-/// List the folders of a storage
+/// List folders on external storage
 ///
-/// Folders that contain videos which stay on a studio's storage.
+/// Returns the folders that contain in-place media.
 #[utoipa::path(get, path = "/api/v1/folders", tag = "videos", params(Place),
     responses((status = 200, body = Folders)))]
 pub(crate) async fn folders(

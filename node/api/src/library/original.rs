@@ -48,15 +48,15 @@ pub(crate) async fn original(
     send(&api, id, &headers).await
 }
 
-/// Whether a request begins a download, which gets one entry in the audit log however many ranges it
-/// fetches.
+/// Whether a request starts a new download. A download gets one audit log entry, however many
+/// ranges it fetches.
 pub(crate) fn needs_entry(api: &Api, who: Who, video: VideoId, headers: &HeaderMap) -> bool {
     let range = text(headers, &header::RANGE);
     range.is_none_or(|range| range.starts_with("bytes=0-"))
         || !audit_log::has_download(api, who, video)
 }
 
-/// The original, or the range of it that `headers` ask for.
+/// Responds with the original, or with the range that `headers` request.
 pub(crate) async fn send(api: &Api, id: VideoId, headers: &HeaderMap) -> Result<Response, Error> {
     let found = find(api, id).await?;
     let etag = format!("\"{}\"", found.hash);
@@ -121,7 +121,7 @@ impl Found {
         bytes.map_err(|error| Error::original(&self.filename, &error))
     }
 
-    /// Reads the whole original for a hash of it.
+    /// Reads the whole original and returns its hash.
     pub(crate) async fn digest(&self, algorithm: Algorithm) -> Result<String, Error> {
         let hash = self.original.digest(algorithm).await;
         hash.map_err(|error| Error::original(&self.filename, &error))

@@ -1,5 +1,6 @@
-//! Serves `/api/v1/archive` and `/api/v1/cards/{id}/archive`: many files as one ZIP archive, written
-//! while it is downloaded.
+//! Streams many files as one ZIP archive.
+//!
+//! Serves `/api/v1/archive` and `/api/v1/cards/{id}/archive`.
 
 use std::io;
 
@@ -31,10 +32,10 @@ use crate::server::extract::{Form, Id};
 use crate::state::Api;
 use crate::view;
 
-/// Largest list of videos in bytes: some 200 000 ids.
+/// Maximum size of the list of videos in bytes: about 200 000 ids.
 pub(crate) const LIST_MAX_BYTES: usize = 8 << 20;
 
-/// Files that are looked up, or noted in the history, at the same time.
+/// Number of files that are looked up, or recorded in the audit log, concurrently.
 const PARALLEL: usize = 32;
 
 /// Top-level folder of edit proxies. A proxy can have the same name as its original, which it would
@@ -51,7 +52,7 @@ pub(crate) struct WantedArchive {
     #[serde(default)]
     #[schema(value_type = String)]
     media: MediaFiles,
-    /// Name of the archive without its ending.
+    /// Name of the archive, without the extension.
     #[serde(default)]
     name: Option<String>,
     /// Only return the number and size of the files.
@@ -61,8 +62,9 @@ pub(crate) struct WantedArchive {
 
 /// Download the files of several videos as a ZIP archive
 ///
-/// Files of a card lie in a folder with its name, under their original paths. Videos without such a
-/// file, such as those that are still being uploaded, are left out.
+/// Files from a camera card are placed in a folder named after the card, under their original
+/// paths. Videos that don't have the requested file, such as those still being uploaded, are
+/// skipped.
 #[utoipa::path(post, path = "/api/v1/archive", tag = "videos",
     request_body(content = WantedArchive, content_type = "application/x-www-form-urlencoded"),
     responses(
@@ -113,7 +115,7 @@ pub(crate) async fn of_videos(
 
 /// Download all files of a card as a ZIP archive
 ///
-/// They lie in a folder with the name of the card, under their original paths.
+/// The files are placed in a folder named after the card, under their original paths.
 #[utoipa::path(get, path = "/api/v1/cards/{id}/archive", tag = "cards",
     params(("id" = CardId, Path)),
     responses((status = 200, content_type = "application/zip"), (status = 404, body = Problem)))]
@@ -147,7 +149,7 @@ pub(crate) async fn of_card(
     answer(&api, caller, &name, files).await
 }
 
-/// Adds the size of a file of a card, after checking that it can be read.
+/// Checks that a file on a card can be read, and fills in its size.
 async fn sized(api: &Api, video: Option<VideoId>, file: File) -> Result<File, Error> {
     let size_bytes = match video {
         Some(video) => original::find(api, video).await?.size_bytes,
@@ -156,12 +158,12 @@ async fn sized(api: &Api, video: Option<VideoId>, file: File) -> Result<File, Er
     Ok(File { size_bytes, ..file })
 }
 
-/// A file for an archive.
+/// A file to include in an archive.
 #[derive(Debug)]
 struct File {
-    /// The card that it is on, with its name.
+    /// The id and name of the file's card, if it is on one.
     card: Option<(CardId, String)>,
-    /// On the card, or its name.
+    /// The path on the card, or the file name if there is no card.
     path: String,
     size_bytes: u64,
     modified_at: Timestamp,

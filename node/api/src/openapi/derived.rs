@@ -37,7 +37,7 @@ pub(super) fn add_shared(whole: &mut Value) {
     components["responses"] = json!({ "Problem": problem("An error; `code` identifies it.") });
 }
 
-/// The annotation of `route` with everything that follows from its declaration.
+/// Returns the annotation of `route`, extended with everything that follows from its declaration.
 pub(super) fn operation(route: &Declaration) -> Option<Value> {
     let annotation = route.operation.as_ref()?;
     let mut operation = json!(annotation);
@@ -163,7 +163,7 @@ fn add_file_schemas(content: &mut Value) {
             binary()
         };
     }
-    // Client generators know no other binary type.
+    // Client generators recognise no other binary media type.
     if is_binary {
         kinds.insert(BYTES.to_owned(), binary());
     }

@@ -41,7 +41,7 @@ use super::routes;
 )]
 struct Description;
 
-/// The whole description, from the annotations of the handlers and the declarations of the routes.
+/// Builds the full description from the handlers' annotations and the route declarations.
 fn whole() -> Value {
     let mut whole = json!(Description::openapi());
     for route in routes::all() {

@@ -1,4 +1,4 @@
-//! Playback: signed grants, their keys, and the frames that viewers wait for.
+//! Playback: signed grants, their signing keys, and render priority hints from viewers.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -31,8 +31,8 @@ use crate::server::local_client::Local;
 use crate::state::Api;
 use crate::view;
 
-/// Shortest time between two priority hints for the same video; its viewers wait for about the same
-/// frames.
+/// Minimum interval between priority hints for one video, since its viewers wait for roughly the
+/// same frames.
 const WISH_EVERY: Duration = Duration::from_secs(5);
 
 /// Number of videos whose last hint is remembered.
@@ -52,7 +52,7 @@ fn keys(catalog: &Catalog) -> impl DoubleEndedIterator<Item = Key<'_>> {
     })
 }
 
-/// How long a guest's grant is valid: a link that was ended stops playing within ten minutes.
+/// Lifetime of a guest's grant. A revoked review link stops playing within ten minutes.
 const GUEST_LIFE: Span = Span::from_secs(8 * 60);
 
 /// A playback grant for a guest.
@@ -62,14 +62,15 @@ pub(crate) struct Granted {
 }
 
 impl Granted {
-    /// `url`, which begins with `/hls/`, under the grant.
+    /// Rewrites `url`, which begins with `/hls/`, to use this grant.
     pub(crate) fn url(&self, url: &str) -> String {
         let name = url.strip_prefix("/hls/").unwrap_or(url);
         format!("{}{name}", self.prefix)
     }
 }
 
-/// A grant that ends with the link; `None` while playback needs none.
+/// Issues a grant that expires no later than the review link. Returns `None` if playback is public
+/// or there is no signing key yet.
 pub(crate) fn for_guests(
     api: &Api,
     catalog: &Catalog,
@@ -91,11 +92,11 @@ pub(crate) fn for_guests(
     })
 }
 
-/// Verifies that `grant` is valid for `video` now; returns the time that it has left.
+/// Verifies that `grant` is currently valid for `video`, and returns its remaining lifetime.
 pub(crate) fn check(api: &Api, grant: &str, video: VideoId) -> Result<Span, Error> {
     let now = api.catalog.time_of_day();
     let checked = api.catalog.read(|catalog| {
-        // The node that signed it may have the next key in its catalogue before this one does.
+        // The signing node may have received the next key before this node did.
         let announced = api.delivery.announced(catalog);
         let keys = keys(catalog).chain(announced.as_ref().map(Announced::key));
         grant::verify(api.delivery.scheme, keys, grant, video, now)
@@ -108,8 +109,8 @@ pub(crate) fn check(api: &Api, grant: &str, video: VideoId) -> Result<Span, Erro
 
 /// Issue a playback grant for a video
 ///
-/// One grant covers everything of the video: playlists, segments, stills and subclips. Request a
-/// new one after `renew_at`, and continue with the new prefix.
+/// One grant covers all of the video's playlists, segments, stills and subclips. Request a new one
+/// after `renew_at`, and continue with the new prefix.
 #[utoipa::path(post, path = "/api/v1/videos/{id}/grant", tag = "videos",
     params(("id" = VideoId, Path)),
     responses((status = 200, body = Grant), (status = 404, body = Problem), (status = 409, body = Problem), (status = 503, body = Problem)))]
@@ -167,9 +168,9 @@ fn listed(catalog: &Catalog, options: Options) -> Vec<SigningKey> {
 
 /// List the signing keys of playback grants
 ///
-/// The answer contains their secrets, for a CDN that verifies grants, so only the local machine may
-/// call this. The last key is announced in advance: it signs from `added_at` on. Only voters know
-/// it.
+/// The response contains the secrets, so that a CDN can verify grants. It is therefore only
+/// available from the local machine. The last key is announced in advance and starts signing at
+/// `added_at`. Only voters know that key.
 #[utoipa::path(get, path = "/api/v1/delivery/keys", tag = "nodes",
     responses((status = 200, body = Vec<SigningKey>), (status = 403, body = Problem)))]
 pub(crate) async fn list_keys(
@@ -177,7 +178,8 @@ pub(crate) async fn list_keys(
     caller: Caller,
     _: Local,
 ) -> Result<axum::Json<Vec<SigningKey>>, Error> {
-    // A CDN gets its keys also while the cluster cannot store anything.
+    // Write the audit log in the background, so that a CDN gets its keys even while the cluster
+    // cannot commit changes.
     let asked = api.clone();
     tokio::spawn(async move {
         if let Err(error) = audit_log::record(&asked, caller, Note::Keys).await {
@@ -191,7 +193,7 @@ pub(crate) async fn list_keys(
     Ok(axum::Json(keys))
 }
 
-/// Which key signs next.
+/// Selects the next signing key.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct Rotate {
@@ -200,10 +202,10 @@ pub(crate) struct Rotate {
     announced: bool,
 }
 
-/// Add a signing key that is used from now on
+/// Rotate the signing key
 ///
-/// The previous key still verifies grants, the one before it does not. Two calls therefore revoke
-/// all grants.
+/// Grants signed with the previous key stay valid; those signed with older keys don't. Rotating
+/// twice therefore revokes all grants.
 #[utoipa::path(post, path = "/api/v1/delivery/keys", tag = "nodes", params(Rotate),
     responses((status = 200, body = Vec<SigningKey>), (status = 403, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn add_key(
@@ -230,10 +232,10 @@ pub(crate) async fn add_key(
     Ok(axum::Json(keys))
 }
 
-/// Report which frame a viewer waits for while a video is rendered
+/// Prioritise the frame that a viewer is waiting for
 ///
-/// The piece with that frame is rendered before others for one minute. This is a hint: it may be
-/// ignored, and repeating it is harmless.
+/// While the video is being rendered, the piece that contains this frame gets priority for one
+/// minute. This is a hint: it may be ignored, and repeating it is harmless.
 #[utoipa::path(post, path = "/api/v1/videos/{id}/want", tag = "videos",
     params(("id" = VideoId, Path)), request_body = Want,
     responses((status = 202), (status = 404, body = Problem), (status = 422, body = Problem)))]
@@ -257,7 +259,7 @@ pub(crate) async fn want(
     Ok(StatusCode::ACCEPTED)
 }
 
-/// Requests the next missing piece when a viewer plays close to the end of what is rendered.
+/// Prioritises the next missing piece when a viewer gets close to the end of the rendered part.
 pub(crate) fn watching(api: &Api, generation: &Generation) {
     wish(api, generation, |_| None);
 }
@@ -301,12 +303,12 @@ fn wish<'a>(
     });
 }
 
-/// When a hint was last passed on for each video.
+/// When a hint was last proposed for each video.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct HintTimes(Arc<Mutex<BTreeMap<(GenerationId, bool), Instant>>>);
 
 impl HintTimes {
-    /// Whether another hint may be passed on now. Seeks and playback are counted separately.
+    /// Whether the rate limit allows another hint now. Seeks and playback are limited separately.
     fn may(&self, generation: GenerationId, seek: bool) -> bool {
         let now = Instant::now();
         let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -319,8 +321,7 @@ impl HintTimes {
     }
 }
 
-/// Shortens `life_s` seconds of caching to the `left` time of the grant that an answer was
-/// requested with.
+/// Caps the `max-age` in `cache_control` at `left`, the remaining lifetime of the request's grant.
 pub(crate) fn shortened(cache_control: &str, left: Span) -> String {
     let left_s = left.as_millis() / 1000;
     let directives = cache_control.split(',').map(str::trim);

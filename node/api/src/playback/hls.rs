@@ -42,11 +42,11 @@ const PLAYLIST_CACHE: &str =
 /// Players reload a growing playlist every few seconds and must not get an older one.
 const GROWING_CACHE: &str = "public, max-age=1";
 
-/// How long a request waits for the first segment of a rendition: less than players do.
+/// How long a request waits for the first segment of a rendition. Shorter than player timeouts.
 const AWAITED_FOR: Duration = Duration::from_secs(8);
 const AWAITED_PAUSE: Duration = Duration::from_millis(100);
 
-/// Largest playlist in bytes.
+/// Maximum playlist size in bytes.
 pub(crate) const PLAYLIST_MAX_BYTES: u64 = 16 << 20;
 
 pub(crate) async fn object(
@@ -66,7 +66,8 @@ pub(crate) async fn object(
     response
 }
 
-/// The same objects under a grant, a part of the path that relative URLs in playlists inherit.
+/// Serves the same objects with a playback grant. The grant is part of the path, so relative URLs
+/// in playlists inherit it.
 pub(crate) async fn granted(
     State(api): State<Api>,
     path: Result<Path<(String, String, String, String)>, axum::extract::rejection::PathRejection>,
@@ -120,7 +121,7 @@ pub(crate) fn allow_all(headers: &mut HeaderMap) {
         header::ACCESS_CONTROL_EXPOSE_HEADERS,
         HeaderValue::from_static("Content-Length, Content-Range, ETag"),
     );
-    // Pages get a same-origin policy; media may be embedded anywhere.
+    // HTML pages get a same-origin policy, but media can be embedded anywhere.
     headers.insert(
         HeaderName::from_static("cross-origin-resource-policy"),
         HeaderValue::from_static("cross-origin"),
@@ -176,7 +177,8 @@ async fn find(
             }
             let bytes = whole(api, &key, PLAYLIST_MAX_BYTES).await?;
             learn(api, &key, &bytes);
-            // An index may be cached for long: it is useless without the objects that it names.
+            // An index can be cached for a long time, since it is useless without the objects that
+            // it lists.
             let cache_control = if kind == Kind::Index {
                 immutable::IMMUTABLE
             } else {
@@ -213,10 +215,11 @@ async fn find(
     Ok(response)
 }
 
-/// Builds the playlist of a generation that is still being rendered: from the manifests of its
-/// finished units, or from what this node has rendered of the first one.
+/// Builds the playlist of a generation that is still being rendered, from the manifests of its
+/// finished units or from this node's partial output of the first unit.
 ///
-/// Waits for a rendition that has no segment yet, because a player that is told so may give up.
+/// If a rendition has no segment yet, the request waits, because a player that gets a 404 may give
+/// up.
 async fn growing(
     api: &Api,
     mut generation: Arc<Generation>,
@@ -245,7 +248,7 @@ async fn growing(
                 }
                 None => is_planned,
             },
-            // The sound is missing, or the piece has reached the origin a moment ago.
+            // The audio is not ready yet, or the piece has only just been published to the origin.
             None => api.live.so_far.table().contains_key(&generation.id),
         };
         if !is_awaited || began.elapsed() > AWAITED_FOR {
@@ -359,7 +362,7 @@ fn learn(api: &Api, key: &str, text: &Bytes) {
     }
 }
 
-/// Response with a playlist or an index; both are generated and compressed.
+/// Builds the response for a playlist or an index. Both are generated text and get compressed.
 pub(crate) fn playlist(
     bytes: Bytes,
     content_type: &'static str,
@@ -382,8 +385,8 @@ pub(crate) fn playlist(
     }
 }
 
-/// Response with an object whose name contains its hash: from memory, or as a stream if it is
-/// large.
+/// Builds the response for an object whose name contains its hash: from memory, or streamed if it
+/// is large.
 pub(crate) async fn immutable(
     api: &Api,
     key: &str,
@@ -416,7 +419,7 @@ pub(crate) async fn immutable(
     }
 }
 
-/// Adds the headers by which a CDN can purge a video or one generation of it.
+/// Adds cache tags, so that a CDN can purge a video or one of its generations.
 fn tag(headers: &mut HeaderMap, video: VideoId, generation: GenerationId) {
     let tags = [
         ("cache-tag", format!("v-{video},r-{generation}")),

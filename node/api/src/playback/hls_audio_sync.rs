@@ -1,4 +1,4 @@
-//! Serves a video with sound that was recorded apart: `/hls/{video}/{generation}/sound/…`.
+//! Serves HLS with separately recorded, synced audio: `/hls/{video}/{generation}/sound/…`.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -29,10 +29,10 @@ use crate::server::immutable::{self, Meta};
 use crate::state::Api;
 
 const AUDIO: &str = "audio/mp4";
-/// Begins the names of the camera's tracks in the index of waveforms.
+/// Name prefix of the camera's audio tracks in the waveform index.
 const CAMERA: &str = "camera";
 
-/// URL path of the playlist with which `generation` plays: with the sound of a recording if one is used.
+/// URL path of the multivariant playlist of `generation`, with synced audio if the video uses any.
 pub(crate) fn master_url(catalog: &Catalog, video: VideoId, generation: GenerationId) -> String {
     used(catalog, video, generation).map_or_else(
         || names::master_url(video, generation),
@@ -40,7 +40,7 @@ pub(crate) fn master_url(catalog: &Catalog, video: VideoId, generation: Generati
     )
 }
 
-/// URL path of the index of its waveforms; `None` if it has none yet.
+/// URL path of the generation's waveform index; `None` if it has none yet.
 pub(crate) fn peaks_url(
     catalog: &Catalog,
     video: VideoId,
@@ -55,7 +55,7 @@ pub(crate) fn peaks_url(
     has_outline.then(|| names::peaks_url(video, generation))
 }
 
-/// The recording with which a generation plays.
+/// The audio recording that is synced to a generation, and its offset.
 fn used(catalog: &Catalog, video: VideoId, generation: GenerationId) -> Option<Placed> {
     let found = catalog.generation(generation)?;
     let used = catalog.used_sound(video)?;
@@ -63,7 +63,7 @@ fn used(catalog: &Catalog, video: VideoId, generation: GenerationId) -> Option<P
     (found.stage == Stage::Published).then(|| Placed::new(recording, used.start_ns))
 }
 
-/// The file that is asked for below `video`, the generation of a video.
+/// Serves the requested synced-audio file of the generation `video`.
 pub(crate) async fn file(
     api: &Api,
     video: &Generation,
@@ -159,7 +159,7 @@ pub(crate) async fn file(
     }
 }
 
-/// The generation of a recording, if it is the sound of `video` at this very place.
+/// Returns the recording's generation if it is synced to `video` at exactly this offset.
 fn recording(catalog: &Catalog, video: &Generation, placed: Placed) -> Option<Arc<Generation>> {
     let recording = catalog.generation(placed.recording)?;
     let pair = catalog.synced_sound(video.video, recording.video)?;
@@ -169,7 +169,7 @@ fn recording(catalog: &Catalog, video: &Generation, placed: Placed) -> Option<Ar
     (is_offered && plays(video) && plays(recording)).then(|| Arc::clone(recording))
 }
 
-/// A playlist of the video itself.
+/// Reads one of the video's own playlists or indexes.
 async fn of_video(api: &Api, video: &Generation, name: &str) -> Result<String, Error> {
     let key = names::key(video.video, video.id, name);
     let bytes = whole(api, &key, PLAYLIST_MAX_BYTES).await?;
@@ -186,7 +186,7 @@ fn outlines(manifests: &BTreeMap<Unit, Manifest>) -> impl Iterator<Item = &Peaks
     manifests.values().flat_map(|manifest| &manifest.peaks)
 }
 
-/// Length of a video in samples of its sound.
+/// Duration of a video in audio samples.
 fn length(api: &Api, video: &Generation) -> u64 {
     let duration_ns = api.catalog.read(|catalog| {
         let probe = catalog.video(video.video)?.probe.as_deref()?;

@@ -1,6 +1,6 @@
-//! Serves what can be watched of a video during its upload.
+//! Serves the early render of a video, which is playable during its upload.
 //!
-//! The files are on the node that renders them, and nowhere else.
+//! The files exist only on the node that renders them.
 
 use std::sync::Arc;
 
@@ -52,15 +52,15 @@ pub(crate) async fn object(
     if let Some(bytes) = blocking(move || std::fs::read(found.file(&wanted)?).ok()).await {
         return file(bytes, name, kind, headers);
     }
-    // A list that was led on may be read as if it were still that of the early generation, and names
-    // files that were rendered later.
+    // A player that followed a playlist redirect may still resolve names against the early
+    // generation, and so request files that were rendered later.
     let plays = api.catalog.read(|catalog| overtaken_by(catalog, &early));
     plays
         .map(|plays| moved(plays, name))
         .ok_or_else(Error::object_not_found)
 }
 
-/// A response with a file of this node, whose name contains its hash.
+/// Builds the response for a local file whose name contains its hash.
 pub(crate) fn file(
     bytes: Vec<u8>,
     name: &str,
@@ -77,14 +77,15 @@ pub(crate) fn file(
     Ok(immutable::of_bytes(&Bytes::from(bytes), headers, &meta))
 }
 
-/// The generation that plays the video by now, once it is as long as what was rendered early.
+/// Returns the video's regular generation once it is at least as long as the early render.
 fn overtaken_by(catalog: &Catalog, early: &Arc<Early>) -> Option<GenerationId> {
     let video = catalog.video(early.generation.video)?;
     let plays = view::plays(catalog, video)?;
     early.is_overtaken(catalog).then_some(plays)
 }
 
-/// Sends a player to the same file of another generation; relative, so that a grant in the path stays.
+/// Redirects a player to the same file in another generation. The location is relative, to preserve
+/// a grant in the path.
 fn moved(to: GenerationId, name: &str) -> Response {
     let up = "../".repeat(name.matches('/').count() + 1);
     let mut response = StatusCode::TEMPORARY_REDIRECT.into_response();

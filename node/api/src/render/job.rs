@@ -176,7 +176,7 @@ pub(crate) async fn prioritise(
 
 /// Get the log of a job's last attempt
 ///
-/// The node that ran the attempt keeps the log. It is lost together with that node.
+/// The log is stored only on the node that ran the attempt, and is lost if that node is lost.
 #[utoipa::path(get, path = "/api/v1/jobs/{id}/log", tag = "jobs",
     params(("id" = JobId, Path)),
     responses((status = 200, body = JobLog), (status = 404, body = Problem)))]

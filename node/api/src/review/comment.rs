@@ -1,4 +1,4 @@
-//! Markers and comments on videos (`/api/v1/markers`, `/api/v1/comments`).
+//! Comments on videos (`/api/v1/markers`) and replies to them (`/api/v1/comments`).
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -23,7 +23,9 @@ use crate::server::idempotency::new_id;
 use crate::state::Api;
 use crate::view;
 
-/// List the markers of a video in frame order
+/// List the comments on a video in frame order
+///
+/// In the API, a comment is a `Marker`, and its replies are its `comments`.
 #[utoipa::path(get, path = "/api/v1/videos/{id}/markers", tag = "review",
     params(("id" = VideoId, Path)),
     responses((status = 200, body = Page<Marker>), (status = 404, body = Problem)))]
@@ -53,7 +55,7 @@ pub(crate) fn of_video(api: &Api, video: VideoId) -> Result<Page<Marker>, Error>
     })
 }
 
-/// Add a marker to a frame or a range
+/// Add a comment to a frame or a range
 #[utoipa::path(post, path = "/api/v1/videos/{id}/markers", tag = "review",
     params(("id" = VideoId, Path)), request_body = NewMarker,
     responses(
@@ -95,7 +97,7 @@ pub(crate) async fn pin(
     shown(&api, marker).map(|marker| (StatusCode::CREATED, axum::Json(marker)))
 }
 
-/// Get a marker with its comments
+/// Get a comment with its replies
 #[utoipa::path(get, path = "/api/v1/markers/{id}", tag = "review",
     params(("id" = MarkerId, Path)),
     responses((status = 200, body = Marker), (status = 404, body = Problem)))]
@@ -106,7 +108,7 @@ pub(crate) async fn one(
     shown(&api, id).map(axum::Json)
 }
 
-/// Move, edit or resolve a marker
+/// Move, edit or resolve a comment
 #[utoipa::path(patch, path = "/api/v1/markers/{id}", tag = "review",
     params(("id" = MarkerId, Path)), request_body = MarkerChange,
     responses((status = 200, body = Marker), (status = 404, body = Problem), (status = 422, body = Problem)))]
@@ -123,7 +125,7 @@ pub(crate) async fn change(
     let end = source.point(Point::Out, change.out_frame, change.out_timecode.as_deref())?;
     let frames = match (start, end) {
         (None, None) => None,
-        // Moving only the in point keeps the marker's length.
+        // Moving only the in point keeps the length of the range.
         (Some(start), None) => Some(FrameRange {
             start,
             end: start.saturating_add(old.out_frame - old.in_frame),
@@ -149,10 +151,10 @@ pub(crate) async fn change(
     Ok(axum::Json(current))
 }
 
-/// Delete a marker and its comments
+/// Delete a comment and its replies
 ///
-/// They go to the trash. If its author deletes a marker that others have replied to, and is not a
-/// manager, the thread stays and the marker's text becomes `[deleted]`.
+/// They are moved to the trash. If an author who is not a manager deletes a comment that others
+/// have replied to, the thread is kept and the comment's text becomes `[deleted]`.
 #[utoipa::path(delete, path = "/api/v1/markers/{id}", tag = "review",
     params(("id" = MarkerId, Path)),
     responses((status = 204), (status = 404, body = Problem)))]
@@ -166,7 +168,7 @@ pub(crate) async fn remove(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Reply to a marker
+/// Reply to a comment
 #[utoipa::path(post, path = "/api/v1/markers/{id}/comments", tag = "review",
     params(("id" = MarkerId, Path)), request_body = NewComment,
     responses((status = 201, body = Marker), (status = 404, body = Problem), (status = 422, body = Problem)))]
@@ -189,7 +191,7 @@ pub(crate) async fn comment(
     shown(&api, marker).map(|marker| (StatusCode::CREATED, axum::Json(marker)))
 }
 
-/// Edit a comment
+/// Edit a reply
 #[utoipa::path(patch, path = "/api/v1/comments/{id}", tag = "review",
     params(("id" = CommentId, Path)), request_body = CommentChange,
     responses((status = 200, body = Marker), (status = 404, body = Problem), (status = 422, body = Problem)))]
@@ -214,7 +216,7 @@ pub(crate) async fn reword(
     Ok(axum::Json(marker))
 }
 
-/// Explains a refusal by the text that somebody else has written meanwhile.
+/// Reports a rejected edit as a conflict if the text was changed concurrently.
 fn check_previous<T>(
     changed: Result<T, Error>,
     previous: Option<&str>,
@@ -228,7 +230,7 @@ fn check_previous<T>(
     }
 }
 
-/// Delete a comment
+/// Delete a reply
 #[utoipa::path(delete, path = "/api/v1/comments/{id}", tag = "review",
     params(("id" = CommentId, Path)),
     responses((status = 204), (status = 404, body = Problem)))]
@@ -242,7 +244,7 @@ pub(crate) async fn retract(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The marker and the text of a reply.
+/// Returns the parent comment and the text of a reply.
 fn reply(api: &Api, id: CommentId) -> Result<(MarkerId, String), Error> {
     let found = api.catalog.read(|catalog| {
         catalog
@@ -261,7 +263,7 @@ pub(crate) fn shown(api: &Api, id: MarkerId) -> Result<Marker, Error> {
     })
 }
 
-/// The name of who has signed in, or else the one that was typed.
+/// The name of the signed-in user, or else the name that the client supplied.
 pub(crate) fn author(api: &Api, access: &Access, typed: &str) -> String {
     let known = access.person().and_then(|id| {
         let name = |catalog: &Catalog| catalog.person(id).map(|person| person.shown().to_owned());
@@ -270,7 +272,7 @@ pub(crate) fn author(api: &Api, access: &Access, typed: &str) -> String {
     known.unwrap_or_else(|| typed.trim().to_owned())
 }
 
-/// Normalises line endings, which differ between browsers' systems.
+/// Normalises line endings, which differ between operating systems, and replaces tabs with spaces.
 pub(crate) fn text(text: &str) -> String {
     text.replace("\r\n", "\n")
         .replace(['\r', '\t'], " ")

@@ -1,5 +1,7 @@
-//! Accepts connections on a thread of its own, which also answers health checks: however busy the
-//! node is, and also while it reads its catalogue, a supervisor hears at once that it is alive.
+//! Accepts connections and answers health checks on a dedicated thread.
+//!
+//! A supervisor therefore gets an immediate response even while the node is busy or still loading
+//! its catalogue.
 
 use std::convert::Infallible;
 use std::io;
@@ -26,23 +28,23 @@ use tracing::{debug, error, warn};
 use super::local_client::Caller;
 use crate::cluster::health;
 
-/// The beginnings of requests that are answered on this thread.
+/// Prefixes of the requests that this thread answers itself.
 const CHECKS: [&[u8]; 2] = [b"GET /healthz ", b"GET /readyz "];
-/// Length of the longest of them.
+/// Length of the longest prefix in [`CHECKS`].
 const HEAD: usize = 13;
-/// Most connections from which no request has come yet: browsers open some in advance.
+/// Maximum connections that have not sent a request yet. Browsers open some in advance.
 const SILENT_MAX: usize = 8192;
 /// Time limit for a client to send the head of its request.
 pub(crate) const HEAD_TIMEOUT: Duration = Duration::from_secs(30);
-/// Most connections that wait for the server.
+/// Maximum connections queued for the server.
 const WAITING_MAX: usize = 1024;
-/// Time between two looks at a connection that has sent only a few bytes.
+/// Polling interval for a connection that has sent only a few bytes.
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 /// Pause after a failed attempt to accept a connection.
 const PAUSE: Duration = Duration::from_millis(100);
-/// Interval in which the other threads of the node are given a task.
+/// Interval at which the watchdog spawns an empty task on the node's main runtime.
 const ASK_EVERY: Duration = Duration::from_secs(1);
-/// Time after which such a task should have been done, however much there is to do.
+/// The node counts as stuck if the watchdog's task has not run within this time, whatever the load.
 const STUCK_AFTER: Duration = Duration::from_secs(30);
 
 /// Accepts connections until it is dropped.
@@ -56,7 +58,7 @@ pub struct Acceptor {
 }
 
 impl Acceptor {
-    /// Starts the thread. Connections wait until [`Self::next`] takes them.
+    /// Starts the thread. Connections are queued until [`Self::next`] takes them.
     ///
     /// # Errors
     /// The system cannot start a thread, or the listener has no address.
@@ -95,13 +97,14 @@ impl Acceptor {
         self.address
     }
 
-    /// Answers `/readyz` from now on.
+    /// Serves health checks, including `/readyz`, with `routes` from now on.
     pub(crate) fn check_with(&self, routes: Router) {
         // Set once, when the server starts.
         drop(self.routes.set(routes));
     }
 
-    /// The next connection that is no health check; `None` if there will be none.
+    /// Returns the next connection that is not a health check, or `None` once the acceptor has
+    /// stopped.
     pub(crate) async fn next(&mut self) -> Option<(TcpStream, SocketAddr)> {
         loop {
             let (stream, address) = self.connections.recv().await?;
@@ -112,7 +115,7 @@ impl Acceptor {
         }
     }
 
-    /// Returns when nothing listens any more.
+    /// Stops accepting and waits until the listener is closed.
     pub(crate) async fn close(self) {
         let Self { stop, ended, .. } = self;
         drop(stop);
@@ -120,7 +123,7 @@ impl Acceptor {
     }
 }
 
-/// Accepts until `stop`.
+/// Accepts connections until `stop` is cancelled.
 fn run(
     listener: net::TcpListener,
     connections: &mpsc::Sender<(net::TcpStream, SocketAddr)>,
@@ -165,7 +168,7 @@ async fn accept(
                                 drop(connections.send((stream, address)).await);
                             }
                         }
-                        // It was closed, or nothing came.
+                        // The connection was closed, failed or timed out.
                         Ok(Ok(None) | Err(_)) | Err(_) => {}
                     }
                 });
@@ -180,8 +183,8 @@ async fn accept(
     }
 }
 
-/// Whether the connection begins with a health check; `None` if it was closed. What has arrived stays
-/// in it.
+/// Whether the connection begins with a health check; `None` if it was closed. Only peeks, so no
+/// bytes are consumed.
 async fn begins_check(stream: &TcpStream) -> io::Result<Option<bool>> {
     let mut head = [0; HEAD];
     loop {
@@ -192,12 +195,12 @@ async fn begins_check(stream: &TcpStream) -> io::Result<Option<bool>> {
         if let Some(is_check) = is_check(&head[..count]) {
             return Ok(Some(is_check));
         }
-        // There are a few bytes, for which `peek` does not wait again.
+        // `peek` returns immediately while unread bytes are buffered, so sleep to avoid spinning.
         sleep(LOOK_EVERY).await;
     }
 }
 
-/// Whether `head` is the beginning of a health check; `None` if that depends on what follows.
+/// Whether `head` is the start of a health check; `None` if more bytes are needed to decide.
 fn is_check(head: &[u8]) -> Option<bool> {
     if CHECKS.iter().any(|check| head.starts_with(check)) {
         return Some(true);
@@ -206,17 +209,17 @@ fn is_check(head: &[u8]) -> Option<bool> {
     (!is_open).then_some(false)
 }
 
-/// What health checks need.
+/// State for answering health checks.
 #[derive(Debug, Clone)]
 struct Checks {
-    /// Missing while the node starts.
+    /// Unset while the node is starting.
     routes: Arc<OnceLock<Router>>,
-    /// Whether the other threads of the node do nothing any more.
+    /// Whether the node's main runtime has stopped running tasks.
     is_stuck: Arc<AtomicBool>,
 }
 
 impl Checks {
-    /// Gives the threads of `node` something to do now and then, and notes whether they do it.
+    /// Watchdog: periodically spawns an empty task on `node` and records whether it runs in time.
     async fn watch(&self, node: &runtime::Handle) {
         loop {
             let done = timeout(STUCK_AFTER, node.spawn(async {})).await;
@@ -225,7 +228,8 @@ impl Checks {
         }
     }
 
-    /// Answers one request. The next one may be for something else, so it needs another connection.
+    /// Answers one request and closes the connection, because the next request might not be a
+    /// health check.
     async fn answer(&self, stream: TcpStream, address: SocketAddr) {
         let service = service_fn(move |mut request: Request<Incoming>| {
             request.extensions_mut().insert(Caller::Network(address));
@@ -282,7 +286,7 @@ mod tests {
         assert_eq!(CHECKS.map(<[u8]>::len).into_iter().max(), Some(HEAD));
     }
 
-    /// The answer to a request that is sent in two parts, without the help of this runtime.
+    /// Sends a request in two parts with blocking I/O, and returns the response.
     fn ask(address: SocketAddr, path: &str) -> String {
         let mut stream = net::TcpStream::connect(address).unwrap();
         let (first, second) = path.split_at(4);
@@ -301,12 +305,12 @@ mod tests {
         let address = acceptor.address();
         let mut other = net::TcpStream::connect(address).unwrap();
         other.write_all(b"GET / HTTP/1.1\r\n").unwrap();
-        // This thread is the only one of the node, and waits for the answers.
+        // This is the node's only runtime thread, and it blocks until the responses arrive.
         let answer = ask(address, "/healthz");
         assert!(answer.starts_with("HTTP/1.1 200 ") && answer.ends_with("{\"ok\":true}"));
         let answer = ask(address, "/readyz");
         assert!(answer.starts_with("HTTP/1.1 503 ") && answer.contains("\"ready\":false"));
-        // What it has sent is still there for the server.
+        // The server can still read the bytes that the other connection sent.
         let (mut stream, _) = acceptor.next().await.expect("the other one");
         let mut head = [0; 5];
         stream.read_exact(&mut head).await.unwrap();

@@ -1,4 +1,4 @@
-//! Pure: decides which host names address this node, and which web origins may change data.
+//! Pure: decides which host names address this node, and which web origins can change data.
 
 #![deny(
     clippy::disallowed_methods,
@@ -9,8 +9,8 @@
 use axum::http::{HeaderMap, HeaderValue, header};
 use node_base::config::WebOrigin;
 
-/// Host names that a node on loopback accepts. Any other belongs to a site whose name was made to
-/// resolve to this machine (DNS rebinding).
+/// Host names that a node on loopback accepts. Any other name indicates DNS rebinding: a foreign
+/// site whose name was made to resolve to this machine.
 const LOOPBACK_NAMES: [&str; 3] = ["localhost", "127.0.0.1", "[::1]"];
 
 /// The names under which clients reach a node.
@@ -20,7 +20,7 @@ pub(crate) struct Names {
     pub(crate) is_loopback: bool,
     /// The public address of a proxy, which may forward this name or use its own.
     pub(crate) public: Option<WebOrigin>,
-    /// Web origins of all nodes, whose pages may continue here.
+    /// Web origins of all nodes, whose web UIs can fail over to this node.
     pub(crate) nodes: Vec<String>,
 }
 
@@ -33,8 +33,8 @@ impl Names {
         !self.is_loopback || is_loopback(host) || self.public.as_ref().is_some_and(is_public)
     }
 
-    /// Whether a request to `host` with these headers may change data: it comes from a client other
-    /// than a browser, from the public web interface, or from that of a node.
+    /// Whether a request to `host` with these headers is allowed to change data. It must come from
+    /// a non-browser client, from the public web UI, or from a node's web UI.
     pub(crate) fn may_change(&self, headers: &HeaderMap, host: &str) -> bool {
         if self.is_from_other_node(headers, host) {
             return true;
@@ -46,20 +46,21 @@ impl Names {
             if origin == public.as_str().as_bytes() {
                 return true;
             }
-            // The public name belongs to a single web interface; another scheme is another origin.
+            // The public name belongs to a single web UI, and a different scheme is a different
+            // origin.
             if host.eq_ignore_ascii_case(public.authority()) {
                 return false;
             }
         }
-        // A proxy may address this node by a name under which the visitor's own machine serves a
-        // page.
+        // A proxy might address this node by a name under which the visitor's own machine also
+        // serves pages.
         let site = headers.get("sec-fetch-site").map(HeaderValue::as_bytes);
         let is_elsewhere = matches!(site, Some(b"cross-site" | b"same-site"));
         let origin = str::from_utf8(origin).unwrap_or_default();
         !is_elsewhere && authority_of(origin) == Some(host)
     }
 
-    /// Whether the web interface of another node sends this request to `host`.
+    /// Whether this request to `host` comes from another node's web UI.
     pub(crate) fn is_from_other_node(&self, headers: &HeaderMap, host: &str) -> bool {
         let origin = headers.get(header::ORIGIN).map(HeaderValue::as_bytes);
         let known = self
@@ -69,14 +70,15 @@ impl Names {
         let Some((page, from)) = known.and_then(|node| Some((node, authority_of(node)?))) else {
             return false;
         };
-        // The browser asked for this node by its own address, and not for a proxy in front of it.
+        // The browser addressed this node directly, not through a proxy.
         let is_direct = self
             .nodes
             .iter()
             .any(|node| authority_of(node) == Some(host));
-        // Between two nodes without TLS, browsers send this header only on one machine, as
-        // `same-site`. So a proxy with TLS forwards the request, and the page comes from a machine
-        // that has the address of a node in the visitor's network.
+        // Between two nodes without TLS, browsers send this header only if both are on one machine,
+        // and then as `same-site`. `cross-site` therefore means that a TLS proxy forwarded the
+        // request, and that the page came from a machine in the visitor's network that has the same
+        // address as a node.
         let site = headers.get("sec-fetch-site").map(HeaderValue::as_bytes);
         let is_proxied = page.starts_with("http://") && matches!(site, Some(b"cross-site"));
         // A loopback address means the visitor's own machine.
@@ -85,7 +87,7 @@ impl Names {
     }
 }
 
-/// The part of a web origin behind its scheme.
+/// The host and port of a web origin.
 fn authority_of(origin: &str) -> Option<&str> {
     origin.split_once("://").map(|(_, authority)| authority)
 }
@@ -148,7 +150,7 @@ mod tests {
         };
         let node = "127.0.0.1:8080";
         let public = names(true, "https://reels.example");
-        // nginx's default and the name that the browser requested.
+        // nginx's default `Host`, and the name that the browser requested.
         for host in [node, "reels.example"] {
             check(&public, "https://reels.example", host, "same-origin", true);
             check(&public, "http://reels.example", host, "cross-site", false);
@@ -195,12 +197,12 @@ mod tests {
         check(nodes[0], "10.0.0.2:8080", "", true);
         check(nodes[2], "d.example", "cross-site", true);
         check(nodes[4], "127.0.0.1:8081", "same-site", true);
-        // Its own page, other pages and other names.
+        // The node's own web UI, foreign origins and unknown host names.
         check(nodes[0], "10.0.0.1:8080", "", false);
         check("http://evil.example", "10.0.0.2:8080", "", false);
         check("null", "10.0.0.2:8080", "", false);
         check(nodes[0], "reels.example", "", false);
-        // A machine of the visitor has the address of a node.
+        // A machine in the visitor's network has the same address as a node.
         check(nodes[0], "10.0.0.2:8080", "cross-site", false);
         check(nodes[4], "10.0.0.2:8080", "", false);
         check(nodes[4], "127.0.0.1:8081", "cross-site", false);

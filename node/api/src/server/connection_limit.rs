@@ -1,5 +1,7 @@
-//! What happens when all connections of the node are in use: health checks are answered, and others
-//! come back later.
+//! The connection limit, and load shedding once it is reached.
+//!
+//! At the limit, health checks and metrics are still served, and other clients are asked to retry
+//! later.
 
 use std::sync::Arc;
 
@@ -12,23 +14,25 @@ use tower::ServiceExt as _;
 
 use crate::error::Error;
 
-/// Most concurrent connections. Each open page has one, and a few more while it loads.
+/// Maximum concurrent connections. Each browser tab uses one, and a few more while it loads.
 const CONNECTIONS_MAX: usize = 8192;
-/// Connections beyond those, to say that there are too many; further ones wait.
+/// Extra connections above the limit, used to report the overload. Any further connections have to
+/// wait.
 const RESERVED: usize = 64;
 
-/// The connections that the server can have.
+/// Limits the number of open connections.
 #[derive(Debug)]
 pub(crate) struct Seats {
     all: Arc<Semaphore>,
     reserved: Arc<Semaphore>,
 }
 
-/// The right to have a connection.
+/// A permit for one connection.
 #[derive(Debug)]
 pub(crate) struct Seat {
     _permit: OwnedSemaphorePermit,
-    /// Whether there is no other left, so that only health checks are answered.
+    /// Whether the permit comes from the reserve, in which case only health checks and metrics are
+    /// served.
     pub(crate) is_reserved: bool,
 }
 
@@ -44,7 +48,7 @@ impl Seats {
         }
     }
 
-    /// Waits until there is a seat for a connection.
+    /// Waits until a connection slot is free.
     pub(crate) async fn take(&self) -> Seat {
         let (permit, is_reserved) = tokio::select! {
             biased;
@@ -58,7 +62,8 @@ impl Seats {
     }
 }
 
-/// Only answers supervisors and monitoring.
+/// Routes for reserved connections: serves health checks and metrics, and responds 503 to
+/// everything else.
 pub(crate) fn routes(all: Router) -> Router {
     Router::new().fallback(answer).with_state(all)
 }

@@ -1,21 +1,21 @@
-//! Cookies that the node gives to browsers.
+//! Sets and reads browser cookies.
 
 use axum::http::header::{self, HeaderMap, HeaderValue};
 use axum::response::Response;
 
-/// A cookie out of reach of scripts.
+/// An `HttpOnly` cookie, which scripts cannot read.
 ///
-/// `Lax`, since a browser that comes back from the company's directory sends no `Strict` cookies. Other
-/// sites can make it send this one only with requests that change nothing.
+/// It is `SameSite=Lax`, because a browser that returns from the identity provider sends no
+/// `Strict` cookies. Cross-site requests carry a `Lax` cookie only if they use a safe method.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Cookie<'a> {
     pub(crate) name: &'a str,
     pub(crate) value: &'a str,
-    /// Only requests below this path have it.
+    /// The cookie is only sent with requests under this path.
     pub(crate) path: &'a str,
-    /// 0 deletes the cookie.
+    /// Lifetime in seconds; 0 deletes the cookie.
     pub(crate) life_s: u32,
-    /// Whether the browser uses TLS, and must never send the cookie without.
+    /// Whether the browser uses TLS. If so, the cookie is marked `Secure`.
     pub(crate) is_tls: bool,
 }
 
@@ -38,7 +38,8 @@ impl Cookie<'_> {
     }
 }
 
-/// Names and values of the cookies of a request; of those for one path, the oldest comes first.
+/// Names and values of a request's cookies. Among cookies with the same path, the oldest comes
+/// first.
 pub(crate) fn all(headers: &HeaderMap) -> impl DoubleEndedIterator<Item = (&str, &str)> {
     let cookies = headers.get_all(header::COOKIE).iter();
     cookies

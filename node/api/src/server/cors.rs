@@ -1,5 +1,4 @@
-//! Middleware: lets the page of another node use the API here, since its own node may have failed
-//! (CORS).
+//! CORS middleware: lets a web UI served by another node fail over to this node's API.
 
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};

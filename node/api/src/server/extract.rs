@@ -1,4 +1,4 @@
-//! Extractors that answer with a problem document when a part of the request is invalid.
+//! Extractors that respond with a problem document when part of the request is invalid.
 
 use axum::extract::{
     FromRequest, FromRequestParts, Request, rejection::FormRejection, rejection::JsonRejection,
@@ -49,7 +49,7 @@ where
             .map(|axum::extract::Query(value)| Self(value))
             .map_err(|error| {
                 let text = error.body_text();
-                // Behind what failed: the parameter, and what it may be.
+                // Drop axum's generic prefix. The rest names the parameter and its valid values.
                 let (_, cause) = text.split_once(": ").unwrap_or(("", &text));
                 Error::bad_query(format!("The query is wrong: {cause}"))
             })
@@ -77,7 +77,7 @@ where
     }
 }
 
-/// A body as a page sends it with a form.
+/// A URL-encoded form body.
 #[derive(Debug)]
 pub(crate) struct Form<T>(pub T);
 
@@ -98,13 +98,13 @@ where
     }
 }
 
-/// A header's value, if it is there and visible ASCII.
+/// Returns a header's value if it is present and consists of visible ASCII.
 pub(crate) fn text<'h>(headers: &'h HeaderMap, name: &HeaderName) -> Option<&'h str> {
     headers.get(name)?.to_str().ok()
 }
 
-/// The caller that authentication found. A request that skipped authentication has none, and is
-/// refused.
+/// Extracts the authenticated caller. A request that bypassed the authentication middleware has
+/// none, and is rejected.
 impl FromRequestParts<crate::state::Api> for catalog::access::caller::Caller {
     type Rejection = Error;
 

@@ -20,14 +20,14 @@ use tracing::debug;
 use super::local_client::Caller;
 use transport::Handler;
 
-/// Most HTTP/3 connections. The endpoint accepts some more, so that uploads and other nodes can
-/// always connect; browsers that are refused fall back to TCP.
+/// Maximum HTTP/3 connections. The endpoint's own limit is higher, so that uploads and other nodes
+/// can always connect. Browsers that are refused fall back to TCP.
 const CONNECTIONS_MAX: usize = 256;
 
-/// Unidirectional streams per client: three of the protocol, and some that clients open as grease.
+/// Unidirectional streams per client: three for the protocol, and some that clients open as GREASE.
 const UNI_STREAMS_MAX: u32 = 8;
 
-/// Largest request header section in bytes.
+/// Maximum size of a request's header section in bytes.
 const HEAD_MAX_BYTES: u64 = 64 << 10;
 
 /// `H3_EXCESSIVE_LOAD` (RFC 9114, 8.1).
@@ -70,7 +70,8 @@ impl Server {
             let accepted = tokio::select! {
                 accepted = connection.accept() => accepted,
                 () = shutdown.cancelled(), if !ending => {
-                    // Requests under way are finished; the client sends new ones elsewhere.
+                    // Graceful shutdown: finish in-flight requests, while the client sends new ones
+                    // elsewhere.
                     ending = true;
                     if connection.shutdown(0).await.is_err() {
                         return;

@@ -1,7 +1,7 @@
-//! Implements the headers `Idempotency-Key` and `Reelmesh-Consistency`.
+//! Implements the `Idempotency-Key` and `Reelmesh-Consistency` headers.
 //!
-//! The first makes a repeated change take effect once, on whichever nodes it is sent to; the second
-//! sets how recent the data of a read must be.
+//! `Idempotency-Key` makes a retried change take effect once, whichever nodes it is sent to.
+//! `Reelmesh-Consistency` selects how fresh the data of a read must be.
 
 use std::time::Duration;
 
@@ -20,10 +20,10 @@ use crate::error::Error;
 
 const KEY: &str = "idempotency-key";
 const CONSISTENCY: &str = "reelmesh-consistency";
-/// Longest key in bytes.
+/// Maximum key length in bytes.
 const KEY_MAX: usize = 255;
 
-/// Middleware: carries out a change with an `Idempotency-Key` at most once.
+/// Middleware: applies a change with an `Idempotency-Key` at most once.
 pub(crate) async fn once(
     Extension(catalog): Extension<Handle>,
     request: Request,
@@ -53,7 +53,7 @@ async fn serve(catalog: Handle, request: Request, next: Next) -> Result<Response
     let body = Bytes::from_request(Request::from_parts(parts.clone(), body), &())
         .await
         .map_err(|rejection| Error::bad_body(rejection.status(), rejection.body_text()))?;
-    // Without the host, which HTTP/2 puts there: the request may be repeated at another node.
+    // Leave out the host, which HTTP/2 includes in the URI, because a retry may go to another node.
     let target = parts.uri.path_and_query();
     let target = target.map_or("", |target| target.as_str());
     let mut hasher = blake3::Hasher::new();
@@ -90,9 +90,8 @@ fn key(headers: &HeaderMap) -> Result<&str, Error> {
     }
 }
 
-/// Middleware: if the client asks for it, waits until this node's copy of the catalogue has every
-/// change that was acknowledged before. Otherwise the data may be slightly stale, but what exists is
-/// always found.
+/// Middleware: for a linearizable read, waits until this node's catalogue has every previously
+/// acknowledged change. Other reads can be slightly stale, but still find every object that exists.
 pub(crate) async fn consistent(
     State(catalog): State<Handle>,
     request: Request,
@@ -112,8 +111,8 @@ pub(crate) async fn consistent(
     }
 }
 
-/// Middleware: a request whose change was committed never answers 404, which would say that nothing
-/// happened.
+/// Middleware: turns a 404 into 410 if the request's change was committed, because 404 would imply
+/// that nothing happened.
 pub(crate) async fn own_write(request: Request, next: Next) -> Response {
     let (response, has_committed) = idempotency::noting_commits(next.run(request)).await;
     if has_committed && response.status() == StatusCode::NOT_FOUND {
@@ -122,13 +121,13 @@ pub(crate) async fn own_write(request: Request, next: Next) -> Response {
     response
 }
 
-/// Largest body of a request that is kept for another try.
+/// Maximum size of a request body that is buffered for a retry.
 const KEPT_MAX_BYTES: u64 = 64 << 10;
-/// Time to catch up before another try.
+/// Time limit for catching up with the leader before a retry.
 const CATCH_UP_WITHIN: Duration = Duration::from_secs(2);
 
-/// Answers a request. If something is not found, it may have been created through another node a
-/// moment ago, so the answer is repeated with everything that was acknowledged before.
+/// Runs a request, and on a 404 catches up with the leader and retries it. The object may have just
+/// been created through another node.
 async fn found(catalog: &Handle, request: Request, next: Next) -> Response {
     if request
         .body()
@@ -162,7 +161,7 @@ async fn found(catalog: &Handle, request: Request, next: Next) -> Response {
     }
 }
 
-/// Id of a new object: the same when a request is repeated under its idempotency key.
+/// Generates the id of a new object. A retry with the same idempotency key gets the same id.
 pub(crate) fn new_id() -> Uuid {
     idempotency::id_bytes().map_or_else(Uuid::now_v7, |bytes| {
         uuid::Builder::from_custom_bytes(bytes).into_uuid()

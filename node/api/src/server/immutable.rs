@@ -29,17 +29,17 @@ pub(crate) struct Meta<'a> {
     pub(crate) etag: &'a str,
 }
 
-/// How to answer a request.
+/// The result of evaluating a request's conditional and range headers.
 #[derive(Debug)]
 pub(crate) enum Answer {
-    /// Without an object: 304 or 416.
+    /// A complete response that needs no object data: 304 or 416.
     Ready(Response),
     /// A response whose headers are set; the caller adds this range of bytes as its body.
     Body(Response, Range<u64>),
 }
 
-/// Decides between 200, 206, 304 and 416. Text is compressed later, so it gets a weak tag and no
-/// ranges.
+/// Chooses between 200, 206, 304 and 416. Text is compressed later, so it gets a weak `ETag` and no
+/// range support.
 pub(crate) fn answer(headers: &HeaderMap, meta: &Meta<'_>) -> Answer {
     let is_text = is_text(meta.content_type);
     if range::none_match(text(headers, &header::IF_NONE_MATCH), meta.etag) {
@@ -87,7 +87,7 @@ pub(crate) fn answer(headers: &HeaderMap, meta: &Meta<'_>) -> Answer {
     Answer::Body(response, range)
 }
 
-/// Answers with `bytes`, or with the part of them that is asked for.
+/// Responds with `bytes`, or with the requested range of them.
 pub(crate) fn of_bytes(bytes: &Bytes, headers: &HeaderMap, meta: &Meta<'_>) -> Response {
     match answer(headers, meta) {
         Answer::Ready(response) => response,
@@ -113,7 +113,7 @@ pub(crate) async fn file(
     let meta = Meta {
         size_bytes: file.size_bytes,
         content_type: kind,
-        // The same URL may lead to another file later.
+        // The same URL can refer to a different file later.
         cache_control: "private, no-cache",
         etag: &etag,
     };

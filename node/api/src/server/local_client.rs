@@ -1,7 +1,8 @@
-//! Decides which requests come from the local machine. The only place that does.
+//! Decides which requests come from the local machine. No other module makes this decision.
 //!
 //! A proxy cannot forward requests to the node's Unix socket. A TCP connection over loopback may
-//! come from a proxy on the same machine, so it is trusted only while the node protects nothing.
+//! come from a proxy on the same machine, so it is trusted only while the node has no access
+//! control.
 
 use std::net::SocketAddr;
 
@@ -39,7 +40,8 @@ pub(crate) enum Loopback {
 }
 
 impl Loopback {
-    /// Trusted only where a remote client behind a proxy could do the same anyway.
+    /// Trusts loopback only if the node requires no token and has no public URL. A remote client
+    /// behind a proxy could then do the same anyway.
     pub(crate) const fn new(require_token: bool, has_public_url: bool) -> Self {
         if require_token || has_public_url {
             Self::Untrusted
@@ -55,7 +57,7 @@ impl Loopback {
 pub(crate) struct Local(());
 
 impl Local {
-    /// For an administrator, on a route that needs no more than that.
+    /// Grants local privileges to an administrator, on a route that only requires an administrator.
     pub(crate) const fn of_admin() -> Self {
         Self(())
     }
@@ -96,7 +98,7 @@ fn is_forwarded(headers: &HeaderMap) -> bool {
             .any(|name| name.as_str().starts_with("x-forwarded-"))
 }
 
-/// Whether a page of another origin asks, also if that is the page of another node.
+/// Whether the request is cross-origin. That includes requests from another node's web UI.
 fn is_cross_origin(request: &Request) -> bool {
     let origin = request.headers().get(header::ORIGIN);
     origin.is_some_and(|origin| {

@@ -20,7 +20,7 @@ use super::immutable;
 use crate::cluster::node_urls::Pages;
 use crate::error::Error;
 
-/// Gives the request a number, measures it and logs it.
+/// Assigns a request id, records the latency, and logs the request.
 pub(crate) async fn observe(request: Request, next: Next) -> Response {
     let began = Instant::now();
     let id = uuid::Uuid::now_v7();
@@ -48,7 +48,8 @@ pub(crate) async fn observe(request: Request, next: Next) -> Response {
     response
 }
 
-/// Hides the grant or link in a path, since anybody who reads it in a log could play the video.
+/// Redacts the playback grant or review link in a path, since either would let a reader of the log
+/// play the video.
 fn loggable(path: &str) -> Cow<'_, str> {
     if let Some(link) = path.strip_prefix("/r/") {
         let rest = link.split_once('/').map_or("", |(_link, rest)| rest);
@@ -75,7 +76,7 @@ fn label(method: &Method) -> &'static str {
     }
 }
 
-/// Rejects requests for a foreign host name (DNS rebinding), and changes from pages of other sites.
+/// Rejects requests for a foreign host name (DNS rebinding) and cross-site changes (CSRF).
 pub(crate) async fn guard(
     State(names): State<Names>,
     mut request: Request,
@@ -94,16 +95,17 @@ pub(crate) async fn guard(
             let origin = origin.and_then(|origin| origin.to_str().ok());
             return Error::cross_origin(origin).into_response();
         }
-        // A page of another site uploads with a token of its own, not as the person at this browser.
+        // A cross-site upload must use its own token, not the session of the signed-in user.
         request.headers_mut().remove(header::COOKIE);
     }
     next.run(request).await
 }
 
-/// Answers plain HTTP from other machines on a node that has a certificate. Browsers are redirected
-/// to HTTPS. Proxies get media directly: they would pass the redirect on to viewers, with the name
-/// under which they know this node. Health checks get an answer as well: they follow no redirects,
-/// and take any status but 200 for a dead node.
+/// Handles plain HTTP from other machines on a node that has a TLS certificate.
+///
+/// Browsers are redirected to HTTPS. Proxies are served media directly, because they would pass the
+/// redirect on to viewers with their internal name for this node. Health checks are also served
+/// directly, because they don't follow redirects and treat any status but 200 as a dead node.
 pub(crate) async fn in_plain_text(State(routes): State<Router>, request: Request) -> Response {
     let path = request.uri().path();
     let is_media = path.starts_with("/hls/") && is_safe(request.method());
@@ -205,7 +207,7 @@ pub(crate) async fn whole_head(mut request: Request, next: Next) -> Response {
     next.run(request).await
 }
 
-/// Compresses text, but no media, ranges or compressed content.
+/// Compresses text, but not media, ranges or already compressed content.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct CompressText;
 
@@ -222,7 +224,7 @@ impl Predicate for CompressText {
 }
 
 pub(crate) fn compression() -> CompressionLayer<CompressText> {
-    // The lowest levels give most of the gain for little time.
+    // The fastest level gives most of the size reduction for little CPU time.
     CompressionLayer::new()
         .quality(tower_http::CompressionLevel::Fastest)
         .compress_when(CompressText)

@@ -22,7 +22,7 @@ use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
 use crate::view;
 
-/// Longest key of a card in bytes.
+/// Maximum length of a card's key in bytes.
 const KEY_MAX: usize = 4096;
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
@@ -83,8 +83,8 @@ pub(crate) async fn one(
 
 /// Assign an existing video to a card
 ///
-/// Uploads name their card themselves. Use this for files that the cluster already has and that
-/// need not be sent again.
+/// An upload specifies its own card. Use this for files that are already in the cluster and don't
+/// need to be uploaded again.
 #[utoipa::path(post, path = "/api/v1/cards", tag = "cards", request_body = CardFiling,
     responses((status = 200, body = Card), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn file(
@@ -131,7 +131,8 @@ pub(crate) async fn file(
 
 /// Delete a card
 ///
-/// Its videos stay. Its other files, such as camera raw and sidecar files, go to the trash.
+/// Its videos are kept. Its other files, such as camera raw and sidecar files, are moved to the
+/// trash.
 #[utoipa::path(delete, path = "/api/v1/cards/{id}", tag = "cards",
     params(("id" = CardId, Path)),
     responses((status = 204), (status = 404, body = Problem)))]
@@ -149,7 +150,7 @@ pub(crate) async fn remove(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Whether the account sees a file of the card.
+/// Whether the account can see at least one file on the card.
 fn sees(catalog: &Catalog, access: &Access, card: CardId) -> bool {
     let mut files = catalog.files_of_card(card);
     files.any(|(_, file)| access.0.sees(*file.project))

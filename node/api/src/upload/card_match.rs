@@ -12,14 +12,14 @@ use crate::error::Error;
 use crate::server::extract::Json;
 use crate::state::Api;
 
-/// Largest request body: a full card with the longest paths.
+/// Maximum request body size: enough for a full card with the longest paths.
 pub(crate) const MANIFEST_MAX_BYTES: usize = 12 << 20;
 
 /// Identify the card of a folder
 ///
-/// Returns the key under which to upload the folder's files. It is that of an existing card if the
-/// card has the same name, shares a recording with the folder, and has no different recording at any
-/// of the folder's paths. Nothing is changed.
+/// Returns the card key under which to upload the folder's files. An existing card's key is
+/// returned if that card has the same name, shares a recording with the folder, and has no
+/// different recording at any of the folder's paths. This request changes nothing.
 #[utoipa::path(post, path = "/api/v1/cards/match", tag = "cards", request_body = CardManifest,
     responses((status = 200, body = CardMatch), (status = 400, body = Problem), (status = 404, body = Problem)))]
 pub(crate) async fn match_card(
@@ -37,8 +37,8 @@ pub(crate) async fn match_card(
     Ok(axum::Json(matcher.identify(&manifest, &history).await))
 }
 
-/// The card that a stored video, or with `None` an empty file, goes to without displacing a
-/// recording. The place is `None` if the card needs no change.
+/// Chooses the card for a stored video (or an empty file, if `video` is `None`) so that no
+/// recording is overwritten. The returned location is `None` if the card needs no change.
 pub(crate) async fn destination(
     api: &Api,
     project: ProjectId,

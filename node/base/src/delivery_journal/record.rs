@@ -1,4 +1,4 @@
-//! Pure: what lies in a delivery folder, merged from the journals of several nodes.
+//! Pure: the contents of a delivery folder, merged from the journals of several nodes.
 
 #![deny(
     clippy::disallowed_methods,
@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use protocol::id::{BlobHash, CardId, ClipId, GenerationId, ProxyId, VideoId};
 use serde::{Deserialize, Serialize};
 
-/// The video's place on a card, if it is on one.
+/// The location of a video on a camera card.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct OnCard {
     pub card: CardId,
@@ -19,7 +19,7 @@ pub struct OnCard {
     pub path: String,
 }
 
-/// What a delivered file is of. Each has one file in the folder.
+/// The item that a delivered file represents. Each subject has one file in the folder.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Subject {
@@ -45,7 +45,7 @@ impl Subject {
         }
     }
 
-    /// The same, wherever the video lies.
+    /// Returns this subject without its card location.
     #[must_use]
     pub fn anywhere(&self) -> Self {
         let mut subject = self.clone();
@@ -56,7 +56,7 @@ impl Subject {
     }
 }
 
-/// What a file was made from. If this changes, the file is written again.
+/// The version of the subject that a file was made from. If it changes, the file is rewritten.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Source {
@@ -79,23 +79,25 @@ pub struct File {
     pub size_bytes: u64,
     pub blake3: BlobHash,
     pub modified_ns: i64,
-    /// Whether somebody else put it there, with the same content. It is never replaced or removed.
+    /// Whether the file already existed with the same content. Such a file is never replaced or
+    /// removed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub was_there: bool,
 }
 
-/// What the journals say about a path.
+/// The state of a path, as recorded in the journals.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Entry {
-    /// A folder that was created for files.
+    /// A folder that was created to hold delivered files.
     Folder,
     File(File),
-    /// The xxh128 of an original, for hash lists; see [`original_key`].
+    /// The xxh128 of an original, for checksum files; see [`original_key`].
     Original(String),
 }
 
-/// The path of an [`Entry::Original`]. No file is called so, since names have no colon.
+/// The path of an [`Entry::Original`]. It cannot collide with a file, because file names contain no
+/// colon.
 pub fn original_key(original: &BlobHash) -> String {
     format!("blake3:{original}")
 }
@@ -103,15 +105,16 @@ pub fn original_key(original: &BlobHash) -> String {
 /// A line of a journal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
-    /// Larger than that of every change that its node knew: the largest counts.
+    /// Lamport timestamp: greater than that of every change the writing node had seen. The greatest
+    /// wins.
     pub at: u64,
     /// Relative to the delivery folder, with parts separated by `/`.
     pub path: String,
-    /// `None` if there is nothing any more.
+    /// `None` if the entry was removed.
     pub entry: Option<Entry>,
 }
 
-/// What all journals say together. The order in which changes are applied does not matter.
+/// The merged state of all journals. Changes can be applied in any order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Delivered {
     newest: u64,
@@ -129,12 +132,12 @@ impl Delivered {
         }
     }
 
-    /// The number of the next change.
+    /// The timestamp for the next change.
     pub fn next(&self) -> u64 {
         self.newest + 1
     }
 
-    /// Whether `change` is what counts for its path.
+    /// Whether `change` is the winning change for its path.
     pub fn is_newest(&self, change: &Change) -> bool {
         let known = self.entries.get(&change.path);
         known.is_some_and(|(at, entry)| (*at, entry) == (change.at, &change.entry))
@@ -168,8 +171,8 @@ impl Delivered {
         }
     }
 
-    /// Whether the file of `subject` was made from `source` and lies at `place`, a path without its
-    /// extension.
+    /// Whether the file of `subject` was made from `source` and is stored at `place`, a path
+    /// without its extension.
     pub fn has(&self, place: &str, subject: &Subject, source: &Source) -> bool {
         let start = format!("{place}.");
         let near = self.entries.range(start.clone()..);

@@ -18,14 +18,14 @@ use tracing::{debug, info, warn};
 
 use super::Disk;
 
-/// Concurrent writes. Waiting writes would hold their data in memory, so an object that finds no
-/// free slot is not written, and is fetched again when needed.
+/// Maximum concurrent writes. Queued writes would hold their data in memory, so if no slot is free
+/// the object is not written, and is fetched again when needed.
 const WRITES_MAX: usize = 8;
 
 /// Estimated disk space per file beyond its contents: directory entry and partly used last block.
 const OVERHEAD_BYTES: u64 = 4096;
 
-/// Size of one index shard, each with a lock of its own. It must hold many large objects.
+/// Size of one index shard; each shard has its own lock. A shard must hold many large objects.
 const SHARD_BYTES: u64 = 1 << 30;
 
 /// Bytes of the hash at the start of a file.

@@ -29,19 +29,19 @@ use disk_cache::DiskCache;
 /// Objects larger than this fraction of the memory budget are not cached.
 const OBJECT_SHARE: u64 = 8;
 
-/// Concurrent reads from the origin. Each holds an object of a few MB in memory.
+/// Maximum concurrent reads from the origin. Each holds an object of a few MB in memory.
 const READS_MAX: usize = 64;
 
 /// After this time the viewer gets an error and retries, rather than waiting longer for the origin.
 const READ_DEADLINE: Duration = Duration::from_secs(20);
 
-/// Concurrent prefetches for all viewers together.
+/// Maximum concurrent prefetches across all viewers.
 const AHEAD_MAX: usize = 4;
 
 /// Memory for playlists, which give the order of the segments for prefetching.
 const ORDER_BYTES: u64 = 8 << 20;
 
-/// Size of one cache shard, each with a lock of its own. It must hold several large objects.
+/// Size of one cache shard; each shard has its own lock. A shard must hold several large objects.
 const SHARD_BYTES: u64 = 128 << 20;
 
 /// Settings of the edge cache.
@@ -225,7 +225,7 @@ impl Edge {
         Ok(bytes)
     }
 
-    /// Caches an object that this node has just made, before the first request for it.
+    /// Caches an object that this node has just rendered, before the first request for it.
     pub fn keep(&self, key: &str, bytes: &Bytes) {
         if bytes.len() as u64 <= self.inner.object_max_bytes {
             self.inner.remember(key, bytes.clone());
@@ -283,7 +283,7 @@ impl Edge {
             if self.inner.memory.contains_key(&next) {
                 continue;
             }
-            // Requests of viewers have priority: when all prefetch slots are taken, skip this one.
+            // Viewer requests have priority: stop prefetching when all prefetch slots are taken.
             let Ok(permit) = Arc::clone(&self.inner.ahead_reads).try_acquire_owned() else {
                 return;
             };
@@ -303,7 +303,8 @@ fn begin(inner: Arc<Inner>, key: String) -> Read {
     let task = tokio::spawn(async move {
         let read = tokio::time::timeout(READ_DEADLINE, inner.fill(&key)).await;
         let read = read.unwrap_or_else(|_| Err(Error::Away("it did not respond in time".into())));
-        // Only after the object is cached, or a request in between would start a second read.
+        // Remove the entry only after the object is cached, or a request in between would start a
+        // second read.
         lock(&inner.reads).remove(&key);
         read
     });

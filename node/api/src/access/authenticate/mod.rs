@@ -1,7 +1,7 @@
-//! Authenticates requests: by API token, or as a person who has signed in.
+//! Authenticates requests by API token or user session.
 //!
-//! Programs send the token as `Authorization: Bearer`; browsers sign in once and then send it as a
-//! cookie. A token is evaluated even where none is required, so that uploads count against its
+//! API clients send the token as `Authorization: Bearer`; browsers sign in once and then send it as
+//! a cookie. A token is evaluated even where none is required, so that uploads count against its
 //! quota.
 
 use std::sync::Arc;
@@ -36,38 +36,38 @@ use crate::upload::tus;
 /// Name of the cookie that holds the token.
 pub(crate) const COOKIE: &str = "reelmesh_token";
 
-/// Where browsers sign in.
+/// Path of the sign-in page for browsers.
 pub(crate) const SIGN_IN: &str = "/api/v1/sign-in";
 
-/// Where pages and programs sign in with a name and a password.
+/// Path at which the web UI and API clients sign in with a name and a password.
 const SESSION: &str = "/api/v1/session";
 
-/// Where people choose a password.
+/// Path at which invited users choose a password.
 const INVITATION: &str = "/api/v1/invitation";
 
-/// The API token that a request was authenticated with, or the account of a person.
+/// The API token or user account that a request was authenticated with.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Owner(pub(crate) BlobHash);
 
-/// Who sends a request, in a form that can be checked again while an answer goes on.
+/// The credentials of a request, kept so that they can be rechecked during a streaming response.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Identity {
-    /// Hash of the secret that the client has shown.
+    /// Hash of the secret that the client presented.
     pub(crate) secret: Option<BlobHash>,
-    /// The account behind the ticket of an upload.
+    /// The account that the request's upload ticket belongs to.
     ticket: Option<BlobHash>,
     is_machine: bool,
 }
 
 impl Identity {
-    /// The account: that of a person, or an API token.
+    /// Resolves the credentials to a user account or an API token.
     fn account(&self, catalog: &Catalog, now: Timestamp) -> Option<BlobHash> {
         let secret = self.secret.as_ref();
         let found = secret.and_then(|secret| catalog.authenticate(secret, now));
         found.or(self.ticket)
     }
 
-    /// What the client may do at this moment.
+    /// The client's current permissions.
     pub(crate) fn rights(&self, catalog: &Catalog, now: Timestamp) -> Rights {
         match self.account(catalog, now) {
             Some(account) => catalog.rights(&account),
@@ -83,9 +83,9 @@ pub(crate) struct AuthPolicy {
     pub(crate) catalog: Handle,
     pub(crate) is_required: bool,
     pub(crate) loopback: Loopback,
-    /// How long this node answers people after it has lost the other nodes.
+    /// How long this node keeps serving users after it has lost contact with the other nodes.
     pub(crate) stale_for: Duration,
-    /// How long no majority of the nodes has confirmed what this one knows.
+    /// Time since a quorum last confirmed that this node's catalogue is current.
     pub(crate) out_of_contact: Reading<Duration>,
 }
 
@@ -112,7 +112,7 @@ pub(crate) async fn admit(
         Err(_) if signs_in => None,
         Err(_) => return refuse(&request, Error::token_unknown()),
     };
-    // An upload ticket lets a page continue its upload here after its own node has failed.
+    // An upload ticket lets the web UI resume an upload here after its own node has failed.
     let ticket = secret.map_or_else(|| tus::ticket::owner(&gate.catalog, &request), |_| None);
     let loopback = if has_people {
         Loopback::Untrusted
@@ -134,7 +134,8 @@ pub(crate) async fn admit(
         let home = catalog.home(&rights).unwrap_or_default();
         (identity.account(catalog, now), rights, home)
     });
-    // People may have lost their rights meanwhile, and this node would not know.
+    // Without contact to the cluster, this node would not know that a user's permissions were
+    // revoked.
     if has_people && local.is_none() && !is_public && gate.out_of_contact.read() > gate.stale_for {
         return Error::out_of_contact().into_response();
     }
@@ -178,7 +179,8 @@ pub(crate) async fn admit(
     response
 }
 
-/// Lets only the browser keep an answer that not everybody may see, and no cache between.
+/// Marks a restricted response as `private`, so that browsers can cache it but shared caches
+/// cannot.
 fn keep_private(headers: &mut HeaderMap) {
     let text = headers
         .get(header::CACHE_CONTROL)
@@ -190,7 +192,7 @@ fn keep_private(headers: &mut HeaderMap) {
 }
 
 impl AuthPolicy {
-    /// Checks the permission of a route against those of an authenticated client.
+    /// Checks that an authenticated client has the permission that the route requires.
     async fn permit(
         &self,
         permission: Permission,
@@ -252,7 +254,7 @@ fn refuse(request: &Request, error: Error) -> Response {
     error.into_response()
 }
 
-/// The token that the request carries.
+/// Extracts the token from the `Authorization` header or the cookie.
 fn given(headers: &HeaderMap) -> Result<Option<Secret>, ParseSecretError> {
     if let Some(value) = headers.get(header::AUTHORIZATION) {
         let text = value.to_str().unwrap_or_default();

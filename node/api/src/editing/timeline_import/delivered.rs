@@ -9,7 +9,8 @@ use node_base::delivery_journal::{FOLDER, Journals};
 use protocol::id::VideoId;
 use tracing::debug;
 
-/// The paths of the proxies, where the edit software of this site finds them. Blocks on the disk.
+/// Returns the paths of the delivered proxies, as NLEs at this site see them. Does blocking disk
+/// I/O.
 pub(super) fn proxies(
     folders: &[PathBuf],
     videos: &BTreeSet<VideoId>,
@@ -27,7 +28,7 @@ pub(super) fn proxies(
                     }
                 }
             }
-            // The files are then named alone.
+            // The export then refers to these proxies by file name only.
             Err(error) => debug!(folder = %folder.display(), %error, "delivery folder not read"),
         }
     }

@@ -1,4 +1,4 @@
-//! Collects the videos that a cut list may mean.
+//! Collects the candidate videos for a timeline import.
 
 use catalog::Catalog;
 use catalog::access::users::{Act, LIBRARY_NAME};
@@ -12,16 +12,16 @@ use crate::error::Error;
 use media::interchange::Reel;
 use media::interchange::read::{Candidate, Cut, Library, Wanted};
 
-/// Videos with the names and reels of a list.
+/// The videos that match a file name or reel in the timeline.
 pub(crate) struct Videos {
-    /// Of each candidate.
+    /// The video and project of each candidate in `library`, in the same order.
     pub(crate) ids: Vec<(VideoId, ProjectId)>,
     pub(crate) library: Library,
 }
 
 impl Videos {
-    /// The videos on which the account may `act` and that have a name or reel of the list, or only the
-    /// one that was chosen.
+    /// Collects the videos that match a file name or reel in `cuts` and for which the account has
+    /// the permission `act`. If `chosen` is set, it is the only candidate.
     pub(super) fn of(
         catalog: &Catalog,
         access: &Access,
@@ -78,7 +78,7 @@ fn has_reel(catalog: &Catalog, wanted: &Wanted, video: &Video) -> bool {
     wanted.has_reel(&video.filename, &reel, card(catalog, video))
 }
 
-/// `None` if the video is not probed, or has a frame rate without timecodes.
+/// Returns `None` if the video has not been probed, or if its frame rate has no timecode.
 fn candidate(catalog: &Catalog, video: &Video) -> Option<Candidate> {
     let probe = video.probe.as_deref()?;
     let project = catalog.project(*video.project);

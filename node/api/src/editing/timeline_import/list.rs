@@ -1,4 +1,4 @@
-//! Serves `/api/v1/imports/list`: writes confirmed cuts as a new cut list, in their order.
+//! Serves `/api/v1/imports/list`: exports confirmed events, in order, as a new timeline.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ use crate::error::Error;
 use crate::server::extract::{Json, Query};
 use crate::state::Api;
 
-/// Title of a list without one.
+/// Default title of the timeline.
 const TITLE: &str = "Cuts";
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
@@ -35,20 +35,21 @@ pub(crate) struct Wanted {
     #[serde(default)]
     #[param(inline)]
     media: MediaFiles,
-    /// Folder of the media on the machine of the edit software. Files of a card lie there as on the
-    /// card, and `{card}` stands for its name. Without it, proxies have their path in a delivery folder
-    /// of this node, originals that stay on a storage theirs, and other files are named alone.
+    /// The media folder on the editing workstation. Files from a camera card keep their card paths
+    /// inside it, and `{card}` is replaced with the card's name. If it is omitted, proxies use
+    /// their path in one of this node's delivery folders, in-place media uses its path on external
+    /// storage, and other files are referred to by name only.
     #[serde(default)]
     media_folder: Option<String>,
-    /// Whether a `csv` begins with a byte-order mark, by which Excel recognises UTF-8.
+    /// Start a `csv` export with a byte-order mark, so that Excel recognises it as UTF-8.
     #[serde(default)]
     bom: bool,
 }
 
-/// Write confirmed cuts as a new list
+/// Export confirmed events as a new timeline
 ///
-/// The list has exactly these cuts, in this order. The header `Reelmesh-Remarks` names what the format
-/// could not hold, as percent-encoded text.
+/// The timeline contains exactly these events, in this order. The `Reelmesh-Remarks` header lists
+/// anything that the format cannot represent, as percent-encoded text.
 #[utoipa::path(post, path = "/api/v1/imports/list", tag = "clips", params(Wanted),
     request_body = ImportCuts,
     responses(
@@ -113,7 +114,7 @@ pub(crate) async fn write(
     export::document(format, title, wanted.media, exported, wanted.bom)
 }
 
-/// Replaces the subclips and notes of a video by these cuts.
+/// Replaces the subclips and markers of an exported video with those of `cuts`.
 fn only(
     exported: &mut Exported,
     source: &Source,

@@ -1,4 +1,4 @@
-//! Serves `/api/v1/imports/clips`: makes subclips and markers of confirmed cuts, each once.
+//! Serves `/api/v1/imports/clips`: creates subclips and markers from confirmed events.
 
 use axum::extract::State;
 use catalog::access::caller::Caller;
@@ -24,10 +24,11 @@ use crate::state::Api;
 use super::plan::Plan;
 use crate::access::permissions::Access;
 
-/// Make subclips of the confirmed cuts of a list
+/// Create subclips from the confirmed events of a timeline
 ///
-/// What a video has already is not made again. A cut that fails does not stop the others. With `files`
-/// the subclips are rendered; follow them at `GET /api/v1/clips/{id}`.
+/// Subclips and markers that already exist are not created again. An event that fails doesn't stop
+/// the others. With `files`, the subclips are also rendered; poll `GET /api/v1/clips/{id}` for
+/// their progress.
 #[utoipa::path(post, path = "/api/v1/imports/clips", tag = "clips", request_body = ImportCuts,
     responses((status = 200, body = ImportedClips), (status = 422, body = Problem)))]
 pub(crate) async fn clips(
@@ -47,7 +48,7 @@ pub(crate) async fn clips(
                 made.new_markers += new_markers;
                 clip
             }
-            // The others would fail too.
+            // After a server error, the remaining events would fail too.
             Err(error) if error.status().is_server_error() => return Err(error),
             Err(error) => ImportedClip {
                 clip_id: None,
@@ -100,7 +101,7 @@ async fn one(
     Ok((clip, new_markers))
 }
 
-/// The frames of a cut with `handles` more on both sides, as far as the video has them.
+/// Extends an event's range by `handles` frames on both sides, clamped to the video.
 pub(super) fn with_handles(
     source: &Source,
     cut: &ImportCut,
@@ -116,7 +117,8 @@ pub(super) fn with_handles(
     })
 }
 
-/// Renders a subclip to a file, unless it has one. Returns why that is impossible.
+/// Queues a render of the subclip unless it already has a file. Returns the reason if it cannot be
+/// rendered.
 async fn render(
     api: &Api,
     caller: Caller,

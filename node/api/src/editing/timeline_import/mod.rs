@@ -1,4 +1,4 @@
-//! Serves `/api/v1/imports`: shows which videos the lines of a cut list mean, before anything is made.
+//! Serves `/api/v1/imports`: previews a timeline import by matching its events to videos.
 
 mod delivered;
 pub(crate) mod find;
@@ -30,16 +30,17 @@ use crate::state::Api;
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct How {
-    /// The video that the whole list is for, if it names none.
+    /// The video that all events refer to, for a timeline that doesn't name its sources.
     #[serde(default)]
     video: Option<VideoId>,
 }
 
-/// Read a cut list, and find the videos that it means
+/// Preview a timeline import
 ///
-/// The body is an EDL, an ALE, FCPXML, the XML of Final Cut Pro 7, an OTIO timeline, or a table with
-/// columns such as File, In and Out. Nothing is created: `POST /api/v1/imports/clips` makes subclips of
-/// the cuts, and `POST /api/v1/imports/list` a new list.
+/// Parses a timeline and matches its events to videos. The body is an EDL, ALE, FCPXML, Final Cut
+/// Pro 7 XML, an OTIO timeline, or a table with columns such as File, In and Out. Nothing is
+/// created. Use `POST /api/v1/imports/clips` to create subclips from the events, or
+/// `POST /api/v1/imports/list` to export them as a new timeline.
 #[utoipa::path(post, path = "/api/v1/imports", tag = "clips", params(How),
     request_body(content = String, content_type = "application/octet-stream"),
     responses(
@@ -71,14 +72,15 @@ pub(crate) async fn read(
     Ok(axum::Json(import))
 }
 
-/// A list with what each of its cuts means.
+/// A parsed timeline with the matches for each of its events.
 pub(crate) struct Found {
     pub(crate) list: List,
     pub(crate) matches: Vec<Match>,
     pub(crate) videos: Videos,
 }
 
-/// Reads a list, and compares it with the videos on which the account may `act`.
+/// Parses a timeline and matches it against the videos for which the account has the permission
+/// `act`.
 pub(crate) async fn find(
     api: &Api,
     access: &Access,
@@ -167,7 +169,8 @@ fn candidate(catalog: &Catalog, videos: &Videos, cut: &Cut, offer: &Offer) -> Im
     }
 }
 
-/// The name of a cut. Most lists name every cut after its file, which tells none apart.
+/// The name of an event, unless it only repeats the file name. Most timelines name every event
+/// after its file, which doesn't distinguish them.
 pub(crate) fn given_name<'a>(cut: &'a Cut, video: Option<&Candidate>) -> Option<&'a str> {
     let name = cut.name.as_deref()?;
     let own = stem(name);
@@ -179,7 +182,7 @@ pub(crate) fn given_name<'a>(cut: &'a Cut, video: Option<&Candidate>) -> Option<
     (!is_of_file && !is_of_video).then_some(name)
 }
 
-/// The markers of a cut on a video in which it has these frames.
+/// Maps an event's markers onto `video`, in which the event covers `frames`.
 pub(crate) fn markers(
     cut: &Cut,
     video: &Candidate,

@@ -1,4 +1,4 @@
-//! Serves `/api/v1/clips/import`: makes subclips and markers from a cut list of edit software.
+//! Serves `/api/v1/clips/import`: creates subclips and markers from an NLE timeline.
 
 use axum::extract::State;
 use catalog::access::caller::Caller;
@@ -19,23 +19,24 @@ use crate::server::extract::Query;
 use crate::state::Api;
 use media::interchange::read::{self, Offer};
 
-/// Largest list.
+/// Maximum size of the timeline file.
 pub(crate) const LIST_MAX_BYTES: usize = 32 << 20;
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct How {
-    /// Whether to only say what matches.
+    /// Only report the matches; don't create anything.
     #[serde(default)]
     dry_run: bool,
 }
 
-/// Create subclips and markers from a cut list
+/// Create subclips and markers from a timeline
 ///
-/// The body is an EDL, an OTIO timeline, or a table as `csv` exports it. Each cut becomes a subclip
-/// of the video that has its reel or file name, and its timecodes. What a video has already is not
-/// created again. If one cut exceeds a limit, nothing is created.
+/// The body is an EDL, an OTIO timeline, or a table in the format of the `csv` export. Each event
+/// becomes a subclip of the video that matches its reel or file name and its timecodes. Subclips
+/// and markers that already exist are not created again. If any event exceeds a limit, nothing is
+/// created.
 #[utoipa::path(post, path = "/api/v1/clips/import", tag = "clips", params(How),
     request_body(content = String, content_type = "application/octet-stream"),
     responses(
@@ -94,7 +95,7 @@ fn missed(cut: &read::Cut, reason: String) -> Cut {
     }
 }
 
-/// Adds what the video does not have yet to `plan`.
+/// Adds the event's subclip and markers to `plan`, unless the video already has them.
 fn planned(
     api: &Api,
     plan: &mut Plan,
@@ -106,7 +107,7 @@ fn planned(
     let candidate = found.videos.library.candidate(offer.index);
     let source = Source::of(api, video)?;
     let frames = offer.frames;
-    // A name of the list that cannot be used is no reason to refuse the cut.
+    // An invalid name in the timeline is ignored; the event is still imported.
     let given = timeline_import::given_name(cut, Some(candidate));
     let given = given.and_then(|name| checked_name(name).ok());
     let name = given

@@ -1,4 +1,4 @@
-//! Collects the subclips and markers of an import, so that all of them are checked before one is created.
+//! Collects an import's subclips and markers, so that all are checked before any is created.
 
 use std::collections::BTreeMap;
 
@@ -19,12 +19,12 @@ use crate::review::comment;
 use crate::server::idempotency::new_id;
 use crate::state::Api;
 
-/// What an import adds to each video. It skips what the video or the plan has already.
+/// The additions to each video. Items that are already in the video or in the plan are skipped.
 #[derive(Debug, Default)]
 pub(crate) struct Plan(BTreeMap<VideoId, Vec<Addition>>);
 
 impl Plan {
-    /// Adds a subclip, unless there is one with these frames, and with the name if one is given.
+    /// Adds a subclip, unless one exists with the same frames and, if given, the same name.
     pub(crate) fn add_clip(
         &mut self,
         api: &Api,
@@ -104,7 +104,7 @@ impl Plan {
         Ok(count)
     }
 
-    /// Creates everything, or nothing if the catalogue would refuse a part.
+    /// Creates everything atomically. If the catalogue rejects any item, nothing is created.
     pub(crate) async fn carry_out(self, api: &Api, caller: Caller) -> Result<(), Error> {
         let additions = self.0.into_values().flatten().collect();
         api.catalog
@@ -114,7 +114,7 @@ impl Plan {
     }
 }
 
-/// The subclip that a video has already: the one with these frames, and with the name if one is given.
+/// Finds an existing subclip of the video with the same frames and, if given, the same name.
 pub(super) fn known(
     catalog: &catalog::Catalog,
     video: VideoId,

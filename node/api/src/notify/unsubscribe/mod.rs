@@ -1,4 +1,4 @@
-//! Stops somebody's mail by the link in each of them (`/api/v1/mail/stop`), without signing in.
+//! Handles the unsubscribe link in emails (`/api/v1/mail/stop`), without sign-in.
 
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
@@ -15,14 +15,14 @@ use crate::error::Error;
 use crate::prerender::escaped;
 use crate::state::Api;
 
-/// The signed name of a person, in the link.
+/// Query of the unsubscribe link: a signed code that identifies the user.
 #[derive(Deserialize)]
 pub(crate) struct Link {
     #[serde(default)]
     code: String,
 }
 
-/// Asks first, since mail programs open every address that they see.
+/// Shows a confirmation page, because email clients prefetch links.
 pub(crate) async fn ask(State(api): State<Api>, Query(link): Query<Link>) -> Response {
     let Some(name) = person(&api, &link.code).map(|(_, name)| name) else {
         return unknown();
@@ -34,7 +34,8 @@ pub(crate) async fn ask(State(api): State<Api>, Query(link): Query<Link>) -> Res
     page("Stop mail from Reelmesh?", &text).into_response()
 }
 
-/// The button of the page, or that of a mail program (RFC 8058): what the body says does not matter.
+/// Unsubscribes the user, from the confirmation page or by one-click unsubscribe (RFC 8058). The
+/// request body is ignored.
 pub(crate) async fn stop(
     State(api): State<Api>,
     Query(link): Query<Link>,

@@ -1,4 +1,4 @@
-//! Notes, replies and drawings of guests.
+//! Guests' comments, replies and drawings.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -22,7 +22,7 @@ use crate::server::extract::Json;
 use crate::server::idempotency::new_id;
 use crate::state::Api;
 
-/// Add a note to a frame or a range
+/// Add a comment to a frame or a range
 #[utoipa::path(post, path = "/r/{link}/videos/{video}/notes", tag = "guests",
     params(("link" = String, Path), ("video" = VideoId, Path)), request_body = NewNote,
     responses((status = 201, body = ReviewNote), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
@@ -59,7 +59,7 @@ pub(super) async fn create(
     shown(&api, &guest, marker).map(|note| (StatusCode::CREATED, axum::Json(note)))
 }
 
-/// Change the text of one's own note
+/// Edit your own comment
 #[utoipa::path(patch, path = "/r/{link}/notes/{note}", tag = "guests",
     params(("link" = String, Path), ("note" = MarkerId, Path)), request_body = NoteChange,
     responses((status = 200, body = ReviewNote), (status = 403, body = Problem), (status = 404, body = Problem)))]
@@ -83,7 +83,7 @@ pub(super) async fn change(
     shown(&api, &guest, marker).map(axum::Json)
 }
 
-/// Delete one's own note
+/// Delete your own comment
 #[utoipa::path(delete, path = "/r/{link}/notes/{note}", tag = "guests",
     params(("link" = String, Path), ("note" = MarkerId, Path)),
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
@@ -94,7 +94,7 @@ pub(super) async fn remove(State(api): State<Api>, guest: Guest) -> Result<Statu
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Reply to a note
+/// Reply to a comment
 #[utoipa::path(post, path = "/r/{link}/notes/{note}/comments", tag = "guests",
     params(("link" = String, Path), ("note" = MarkerId, Path)), request_body = NewReply,
     responses((status = 201, body = ReviewNote), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
@@ -115,7 +115,7 @@ pub(super) async fn reply(
     shown(&api, &guest, marker).map(|note| (StatusCode::CREATED, axum::Json(note)))
 }
 
-/// Change one's own reply
+/// Edit your own reply
 #[utoipa::path(patch, path = "/r/{link}/comments/{comment}", tag = "guests",
     params(("link" = String, Path), ("comment" = CommentId, Path)), request_body = NoteChange,
     responses((status = 200, body = ReviewNote), (status = 403, body = Problem), (status = 404, body = Problem)))]
@@ -135,7 +135,7 @@ pub(super) async fn reword(
     shown(&api, &guest, marker).map(axum::Json)
 }
 
-/// Delete one's own reply
+/// Delete your own reply
 #[utoipa::path(delete, path = "/r/{link}/comments/{comment}", tag = "guests",
     params(("link" = String, Path), ("comment" = CommentId, Path)),
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
@@ -146,7 +146,7 @@ pub(super) async fn retract(State(api): State<Api>, guest: Guest) -> Result<Stat
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Draw on the frames of a note
+/// Add a drawing to a comment
 #[utoipa::path(post, path = "/r/{link}/notes/{note}/strokes", tag = "guests",
     params(("link" = String, Path), ("note" = MarkerId, Path)), request_body = NewStroke,
     responses((status = 201, body = ReviewNote), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
@@ -161,7 +161,7 @@ pub(super) async fn draw(
     shown(&api, &guest, marker).map(|note| (StatusCode::CREATED, axum::Json(note)))
 }
 
-/// Remove one's own drawing
+/// Delete your own drawing
 #[utoipa::path(delete, path = "/r/{link}/notes/{note}/strokes/{stroke}", tag = "guests",
     params(("link" = String, Path), ("note" = MarkerId, Path), ("stroke" = StrokeId, Path)),
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
@@ -173,13 +173,13 @@ pub(super) async fn erase(State(api): State<Api>, guest: Guest) -> Result<Status
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The note that the path names, if guests see it.
+/// The comment in the request path, if it is visible to guests.
 fn note(api: &Api, guest: &Guest) -> Result<MarkerId, Error> {
     let id = guest.named("note")?;
     shown(api, guest, id).map(|_| id)
 }
 
-/// The reply that the path names, and its note, if guests see both.
+/// The reply in the request path and its parent comment, if both are visible to guests.
 fn comment(api: &Api, guest: &Guest) -> Result<(MarkerId, CommentId), Error> {
     let id: CommentId = guest.named("comment")?;
     let marker = api.catalog.read(|catalog| {

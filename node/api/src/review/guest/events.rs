@@ -1,6 +1,6 @@
-//! Tells guests when something behind their link changes.
+//! Notifies guests when the content of their review link changes.
 //!
-//! The stream compares what the guest would see, and so cannot tell about anything else.
+//! The stream compares snapshots of the guest's own view, so it cannot leak any other change.
 
 use std::time::Duration;
 
@@ -16,10 +16,11 @@ use super::view;
 use crate::events::{self, HEARTBEAT, PACE};
 use crate::state::Api;
 
-/// Subscribe to changes behind a link as server-sent events
+/// Subscribe to changes of a review link as server-sent events
 ///
-/// `changed`: ask for the review again. `leading`: the frame that everybody sees, or `null`. `ended`:
-/// the link is closed.
+/// `changed` means that the review should be fetched again. `leading` carries the presenter's
+/// playback position, or `null` if there is no presenter. `ended` means that the link is no longer
+/// valid.
 #[utoipa::path(get, path = "/r/{link}/events", tag = "guests",
     params(("link" = String, Path)),
     responses((status = 200, content_type = "text/event-stream", body = String), (status = 404, body = Problem)))]
@@ -30,7 +31,7 @@ pub(super) async fn follow(State(api): State<Api>, guest: Guest) -> Response {
         let mut guest = guest;
         let mut seen = Seen::of(&api, &guest);
         yield Ok(Frame::default().comment("reelmesh").retry(Duration::from_secs(2)));
-        // A guest who comes late lands where the others are.
+        // A guest who joins late starts at the presenter's position.
         if let Some(leading) = seen.leading.as_ref() {
             yield Ok(Frame::default().event("leading").data(leading));
         }
@@ -41,7 +42,7 @@ pub(super) async fn follow(State(api): State<Api>, guest: Guest) -> Response {
             });
             tokio::select! {
                 changed = changes.changed() => if changed.is_err() { break },
-                // The end of a link is no change of the catalogue.
+                // A link's expiry doesn't change the catalogue, so it needs a timer.
                 () = tokio::time::sleep(ends_in.min(HEARTBEAT)) => {}
                 () = api.events.stopped() => break,
             }
@@ -68,9 +69,9 @@ pub(super) async fn follow(State(api): State<Api>, guest: Guest) -> Response {
     events::response(stream)
 }
 
-/// What a guest has seen.
+/// The state that was last sent to a guest.
 struct Seen {
-    /// Hash of everything but the playback grants, which change with the time.
+    /// Hash of the review without its playback grants, which change over time.
     review: BlobHash,
     leading: Option<String>,
     leading_at: Option<(protocol::time::Timestamp, bool)>,

@@ -1,4 +1,4 @@
-//! Files that guests may download, and posters.
+//! Downloads and poster images for guests.
 
 use axum::extract::{Query, State};
 use axum::http::HeaderMap;
@@ -31,7 +31,7 @@ pub(super) async fn thumbnail(
     thumbnail::send(&api, video, &wanted, &headers, &guest.path).await
 }
 
-/// Get the LUT that is the look of a video
+/// Get the LUT that is applied to a video
 #[utoipa::path(get, path = "/r/{link}/videos/{video}/lut", tag = "guests",
     params(("link" = String, Path), ("video" = VideoId, Path), colour_transform::Size),
     responses((status = 200, content_type = "text/plain"), (status = 404, body = Problem)))]
@@ -105,7 +105,7 @@ pub(super) async fn subclip(
 }
 
 impl Guest {
-    /// Checks that the link allows such files of the whole video.
+    /// Checks that the link shares the whole video and allows this kind of download.
     fn check_download(&self, api: &Api, kind: Download, video: VideoId) -> Result<(), Error> {
         let is_whole = api.catalog.read(|catalog| {
             let mut shared = catalog.shared(&self.share).into_iter();

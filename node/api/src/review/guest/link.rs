@@ -1,7 +1,7 @@
-//! Checks the link of each request, and recognises guests.
+//! Validates the review link of each request, and identifies guests.
 //!
-//! A link has the id and the secret of its record, as 64 digits. A cookie below the address of the
-//! link recognises the browser, and says whether it has shown the passphrase.
+//! A link consists of the id and the secret of its record, as 64 hex digits. A cookie scoped to the
+//! link's path identifies the browser and records whether the password was entered.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -31,31 +31,31 @@ use crate::server::local_client::Caller as Peer;
 use crate::state::Api;
 
 const COOKIE: &str = "reelmesh_guest";
-/// How long a browser is recognised, in seconds.
+/// Lifetime of the guest cookie in seconds.
 const COOKIE_LIFE_S: u32 = 180 * 86_400;
 
-/// Digits of an id, of a secret, and of a proof.
+/// Number of hex digits in an id, a secret or a password proof.
 const DIGITS: usize = 32;
 
-/// Changes that the guests of a link can make at once, and the time after which there is one more.
+/// Rate limit for changes through one link: the burst size, followed by the refill interval.
 const CHANGES_AT_ONCE: u32 = 120;
 const ONE_MORE_AFTER: Duration = Duration::from_millis(500);
 
-/// Somebody behind an open link, who has shown its passphrase if there is one.
+/// A visitor with a valid review link, who has entered its password if it has one.
 #[derive(Debug, Clone)]
 pub(crate) struct Guest {
     pub(super) share: Share,
     pub(super) id: GuestId,
-    /// The address of the link, `/r/…`.
+    /// The path of the link, `/r/…`.
     pub(super) path: String,
     named: BTreeMap<String, String>,
 }
 
-/// What the cookie says about a browser. Without a cookie, a new secret.
+/// The contents of the guest cookie. A browser without a cookie gets a new secret.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Browser {
     secret: String,
-    /// Shown passphrase: a hash that only the node can make.
+    /// Proof that the password was entered: a hash that only the server can compute.
     proof: String,
 }
 
@@ -78,7 +78,7 @@ impl Browser {
         })
     }
 
-    /// The id does not tell the secret, so nobody who reads it can act as this guest.
+    /// The id is a hash of the secret, so knowing the id is not enough to impersonate the guest.
     fn id(&self) -> GuestId {
         let hash = BlobHash::of(format!("reelmesh guest {}", self.secret).as_bytes());
         let mut bytes = [0; 16];
@@ -86,8 +86,8 @@ impl Browser {
         GuestId::from_uuid(Uuid::from_bytes(bytes))
     }
 
-    /// What the cookie contains once this browser has shown the passphrase. It ends when the link gets
-    /// another one.
+    /// Computes the proof that is stored in the cookie once the password has been entered. Changing
+    /// the link's password invalidates it.
     fn proof_of(&self, PassphraseHash(hash): &PassphraseHash) -> String {
         let proof = BlobHash::of(format!("reelmesh passphrase {} {hash}", self.secret).as_bytes());
         digits(&proof.as_bytes()[..DIGITS / 2])
@@ -111,7 +111,7 @@ impl Browser {
     }
 }
 
-/// The address of a link, without the host.
+/// The URL path of a review link.
 pub(crate) fn path(share: &Share) -> String {
     let ShareSecret(secret) = &share.secret;
     let id = digits(share.id.as_uuid().as_bytes());
@@ -127,7 +127,7 @@ fn digits(bytes: &[u8]) -> String {
     text
 }
 
-/// The link with this address, if guests may use it now.
+/// Finds the review link with this token, if it is currently valid.
 pub(super) fn find(api: &Api, link: &str) -> Result<Share, Error> {
     let (id, secret) = link.split_at_checked(DIGITS).unwrap_or_default();
     let id = Uuid::try_parse(id).map(ShareId::from_uuid);
@@ -172,14 +172,14 @@ impl FromRequestParts<Api> for Guest {
 }
 
 impl Guest {
-    /// A part of the path, such as `note`.
+    /// Parses a path parameter, such as `note`.
     pub(super) fn named<T: std::str::FromStr>(&self, name: &str) -> Result<T, Error> {
         let value = self.named.get(name).and_then(|value| value.parse().ok());
         value.ok_or_else(Error::link_not_found)
     }
 
-    /// The video that the path names. One that the link does not show is answered like one that does
-    /// not exist.
+    /// The video in the request path. A video that the link doesn't share gets the same error as
+    /// one that doesn't exist.
     pub(super) fn video(&self, api: &Api) -> Result<VideoId, Error> {
         let id = self.named("video")?;
         self.check(api, id).map(|()| id)
@@ -201,7 +201,7 @@ impl Guest {
         }
     }
 
-    /// Changes something on behalf of the guest: the catalogue checks the link again.
+    /// Proposes a command on behalf of the guest. The catalogue validates the link again.
     pub(super) async fn propose(&self, api: &Api, command: Command) -> Result<(), Error> {
         api.guest_changes.check(self)?;
         let by = By {
@@ -212,7 +212,8 @@ impl Guest {
         Ok(())
     }
 
-    /// The name to write beside a note or verdict, which is then remembered.
+    /// Validates the name that a guest gives with a comment or approval, and records it with the
+    /// visit.
     pub(super) fn called(&self, api: &Api, name: &str) -> Result<String, Error> {
         let name = name.trim();
         if name.is_empty() {
@@ -224,7 +225,7 @@ impl Guest {
     }
 }
 
-/// Middleware: recognises the browser by its cookie, or gives it one.
+/// Middleware: identifies the browser by its cookie, or sets a new cookie.
 pub(super) async fn remember(mut request: Request, next: Next) -> Response {
     let known = Browser::of(request.headers());
     let is_new = known.is_none();
@@ -245,7 +246,7 @@ pub(super) async fn remember(mut request: Request, next: Next) -> Response {
     response
 }
 
-/// Show the passphrase of a link
+/// Unlock a review link with its password
 #[utoipa::path(post, path = "/r/{link}/passphrase", tag = "guests",
     params(("link" = String, Path)), request_body = Passphrase,
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 429, body = Problem)))]
@@ -286,7 +287,7 @@ pub(super) async fn unlock(
     Ok(response)
 }
 
-/// When each link may change something again, by the generic cell rate algorithm.
+/// Limits the rate of changes per link, using the generic cell rate algorithm (GCRA).
 #[derive(Debug, Default)]
 pub(super) struct Pace(Mutex<BTreeMap<ShareId, Instant>>);
 
@@ -329,7 +330,7 @@ mod tests {
         let proof = browser.proof_of(&old);
         let shown = Browser { proof, ..browser };
         assert!(shown.has_shown(&old) && !shown.has_shown(&new));
-        // The cookie of another browser does not help.
+        // A proof copied from another browser's cookie is not valid.
         let other = Browser {
             secret: "b".repeat(DIGITS),
             ..shown

@@ -1,7 +1,7 @@
-//! Serves everything behind a link (`/r/{link}`) to people without an account.
+//! Serves review links (`/r/{link}`) to guests, who have no account.
 //!
-//! These routes are apart from those of the API: a guest reaches nothing else, and a [`Guest`] exists
-//! only after the link was checked. It then gives out the videos that the link shows, and no others.
+//! These routes are separate from the API, so a guest can reach nothing else. A [`Guest`] can only
+//! be obtained by validating the link, and gives access only to the videos that the link shares.
 
 mod comments;
 mod events;
@@ -41,10 +41,10 @@ use link::Guest;
 pub(crate) use visits::Visits;
 pub(crate) use visits::run as write_visits;
 
-/// Everything below it is for guests.
+/// Path prefix of all guest routes.
 pub(crate) const PREFIX: &str = "/r/{link}";
 
-/// The routes for guests; each is below [`PREFIX`].
+/// The guest routes, all under [`PREFIX`].
 pub(crate) fn routes() -> Vec<Route> {
     vec![
         route!(GET PREFIX, page::page, ReviewLink, Safe),
@@ -76,7 +76,7 @@ pub(crate) fn router() -> Router<Api> {
         .layer(from_fn(middleware::fresh))
 }
 
-/// Get what is behind a link
+/// Get the contents of a review link
 #[utoipa::path(get, path = "/r/{link}/review", tag = "guests",
     params(("link" = String, Path)),
     responses((status = 200, body = Review), (status = 401, body = Problem), (status = 404, body = Problem)))]
@@ -85,7 +85,7 @@ async fn review(State(api): State<Api>, guest: Guest) -> Result<axum::Json<Revie
     Ok(axum::Json(view::review(&api, &guest)))
 }
 
-/// Approve a video, ask for changes, or take that back
+/// Approve a video, request changes, or withdraw the decision
 #[utoipa::path(put, path = "/r/{link}/videos/{video}/verdict", tag = "guests",
     params(("link" = String, Path), ("video" = VideoId, Path)), request_body = NewVerdict,
     responses((status = 200, body = Vec<ReviewVerdict>), (status = 403, body = Problem), (status = 404, body = Problem)))]
@@ -123,7 +123,7 @@ async fn progress(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Show everybody with the link the same frame, or stop that
+/// Start or stop synchronised playback for all viewers of the link
 #[utoipa::path(put, path = "/r/{link}/leading", tag = "guests",
     params(("link" = String, Path)), request_body = body::Lead,
     responses((status = 204), (status = 404, body = Problem), (status = 429, body = Problem)))]
@@ -141,14 +141,14 @@ async fn lead(
         is_playing: new.is_playing,
     });
     api.guest_changes.check(&guest)?;
-    // The link was checked, and the catalogue checks the video again.
+    // The link has been validated, and the catalogue checks the video again.
     api.catalog
         .propose(Caller::Node, Command::Share(Only(lead)))
         .await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Limits how many changes the guests of one link make, since each is written on all nodes.
+/// Rate-limits changes by the guests of each link, since every change is replicated to all nodes.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Changes(Arc<link::Pace>);
 

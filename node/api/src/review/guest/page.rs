@@ -1,4 +1,4 @@
-//! The page of a link, with its data, so that the first frame needs no further request.
+//! Serves the review page with its data embedded, so it renders without another request.
 
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
@@ -49,7 +49,7 @@ pub(super) async fn page(
         *response.status_mut() = status;
     }
     let headers = response.headers_mut();
-    // The address is a secret: no search engine lists it, and no other site learns it.
+    // The URL is a secret: keep it out of search engines and `Referer` headers.
     headers.insert("x-robots-tag", HeaderValue::from_static("noindex"));
     headers.insert(
         header::REFERRER_POLICY,
@@ -58,7 +58,8 @@ pub(super) async fn page(
     response
 }
 
-/// The title for programs that show a preview of the link, and the poster of the first video.
+/// Builds the `<head>` tags: the title for link previews, and preloads such as the first video's
+/// poster.
 fn head(review: &Review) -> String {
     let title = escaped(&review.title);
     let mut head = format!("<meta property=\"og:title\" content=\"{title}\">");

@@ -1,4 +1,6 @@
-//! What a guest is told: no hash, path, machine, tag, e-mail address, or comment of the team.
+//! Builds the response bodies for guests.
+//!
+//! They never contain hashes, paths, node names, tags, email addresses or internal comments.
 
 use catalog::Catalog;
 use catalog::access::caller::Writer;
@@ -22,7 +24,7 @@ use crate::playback::hls_audio_sync::{master_url, peaks_url};
 use crate::state::Api;
 use crate::view;
 
-/// What is behind the link at this moment.
+/// The current contents of the review link.
 pub(super) fn review(api: &Api, guest: &Guest) -> body::Review {
     let now = api.catalog.time_of_day();
     api.catalog.read(|catalog| {
@@ -80,7 +82,7 @@ fn video(
     };
     let versions = catalog.versions(id);
     let version = versions.iter().position(|version| *version == id);
-    // Whoever sees a part of a film gets no notes on the rest.
+    // A guest who is shown a subclip only sees the comments that overlap it.
     let is_within = |marker: &&Marker| {
         clip.is_none_or(|clip| {
             marker.frames.start < clip.frames.end && clip.frames.start < marker.frames.end
@@ -129,7 +131,7 @@ fn has_sound(catalog: &Catalog, id: GenerationId) -> bool {
     catalog.generation(id).is_some_and(|of| has_outline(of))
 }
 
-/// The posters, at addresses below the link.
+/// The poster images, with URLs under the link's path.
 fn thumbnails(catalog: &Catalog, guest: &Guest, video: &Video) -> Vec<Thumbnail> {
     let below = |url: String| url.replacen("/api/v1", &guest.path, 1);
     let thumbnails = view::thumbnails(catalog, video).into_iter();
@@ -220,7 +222,7 @@ fn public_text(catalog: &Catalog, text: &str) -> String {
     text
 }
 
-/// The files that the link allows to download, and that are there.
+/// The files that exist and that the link allows guests to download.
 fn files(
     catalog: &Catalog,
     guest: &Guest,
@@ -236,7 +238,7 @@ fn files(
     };
     let mut files = Vec::new();
     if let Some(clip) = clip.and_then(|clip| catalog.clip(clip)) {
-        // Whoever gets a part of a film does not get the whole one.
+        // A link to a subclip never offers the whole video.
         let rendered = clip.rendered.and_then(|id| catalog.generation(id));
         if let Some(rendered) = rendered.filter(|_| allows(Download::Subclip)) {
             let size_bytes = view::size_bytes(rendered);

@@ -1,5 +1,6 @@
-//! Collects who used which link, and writes it into the catalogue once a minute: opening a link a
-//! thousand times must not fill the log of the cluster.
+//! Buffers visits to review links and writes them to the catalogue once a minute.
+//!
+//! Batching prevents a link that is opened thousands of times from flooding the Raft log.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -18,13 +19,13 @@ use super::link::Guest;
 use crate::state::Api;
 
 const EVERY: Duration = Duration::from_mins(1);
-/// Visits and watched videos that one command has room for.
+/// Maximum numbers of visits and of watched videos in one command.
 const VISITS_MAX: usize = 200;
 const WATCHED_MAX: usize = 1_000;
-/// Visits that wait; above it, new ones are dropped.
+/// Maximum buffered visits. Further ones are dropped.
 const WAITING_MAX: usize = 10_000;
 
-/// What guests of this node have done since the last time; cheap to clone.
+/// Guest activity on this node since the last flush; cheap to clone.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Visits(Arc<Mutex<BTreeMap<(ShareId, GuestId), Visit>>>);
 
@@ -62,7 +63,7 @@ impl Visits {
         change(visit);
     }
 
-    /// The next visits to write, as many as fit into a command.
+    /// Takes as many buffered visits as fit in one command.
     fn take(&self) -> Vec<Visit> {
         let mut visits = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let (mut taken, mut watched) = (Vec::new(), 0);
@@ -77,7 +78,7 @@ impl Visits {
     }
 }
 
-/// Writes visits until `shutdown`, and once more then.
+/// Flushes visits periodically, and one last time on `shutdown`.
 pub(crate) async fn run(api: Api, shutdown: CancellationToken) {
     loop {
         let is_last = tokio::select! {

@@ -117,7 +117,7 @@ impl Node {
 
 const FAR: &str = "10.1.2.3";
 
-/// Caller of a command on the local machine.
+/// Caller that stands for the CLI on the local machine.
 const SOCKET: &str = "socket";
 
 async fn read<T: DeserializeOwned>(answer: Response) -> T {

@@ -59,7 +59,7 @@ async fn remote_clients_behind_a_local_proxy_are_rejected() {
                 ],
             ] {
                 let status = node.ask("127.0.0.1", &line, headers, "").await.status();
-                // Browsers that want a page are led to the one for signing in.
+                // Browsers that request an HTML page are redirected to the sign-in page.
                 let is_led = status == StatusCode::SEE_OTHER && line == "GET /terminal";
                 assert!(
                     is_led || status == StatusCode::UNAUTHORIZED,
