@@ -1,4 +1,6 @@
-//! Text tables with aligned columns, including names in wide scripts, and formats for their cells.
+//! Text tables with aligned columns, and formatters for their cells.
+//!
+//! Alignment accounts for double-width characters.
 
 use console::{Alignment, measure_text_width, pad_str};
 use protocol::media::FrameRate;
@@ -37,7 +39,7 @@ fn lines<const N: usize>(head: [&str; N], rows: &[[String; N]]) -> Vec<String> {
         .collect()
 }
 
-/// Formats bytes in units of 1000, as the page does.
+/// Formats bytes in units of 1000, as the web UI does.
 pub fn bytes(bytes: u64) -> String {
     indicatif::DecimalBytes(bytes).to_string()
 }

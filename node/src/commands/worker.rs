@@ -1,4 +1,4 @@
-//! Hidden commands that load GStreamer: the media worker and the generator of the test reel.
+//! Hidden commands that load GStreamer: the media worker and the test video generator.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -26,9 +26,9 @@ pub(crate) struct Args {
     spare: bool,
 }
 
-/// Enters the sandbox before it opens any user's file.
+/// Runs the media worker, which enters the sandbox before it opens any user file.
 pub(crate) fn run(args: &Args) -> Result<ExitCode, Error> {
-    // Started by way of `/proc`, it would be called `exe`.
+    // The process is started through `/proc`, so it would otherwise be named `exe`.
     let _named = rustix::thread::set_name(c"reelmesh");
     if args.prepare {
         ::worker::prepare().map_err(|error| super::failure(error.into()))?;

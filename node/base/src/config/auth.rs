@@ -7,9 +7,9 @@ use super::Span;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Auth {
-    /// Whether the API, the web page and uploads require an API token.
+    /// Whether the API, the web UI and uploads require an API token.
     pub require_token: bool,
-    /// How long a node that has lost the others still answers people who are signed in.
+    /// How long a node that has lost contact with the cluster keeps serving signed-in users.
     pub stale: Span,
 }
 

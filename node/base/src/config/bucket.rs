@@ -1,4 +1,4 @@
-//! `[in_place.bucket]`: a bucket of a studio whose files are videos without being copied.
+//! `[in_place.bucket]`: an external bucket whose files are used as in-place media.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,7 +7,7 @@ use super::origin::{Addressing, Origin};
 use super::provider::Provider;
 use super::units::ByteSize;
 
-/// The keys are those of `[origin]`, where they exist there.
+/// Keys that also exist in `[origin]` have the same meaning here.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Bucket {
@@ -18,9 +18,9 @@ pub struct Bucket {
     pub region: String,
     pub addressing: Addressing,
     pub ca_file: String,
-    /// Profile in the files of the AWS command line; empty: the credentials of the origin.
+    /// Profile in the AWS CLI's configuration files. Empty: use the credentials of the origin.
     pub profile: String,
-    /// Most that is read, of all files together.
+    /// Limit on the total number of bytes read from the bucket, across all files.
     pub read_at_most: ByteSize,
 }
 
@@ -41,7 +41,7 @@ impl Default for Bucket {
 }
 
 impl Bucket {
-    /// The bucket as a store like the origin.
+    /// Converts the bucket into an [`Origin`] section, so that it can be opened the same way.
     pub fn store(&self) -> Origin {
         Origin {
             url: self.url.clone(),
@@ -54,7 +54,7 @@ impl Bucket {
         }
     }
 
-    /// The environment with the credentials of the profile, if there is one.
+    /// Wraps `environment` so that the profile, if one is set, supplies the credentials.
     pub fn environment<'a>(
         &'a self,
         environment: &'a (dyn Fn(&str) -> Option<String> + Sync),

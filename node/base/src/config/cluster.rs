@@ -7,14 +7,14 @@ use super::{Error, Span};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Cluster {
-    /// Shown on the web page and in metrics.
+    /// Shown in the web UI and in metrics.
     pub name: String,
     /// Number of machines that store each original, if there are enough.
     pub copies: u32,
-    /// How long all nodes must run a new version before the cluster uses what older versions cannot
-    /// read; zero: never by itself.
+    /// How long all nodes must run a new version before the format level is raised, after which
+    /// older versions cannot read the data. Zero: never raise it automatically.
     pub raise_level_after: Span,
-    /// Whether the cluster restarts its nodes one after another when their program was replaced.
+    /// Whether the cluster does a rolling restart after the binary has been replaced.
     pub restart_after_upgrade: bool,
 }
 
@@ -30,7 +30,7 @@ impl Default for Cluster {
 }
 
 impl Cluster {
-    /// `None` if only a command raises the level.
+    /// `None` if the format level is only raised manually.
     pub fn raise_level_after(&self) -> Option<protocol::time::Span> {
         Some(self.raise_level_after.into()).filter(|span| *span > protocol::time::Span::default())
     }

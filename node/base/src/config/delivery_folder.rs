@@ -1,4 +1,4 @@
-//! `[[deliver]]`: folders in which finished files appear beside their originals.
+//! `[[deliver]]`: folders into which finished files are written, beside their originals.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -17,10 +17,10 @@ pub struct DeliveryFolder {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
     pub path: PathBuf,
-    /// Name of the project whose videos are delivered; all if left out.
+    /// Name of the project whose videos are delivered. Default: all projects.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub project: Option<String>,
-    /// Preset of the edit proxies that are delivered; the newest one of each video if left out.
+    /// Only deliver edit proxies with this preset. Default: the newest proxy of each video.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub preset: Option<String>,
     #[serde(default = "FileKind::all")]
@@ -43,8 +43,8 @@ impl FileKind {
 }
 
 impl DeliveryFolder {
-    /// Whether `node` delivers into this folder. Workers have no originals, and may be laptops that
-    /// are elsewhere tomorrow.
+    /// Whether `node` delivers into this folder. A site's workers do not, because they have no
+    /// originals and may be laptops that leave the site.
     pub fn is_on(&self, node: &Node) -> bool {
         match &self.site {
             Some(site) => node.site == *site && node.role != Role::Worker,

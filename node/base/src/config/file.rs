@@ -1,4 +1,4 @@
-//! Reads `cluster.toml` as text, and explains errors in it without repeating a credential.
+//! Reads `cluster.toml`, and reports errors in it without leaking credentials.
 
 use std::path::Path;
 
@@ -6,7 +6,8 @@ use media::text::{self, Legacy};
 
 use super::{Config, Error, origin};
 
-/// Parts of keys whose value may be a credential, without `_` and `-`: also of misspelt keys.
+/// Substrings of keys whose value may be a credential. They are matched without `_` and `-`, so
+/// that misspelt keys match too.
 const SECRETIVE: [&str; 10] = [
     "accesskey",
     "accountkey",
@@ -20,7 +21,7 @@ const SECRETIVE: [&str; 10] = [
     "token=",
 ];
 
-/// The configuration in the file at `path`, not yet checked.
+/// Parses the file at `path`, without validating the values.
 pub(super) fn read(path: &Path) -> Result<Config, Error> {
     #[expect(
         clippy::disallowed_methods,
@@ -42,7 +43,7 @@ pub(super) fn read(path: &Path) -> Result<Config, Error> {
     toml::from_str(&text).map_err(|source| explained(path, &text, source))
 }
 
-/// An error with the invalid line, unless that line may contain a credential.
+/// Builds an error that quotes the invalid line, unless that line may contain a credential.
 fn explained(path: &Path, text: &str, source: toml::de::Error) -> Error {
     let path = path.to_owned();
     let start = source.span().map_or(0, |span| span.start.min(text.len()));
@@ -68,7 +69,7 @@ fn explained(path: &Path, text: &str, source: toml::de::Error) -> Error {
     }
 }
 
-/// The lines from the key to the line with this index: a value may have several.
+/// Returns the lines from the key up to the line with index `line`, since a value can span several.
 fn value(text: &str, line: usize) -> String {
     let lines: Vec<&str> = text.lines().take(line + 1).collect();
     let is_start = |line: &&str| line.contains('=') || line.trim_start().starts_with('[');
@@ -81,7 +82,7 @@ fn is_secretive(text: &str) -> bool {
         .chars()
         .filter(|c| !matches!(c, '_' | '-' | ' ' | '\t' | '"' | '\''));
     let plain = plain.collect::<String>().to_ascii_lowercase();
-    // A setting of ours that only sounds like one.
+    // `require_token` looks like a credential but is an ordinary setting.
     let plain = plain.replace("requiretoken=", "");
     SECRETIVE.iter().any(|part| plain.contains(part))
 }

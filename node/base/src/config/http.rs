@@ -1,4 +1,4 @@
-//! `[http]`: the public address of the web page, and other origins that may upload.
+//! `[http]`: the public URL of the web UI, and other web origins that can upload.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,10 +8,10 @@ use super::web_origin::WebOrigin;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Http {
-    /// Web origins that may upload from their own pages; `*` allows all.
+    /// Web origins that can upload from their own pages (CORS); `*` allows all.
     pub cors_origins: Vec<String>,
-    /// Address of the web page behind a reverse proxy. Omitted from the output if unset, because
-    /// older versions refuse a file with an unknown key.
+    /// URL of the web UI behind a reverse proxy. Not serialised if unset, because older versions
+    /// reject a file with an unknown key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub public_url: Option<WebOrigin>,
 }

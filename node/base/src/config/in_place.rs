@@ -1,4 +1,4 @@
-//! `[[in_place]]`: folders of a studio's storage whose files are videos without being copied.
+//! `[[in_place]]`: external storage whose files are used as videos without being copied.
 
 use std::path::{Path, PathBuf};
 
@@ -16,19 +16,20 @@ pub struct InPlace {
     /// Name of the machine with this folder, instead of a site.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
-    /// The folder, as these machines have it mounted.
+    /// Path at which these machines mount the folder.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub path: Option<PathBuf>,
     /// Bucket of an object store, instead of a folder.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bucket: Option<Bucket>,
-    /// Name of the storage. Machines that mount it elsewhere have a section with the same name.
+    /// Name of the storage. Machines that mount it at another path use another section with the
+    /// same name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// Name of the project of the videos; `Library` if left out.
+    /// Name of the project that the videos are added to. Default: `Library`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub project: Option<String>,
-    /// Most that each machine reads in a second to hash files.
+    /// Maximum number of bytes per second that each machine reads to hash files.
     #[serde(default = "speed")]
     pub speed: ByteSize,
 }
@@ -46,7 +47,7 @@ impl InPlace {
         }
     }
 
-    /// Name of the storage: the last part of its path or address if it has none of its own.
+    /// Name of the storage. Defaults to the last component of its path or URL.
     pub fn name(&self) -> String {
         self.name.clone().unwrap_or_else(|| {
             let last = self.place().file_name().unwrap_or_default();
@@ -54,7 +55,7 @@ impl InPlace {
         })
     }
 
-    /// The folder, or the address of the bucket.
+    /// The path of the folder, or the URL of the bucket.
     fn place(&self) -> &Path {
         let bucket = self.bucket.as_ref().map(|bucket| Path::new(&bucket.url));
         let folder = self.path.as_deref();
@@ -115,8 +116,8 @@ impl InPlace {
     }
 }
 
-/// Checks that two storages do not have the same name by accident, and that no machine reads a folder
-/// twice.
+/// Checks that no two storage locations share a name by accident, and that no machine reads a
+/// folder twice.
 pub(super) fn check_apart(places: &[InPlace], nodes: &[Node]) -> Result<(), Error> {
     for (number, one) in places.iter().enumerate() {
         for other in &places[..number] {

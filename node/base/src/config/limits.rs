@@ -20,7 +20,7 @@ pub struct Limits {
     pub disk_reserve: ByteSize,
     /// How long deleted videos can be restored.
     pub trash: Span,
-    /// How long the history of changes is kept; zero: forever.
+    /// How long the audit log is kept. Zero: forever.
     pub history: Span,
 }
 
@@ -52,8 +52,8 @@ impl Limits {
 mod tests {
     use super::super::Config;
 
-    /// The file must be checked as strictly as the cluster does: otherwise a node would start with
-    /// settings that the cluster rejects, and never get any jobs.
+    /// The file must be validated as strictly as the cluster validates settings. Otherwise a node
+    /// would start with settings that the cluster rejects, and never get any jobs.
     #[test]
     fn settings_that_the_cluster_rejects_are_refused_with_their_key_and_bounds() {
         let check = |section: &str, line: &str, bounds: &str| {

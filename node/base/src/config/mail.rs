@@ -1,24 +1,24 @@
-//! `[mail]`: the server through which the cluster sends mail.
+//! `[mail]`: the SMTP server through which the cluster sends email.
 
 use lettre::message::Mailbox;
 use serde::{Deserialize, Serialize};
 
 use super::Error;
 
-/// Left out of the output if it has only defaults, because older versions refuse a file with an
-/// unknown section.
+/// Not serialised if it has only defaults, because older versions reject a file with an unknown
+/// section.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Mail {
-    /// Host and port; empty: no mail.
+    /// Host and port. Empty: no email is sent.
     pub server: String,
     /// Sender, such as `Reels <reels@studio.example>`.
     pub from: String,
-    /// Name for signing in to the server; empty: none.
+    /// SMTP user name. Empty: no authentication.
     pub user: String,
     pub password_file: String,
     pub tls: MailTls,
-    /// When daily mails are sent, in UTC.
+    /// Hour at which daily digests are sent, in UTC.
     pub digest_hour: u8,
 }
 
@@ -26,10 +26,10 @@ pub struct Mail {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum MailTls {
-    /// After a greeting in clear, usually at port 587.
+    /// STARTTLS: upgrades a plain connection, usually on port 587.
     #[default]
     Starttls,
-    /// From the first byte, usually at port 465.
+    /// Implicit TLS, usually on port 465.
     Tls,
     None,
 }

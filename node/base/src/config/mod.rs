@@ -75,17 +75,17 @@ pub struct Config {
     /// One section for each machine.
     #[serde(rename = "node")]
     pub nodes: Vec<Node>,
-    /// Watched folders. Omitted from the output if there are none, because `watches = []` would
-    /// prevent a `[[watch]]` section from being added below it.
+    /// Watched folders. Not serialised if there are none, because `watches = []` would prevent a
+    /// `[[watch]]` section from being added below it.
     #[serde(rename = "watch", skip_serializing_if = "Vec::is_empty")]
     pub watches: Vec<Watch>,
-    /// Folders into which finished files are delivered; omitted like `watches`.
+    /// Folders into which finished files are delivered. Not serialised if empty, like `watches`.
     #[serde(rename = "deliver", skip_serializing_if = "Vec::is_empty")]
     pub delivery_folders: Vec<DeliveryFolder>,
-    /// Folders whose files are videos without being copied; omitted like `watches`.
+    /// External storage with in-place media. Not serialised if empty, like `watches`.
     #[serde(rename = "in_place", skip_serializing_if = "Vec::is_empty")]
     pub places: Vec<InPlace>,
-    /// Rules by which edit proxies are made.
+    /// Rules that create edit proxies automatically.
     #[serde(rename = "rule", skip_serializing_if = "Vec::is_empty")]
     pub rules: Vec<Rule>,
 }

@@ -11,18 +11,18 @@ use super::Error;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Node {
-    /// Unique name of `[a-z0-9-]`.
+    /// Unique name, consisting of `[a-z0-9-]`.
     pub name: String,
     /// Machines of the same site are close to each other on the network.
     pub site: String,
-    /// Address of the web page and the API.
+    /// Address of the web UI and the API.
     pub http: SocketAddr,
     /// Address for uploads and for other nodes.
     pub quic: SocketAddr,
     /// Address at which other nodes reach `quic`.
     pub peer: Peer,
     pub role: Role,
-    /// What it keeps of the catalogue.
+    /// How much of the catalogue this node stores.
     pub catalogue: Catalogue,
     /// Folder for all data of this node.
     pub data_dir: PathBuf,
@@ -110,7 +110,7 @@ impl Node {
         }
     }
 
-    /// URL of the web page for browsers, or `None` if the file does not say.
+    /// URL of the web UI, or `None` if the configuration does not determine it.
     pub fn page_url(&self) -> Option<String> {
         let host = if self.http.ip().is_unspecified() {
             // The node listens on all addresses: use the host that other nodes connect to.
@@ -129,7 +129,7 @@ impl Node {
         Some(format!("{scheme}://{host}:{}", self.http.port()))
     }
 
-    /// Host name or address of the web page for browsers, or `None` if the file does not say.
+    /// Host name or IP address of the web UI, or `None` if the configuration does not determine it.
     pub fn page_host(&self) -> Option<String> {
         let url = self.page_url()?;
         let (_, authority) = url.split_once("://")?;
@@ -173,13 +173,13 @@ pub enum Role {
     Worker,
 }
 
-/// What a node keeps of the catalogue.
+/// How much of the catalogue a node stores.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Catalogue {
-    /// A copy of it.
+    /// A full replica.
     All,
-    /// What its own renders need. It has no page and no API.
+    /// Only the records that its own renders need. The node serves no web UI and no API.
     OwnWork,
 }
 
@@ -261,8 +261,8 @@ impl<'de> Deserialize<'de> for Slots {
     }
 }
 
-/// What happens to running renders when their machine is needed for other work, or its hours are
-/// over.
+/// What happens to running renders when their machine is needed for other work, or its working
+/// hours end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum YieldPolicy {
@@ -270,7 +270,7 @@ pub enum YieldPolicy {
     Finished,
     /// They pause until the machine is free; after some minutes, other nodes take them over.
     Paused,
-    /// Other nodes take them over at once.
+    /// They are handed over to other nodes immediately.
     GivenBack,
 }
 

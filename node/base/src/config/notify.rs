@@ -1,14 +1,14 @@
-//! `[notify]`: to which addresses webhooks may send.
+//! `[notify]`: the addresses that webhooks are allowed to target.
 
 use ipnet::IpNet;
 use serde::{Deserialize, Serialize};
 
-/// Left out of the output if it has only defaults, because older versions refuse a file with an
-/// unknown section.
+/// Not serialised if it has only defaults, because older versions reject a file with an unknown
+/// section.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Notify {
-    /// Private networks with receivers of webhooks.
+    /// Private networks that webhooks are allowed to target.
     pub private_targets: Vec<Network>,
 }
 

@@ -1,4 +1,4 @@
-//! `[oidc]`: people sign in with the directory of their company, by OpenID Connect.
+//! `[oidc]`: single sign-on with OpenID Connect.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,12 +7,13 @@ use super::Error;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Oidc {
-    /// Address of the provider, exactly as it calls itself; empty: none.
+    /// Issuer URL, exactly as the identity provider reports it. Empty: single sign-on is off.
     pub issuer: String,
     pub client_id: String,
-    /// File with the client's secret; empty for a client without one.
+    /// File with the client secret. Empty for a public client.
     pub client_secret_file: String,
-    /// Groups whose members may sign in; empty: everybody whom the provider lets in.
+    /// Groups whose members can sign in. Empty: every user that the identity provider
+    /// authenticates.
     pub allowed_groups: Vec<String>,
     /// Groups whose members are administrators.
     pub admin_groups: Vec<String>,
@@ -55,7 +56,8 @@ impl Oidc {
         let url = reqwest::Url::parse(&self.issuer);
         let is_secure = url.is_ok_and(|url| {
             let host = url.host_str().unwrap_or_default();
-            // Its answers sign people in, so nobody on the way may change them.
+            // The provider's responses authenticate users, so they must be protected from tampering
+            // in transit.
             url.scheme() == "https"
                 || url.scheme() == "http" && ["localhost", "127.0.0.1", "[::1]"].contains(&host)
         });

@@ -24,7 +24,7 @@ pub struct Origin {
     /// PEM file with the authority that signed the store's certificate. Empty: the system's
     /// authorities.
     pub ca_file: String,
-    /// Parallel requests of each node to the store.
+    /// Maximum number of concurrent requests from each node to the store.
     pub requests_at_once: u32,
     /// Part size of multipart uploads, which are used for larger objects.
     pub part_size: ByteSize,
@@ -43,7 +43,7 @@ pub struct Origin {
     pub sweep_grace: Span,
 }
 
-/// Where S3 requests have the name of the bucket.
+/// S3 addressing style: where the bucket name appears in a request URL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Addressing {

@@ -1,4 +1,4 @@
-//! Pure: providers of object stores: their defaults, and how an endpoint identifies them.
+//! Pure: object store providers, their defaults, and their detection from an endpoint.
 
 #![deny(
     clippy::disallowed_methods,
@@ -112,7 +112,7 @@ impl Provider {
         }
     }
 
-    /// An endpoint for error messages.
+    /// An example endpoint for error messages.
     pub(super) const fn example_endpoint(self) -> &'static str {
         match self {
             Self::R2 => "https://ACCOUNT.r2.cloudflarestorage.com",

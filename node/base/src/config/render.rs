@@ -37,26 +37,26 @@ pub struct Render {
     pub gop: Span,
     /// Whether a source that browsers can play is used as the top rendition without encoding.
     pub keep_top: KeepTop,
-    /// Whether each rendition is made in AV1 as well.
+    /// Whether each rendition is also encoded in AV1.
     pub av1: bool,
     /// Bit rate of the stereo AAC track in kbit/s.
     pub audio_kbps: u32,
-    /// Failed attempts before a job is given up.
+    /// Number of failed attempts after which a job fails permanently.
     pub max_attempts: u32,
-    /// How long a node may be silent about a job before another node gets it.
+    /// Job lease: how long a node can go without reporting on a job before the job is reassigned.
     pub lease: Span,
-    /// Pause before the first retry; it doubles with each retry.
+    /// Delay before the first retry; it doubles with each retry.
     pub retry_backoff: Span,
     /// A worker that produces no frame for this long is killed.
     pub stall_timeout: Span,
     /// Limit of one worker's address space.
     pub worker_memory: ByteSize,
     pub sandbox: Sandbox,
-    /// Whether to use hardware encoders that pass a test at the start.
+    /// Whether to use hardware encoders that pass a test at startup.
     pub hardware: Hardware,
-    /// Whether the place of a recording is kept with the facts about a video.
+    /// Whether to keep the recording location in a video's metadata.
     pub keep_location: bool,
-    /// Raw formats of cameras for which the machines have a decoder, by the endings of their files.
+    /// Camera raw formats for which the machines have a decoder, by file extension.
     pub raw: BTreeSet<String>,
     /// Edit proxy presets in addition to the built-in ones.
     pub presets: Vec<Preset>,
@@ -72,10 +72,10 @@ pub struct Preset {
     pub lines: u32,
     #[serde(default)]
     pub burn_in: BurnIn,
-    /// Whether to apply the look of the video.
+    /// Whether to apply the video's LUT or colour transform.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub look: bool,
-    /// Whether to add the recording with which the video plays.
+    /// Whether to add the video's synced audio recording.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub synced_sound: bool,
 }

@@ -1,4 +1,4 @@
-//! `[[rule]]`: edit proxies that are made of each video that matches.
+//! `[[rule]]`: rules that create an edit proxy of every matching video.
 
 use std::collections::BTreeMap;
 
@@ -16,20 +16,20 @@ use super::Error;
 #[serde(deny_unknown_fields)]
 pub struct Rule {
     pub name: String,
-    /// Name of a project; all but sealed ones if left out.
+    /// Name of a project. Default: all projects except sealed ones.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub project: Option<String>,
-    /// Which videos, such as `{ camera = "ARRI*" }`; all if left out.
+    /// Filter that selects videos, such as `{ camera = "ARRI*" }`. Default: all videos.
     #[serde(default)]
     pub filter: BTreeMap<String, Value>,
     #[serde(default = "preset")]
     pub preset: String,
-    /// Whether it concerns videos that were there before it.
+    /// Whether the rule also applies to videos that were added before it.
     #[serde(default)]
     pub past: bool,
     #[serde(default = "on")]
     pub on: bool,
-    /// Of its jobs in the queue.
+    /// Priority of the rule's jobs.
     #[serde(default = "low")]
     pub priority: Priority,
 }
@@ -54,7 +54,7 @@ impl Rule {
         Ok(())
     }
 
-    /// The rule of the cluster with this name.
+    /// Converts a rule from the catalogue into its form in the configuration file.
     fn of(catalog: &Catalog, rule: &catalog::editing::proxy_rule::Rule) -> Self {
         let project = rule.project.and_then(|id| catalog.project(id));
         let filter = rule.filter.iter();
@@ -71,7 +71,7 @@ impl Rule {
         }
     }
 
-    /// The same with all filters as text.
+    /// Returns a copy with all filter values converted to strings.
     pub(super) fn plain(&self) -> Self {
         let filter = self.filter.iter();
         let filter = filter.map(|(name, value)| (name.clone(), Value::from(text(value))));
@@ -113,7 +113,7 @@ impl Rule {
     }
 }
 
-/// A value as the filters of the library have it: `["a", "b"]` is `a,b`.
+/// Formats a value in the syntax of library filters: `["a", "b"]` becomes `a,b`.
 fn text(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
@@ -122,12 +122,12 @@ fn text(value: &Value) -> String {
     }
 }
 
-/// The rules of the cluster, as in a file.
+/// Returns the cluster's rules in their configuration file form.
 pub(super) fn of_cluster(catalog: &Catalog) -> impl Iterator<Item = Rule> {
     catalog.rules().map(|rule| Rule::of(catalog, rule))
 }
 
-/// The command that makes the rule `name` what the file says; `null` deletes it.
+/// Returns the command that sets the rule `name` to `value` from the file; `null` deletes the rule.
 pub fn command(catalog: &Catalog, name: &str, value: &Value) -> Result<Option<RuleCommand>, Error> {
     if value.is_null() {
         let known = catalog.rule_called(name);

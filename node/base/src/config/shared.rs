@@ -1,4 +1,4 @@
-//! The cluster-wide settings of `cluster.toml` by key, to compare them with the cluster's settings.
+//! The cluster-wide settings of `cluster.toml` as a map, for comparison with the cluster's.
 
 use std::collections::BTreeMap;
 
@@ -38,7 +38,7 @@ pub const KEYS: [&str; 17] = [
 ];
 
 const PRESETS: &str = "render.presets.";
-/// Unlike other settings, a rule can also be missing.
+/// Key prefix of rules. Unlike other settings, a rule can be absent.
 pub const RULES: &str = "rule.";
 
 impl Config {
@@ -55,7 +55,7 @@ impl Config {
             copies: self.cluster.copies,
             delivery_base_url: self.delivery.base_url.clone(),
             delivery_private: self.delivery.private,
-            // Nodes of the first level know only the default.
+            // Nodes at the first format level know only the default.
             trash_kept_for: Since(Some(self.limits.trash.into()).filter(|time| *time != KEPT_FOR)),
             raw: Since(self.render.raw.clone()),
             ..Settings::default()

@@ -1,5 +1,6 @@
-//! Sizes and times with units, such as `4MiB`, `15s` and `7d`; fractions such as `1.5GB` are
-//! refused.
+//! Sizes and durations with units, such as `4MiB`, `15s` and `7d`.
+//!
+//! Fractions such as `1.5GB` are rejected.
 
 use std::fmt;
 use std::ops::RangeInclusive;

@@ -33,10 +33,10 @@ pub struct Watch {
     pub cards: bool,
     #[serde(default)]
     pub after: After,
-    /// Name of the project of the videos; `Library` if left out.
+    /// Name of the project that the videos are added to. Default: `Library`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub project: Option<String>,
-    /// Tags that the videos get, for instance for the filter of a rule.
+    /// Tags added to the videos, for example so that a rule's filter matches them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
 }

@@ -1,7 +1,8 @@
-//! A folder that is held open.
+//! A directory handle with `openat`-style operations.
 //!
-//! Names are looked up in it and links are not followed, so nothing outside it is touched, and nothing
-//! is created at its mount point if the share is unmounted meanwhile.
+//! Names are resolved relative to the handle and symbolic links are not followed. So nothing
+//! outside the folder is touched, and nothing is created at its mount point if the share gets
+//! unmounted.
 
 use std::fs::{File, Metadata};
 use std::io;
@@ -27,7 +28,7 @@ impl Dir {
     }
 
     /// # Errors
-    /// `name` is no folder, also if it is a link to one.
+    /// `name` is not a folder. A symbolic link to a folder is also rejected.
     pub fn folder(&self, name: &str) -> io::Result<Self> {
         let flags = FOLDER | OFlags::NOFOLLOW;
         Ok(Self(fs::openat(
@@ -38,10 +39,10 @@ impl Dir {
         )?))
     }
 
-    /// The folder at `path`, with parts separated by `/`.
+    /// Opens the subfolder at `path`, whose components are separated by `/`.
     ///
     /// # Errors
-    /// As [`Self::folder`].
+    /// See [`Self::folder`].
     pub fn below(&self, path: &str) -> io::Result<Self> {
         let mut folder = Self(self.0.try_clone()?);
         for name in path.split('/').filter(|name| !name.is_empty()) {
@@ -50,7 +51,7 @@ impl Dir {
         Ok(folder)
     }
 
-    /// Creates a folder; false if it was there.
+    /// Creates a folder. Returns false if it already exists.
     ///
     /// # Errors
     /// The disk fails or is full.
@@ -83,7 +84,7 @@ impl Dir {
         self.open_writable(name, OFlags::CREATE | OFlags::EXCL)
     }
 
-    /// Opens a file to which lines are added, and creates it if needed.
+    /// Opens a file for appending, and creates it if needed.
     ///
     /// # Errors
     /// The disk fails or is full.
@@ -98,10 +99,11 @@ impl Dir {
         Ok(file.into())
     }
 
-    /// Admits the users of this folder to something in it, whatever the umask of the node.
+    /// Gives a new entry the permissions of this folder, limited to `mask`, regardless of the
+    /// node's umask.
     fn admit(&self, new: &OwnedFd, mask: u32) -> io::Result<()> {
         let mode = Mode::from_raw_mode(fs::fstat(&self.0)?.st_mode & mask);
-        // Some network file systems have no modes, or another owner.
+        // Ignore errors: some network file systems have no modes, or assign a different owner.
         let _is_set = fs::fchmod(new, mode);
         Ok(())
     }
@@ -118,7 +120,7 @@ impl Dir {
         }
     }
 
-    /// Names of everything in the folder that is text.
+    /// Lists the entries of the folder, skipping names that are not valid UTF-8.
     ///
     /// # Errors
     /// The disk fails.
@@ -135,14 +137,14 @@ impl Dir {
         Ok(names)
     }
 
-    /// Renames a file, which replaces nothing.
+    /// Renames a file without replacing an existing one.
     ///
     /// # Errors
-    /// There is something under the new name, or the disk fails.
+    /// The new name already exists, or the disk fails.
     pub fn rename_new(&self, from: &str, to: &str) -> io::Result<()> {
         let (from, to) = (plain(from)?, plain(to)?);
         match fs::renameat_with(&self.0, from, &self.0, to, RenameFlags::NOREPLACE) {
-            // Network file systems do not support this, but most have links.
+            // Network file systems do not support `RENAME_NOREPLACE`, but most support hard links.
             Err(Errno::INVAL | Errno::NOSYS | Errno::OPNOTSUPP) => {}
             done => return Ok(done?),
         }
@@ -154,7 +156,7 @@ impl Dir {
         }
     }
 
-    /// Renames a file, which replaces an older one.
+    /// Renames a file, replacing any existing one.
     ///
     /// # Errors
     /// The disk fails.
@@ -174,13 +176,14 @@ impl Dir {
         Ok(fs::unlinkat(&self.0, plain(name)?, AtFlags::REMOVEDIR)?)
     }
 
-    /// Makes the names in the folder durable.
+    /// Syncs the folder, which makes its entries durable.
     ///
     /// # Errors
     /// The disk fails.
     pub fn sync(&self) -> io::Result<()> {
         match fs::fsync(&self.0) {
-            // Some network file systems do this by themselves.
+            // Some network file systems reject `fsync` on a folder, and make entries durable
+            // themselves.
             Ok(()) | Err(Errno::INVAL | Errno::OPNOTSUPP) => Ok(()),
             Err(error) => Err(error.into()),
         }
@@ -196,7 +199,8 @@ impl Dir {
     }
 }
 
-/// Refuses a path: names also come from journals, which others can write.
+/// Rejects anything but a single path component. Names can come from journals, which other users
+/// can write to.
 fn plain(name: &str) -> io::Result<&str> {
     if name.contains('/') || matches!(name, "" | "." | "..") {
         let problem = format!("{name:?} is no name of a file");

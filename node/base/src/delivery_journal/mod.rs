@@ -1,7 +1,8 @@
-//! The journals of a delivery folder, which say what in it comes from the cluster.
+//! The journals of a delivery folder, which record the files that the cluster wrote there.
 //!
-//! They lie in its subfolder `.reelmesh`. Each node writes its own and reads all. The module is apart
-//! from `deliver` because watched folders leave delivered files alone.
+//! They are stored in the subfolder `.reelmesh`. Each node writes its own journal and reads all of
+//! them. This is separate from the delivery service because watched folders also need it, to skip
+//! delivered files.
 
 pub mod dir;
 pub mod record;
@@ -24,17 +25,17 @@ pub const FOLDER: &str = ".reelmesh";
 const JOURNAL: &str = ".jsonl";
 const CLAIM: &str = ".writing";
 
-/// Longest first line of a journal.
+/// Maximum length of a journal's header line.
 const HEAD_MAX: u64 = 100;
 
-/// Longest other line, and largest claim.
+/// Maximum length of any other line, and maximum size of a claim.
 const LINE_MAX: u64 = 64 << 10;
 
-/// Lines for each entry above which a journal is written anew when its node starts.
+/// At startup, a node compacts its journal if it has more than this many lines per live entry.
 const LINES_MAX: usize = 4;
 
-/// The file that a node is writing. It is noted before the first byte, so that a crash leaves nothing
-/// behind, and so that other nodes write other files.
+/// The file that a node is writing. The claim is recorded before the first byte is written, so that
+/// a crash can be cleaned up and other nodes pick other files.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Claim {
     pub path: String,
@@ -42,23 +43,23 @@ pub struct Claim {
     pub temporary: String,
     /// Folders that are created for it, the outermost first.
     pub folders: Vec<String>,
-    /// As it will be, without its modification time.
+    /// The journal entry that the file will get, without its modification time.
     pub file: File,
 }
 
-/// All journals as far as they were read.
+/// The merged state of all journals, as far as they have been read.
 #[derive(Debug, Default)]
 pub struct Journals {
-    /// Nodes whose files are those of somebody else.
+    /// Nodes whose journals are ignored, so that their files count as foreign.
     ignored: BTreeSet<String>,
     read: BTreeMap<String, Position>,
     delivered: Delivered,
 }
 
-/// How far the journal of a node was read.
+/// The read position in one node's journal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Position {
-    /// The first line, which differs once the journal is written anew.
+    /// The header line, which changes when the journal is compacted.
     head: String,
     offset: u64,
     lines: usize,
@@ -84,7 +85,7 @@ impl Journals {
         &self.delivered
     }
 
-    /// Reads what other nodes have added; whether there was anything.
+    /// Reads new entries from all journals. Returns whether there were any.
     ///
     /// # Errors
     /// The folder cannot be read.
@@ -97,7 +98,7 @@ impl Journals {
             };
             let mut file = folder.read(&name)?;
             let head = head(&mut file)?;
-            // It was created a moment ago.
+            // The journal has only just been created.
             if head.is_empty() {
                 continue;
             }
@@ -158,17 +159,17 @@ impl Journals {
             is_changed = true;
             match serde_json::from_slice(&line) {
                 Ok(change) => self.delivered.apply(change),
-                // Torn by a crash, or of a newer version. What is not known is never replaced or
-                // removed.
+                // The line was torn by a crash, or written by a newer version. Skipping it is safe,
+                // because untracked files are never replaced or removed.
                 Err(error) => debug!(%error, "skipped a line in the journal of a delivery folder"),
             }
         }
     }
 
-    /// Adds changes to the journal of `node`, which is this one.
+    /// Appends changes to the journal of `node`, which must be this node.
     ///
     /// # Errors
-    /// The disk fails or is full; then nothing has changed.
+    /// The disk fails or is full. In that case nothing has changed.
     pub fn record(
         &mut self,
         folder: &Dir,
@@ -209,7 +210,7 @@ impl Journals {
         Ok(())
     }
 
-    /// Writes the journal of `node`, which is this one, anew if most of its lines are outdated.
+    /// Compacts the journal of `node`, which must be this node, if most of its lines are outdated.
     ///
     /// # Errors
     /// The disk fails or is full.
@@ -219,7 +220,7 @@ impl Journals {
             return Ok(());
         }
         let name = format!("{node}{JOURNAL}");
-        // What is gone must stay known as long as another journal may have it.
+        // Keep tombstones as long as another journal may still list the deleted entry.
         let is_alone = self.read.len() == 1;
         let mut kept = BTreeMap::new();
         for line in BufReader::new(folder.read(&name)?).split(b'\n') {
@@ -241,7 +242,7 @@ impl Journals {
     }
 }
 
-/// Notes what `node` is about to write.
+/// Records the file that `node` is about to write.
 ///
 /// # Errors
 /// The disk fails or is full.
@@ -253,7 +254,7 @@ pub fn claim(folder: &Dir, node: &str, claim: &Claim) -> io::Result<()> {
     )
 }
 
-/// Forgets the claim of `node`.
+/// Removes the claim of `node`.
 ///
 /// # Errors
 /// The disk fails.
@@ -264,7 +265,7 @@ pub fn unclaim(folder: &Dir, node: &str) -> io::Result<()> {
     }
 }
 
-/// What the nodes are writing, or were writing when they stopped.
+/// Returns each node's claim: the file that it is writing, or was writing when it stopped.
 ///
 /// # Errors
 /// The folder cannot be read.
@@ -277,7 +278,7 @@ pub fn claims(folder: &Dir) -> io::Result<BTreeMap<String, Claim>> {
         let mut text = Vec::new();
         match folder.read(&name) {
             Ok(file) => drop(file.take(LINE_MAX).read_to_end(&mut text)?),
-            // The file was finished a moment ago.
+            // The claim was released after the folder was listed.
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
             Err(error) => return Err(error),
         }
@@ -288,7 +289,7 @@ pub fn claims(folder: &Dir) -> io::Result<BTreeMap<String, Claim>> {
     Ok(claims)
 }
 
-/// Writes a whole file of the folder, which replaces an older one.
+/// Atomically writes a file in the folder, replacing any existing one.
 ///
 /// # Errors
 /// The disk fails or is full.
@@ -310,7 +311,7 @@ fn new_head() -> String {
     format!("{{\"begun_at\":{}}}\n", now().as_millis())
 }
 
-/// The first line; empty if it is not complete.
+/// Reads the header line; empty if it is incomplete.
 fn head(file: &mut Disk) -> io::Result<String> {
     let mut line = String::new();
     let mut start = BufReader::new(file.take(HEAD_MAX));
@@ -400,7 +401,7 @@ mod tests {
         own.shorten(&folder, "a").unwrap();
         let size = std::fs::metadata(dir.path().join("a.jsonl")).unwrap().len();
         assert!(size < 1000, "{size} bytes");
-        // The other node may have read as far before.
+        // The other node must detect the compaction, although it had already read these entries.
         assert!(other.refresh(&folder).unwrap());
         assert_eq!(
             other.delivered().has_folder("y"),

@@ -38,7 +38,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(30);
 /// Longest slice handed to a stream at once: quinn keeps a slice until all of it is acknowledged.
 const PIECE_BYTES: usize = 512 << 10;
 
-/// Number of times that a chunk is sent after the node found it damaged.
+/// Maximum number of attempts to send a chunk that the node reports as damaged.
 const CHUNK_ATTEMPTS: u32 = 3;
 
 #[derive(Debug, thiserror::Error)]
@@ -53,7 +53,7 @@ pub enum Error {
     /// The connection broke or timed out: a new connection may succeed.
     #[error("the connection was lost: {0}")]
     Broken(String),
-    /// Another node, which is up, holds an upload of this file.
+    /// Another running node holds an upload of this file.
     #[error("the upload was begun at node {node}, which is up")]
     Elsewhere { node: String, address: String },
     #[error("the node sent an answer that does not match the request")]
@@ -86,7 +86,7 @@ impl From<quinn::ConnectionError> for Error {
 /// Progress of an upload.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Event {
-    /// The node has opened the upload; `resumed_bytes` of it were there before.
+    /// The node has opened the upload, and already had `resumed_bytes` of it.
     Opened {
         upload: UploadId,
         video: VideoId,
@@ -107,7 +107,7 @@ pub enum Event {
 pub struct Finished {
     pub video: VideoId,
     pub hash: BlobHash,
-    /// The video existed before.
+    /// The video already existed.
     pub was_there: bool,
     /// At least some data was sent.
     pub was_sent: bool,
@@ -116,7 +116,7 @@ pub struct Finished {
 /// Options for opening an upload.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Begin {
-    /// Ignore an earlier upload of a file with the same name, size and ends.
+    /// Ignore an earlier upload of a file with the same name, size, and first and last chunk.
     pub is_fresh: bool,
     /// Continue on this node even if another node, which the client cannot reach, holds the upload.
     pub is_here: bool,
@@ -143,7 +143,7 @@ pub async fn known(
     source: &Arc<Source>,
     on_event: impl Fn(Event) + Send + Sync + 'static,
 ) -> Result<Option<Finished>, Error> {
-    // Only `Open` carries a token, which quotas need, and a project.
+    // Only `Open` can carry a project or a token, which quotas need.
     if source.secret.is_some() || source.project.is_some() {
         return Ok(None);
     }
@@ -327,7 +327,7 @@ async fn send_missing(
     Ok(())
 }
 
-/// `turn` is the position of the chunk in the order of sending.
+/// Sends one chunk, with retries. `turn` is its position in the sending order.
 async fn send_chunk(
     connection: &Connection,
     put: Put,
@@ -356,7 +356,7 @@ async fn try_chunk(
     mut bytes: Bytes,
 ) -> Result<u8, Error> {
     let (mut send, mut recv) = connection.open_bi().await?;
-    // One after the other: playback can start before the end of the file has arrived.
+    // Give earlier chunks priority, so that playback can start before the whole file has arrived.
     drop(send.set_priority(-i32::try_from(turn).unwrap_or(i32::MAX)));
     let write = async {
         write_frame_at(

@@ -1,4 +1,4 @@
-//! Source file of a client: reads it in chunks and hashes them.
+//! Reads a file to upload in chunks, and hashes them.
 
 use std::fs::File;
 use std::io;
@@ -43,7 +43,7 @@ pub struct Source {
     /// Hashes of the chunks that have been read so far.
     hashes: Mutex<Vec<Option<ChunkHash>>>,
     buffers: Arc<Buffers>,
-    /// Bytes of chunks whose sending was started, repetitions included.
+    /// Total size of the chunks that have started sending, including resends.
     pub(super) sent_bytes: AtomicU64,
 }
 
@@ -94,10 +94,10 @@ impl Source {
         Self::open_of_card(path, None)
     }
 
-    /// As [`Self::open`], for a file of a card.
+    /// Like [`Self::open`], for a file on a card.
     ///
     /// # Errors
-    /// As there.
+    /// The file cannot be read, or the path is not a file.
     pub fn open_of_card(path: &Path, place: Option<Place>) -> Result<Option<Self>, Error> {
         let read = |source| Error::Read {
             path: path.to_owned(),
@@ -138,8 +138,8 @@ impl Source {
         };
         let (first, _) = source.chunk(0)?;
         let (last, _) = source.chunk(layout.chunks() - 1)?;
-        // Cards contain small files with the same name and content in several folders; each is a
-        // file of its own, so the path is part of the key.
+        // Cards contain small files with the same name and content in several folders. They are
+        // distinct files, so the path is part of the key.
         let place = source.place.as_ref();
         source.key = FileKey::new(
             place.map_or(&source.filename, |place| &place.path),
@@ -151,9 +151,9 @@ impl Source {
         Ok(Some(source))
     }
 
-    /// Puts the chunks in the order in which they are sent: the first one and those with the index of
-    /// an MP4 or MOV file come first, so that the node can show the video while the rest arrives.
-    /// Blocks on the disk.
+    /// Sorts chunks into sending order. The first chunk and those with the index of an MP4 or MOV
+    /// file go first, so that the node can play the video while the rest arrives. Blocks on the
+    /// disk.
     pub(super) fn in_order(&self, mut chunks: Vec<u32>) -> Vec<u32> {
         let read = |range: Range<u64>| {
             let mut bytes = vec![0; usize::try_from(range.end - range.start).ok()?];
@@ -212,7 +212,7 @@ impl Source {
         }
     }
 
-    /// Bytes of chunks whose sending was started, repetitions included.
+    /// Total size of the chunks that have started sending, including resends.
     pub fn sent_bytes(&self) -> u64 {
         self.sent_bytes.load(Ordering::Relaxed)
     }
@@ -258,7 +258,8 @@ impl Source {
         })
     }
 
-    /// Proves on a connection with this `secret` that the client has the file. Blocks.
+    /// Computes a proof of possession of the file, bound to the connection with this `secret`.
+    /// Blocks.
     pub(super) fn prove(&self, secret: &[u8; 32], hash: &BlobHash) -> Result<Proof, Error> {
         let mut bytes = Vec::new();
         for (offset, length) in Proof::parts(secret, self.layout.size_bytes()) {

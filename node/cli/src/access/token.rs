@@ -31,13 +31,14 @@ pub(crate) enum TokenAction {
         /// For example 500GB, or "none".
         quota: Quota,
     },
-    /// Limit an API token to projects, or to a time.
+    /// Restrict an API token to certain projects, or set its expiry.
     Limit {
         name: String,
         #[command(flatten)]
         access: AccessArgs,
     },
-    /// Give an API token another secret and print it. Quota and videos stay with the token.
+    /// Rotate the secret of an API token and print the new one. The token keeps its quota and
+    /// videos.
     Renew {
         name: String,
         /// How long the previous secret stays valid.
@@ -50,7 +51,7 @@ pub(crate) enum TokenAction {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct CreateArgs {
-    /// Role that the machine may take.
+    /// Role that the machine can join with.
     #[arg(long, default_value = "voter", value_parser = ["voter", "learner", "worker"])]
     role: String,
     /// How long the token is valid.
@@ -59,26 +60,26 @@ pub(crate) struct CreateArgs {
     /// Create a token for API access and uploads.
     #[arg(long, requires = "name", conflicts_with_all = ["role", "valid"])]
     api: bool,
-    /// Name of the API token, such as its user or program.
+    /// Name of the API token, such as the user or application that it is for.
     #[arg(long, requires = "api")]
     name: Option<String>,
-    /// Bytes of originals that the owner of the API token may store, such as 500GB.
+    /// Storage quota for originals uploaded with the API token, such as 500GB.
     #[arg(long, requires = "api", value_name = "SIZE", default_value = "none")]
     quota: Quota,
     #[command(flatten)]
     access: AccessArgs,
 }
 
-/// What an API token may do; everything in all projects if nothing is given.
+/// Permissions of an API token. By default it has full access to all projects.
 #[derive(Debug, clap::Args)]
 pub(crate) struct AccessArgs {
-    /// Project to which the API token is limited; repeat it for several.
+    /// Restrict the API token to this project. Repeat the option for several projects.
     #[arg(long = "project", value_name = "PROJECT")]
     projects: Vec<String>,
-    /// What the API token may do in these projects: viewer, reviewer, editor or manager.
+    /// Role of the API token in these projects: viewer, reviewer, editor or manager.
     #[arg(long, requires = "projects", default_value = "editor")]
     level: AccessLevel,
-    /// How long the API token is accepted, such as 30d.
+    /// Expire the API token after this time, such as 30d.
     #[arg(long, value_name = "SPAN")]
     expires: Option<Span>,
 }

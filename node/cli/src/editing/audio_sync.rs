@@ -1,4 +1,4 @@
-//! `reelmesh sound`: which recording is the sound of which video.
+//! `reelmesh sound`: shows and changes which audio recording is synced to which video.
 
 use protocol::http::Page;
 use protocol::http::editing::audio_sync::{FoundBy, SoundChoice, SyncedSound};
@@ -9,22 +9,22 @@ use crate::{Error, Kind, Shared, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Id or file name of a video or recording; all if left out.
+    /// Id or file name of a video or audio recording [default: all].
     video: Option<String>,
-    /// Only those that a person has to settle.
+    /// Only uncertain matches, which need to be confirmed.
     #[arg(long)]
     doubtful: bool,
-    /// Play the video with this recording: its id or file name.
+    /// Play the video with this audio recording, given by id or file name.
     #[arg(long = "use", value_name = "RECORDING", requires = "video")]
     recording: Option<String>,
-    /// Where the recording begins on the timeline of the video, in seconds such as `1.04` or `-12`; where it
-    /// was found if left out.
+    /// Start of the recording on the video's timeline, in seconds, such as `1.04` or `-12`
+    /// [default: the detected offset].
     #[arg(long, value_name = "SECONDS", requires = "recording", allow_hyphen_values = true, value_parser = nanoseconds)]
     start: Option<i64>,
-    /// Play the video with the sound of the camera again.
+    /// Switch the video back to the camera audio.
     #[arg(long, requires = "video", conflicts_with_all = ["recording", "wrong"])]
     camera: bool,
-    /// Say that this recording is not the sound of the video: its id or file name.
+    /// Mark this audio recording, given by id or file name, as not belonging to the video.
     #[arg(
         long = "not",
         value_name = "RECORDING",
@@ -132,14 +132,14 @@ fn print(shared: &Shared, pairs: &[SyncedSound]) {
     );
 }
 
-/// Seconds with three decimals.
+/// Formats nanoseconds as seconds with three decimals.
 fn seconds(ns: i64) -> String {
     let sign = if ns < 0 { "-" } else { "" };
     let ms = (ns.unsigned_abs() + 500_000) / 1_000_000;
     format!("{sign}{}.{:03} s", ms / 1000, ms % 1000)
 }
 
-/// Reads seconds such as `-1.04`.
+/// Parses seconds such as `-1.04` into nanoseconds.
 fn nanoseconds(text: &str) -> Result<i64, String> {
     let refused = || format!("{text:?} is no number of seconds, such as 1.04 or -12");
     let (sign, number) = match text.strip_prefix('-') {

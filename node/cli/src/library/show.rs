@@ -79,7 +79,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     Ok(())
 }
 
-/// Where the original lies on a studio's storage.
+/// Formats the location and state of an in-place original.
 fn lies(place: &VideoPlace) -> String {
     let VideoPlace {
         folder,
@@ -198,7 +198,7 @@ fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
     facts
 }
 
-/// A marker on one line: its place, whether it is resolved, its author and its text.
+/// Formats a comment on one line: its position, author, whether it is resolved, and its text.
 fn comment(marker: &Marker) -> String {
     let frame = || format!("frame {}", marker.in_frame);
     let place = marker.in_timecode.clone().unwrap_or_else(frame);

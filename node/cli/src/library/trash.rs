@@ -1,4 +1,4 @@
-//! `reelmesh trash` and `reelmesh trail`: deleted videos, and who changed what.
+//! `reelmesh trash` and `reelmesh trail`: the trash and the audit log.
 
 use clap::Subcommand;
 use protocol::http::Page;
@@ -27,7 +27,7 @@ enum Action {
         #[arg(required = true)]
         videos: Vec<String>,
     },
-    /// Delete videos of the trash for good.
+    /// Permanently delete videos from the trash.
     Rm {
         /// Ids or file names.
         #[arg(required = true)]
@@ -88,7 +88,8 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         }
         Action::Comments { restore } => comments(shared, &client, restore).await?,
         Action::Empty => {
-            // A locked project must not keep the others' files in the trash.
+            // Continue after a refusal, so that one locked project does not block the files of
+            // others.
             let mut refused = Vec::new();
             for one in &trash.items {
                 match remove(shared, &client, one).await {
@@ -160,7 +161,8 @@ async fn comments(
     Ok(())
 }
 
-/// The deleted video with this id or name; of several, the one that was deleted last.
+/// Finds the deleted video with this id or name. If several match, returns the most recently
+/// deleted.
 fn find<'a>(trash: &'a [TrashedVideo], name: &str) -> Result<&'a TrashedVideo, Error> {
     let is_wanted =
         |one: &&TrashedVideo| one.id.to_string() == name || is_same(&one.filename, name);
@@ -174,7 +176,7 @@ fn find<'a>(trash: &'a [TrashedVideo], name: &str) -> Result<&'a TrashedVideo, E
 pub(crate) struct TrailArgs {
     /// Only changes to this video: its id or file name.
     video: Option<String>,
-    /// Number of entries.
+    /// Maximum number of entries to show.
     #[arg(long, default_value_t = 50)]
     limit: usize,
 }

@@ -1,4 +1,4 @@
-//! `reelmesh webhooks`: addresses that are told what happens.
+//! `reelmesh webhooks`: manages webhooks, which notify other services of events.
 
 use clap::Subcommand;
 use clap::builder::PossibleValuesParser;
@@ -19,33 +19,34 @@ pub(crate) enum Webhooks {
     /// Create a webhook, and print the secret with which its messages are signed.
     Add {
         url: String,
-        /// Tell it only what happens in this project.
+        /// Only send events from this project.
         #[arg(long, value_name = "NAME")]
         project: Option<String>,
         #[command(flatten)]
         kinds: Kinds,
-        /// Send texts that Slack shows, and programs that understand the same.
+        /// Send messages in Slack's format, for Slack and compatible services.
         #[arg(long)]
         slack: bool,
     },
-    /// Change the address or the events of a webhook.
+    /// Change the URL or the events of a webhook.
     Set {
-        /// Id, or a part of the address.
+        /// Id, or part of the URL.
         webhook: String,
         #[arg(long)]
         url: Option<String>,
         #[command(flatten)]
         kinds: Kinds,
     },
-    /// Turn a webhook on. It is told what happens from then on.
+    /// Enable a webhook. It receives events from then on.
     On { webhook: String },
-    /// Turn a webhook off. Messages that wait are dropped.
+    /// Disable a webhook. Queued messages are dropped.
     Off { webhook: String },
-    /// Print a new secret. Messages are signed with the old one too for a day.
+    /// Rotate the signing secret and print the new one. For one day, messages are also signed with
+    /// the old secret.
     Secret { webhook: String },
     /// Send a test message.
     Test { webhook: String },
-    /// List messages to a webhook with the answers, the newest first.
+    /// List the messages sent to a webhook and their responses, newest first.
     Log { webhook: String },
     /// Send a message again, with the same id.
     Resend {
@@ -57,10 +58,10 @@ pub(crate) enum Webhooks {
     Rm { webhook: String },
 }
 
-/// The events of which a webhook is told.
+/// The events that a webhook subscribes to.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Kinds {
-    /// Tell it only of these, with commas between them.
+    /// Only send these events, separated by commas.
     #[arg(long = "on", value_name = "EVENTS", value_delimiter = ',', value_parser = names())]
     on: Vec<String>,
 }
@@ -94,7 +95,7 @@ async fn find(client: &Client, name: &str) -> Result<Webhook, Error> {
     }
 }
 
-/// The secret of an address is in its path.
+/// Returns only the host for display, because the path of a webhook URL can contain a secret.
 fn host(webhook: &Webhook) -> String {
     let url = reqwest::Url::parse(&webhook.url).ok();
     let host = url.and_then(|url| url.host_str().map(str::to_owned));

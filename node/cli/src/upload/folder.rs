@@ -1,4 +1,4 @@
-//! Lists a folder to upload: its files, their paths on the card, and hashes from its hash lists.
+//! Lists a folder to upload: its files, their card paths, and hashes from checksum files.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -18,11 +18,11 @@ pub(super) struct Item {
     pub(super) path: PathBuf,
     /// `None` for a file that was named on the command line.
     pub(super) place: Option<Place>,
-    /// The id of its card as the API shows it, which in a project may differ from that in `place`.
+    /// The id of its card in the API. In a project, it can differ from the id in `place`.
     pub(super) card: Option<CardId>,
-    /// Expected hash from a hash list.
+    /// Expected hash from a checksum file.
     pub(super) wanted: Option<Wanted>,
-    /// Whether it is only stored, as the sidecar of a recording is.
+    /// Whether the file is only stored and not rendered, such as a sidecar.
     pub(super) is_kept: bool,
     /// The file that the card already has at this path, with its hash.
     pub(super) stored: Option<(VideoId, BlobHash)>,
@@ -36,7 +36,7 @@ pub(super) struct Folder {
     pub(super) items: Vec<Item>,
     /// Empty files.
     pub(super) empty: Vec<Place>,
-    /// Problems with its hash lists, as whole sentences.
+    /// Warnings about its checksum files, as complete sentences.
     pub(super) remarks: Vec<String>,
     pub(super) manifest: CardManifest,
     /// Files and folders that are not uploaded.
@@ -79,7 +79,7 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
         let modified_ms = i64::try_from(look.modified_ns / 1_000_000).unwrap_or_default();
         (*text, look.size_bytes, modified_ms)
     });
-    // Only for nodes that cannot identify a card by its content.
+    // A fallback id, for nodes that cannot identify a card by its content.
     let card = CardId::of_key(&card::key(&name, known));
     let clips = Clips::of(named.iter().map(|(_, text, _)| *text));
     let mut lists = Lists::default();

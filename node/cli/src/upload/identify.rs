@@ -14,7 +14,8 @@ use super::super::client::Client;
 use super::super::{Error, Kind};
 use super::folder::{Folder, Item};
 
-/// Assigns the folder to its card. With `finds_stored`, also notes the files that the card has.
+/// Assigns the folder to its card. With `finds_stored`, also records which files the card already
+/// has.
 pub(super) async fn identify(
     client: &Client,
     folder: &mut Folder,
@@ -25,7 +26,7 @@ pub(super) async fn identify(
     let found: CardMatch = match client.post_json("/cards/match", &folder.manifest).await {
         Ok(found) => found,
         Err(error) if error.kind() == Kind::Unreachable => return Err(error),
-        // Older nodes lack the route. Any other refusal is repeated for the upload itself.
+        // Older nodes lack this route. Any other error will occur again in the upload itself.
         Err(error) => {
             folder.remarks.push(format!(
                 "The node cannot identify {} by its content ({error}), so it is identified by its name and its oldest file.",

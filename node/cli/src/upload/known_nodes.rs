@@ -25,7 +25,8 @@ use super::super::{Error, Kind, Shared};
 /// Longest wait for the response of a node.
 const ANSWER_WITHIN: Duration = Duration::from_secs(5);
 
-/// How long other nodes may still respond after the first one did; a slower one is not near.
+/// How long to wait for other nodes after the first response. A slower node is too far away to be
+/// chosen.
 const GRACE: Duration = Duration::from_millis(250);
 
 /// Longest wait for connections to close at the end.
@@ -46,7 +47,7 @@ struct Inner {
     /// Certificate of the cluster's authority.
     authority_pem: String,
     server_name: String,
-    /// HTTP address of the node that named the certificate and the upload port.
+    /// HTTP address of the node that supplied the certificate and the upload port.
     page: String,
     /// The same address as it was given, which may include a password.
     base: String,
@@ -58,7 +59,7 @@ struct Inner {
     answers: watch::Sender<u64>,
 }
 
-/// State of one node, stored by host and port.
+/// State of one node, keyed by host and port.
 #[derive(Default)]
 struct Entry {
     seen: Option<Seen>,
@@ -72,7 +73,8 @@ struct Entry {
 /// Why a node did not respond.
 struct Trouble {
     text: String,
-    /// Whether it is there, but takes no connection now: it is being restarted, or has too many new ones.
+    /// Whether the node is reachable but refuses connections for now, because it is restarting or
+    /// has too many new ones.
     is_refusing: bool,
 }
 
@@ -137,8 +139,9 @@ pub(crate) struct Chosen {
 }
 
 impl KnownNodes {
-    /// Reads the upload port and the certificate authority over HTTP from the first node that
-    /// responds: of those in `--to`, else those of the file, else those in `REELMESH_URL`.
+    /// Fetches the upload port and the certificate authority over HTTP from the first node that
+    /// responds. The candidates come from `--to`, or else the configuration file, or else
+    /// `REELMESH_URL`.
     pub(crate) async fn find(shared: &Shared, file: Option<&Path>) -> Result<Self, Error> {
         let bases = bases(shared, file)?;
         let mut asked: FuturesUnordered<_> = bases
@@ -168,7 +171,8 @@ impl KnownNodes {
                     };
                     fleet.know(address.to_string());
                     if fleet.inner.is_fixed {
-                        // No node will name the others in `--to`, because it may name more.
+                        // Peer discovery is off with `--to`, since it could add nodes that the user
+                        // did not list. So wait briefly for the other listed nodes.
                         let others = async {
                             while let Some(answer) = asked.next().await {
                                 if let Ok((_, address, _)) = answer {
@@ -242,7 +246,7 @@ impl KnownNodes {
         }
     }
 
-    /// Connects to the node at `address`, which another node named.
+    /// Connects to the node at `address`, to which another node redirected the upload.
     pub(crate) async fn go_to(&self, address: &str, size_bytes: u64) -> Result<Seen, Error> {
         let known = self.seen().into_iter().find(|seen| seen.address == address);
         if let Some(known) = known {
@@ -427,7 +431,7 @@ impl KnownNodes {
             .collect()
     }
 
-    /// Whether a node was there, but took no connection.
+    /// Whether any node was reachable but refused the connection.
     pub(crate) fn is_any_refusing(&self) -> bool {
         let nodes = self.nodes();
         let mut troubles = nodes.values().filter_map(|entry| entry.trouble.as_ref());

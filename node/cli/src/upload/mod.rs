@@ -1,5 +1,6 @@
-//! `reelmesh upload`: sends files and folders, resumes interrupted uploads, and optionally waits
-//! for the result.
+//! `reelmesh upload`: uploads files and folders.
+//!
+//! It resumes interrupted uploads, and optionally waits until the videos are ready.
 
 pub(crate) mod cards;
 mod folder;
@@ -34,7 +35,7 @@ use crate::access::projects::find_project;
 /// reconnect to its network.
 const AWAY_MAX: Duration = Duration::from_mins(2);
 
-/// Shortest and longest pause between two attempts; each pause doubles the previous one.
+/// Minimum and maximum delay of the exponential backoff, which doubles after each attempt.
 const PAUSE_MIN: Duration = Duration::from_millis(200);
 const PAUSE_MAX: Duration = Duration::from_secs(5);
 
@@ -49,16 +50,16 @@ pub(crate) struct Args {
     /// Files and folders to upload. A folder becomes one card, and its files keep their paths.
     #[arg(required = true, value_name = "PATH")]
     paths: Vec<PathBuf>,
-    /// Configuration file of the cluster, to find its nodes; the nearest one with enough free space
-    /// receives the file. Without it, one node is asked for the others. `--to` always uses the node
-    /// it names.
+    /// Configuration file of the cluster, used to find its nodes. The nearest node with enough free
+    /// space receives the file. Without this option, the nodes are discovered through one of them.
+    /// `--to` always uses the node that it names.
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
     /// Wait until each video is ready to watch or has failed.
     #[arg(long)]
     wait: bool,
-    /// Project of the videos: its name or id. By default it is the library, or the first project in
-    /// which you may upload.
+    /// Name or id of the project to upload to. Defaults to the library, or to the first project in
+    /// which you have permission to upload.
     #[arg(long, value_name = "PROJECT")]
     project: Option<String>,
 }
@@ -129,7 +130,7 @@ async fn all(shared: &Shared, fleet: &KnownNodes, args: &Args) -> Result<(), Err
     ends.result(items.len())
 }
 
-/// The files to send, and the folders that some of them belong to.
+/// Returns the files to send, and the folders that some of them belong to.
 async fn items(
     shared: &Shared,
     fleet: &KnownNodes,
@@ -151,8 +152,8 @@ async fn items(
         }
         let owned = path.clone();
         let mut folder = blocking(move || folder::gather(&owned)).await?;
-        // A node that requires a token does not look files up by their hash, and would store each
-        // file of a known card as a second video.
+        // A node that requires a token does not look up files by hash, so it would store each file
+        // of a known card as a duplicate video.
         let finds_stored = login::token(shared).is_some();
         let client = Client::of(fleet.http(), shared)?;
         identify::identify(&client, &mut folder, project, finds_stored).await?;
@@ -194,7 +195,7 @@ fn tell(bars: &Bars, folder: &Folder) {
     ));
 }
 
-/// The kinds of error of the files that failed.
+/// The error kinds of the files that failed.
 #[derive(Debug, Default)]
 struct FailedKinds {
     failed: Vec<Kind>,
@@ -338,7 +339,7 @@ async fn open(
     }
 }
 
-/// Converts a client error, with the matching exit code.
+/// Converts an upload client error into a CLI error with the matching exit code.
 fn told(error: &upload_client::Error) -> Error {
     let kind = match error {
         upload_client::Error::Broken(_) | upload_client::Error::Elsewhere { .. } => {
@@ -397,7 +398,7 @@ async fn watch(client: &Client, finished: &Finished, progress: &Progress) -> Res
     }
 }
 
-/// Limits how long, and how often, an unreachable node is tried again.
+/// Exponential backoff with a time limit, for retrying an unreachable node.
 #[derive(Debug)]
 struct RetryTimer {
     since: Instant,

@@ -1,4 +1,4 @@
-//! Uploads one file, with retries and changes of node until it is complete.
+//! Uploads one file, with retries and failover to other nodes.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
@@ -28,12 +28,12 @@ struct RetryState {
     has_been_fresh: bool,
     /// Whether the cluster was already asked if it has the file.
     has_asked: bool,
-    /// Address of the node to use next, as named by another node.
+    /// Address of the node to use next, from a redirect by another node.
     target: Option<String>,
     /// The node last shown to the user.
     told: Option<String>,
-    /// Set after the first connection, or when a node refused one for now: only then are failures worth
-    /// retrying.
+    /// Set after the first connection, or after a node temporarily refused one. Failures before
+    /// that are not retried.
     patience: Option<RetryTimer>,
 }
 
@@ -132,7 +132,7 @@ pub(super) async fn empty(
     Ok(())
 }
 
-/// Connects to the node that another one named, else to the best one.
+/// Connects to the target of a redirect if there is one, or else to the best node.
 async fn reach(
     fleet: &KnownNodes,
     source: &Source,
@@ -188,7 +188,8 @@ async fn attempt(
     let shared = Arc::clone(source);
     let is_among_others = !node.outlook.peers.is_empty();
     let on_event = move |event| {
-        // A node that takes the upload up again but none of its bytes is no reason to go on for ever.
+        // Reopening the upload does not count as progress. Otherwise a node that accepts no data
+        // would be retried forever.
         if !matches!(event, Event::Opened { .. }) {
             moved.store(true, Ordering::Relaxed);
         }

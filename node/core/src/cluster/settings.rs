@@ -1,4 +1,4 @@
-//! Compares the cluster-wide settings of a configuration file with the cluster's, and applies them.
+//! Compares the cluster-wide settings of a file with the cluster's, and applies them.
 
 use catalog::access::caller::Caller;
 use catalog::editing::proxy::ProxyCommand;
@@ -44,7 +44,7 @@ fn differences(catalog: &Catalog, file: &Shared) -> Vec<Difference> {
     file.iter().filter_map(differs).collect()
 }
 
-/// Whether two values mean the same: the project of a rule may be written in any case.
+/// Whether two values are equivalent. The project name in a rule is case-insensitive.
 fn is_same(one: &Value, other: &Value) -> bool {
     let plain = |value: &Value| {
         let mut value = value.clone();
@@ -80,7 +80,7 @@ pub async fn apply(catalog: &Handle, caller: Caller, file: &Shared) -> Result<Ve
         let command = Command::Proxy(ProxyCommand::SavePreset { preset });
         catalog.propose(caller, command).await?;
     }
-    // Last, since a rule may use a preset of the same file.
+    // Apply rules last, because a rule can use a preset from the same file.
     for (key, value) in rules {
         let name = key.strip_prefix(RULES).unwrap_or_default();
         let command = catalog.read(|catalog| rule::command(catalog, name, &value))?;

@@ -1,4 +1,4 @@
-//! Keeps the list of wanted files up to date with the catalogue, without reading all of it each time.
+//! Incrementally updates the set of desired files from changes in the catalogue.
 
 use std::collections::BTreeSet;
 
@@ -11,14 +11,14 @@ use tokio::sync::broadcast::error::TryRecvError;
 
 use super::desired::{Rules, Wanted};
 
-/// Videos that are read at once, since the catalogue cannot change meanwhile.
+/// Videos read per batch. It is limited because reading blocks changes to the catalogue.
 const VIDEOS_AT_ONCE: usize = 500;
 
-/// Changes of the catalogue since the last update.
+/// Tracks changes to the catalogue since the last update.
 #[derive(Debug)]
 pub(super) struct News {
     effects: broadcast::Receiver<Effect>,
-    /// Whether everything has to be read.
+    /// Whether the next update must scan the whole catalogue.
     is_unknown: bool,
 }
 
@@ -30,12 +30,12 @@ impl News {
         }
     }
 
-    /// Makes the next update read everything.
+    /// Makes the next update scan the whole catalogue.
     pub(super) fn forget(&mut self) {
         self.is_unknown = true;
     }
 
-    /// Updates `wanted`; whether the folder has to be compared with it again.
+    /// Updates `wanted`. Returns whether the folder has to be compared with it again.
     pub(super) async fn update(
         &mut self,
         catalog: &Handle,
@@ -96,7 +96,7 @@ impl News {
         }
         let videos: Vec<VideoId> = videos.into_iter().collect();
         let is_changed = update_videos(catalog, rules, wanted, &videos);
-        // The cards of deleted videos are not known any more.
+        // The cards of deleted videos can no longer be looked up, so a deletion updates all cards.
         let cards = (!has_deletions).then(|| {
             catalog.read(|all| {
                 let videos = videos.iter().filter_map(|id| all.video(*id));
@@ -120,7 +120,7 @@ fn update_videos(catalog: &Handle, rules: &Rules, wanted: &mut Wanted, ids: &[Vi
     is_changed
 }
 
-/// Updates the hash lists of `cards`, or of all cards.
+/// Updates the checksum files of `cards`, or of all cards if it is `None`.
 fn update_lists(
     catalog: &Handle,
     rules: &Rules,

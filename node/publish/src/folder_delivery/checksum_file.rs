@@ -1,4 +1,4 @@
-//! Pure: the hash list of a card, for which every original is hashed once.
+//! Pure: builds the checksum file (MHL) of a card, hashing each original only once.
 
 #![deny(
     clippy::disallowed_methods,
@@ -14,16 +14,17 @@ use protocol::time::Timestamp;
 
 use super::desired::Original;
 
-/// What a hash list needs next.
+/// The next step in building a checksum file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Next {
-    /// The xxh128 of an original.
+    /// Compute the xxh128 of this original.
     Hash { blake3: BlobHash, size_bytes: u64 },
-    /// Nothing: this is its text.
+    /// All hashes are known; this is the text of the checksum file.
     List(String),
 }
 
-/// The hash list of `originals`, or the first of them whose hash no node has computed.
+/// Returns the checksum file of `originals`, or else the first original that no node has hashed
+/// yet.
 pub(super) fn next(
     originals: &[Original],
     delivered: &Delivered,

@@ -1,4 +1,4 @@
-//! Follows what other nodes are writing into the same folder, and takes over from those that stopped.
+//! Tracks the files that other nodes are writing, and takes over from stalled nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -10,8 +10,8 @@ use protocol::time::{Span, Timestamp};
 use super::folder::Folder;
 use super::write::settle;
 
-/// A node whose file does not grow for this long has stopped, although it still reports to the
-/// cluster, or not even that.
+/// A node counts as stalled if its file does not grow for this long. The second, shorter limit
+/// applies if it has also stopped reporting to the cluster.
 const STALLED: Span = Span::from_secs(300);
 const STALLED_AND_SILENT: Span = Span::from_secs(20);
 
@@ -30,8 +30,9 @@ struct Seen {
 }
 
 impl Others {
-    /// The files that other nodes are writing now. What this node left behind when it crashed, and
-    /// what others left, is brought in order. `stopped` are nodes that no longer report to the cluster.
+    /// Returns the files that other nodes are currently writing. Also cleans up claims left by a
+    /// crash of this node, or by stalled nodes. `stopped` are the nodes that no longer report to
+    /// the cluster.
     ///
     /// # Errors
     /// The disk fails or is full.

@@ -14,10 +14,10 @@ use protocol::media::manifest::Object;
 use super::Error;
 use super::write::Writing;
 
-/// Bytes that are collected before they are written.
+/// Bytes buffered before each write.
 const WRITTEN_BYTES: usize = 4 << 20;
 
-/// A file in the origin.
+/// A rendered file in the origin.
 #[derive(Debug, Clone)]
 pub(super) struct Made {
     pub(super) key: String,
@@ -25,7 +25,7 @@ pub(super) struct Made {
 }
 
 impl Made {
-    /// The edit proxy or the subclip in `generation`.
+    /// Finds the edit proxy or subclip of `generation`.
     ///
     /// # Errors
     /// The origin cannot be read.
@@ -54,8 +54,8 @@ impl Made {
         ending.map_or("mov", |(_, ending)| ending)
     }
 
-    /// Writes the whole file. An interrupted connection is continued where it broke, as long as
-    /// something arrives each time.
+    /// Copies the whole file. Resumes after a broken connection, as long as each attempt makes
+    /// progress.
     pub(super) async fn copy(
         &self,
         origin: &Origin,

@@ -1,4 +1,4 @@
-//! Pure: which files of the catalogue belong into a delivery folder.
+//! Pure: computes from the catalogue which files belong in a delivery folder.
 
 #![deny(
     clippy::disallowed_methods,
@@ -17,14 +17,14 @@ use protocol::time::Timestamp;
 
 use super::names;
 
-/// Where edit software looks for proxies: a folder beside the original.
+/// Name of the folder beside the original in which NLEs look for proxies.
 const PROXIES: &str = "Proxy";
 const SUBCLIPS: &str = "Subclips";
 
-/// Folder of a card's own hash lists, which no list covers.
+/// Folder with a card's own checksum files, which no checksum file covers.
 const HASH_LISTS: &str = "ascmhl/";
 
-/// What is delivered.
+/// Selects the files to deliver.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rules {
     /// Only videos of this project.
@@ -36,7 +36,7 @@ pub struct Rules {
     pub files: BTreeSet<FileKind>,
 }
 
-/// A file that belongs into the folder.
+/// A file that belongs in the delivery folder.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Want {
     pub source: Source,
@@ -44,7 +44,7 @@ pub struct Want {
     pub folder: String,
     /// Name without extension.
     pub stem: String,
-    /// Of two files of one name, the older one has it.
+    /// Creation time. If two files have the same name, the older one gets it.
     pub since: Timestamp,
 }
 
@@ -55,12 +55,12 @@ pub struct Card {
     pub since: Timestamp,
 }
 
-/// All files that belong into the folder.
+/// The desired state: all files that belong in the delivery folder.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Wanted {
     pub(super) videos: BTreeMap<VideoId, Vec<(Subject, Want)>>,
     pub(super) lists: BTreeMap<CardId, Want>,
-    /// Also those that have no files any more.
+    /// Includes cards that no longer have any files.
     pub(super) cards: BTreeMap<CardId, Card>,
 }
 
@@ -85,7 +85,7 @@ impl Wanted {
         self.cards.get(&id)
     }
 
-    /// Looks at a video again; whether other files belong into the folder now.
+    /// Recomputes the desired files of a video. Returns whether they changed.
     pub fn update(&mut self, catalog: &Catalog, rules: &Rules, id: VideoId) -> bool {
         let video = catalog.video(id).filter(|video| rules.includes(video));
         let new = video.map_or_else(Vec::new, |video| of_video(catalog, rules, video));
@@ -101,7 +101,7 @@ impl Wanted {
         old != new
     }
 
-    /// Looks at the hash list of a card again; whether it changes.
+    /// Recomputes the desired checksum file of a card. Returns whether it changed.
     pub fn update_list(&mut self, catalog: &Catalog, rules: &Rules, id: CardId) -> bool {
         let card = catalog.card(id);
         let card = card.filter(|_| rules.files.contains(&FileKind::HashLists));
@@ -160,13 +160,14 @@ fn of_video(catalog: &Catalog, rules: &Rules, video: &Video) -> Vec<(Subject, Wa
         let proxy = proxy.id;
         Some(Source::Proxy { proxy, generation })
     });
-    // They are sorted by age.
+    // Proxies are sorted oldest first.
     let newest = proxies.last();
     let newest = newest.filter(|_| rules.files.contains(&FileKind::Proxies));
     for on in places {
         let place = video.in_place.as_deref().map(|place| &*place.path);
         let path_of = on.as_ref().map(|on| &*on.path).or(place);
-        // The name of a video that lies nowhere is no path.
+        // A video that is neither on a card nor in place has only a file name, which is not treated
+        // as a path.
         let (folder, name) = path_of.map_or(("", &*video.filename), |path| {
             path.rsplit_once('/').unwrap_or(("", path))
         });
@@ -212,8 +213,8 @@ fn path(folder: &str, last: &str) -> String {
     parts.collect::<Vec<_>>().join("/")
 }
 
-/// The originals that the hash list of a card names; `None` while one is being uploaded, or if there
-/// are none.
+/// Returns the originals that a card's checksum file lists; `None` if one is still being uploaded,
+/// or if there are none.
 pub fn originals(catalog: &Catalog, rules: &Rules, card: CardId) -> Option<Vec<Original>> {
     let files = catalog.files_of_card(card);
     let files = files.filter(|(path, file)| rules.includes(file) && !path.starts_with(HASH_LISTS));
@@ -253,7 +254,7 @@ pub fn source(originals: &[Original]) -> Source {
     Source::Card(hasher.finalize().into())
 }
 
-/// Whether what `file` was made from was deleted for good.
+/// Whether the source of `file` has been permanently deleted.
 pub fn is_gone(catalog: &Catalog, file: &File) -> bool {
     match &file.subject {
         Subject::Proxy { video, .. } | Subject::Subclip { video, .. }

@@ -39,17 +39,17 @@ const FRAMES_ALL: FrameRange = FrameRange {
     end: FRAMES,
 };
 
-/// A cluster without its machines.
+/// The shared state of a cluster, without any running nodes.
 pub(super) struct Cluster {
     pub(super) catalog: Handle,
     pub(super) origin: Origin,
     pub(super) blobs: blob::Store,
-    /// Also the clock, so that everything has another time.
+    /// Id counter. It is also the clock, so that every object gets a distinct timestamp.
     next: Arc<AtomicU64>,
 }
 
 impl Cluster {
-    /// Everything is kept in `folder`.
+    /// Stores all data in `folder`.
     pub(super) async fn new(folder: &Path) -> Self {
         let url = format!("file://{}/origin", folder.display());
         let next = Arc::new(AtomicU64::new(1));
@@ -75,7 +75,7 @@ impl Cluster {
         Uuid::from_u128(0x7000_0000_0000_0000_0000 | u128::from(number))
     }
 
-    /// Adds a video; its original has its path as content.
+    /// Adds a video. The content of its original is its path.
     pub(super) async fn video(&self, card: Option<(u128, &str)>, path: &str) -> VideoId {
         let (upload, video) = (
             UploadId::from_uuid(self.uuid()),

@@ -1,4 +1,4 @@
-//! Opens a delivery folder, and recognises one that is not mounted.
+//! Opens a delivery folder, and detects when it is not mounted.
 
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
@@ -20,13 +20,13 @@ pub struct Folder {
     pub node: String,
 }
 
-/// Where a delivery folder is, and who uses it.
+/// The location of a delivery folder, and the node and cluster that use it.
 #[derive(Debug, Clone)]
 pub struct Location {
     pub path: PathBuf,
     pub node: String,
     pub cluster: ClusterId,
-    /// File in the data folder that exists once the delivery folder was used.
+    /// Marker file in the data folder, created when the delivery folder is first used.
     pub seen: PathBuf,
 }
 
@@ -61,7 +61,7 @@ impl From<io::Error> for Error {
     }
 }
 
-/// Whether a disk has no space for the user of the node.
+/// Whether the error means that the disk is full or the quota is exceeded.
 pub fn is_full(error: &io::Error) -> bool {
     matches!(
         error.kind(),
@@ -80,7 +80,7 @@ impl Location {
             root => root?,
         };
         if root.look(FOLDER)?.is_none() {
-            // An empty mount point looks like a new folder.
+            // An empty mount point looks like a new folder, so only the marker tells them apart.
             if self.seen.exists() {
                 return Err(Error::Unmarked);
             }

@@ -1,7 +1,7 @@
-//! Delivers finished edit proxies, subclips and hash lists into a folder, in the tree of their cards.
+//! Delivers finished edit proxies, subclips and checksum files into a folder.
 //!
-//! Several nodes may deliver into one folder. They share out the files, and each takes over what
-//! another one does not finish.
+//! The files follow the folder structure of their cards. Several nodes can deliver into one folder.
+//! They divide the files among themselves, and take over any that another node does not finish.
 
 pub mod desired;
 pub mod folder;
@@ -51,19 +51,20 @@ use tracing::{debug, info};
 use warnings::{Cause, Troubles};
 use write::Writing;
 
-/// Longest time between two looks at the folder.
+/// Maximum interval between two checks of the folder.
 const LOOK_EVERY: Span = Span::from_secs(60);
 
-/// A node that has not reported for this long is taken for stopped, and others do its part.
+/// A node that has not reported for this long counts as stopped, and the others take over its
+/// files.
 const GONE_AFTER: Span = Span::from_secs(30);
 
-/// Longest time between two looks at the other nodes while one of them is waited for.
+/// Maximum interval between checks of the other nodes while a step is waiting for one of them.
 const NODES_EVERY: Span = Span::from_secs(10);
 
-/// Shortest time between two plans while there is something to do.
+/// Minimum interval between two plans while steps are due.
 const PLAN_EVERY: Span = Span::from_secs(5);
 
-/// Pause after a change in the catalogue, to handle several at once.
+/// Delay after a change in the catalogue, to batch several changes.
 const COLLECT: Duration = Duration::from_secs(1);
 
 /// Settings of one delivery folder.
@@ -72,9 +73,10 @@ pub struct Options {
     pub location: Location,
     /// Names of all nodes that deliver into the folder.
     pub nodes: Vec<String>,
-    /// Reports of all nodes; without them, all are taken for running.
+    /// Status reports of all nodes. If `None`, all nodes are assumed to be running.
     pub fleet: Option<watch::Receiver<Table>>,
-    /// Names of nodes that may use the same storage for a delivery of their own.
+    /// Names of nodes that may use the same storage for a separate delivery. Their journals are
+    /// ignored.
     pub others: BTreeSet<String>,
     /// Name of a project, if only its videos are delivered.
     pub project: Option<String>,
@@ -128,14 +130,14 @@ pub struct Service {
     /// Names of the nodes that deliver into the folder and have stopped.
     stopped: BTreeSet<String>,
     began_at: Option<Timestamp>,
-    /// When the folder was last looked at, and when the newest plan was made.
+    /// When the folder was last checked, and when the newest plan was made.
     looked_at: Option<Timestamp>,
     planned_at: Option<Timestamp>,
     is_outdated: bool,
     troubles: Troubles,
 }
 
-/// What is known of the folder.
+/// The known state of the folder.
 #[derive(Debug, Default)]
 struct State {
     journals: Journals,
@@ -146,7 +148,7 @@ struct State {
 }
 
 impl Service {
-    /// Also returns the sentences about what is wrong.
+    /// Creates the service. Also returns a receiver for its current warnings.
     pub fn new(
         options: Options,
         catalog: Handle,
@@ -186,7 +188,8 @@ impl Service {
                 changes.mark_unchanged();
                 while self.step(now()).await {}
                 let changed = async {
-                    // An error means that the catalogue is closed, as the node is about to be.
+                    // An error means that the catalogue has closed, so the node is about to shut
+                    // down.
                     if changes.changed().await.is_err() {
                         std::future::pending::<()>().await;
                     }
@@ -198,13 +201,13 @@ impl Service {
         shutdown.run_until_cancelled(work).await;
     }
 
-    /// Time until something is due although nothing changes.
+    /// Time until the next step or check is due, if nothing changes.
     fn pause(&self, now: Timestamp) -> Duration {
         let due = self.queue.due().map(|due| due.since(now).min(NODES_EVERY));
         due.unwrap_or(LOOK_EVERY).into()
     }
 
-    /// Notes which of the other nodes have stopped.
+    /// Updates the set of nodes that have stopped.
     fn watch_nodes(&mut self, now: Timestamp) {
         let began = *self.began_at.get_or_insert(now);
         let Some(fleet) = &self.options.fleet else {
@@ -228,7 +231,7 @@ impl Service {
         }
     }
 
-    /// Does one thing that is due; false if there is nothing.
+    /// Runs one step that is due. Returns false if there is none.
     pub async fn step(&mut self, now: Timestamp) -> bool {
         self.follow().await;
         self.watch_nodes(now);
@@ -269,7 +272,7 @@ impl Service {
         true
     }
 
-    /// Notes what has changed in the catalogue.
+    /// Applies changes in the catalogue to the set of desired files.
     async fn follow(&mut self) {
         let project = match &self.options.project {
             None => Some(None),
@@ -280,7 +283,7 @@ impl Service {
             }),
         };
         let Some(project) = project else {
-            // Everything stays as it is: the project may only have been renamed.
+            // Leave the folder unchanged: the project may only have been renamed.
             let name = self.options.project.as_deref().unwrap_or_default();
             let why = format!(
                 "there is no project {name:?}. Create it, or correct `project` of this [[deliver]] in cluster.toml"
@@ -311,7 +314,7 @@ impl Service {
         self.rules = Some(rules);
     }
 
-    /// Opens the folder and reads what other nodes have done.
+    /// Opens the folder and reads the journals and claims of other nodes.
     async fn open(&mut self, now: Timestamp) -> Option<Folder> {
         let (location, state) = (self.options.location.clone(), Arc::clone(&self.state));
         let stopped = self.stopped.clone();
@@ -353,7 +356,7 @@ impl Service {
             unwanted,
         } = plan;
         moved.extend(unwanted.into_iter().filter(|path| self.is_gone(path)));
-        // Removals first, as they make space.
+        // Removals go first, because they free space.
         let removals = moved.into_iter().map(|path| Step::Remove { path });
         let steps: Vec<Step> = removals
             .chain(writes.into_iter().map(Step::Write))
@@ -376,7 +379,7 @@ impl Service {
         file.is_some_and(|file| self.catalog.read(|all| desired::is_gone(all, file)))
     }
 
-    /// Whether the step is finished; a hash list takes several turns.
+    /// Runs a step and returns whether it is finished. A checksum file takes several calls.
     async fn carry_out(
         &mut self,
         folder: Folder,
@@ -432,7 +435,8 @@ impl Service {
         Ok(true)
     }
 
-    /// Hashes the next original of a card, or writes its hash list. New proxies come in between.
+    /// Hashes the next original of a card, or writes its checksum file once all are hashed. Hashing
+    /// one original per call lets new proxies be delivered in between.
     async fn write_list(
         &mut self,
         folder: Folder,
@@ -447,7 +451,7 @@ impl Service {
             .read(|all| desired::originals(all, rules, card));
         let originals = originals.filter(|all| desired::source(all) == write.source);
         let Some(originals) = originals else {
-            // The card has changed, and the next plan knows.
+            // The card has changed; the next plan will handle it.
             return Ok(true);
         };
         let node = folder.node.clone();
@@ -524,7 +528,7 @@ impl Service {
 }
 
 impl State {
-    /// Reads the journals and the claims of other nodes; whether they have news.
+    /// Reads the journals and the claims of other nodes. Returns whether the journals have changed.
     fn look(
         &mut self,
         folder: &Folder,

@@ -1,4 +1,4 @@
-//! Pure: names that every file system and Windows share accepts.
+//! Pure: sanitises names so that every file system and Windows share accepts them.
 
 #![deny(
     clippy::disallowed_methods,
@@ -12,31 +12,31 @@ use protocol::name::FILE_NAME_BYTES_MAX;
 /// Longest extension of a delivered file, with its dot.
 const ENDING_MAX: usize = 4;
 
-/// Names of devices, which Windows refuses with any extension.
+/// Reserved device names, which Windows rejects with any extension.
 const DEVICES: [&str; 4] = ["con", "prn", "aux", "nul"];
 
-/// A name without its extension. It stays as it is if it can, since edit software compares it with
-/// that of the original.
+/// Sanitises a file name without its extension. It is left unchanged if possible, because NLEs
+/// match it against the name of the original.
 pub(super) fn stem(name: &str) -> String {
     let name = printable(name);
     cut(&name, FILE_NAME_BYTES_MAX - ENDING_MAX).to_owned()
 }
 
-/// The stem of the file `name`.
+/// Returns the sanitised stem of the file `name`.
 pub(super) fn stem_of_file(name: &str) -> String {
     stem(name.rsplit_once('.').map_or(name, |(stem, _)| stem))
 }
 
-/// A name of a folder.
+/// Sanitises a folder name.
 pub(super) fn folder(name: &str) -> String {
     let name = printable(name);
     let name = cut(&name, FILE_NAME_BYTES_MAX);
-    // Windows drops these, and would not find the folder again.
+    // Windows strips trailing dots and spaces, and would then not find the folder.
     let kept = name.trim_end_matches(['.', ' ']);
     format!("{kept}{}", "_".repeat(name.len() - kept.len()))
 }
 
-/// The name for a file or folder whose own name is taken: always the same for the same `id`.
+/// Returns an alternative for a name that is taken. It is always the same for the same `id`.
 pub(super) fn distinct(name: &str, id: &str) -> String {
     let hash = BlobHash::of(id.as_bytes()).short();
     let ending = format!("-{}", &hash[..8]);
@@ -53,7 +53,7 @@ fn printable(name: &str) -> String {
     let mut name: String = (name.chars())
         .map(|c| if is_refused(c) { '_' } else { c })
         .collect();
-    // A hidden file would not be found, and `..` leads out of the folder.
+    // A leading dot would hide the file, and `..` would escape the folder.
     if name.is_empty() || name.starts_with('.') {
         name.replace_range(..name.len().min(1), "_");
     }

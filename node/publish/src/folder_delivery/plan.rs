@@ -1,4 +1,4 @@
-//! Pure: what has to be written into a delivery folder, or removed from it.
+//! Pure: plans which files to write to a delivery folder, and which to remove.
 
 #![deny(
     clippy::disallowed_methods,
@@ -22,24 +22,25 @@ use super::names;
 pub struct Write {
     pub subject: Subject,
     pub source: Source,
-    /// Path without the extension, which only the finished file tells.
+    /// Path without the extension, which is only known from the rendered file.
     pub place: String,
 }
 
-/// What to do, the most urgent first.
+/// The changes to make, most urgent first.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Plan {
     pub writes: Vec<Write>,
-    /// Files whose subject now lies elsewhere in the folder.
+    /// Old copies of files that have been delivered at a new path.
     pub moved: Vec<String>,
-    /// Files that are not wanted. They are removed if what they were made from is gone, and stay if
-    /// only the settings have changed.
+    /// Files that no longer belong in the folder. They are removed if their source was deleted, and
+    /// kept if only the settings have changed.
     pub unwanted: Vec<String>,
 }
 
-/// Compares what belongs into the folder with what is there.
+/// Compares the desired files with the delivered ones.
 ///
-/// A file keeps the name it has, whatever is added or deleted beside it: edit projects refer to it.
+/// A delivered file keeps its name when other files are added or deleted, because NLE projects
+/// refer to it.
 pub fn plan(wanted: &Wanted, delivered: &Delivered) -> Plan {
     let mut lying: BTreeMap<&Subject, Vec<(&str, &File)>> = BTreeMap::new();
     let mut taken: BTreeMap<String, Subject> = BTreeMap::new();
@@ -53,7 +54,7 @@ pub fn plan(wanted: &Wanted, delivered: &Delivered) -> Plan {
     let cards = card_folders(cards.collect(), wanted, delivered);
 
     let mut plan = Plan::default();
-    // Paths at which a wanted file lies, and subjects that are still missing somewhere.
+    // The paths of up-to-date files, and the subjects that still have to be written somewhere.
     let mut current: BTreeMap<Subject, &str> = BTreeMap::new();
     let mut missing: BTreeSet<Subject> = BTreeSet::new();
     let mut somewhere: BTreeSet<Subject> = BTreeSet::new();
@@ -102,14 +103,15 @@ pub fn plan(wanted: &Wanted, delivered: &Delivered) -> Plan {
                 plan.moved.push(path.to_owned());
             }
         } else if missing.contains(&subject.anywhere()) {
-            // It stays until the other one is there.
+            // Keep the old file until its replacement has been written.
         } else if somewhere.contains(&subject.anywhere()) {
             plan.moved.push(path.to_owned());
         } else {
             plan.unwanted.push(path.to_owned());
         }
     }
-    // Today's files are waited for. Hash lists come last, since they take long.
+    // Newest first, because editors are waiting for today's files. Checksum files go last, because
+    // they are slow.
     writes.sort_by_key(|(since, write)| (kind(&write.subject), Reverse(*since)));
     plan.writes = writes.into_iter().map(|(_, write)| write).collect();
     plan
@@ -123,7 +125,7 @@ const fn kind(subject: &Subject) -> u8 {
     }
 }
 
-/// The folder of each card. Two cards of one name have two folders.
+/// Assigns a folder to each card. Cards with the same name get different folders.
 fn card_folders(
     cards: BTreeSet<CardId>,
     wanted: &Wanted,
@@ -131,7 +133,7 @@ fn card_folders(
 ) -> BTreeMap<CardId, String> {
     let other = |id: CardId, name: &str| names::distinct(name, &id.to_string());
     let mut folders: BTreeMap<CardId, String> = BTreeMap::new();
-    // The files of videos that are on no card lie in these.
+    // These folders are reserved for videos that are not on a card.
     let mut taken: BTreeSet<String> = ["proxy", "subclips"].map(str::to_owned).into();
     for (path, file) in delivered.files() {
         let Some(id) = file.subject.card() else {
@@ -191,7 +193,7 @@ mod tests {
         Uuid::from_u128(number)
     }
 
-    /// Proxies by the number of their video, and on which card it lies.
+    /// Test state: desired and delivered proxies. Videos and cards are identified by number.
     struct World {
         wanted: Wanted,
         delivered: Delivered,
@@ -215,7 +217,7 @@ mod tests {
                 .insert(CardId::from_uuid(uuid(number)), card);
         }
 
-        /// Wants the proxy `version` of a video.
+        /// Adds version `version` of a video's proxy to the desired files.
         fn want(&mut self, number: u128, card: Option<u128>, stem: &str, version: u128) {
             let video = VideoId::from_uuid(uuid(number));
             let on = card.map(|card| OnCard {
@@ -322,7 +324,8 @@ mod tests {
         assert!(written[1].starts_with("A001/CLIP/Proxy/c1-"), "{written:?}");
         assert!(written[2].starts_with("Proxy-"), "{written:?}");
         assert!(written[3].starts_with("a001-"), "{written:?}");
-        // Neither the end of the first one nor an older one with the name changes any other.
+        // Deleting the first file, or adding an older one with its name, does not rename any other
+        // file.
         world.forget(10);
         world.check(&[], &["A001/CLIP/Proxy/C1.mov"]);
         world.want(5, Some(1), "C1", 104);

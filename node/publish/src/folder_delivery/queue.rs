@@ -1,4 +1,4 @@
-//! Pure: when each step of a delivery is due.
+//! Pure: schedules the steps of a delivery.
 
 #![deny(
     clippy::disallowed_methods,
@@ -14,20 +14,20 @@ use protocol::time::{Span, Timestamp};
 
 use super::plan::Write;
 
-/// How long the next node waits for the one before it, if both are running.
+/// How long a node waits for each running node that ranks before it for a step.
 const TURN: Span = Span::from_secs(120);
 
-/// How long a card must stay the same before its hash list is written.
+/// How long a card must be unchanged before its checksum file is written.
 const SETTLED: Span = Span::from_secs(60);
 
-/// Pause until the next look at a file that another node is writing.
+/// Delay before checking again on a file that another node is writing.
 const BUSY: Span = Span::from_secs(15);
 
-/// Pause after a failure. It doubles with each one, up to about an hour.
+/// Initial backoff after a failure. It doubles with each failure, up to about an hour.
 const RETRY_MIN: Span = Span::from_secs(15);
 const DOUBLINGS_MAX: u32 = 8;
 
-/// Something to do in a delivery folder.
+/// An operation on a delivery folder.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Step {
     Remove { path: String },
@@ -38,28 +38,29 @@ pub(super) enum Step {
 struct Pause {
     until: Timestamp,
     failures: u32,
-    /// Number of running nodes that may do the step before this one.
+    /// Number of running nodes that rank before this node for the step.
     turn: u64,
 }
 
 /// The steps of the newest plan.
 #[derive(Debug, Default)]
 pub(super) struct Queue {
-    /// By the time at which they are due, and their place in the plan.
+    /// Keyed by due time and position in the plan.
     steps: BTreeMap<(Timestamp, usize), Step>,
-    /// Of steps that wait. They survive a new plan with the same step.
+    /// The delays of waiting steps. A delay carries over to a new plan that has the same step.
     pauses: BTreeMap<Step, Pause>,
 }
 
 impl Queue {
-    /// Replaces the steps. `turn` is the place of this node among those that may do a step.
+    /// Replaces the steps. `turn` returns this node's rank among the nodes that can do a step.
     pub(super) fn fill(&mut self, now: Timestamp, steps: Vec<Step>, turn: impl Fn(&Step) -> u64) {
         let mut before = std::mem::take(&mut self.pauses);
         self.steps.clear();
         for (place, step) in steps.into_iter().enumerate() {
             let turn = turn(&step);
             let pause = before.remove(&step);
-            // The node that it waited for may have stopped.
+            // Drop the delay if the rank has changed: the node that ranked earlier may have
+            // stopped.
             let pause = pause.filter(|pause| pause.failures > 0 || pause.turn == turn);
             let pause = pause.or_else(|| {
                 let settled = if step.is_hash_list() {
@@ -93,7 +94,8 @@ impl Queue {
         self.steps.first_key_value().map(|((due, _), _)| *due)
     }
 
-    /// Forgets a step that was done. If it had failed before, the others that failed are due now.
+    /// Marks a step as done. If it had failed before, all other failed steps become due
+    /// immediately.
     pub(super) fn done(&mut self, step: &Step, now: Timestamp) {
         let pause = self.pauses.remove(step);
         if pause.is_none_or(|pause| pause.failures == 0) {
@@ -108,18 +110,18 @@ impl Queue {
         }
     }
 
-    /// Puts a step back that has only begun.
+    /// Requeues a step that is only partly done.
     pub(super) fn go_on(&mut self, step: Step, now: Timestamp) {
         self.insert(now, step);
     }
 
-    /// Puts a step back that another node is doing.
+    /// Requeues a step that another node is working on.
     pub(super) fn wait(&mut self, step: Step, now: Timestamp) {
         let failures = self.pauses.get(&step).map_or(0, |pause| pause.failures);
         self.pause(step, now + BUSY, failures);
     }
 
-    /// Puts a step back that has failed.
+    /// Requeues a failed step with backoff.
     pub(super) fn failed(&mut self, step: Step, now: Timestamp) {
         let failures = self.pauses.get(&step).map_or(0, |pause| pause.failures);
         let pause = RETRY_MIN.saturating_mul(1 << failures.min(DOUBLINGS_MAX));
@@ -150,7 +152,7 @@ impl Step {
         matches!(self, Self::Write(write) if matches!(write.subject, Subject::HashList { .. }))
     }
 
-    /// What the step is about: the path of a file, without its extension if that is not known yet.
+    /// The path of the step's file, without its extension if that is not known yet.
     pub(super) fn place(&self) -> &str {
         match self {
             Self::Remove { path } => path,
@@ -158,7 +160,7 @@ impl Step {
         }
     }
 
-    /// What nodes share out among them: all files of a video are one node's.
+    /// The key by which steps are divided among nodes. All files of a video go to the same node.
     pub(super) fn share(&self) -> String {
         match self {
             Self::Remove { path } => path.clone(),
@@ -170,7 +172,8 @@ impl Step {
     }
 }
 
-/// The place of `node` among `nodes` for `share`: 0 for the one that begins.
+/// Returns the rank of `node` among `nodes` for the key `share`, by rendezvous hashing. Rank 0 goes
+/// first.
 pub(super) fn turn(share: &str, node: &str, nodes: &[String]) -> u64 {
     let rank = |node: &str| BlobHash::of(format!("{share} {node}").as_bytes());
     let own = rank(node);
@@ -225,7 +228,7 @@ mod tests {
         let next = queue.next(at(15)).unwrap();
         assert_eq!(next, step("b"));
         queue.done(&next, at(16));
-        // Also after a new plan.
+        // They stay due after a new plan.
         queue.fill(at(16), ["a", "c"].map(step).to_vec(), |_| 0);
         assert_eq!(queue.next(at(16)), Some(step("a")));
         assert_eq!(queue.next(at(16)), Some(step("c")));

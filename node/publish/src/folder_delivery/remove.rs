@@ -11,8 +11,8 @@ use super::write::is_unchanged;
 
 type Changes = Vec<(String, Option<Entry>)>;
 
-/// Removes the file at `path` if it is the one that was delivered. What somebody else put there or
-/// changed stays, and is not the cluster's any more.
+/// Removes the file at `path` if it is still the one that was delivered. A file that a user has
+/// created or modified is kept, and is no longer tracked.
 ///
 /// # Errors
 /// The disk fails, or the file is in use.

@@ -1,5 +1,6 @@
-//! Tests of deliveries with real folders, a local origin and a catalogue in memory; the time is passed
-//! in, so no test waits.
+//! Delivery tests with real folders, a local origin and an in-memory catalogue.
+//!
+//! The time is passed in, so no test has to wait.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -190,7 +191,7 @@ async fn the_newest_proxy_replaces_the_one_before() {
     node.run(20).await;
     world.check(&[("A001/Proxy/C0001.mov", "first")]);
 
-    // Other settings remove nothing, but a proxy that is deleted is removed all the same.
+    // Changing the settings removes nothing, but a deleted proxy is still removed.
     let mut node = world.start(|options| options.preset = Some("dnxhr-lb".to_owned()));
     node.run(30).await;
     world.check(&[("A001/Proxy/C0001.mov", "first")]);
@@ -227,7 +228,7 @@ async fn files_of_others_are_never_touched() {
     );
     assert!(told[0].contains("another file has its name"), "{told:?}");
     fs::write(world.path("A001/Proxy/changed.mov"), "graded").unwrap();
-    // Copied back from a backup: another time, and the same content.
+    // Simulate a restore from a backup: a different modification time, but the same content.
     let plain = fs::File::options()
         .write(true)
         .open(world.path("A001/Proxy/plain.mov"));
@@ -285,7 +286,7 @@ async fn a_folder_that_is_not_mounted_is_waited_for() {
     world.check(&[("A001/Proxy/a.mov", "proxy")]);
     assert!(node.told().is_empty());
 
-    // Now the empty mount point is there.
+    // This time, unmounting leaves an empty mount point.
     unmount();
     fs::create_dir(&root).unwrap();
     cluster.propose(Command::DeleteVideo { video }).await;
@@ -387,7 +388,7 @@ async fn two_nodes_share_a_folder() {
     let paths: Vec<String> = world.tree().into_keys().collect();
     assert_eq!(paths, expected);
 
-    // One of them is gone: the other one adds, and removes what both have written.
+    // One node stops. The other delivers new files, and removes files that either of them wrote.
     drop(b);
     let last = cluster.video(None, "last.mov").await;
     cluster.proxy(last, "prores-proxy", "last").await;
@@ -406,7 +407,7 @@ async fn nodes_that_write_the_same_file_at_once_do_no_harm() {
     let world = World::new().await;
     let video = world.cluster.video(CARD, "a.mov").await;
     world.cluster.proxy(video, "prores-proxy", "proxy").await;
-    // Neither knows of the other one, so both begin at once.
+    // Neither node knows about the other, so both start at once.
     let mut a = world.start_node("a", &["a"], |_| {});
     let mut b = world.start_node("b", &["b"], |_| {});
     tokio::join!(a.run(0), b.run(0));
@@ -454,10 +455,10 @@ async fn what_a_crash_left_is_removed_or_recognised() {
         },
     };
     let own = Dir::open(&world.path(delivery_journal::FOLDER)).unwrap();
-    // The node stopped after the file had its name, and before the journal had it.
+    // The node crashed after renaming the file, but before recording it in the journal.
     fs::remove_file(world.path(".reelmesh/a.jsonl")).unwrap();
     delivery_journal::claim(&own, "a", &claim(".x.part")).unwrap();
-    // Another node stopped for good while it was writing.
+    // Another node stopped permanently while it was writing.
     fs::write(world.path("A001/Proxy/.y.part"), "pro").unwrap();
     delivery_journal::claim(&own, "b", &claim(".y.part")).unwrap();
     let mut node = world.start(|_| {});

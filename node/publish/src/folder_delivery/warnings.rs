@@ -1,4 +1,4 @@
-//! What keeps files from being delivered: one warning for each cause, until it is over.
+//! Tracks delivery problems, with one warning per cause until it is resolved.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -8,7 +8,7 @@ use tracing::{info, warn};
 
 use super::Error;
 
-/// A cause, which concerns the whole folder or some of its files.
+/// The cause of a problem, which affects the whole folder or some of its files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Cause {
     Folder,
@@ -23,11 +23,11 @@ pub(super) enum Cause {
 #[derive(Debug)]
 struct Trouble {
     why: String,
-    /// Paths without extension; empty if nothing can be delivered.
+    /// Paths of the affected files, without extension. Empty if the whole folder is affected.
     files: BTreeSet<String>,
 }
 
-/// Everything that is wrong with one folder.
+/// The current problems of one delivery folder.
 #[derive(Debug)]
 pub(super) struct Troubles {
     folder: String,
@@ -36,12 +36,12 @@ pub(super) struct Troubles {
 }
 
 impl Cause {
-    /// Whether it concerns everything.
+    /// Whether the cause affects the whole folder.
     const fn is_whole(self) -> bool {
         matches!(self, Self::Folder | Self::Project)
     }
 
-    /// `None` for what is over in a moment.
+    /// Returns the cause of `error`, or `None` if it is transient.
     pub(super) const fn of(error: &Error) -> Option<Self> {
         Some(match error {
             Error::Busy => return None,
@@ -65,7 +65,7 @@ impl Troubles {
         (troubles, receiver)
     }
 
-    /// Reports that nothing can be delivered, or only not the file at `place`.
+    /// Reports a problem with the file at `place`, or with the whole folder if `place` is `None`.
     pub(super) fn report(&mut self, cause: Cause, why: String, place: Option<&str>) {
         let is_new = !self.standing.contains_key(&cause);
         let trouble = self.standing.entry(cause).or_insert_with(|| Trouble {
@@ -87,7 +87,7 @@ impl Troubles {
         self.tell();
     }
 
-    /// Ends a cause that concerned the whole folder.
+    /// Clears a problem that affected the whole folder.
     pub(super) fn end(&mut self, cause: Cause) {
         if self.standing.remove(&cause).is_some() {
             info!(folder = self.folder, "files are delivered again");
@@ -95,7 +95,7 @@ impl Troubles {
         }
     }
 
-    /// Ends what concerned the file at `place`.
+    /// Clears the problem with the file at `place`.
     pub(super) fn done(&mut self, place: &str) {
         let mut standing = self.standing.values_mut();
         if standing.any(|trouble| trouble.files.remove(place)) {
@@ -103,7 +103,7 @@ impl Troubles {
         }
     }
 
-    /// Keeps only the files for which `is_open` is true: others were delivered or deleted.
+    /// Keeps only the files for which `is_open` is true. The others were delivered or deleted.
     pub(super) fn retain(&mut self, is_open: impl Fn(&str) -> bool) {
         let before = self.standing.len();
         self.standing.retain(|cause, trouble| {

@@ -1,4 +1,4 @@
-//! Writes one file into a delivery folder: beside its target, verified, and renamed.
+//! Writes one file into a delivery folder atomically: temporary file, verification, rename.
 
 use std::fs::File as Disk;
 use std::io::{self, Read as _, Seek as _, Write as _};
@@ -20,21 +20,21 @@ const READ_BYTES: usize = 1 << 20;
 /// Space that a delivery leaves free, for journals and for other programs.
 const FREE_BYTES: u64 = 64 << 20;
 
-/// What lies at the path of a file.
+/// The state of a file's target path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Standing {
     Nothing,
-    /// An older file of ours, which may be replaced.
+    /// An older delivered file, which can be replaced.
     Ours,
-    /// The same content, written by the cluster or by somebody else.
+    /// A file with the same content, whether the cluster wrote it or not.
     Same {
         is_ours: bool,
     },
-    /// Anything else, also a file of ours that was changed.
+    /// Anything else, including a delivered file that has since been modified.
     Foreign,
 }
 
-/// A file that is being written. Dropped before it is finished, it leaves nothing behind.
+/// A file that is being written. Dropping it before it is finished removes the temporary file.
 #[derive(Debug)]
 pub(super) struct Writing {
     folder: Folder,
@@ -48,10 +48,10 @@ pub(super) struct Writing {
 }
 
 impl Writing {
-    /// Begins to write `file` at `path`. `None` if it is there already.
+    /// Starts writing `file` at `path`. Returns `None` if the same content is already there.
     ///
     /// # Errors
-    /// Another file lies there, or the disk fails or is full.
+    /// A different file exists at the path, or the disk fails or is full.
     pub(super) fn begin(
         folder: Folder,
         journals: &mut Journals,
@@ -130,10 +130,11 @@ impl Writing {
         Ok(())
     }
 
-    /// Verifies the file, puts it at its path and notes it in the journal.
+    /// Verifies the file, renames it to its final path and records it in the journal.
     ///
     /// # Errors
-    /// The content is not the expected one, another file lies there now, or the disk fails.
+    /// The content does not match its hash, a different file has appeared at the path, or the disk
+    /// fails.
     pub(super) fn finish(mut self, journals: &mut Journals) -> Result<(), Error> {
         let finished = self.place(journals);
         if finished.is_err() && !self.is_finished {
@@ -148,7 +149,8 @@ impl Writing {
             return Err(Error::Damaged);
         }
         self.file.sync_all()?;
-        // Read from the disk, not from memory. This is only a hint.
+        // Drop the cached pages, so that verification reads from the disk. The kernel can ignore
+        // this.
         let _is_dropped = fadvise(&self.file, 0, None, Advice::DontNeed);
         if hash(&mut self.file)? != wanted.blake3 {
             return Err(Error::Unreliable);
@@ -159,7 +161,7 @@ impl Writing {
         match standing(folder, &self.parent, journals, path, &claim.file)? {
             Standing::Ours => self.parent.rename(&claim.temporary, name)?,
             Standing::Nothing => self.parent.rename_new(&claim.temporary, name)?,
-            // Another node was faster, and has it in its journal in a moment.
+            // Another node finished first, and is about to record the file in its journal.
             Standing::Same { .. } => return Err(Error::Busy),
             Standing::Foreign => return Err(Error::InTheWay),
         }
@@ -169,7 +171,7 @@ impl Writing {
         Ok(())
     }
 
-    /// Removes what was begun.
+    /// Aborts the write and cleans up.
     pub(super) fn abandon(self, journals: &mut Journals) {
         drop(abandon(&self.folder, journals, &self.claim));
     }
@@ -206,14 +208,14 @@ fn create(root: &Dir, above: &str, claim: &Claim) -> io::Result<(Dir, Disk)> {
         root.below(above)?.create_folder(name)?;
     }
     let parent = root.below(above)?;
-    // Of this node, from before a crash.
+    // Remove any temporary file that this node left in a crash.
     drop(parent.remove_file(&claim.temporary));
     let file = parent.create(&claim.temporary)?;
     Ok((parent, file))
 }
 
-/// Ends a claim, in whatever state a crash or a failure has left it: the finished file and the folders
-/// are noted in the journal of this node, and the temporary file is removed.
+/// Releases a claim, in whatever state a crash or failure left it. Records the finished file and
+/// the created folders in this node's journal, and removes the temporary file.
 ///
 /// # Errors
 /// The disk fails or is full.
@@ -226,7 +228,8 @@ pub(super) fn settle(folder: &Folder, journals: &mut Journals, claim: &Claim) ->
     }
     let (above, name) = claim.path.rsplit_once('/').unwrap_or(("", &claim.path));
     if let Ok(parent) = folder.root.below(above) {
-        // As long as it is there, the file at the path is another one.
+        // If the temporary file still exists, the rename never happened, and the file at the path
+        // is a different one.
         let was_renamed = parent.remove_file(&claim.temporary).is_err();
         let found = parent.look(name)?;
         let known = journals.delivered().file(&claim.path);
@@ -245,7 +248,7 @@ pub(super) fn settle(folder: &Folder, journals: &mut Journals, claim: &Claim) ->
     delivery_journal::unclaim(&folder.own, &folder.node)
 }
 
-/// As [`settle`], and removes folders that are left empty.
+/// Like [`settle`], but also removes folders that are left empty.
 fn abandon(folder: &Folder, journals: &mut Journals, claim: &Claim) -> io::Result<()> {
     settle(folder, journals, claim)?;
     let removed = prune(folder, journals, &claim.path);
@@ -263,7 +266,7 @@ fn standing(
     let Some(found) = parent.look(name)? else {
         return Ok(Standing::Nothing);
     };
-    // Another node may have finished the file, and not its line in the journal.
+    // Another node may have finished the file without having recorded it in its journal yet.
     let claims = delivery_journal::claims(&folder.own)?;
     let claims = claims.iter().filter(|(node, _)| **node != folder.node);
     let claimed = claims.filter(|(_, claim)| claim.path == path);
@@ -292,7 +295,8 @@ fn standing(
     })
 }
 
-/// Whether a file still has the content that was written. It is read if its time has changed.
+/// Whether a file still has the content that was written. It is hashed only if its modification
+/// time has changed.
 ///
 /// # Errors
 /// The disk fails.

@@ -1,5 +1,6 @@
-//! Pure: resolves `[origin]` to a complete description of the store, from its URL, the provider's
-//! defaults and the keys that override them.
+//! Pure: resolves `[origin]` to a complete description of the store.
+//!
+//! It combines the URL, the provider's defaults and the keys that override them.
 
 #![deny(
     clippy::disallowed_methods,
