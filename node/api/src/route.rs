@@ -18,10 +18,11 @@ use super::state::Api;
 use crate::access::permissions::Object;
 use crate::server::idempotency;
 
-/// Largest request body in bytes, unless the route sets another limit.
+/// Maximum request body size in bytes, unless the route sets another limit.
 const BODY_MAX_BYTES: usize = 64 << 10;
 
-/// Who can call a route. `access::admit` checks it before the handler runs.
+/// The permission required to call a route. The authentication middleware checks it before the
+/// handler runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Permission {
     /// Any client, for the given reason.
@@ -164,7 +165,7 @@ impl<S: Clone + Send + Sync + 'static> Route<S> {
         }
     }
 
-    /// Sets the size of the largest request body.
+    /// Sets the maximum request body size.
     pub(super) fn body_limit(mut self, max_bytes: usize) -> Self {
         self.body_max_bytes = max_bytes;
         self

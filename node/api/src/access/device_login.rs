@@ -1,7 +1,7 @@
-//! Lets a person sign `reelmesh login` in from a browser (`/terminal`).
+//! Lets a user authorise `reelmesh login` from a browser (`/terminal`).
 //!
-//! The terminal makes the secret of its token itself, and the address contains the hash. So nothing is
-//! stored, and no code can be guessed, until the person says yes.
+//! The CLI generates its token's secret itself, and the URL contains only the hash. Nothing is
+//! stored until the user confirms, so there is no pending code to guess.
 
 use axum::extract::{Extension, Form, Query, State};
 use axum::http::StatusCode;
@@ -17,12 +17,12 @@ use crate::error::Error;
 use crate::prerender::escaped;
 use crate::state::Api;
 
-/// A terminal that asks to be signed in.
+/// A sign-in request from the CLI.
 #[derive(Deserialize)]
 pub(crate) struct Terminal {
-    /// Hash of the secret that the terminal keeps.
+    /// Hash of the secret that the CLI generated.
     key: String,
-    /// Name of its machine.
+    /// Name of the machine that the CLI runs on.
     #[serde(default)]
     name: String,
 }
@@ -38,7 +38,7 @@ fn page(title: &str, body: &str) -> Html<String> {
     Html(page.replace("{title}", title).replace("{body}", body))
 }
 
-/// Opening the page changes nothing.
+/// Shows the confirmation page. Opening it changes nothing.
 pub(crate) async fn ask(
     State(api): State<Api>,
     access: Access,
@@ -86,8 +86,8 @@ pub(crate) async fn allow(
         return Err(Error::forbidden());
     };
     let now = api.catalog.now();
-    // What the directory vouched for ends at the same time everywhere, so that nobody stays signed in
-    // who has left the company.
+    // A token authorised from a single sign-on session expires with that session, so that a user
+    // who leaves the organisation doesn't stay signed in.
     let (directory_until, sso_session) = api.catalog.read(|catalog| {
         let own = identity.secret.and_then(|own| catalog.credential(&own));
         let own = own.filter(|own| own.is_by_directory);

@@ -60,11 +60,11 @@ pub(crate) fn check(
     Err(Error::forbidden())
 }
 
-/// Something that a path names.
+/// An object that is referenced in a request path.
 struct Named {
-    /// Several for a card whose files are in several projects.
+    /// The object's project. A card can have files in several projects.
     projects: Vec<ProjectId>,
-    /// The answer to accounts that may not see it.
+    /// The error for accounts that cannot see the object.
     missing: Error,
 }
 
@@ -133,7 +133,7 @@ impl Named {
     }
 }
 
-/// The rights of a request, for handlers that filter what they return.
+/// The permissions of a request, for handlers that filter their responses.
 #[derive(Debug, Clone)]
 pub(crate) struct Access(pub(crate) Arc<Rights>);
 
@@ -153,8 +153,8 @@ impl<S: Sync> FromRequestParts<S> for Access {
 }
 
 impl Access {
-    /// Checks a right on a video that a body or query names. What the account does not see is
-    /// answered like a video that does not exist.
+    /// Checks a permission on a video that is referenced in a body or query. A video that the
+    /// account cannot see gets the same error as one that doesn't exist.
     pub(crate) fn check(&self, catalog: &Catalog, act: Act, id: VideoId) -> Result<(), Error> {
         let Some(video) = catalog.video(id) else {
             return Ok(());
@@ -169,7 +169,7 @@ impl Access {
         })
     }
 
-    /// The project in which something new belongs: the wanted one, or the usual one of the account.
+    /// The project for a new object: `wanted`, or else the account's default project.
     pub(crate) fn project(
         &self,
         catalog: &Handle,

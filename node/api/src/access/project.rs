@@ -1,4 +1,4 @@
-//! Serves `/api/v1/projects`: videos with the people who may use them.
+//! Serves `/api/v1/projects`: projects and their members.
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
@@ -24,7 +24,7 @@ use crate::server::extract::{Id, Json};
 use crate::server::local_client::Local;
 use crate::state::Api;
 
-/// A project as `access` may see it; `None` if it may not.
+/// The response body for a project, or `None` if `access` cannot see it.
 fn shown(
     catalog: &Catalog,
     access: &Access,
@@ -86,8 +86,8 @@ fn found(api: &Api, access: &Access, id: ProjectId) -> Result<Project, Error> {
     found.ok_or_else(|| Error::project_not_found(id))
 }
 
-/// The answer to a change, with the caller's role after it. The change may have ended that role, as
-/// when an administrator seals a project.
+/// The response to a change, with the caller's role after it. The change may have removed that
+/// role, for example when an administrator seals a project.
 fn changed(api: &Api, access: &Access, id: ProjectId) -> Result<axum::Json<Project>, Error> {
     let found = api.catalog.read(|catalog| {
         let now = access.0.account.map(|account| catalog.rights(&account));
@@ -106,7 +106,7 @@ async fn propose(api: &Api, caller: Caller, command: PeopleCommand) -> Result<()
     Ok(())
 }
 
-/// List the projects that one sees, by name
+/// List the projects that you can see, by name
 #[utoipa::path(get, path = "/api/v1/projects", tag = "projects",
     responses((status = 200, body = Page<Project>)))]
 pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<Project>> {
@@ -198,7 +198,7 @@ pub(crate) async fn remove(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The person or group with this id.
+/// Finds the user or group with this id.
 fn member(api: &Api, text: &str) -> Result<Member, Error> {
     let found = api.catalog.read(|catalog| {
         let person = text
@@ -217,7 +217,7 @@ fn member(api: &Api, text: &str) -> Result<Member, Error> {
     found.ok_or_else(|| Error::person_not_found(shown))
 }
 
-/// Add a person or a group to a project, or change what they may do there
+/// Add a user or a group to a project, or change their role
 #[utoipa::path(put, path = "/api/v1/projects/{id}/members/{member}", tag = "projects",
     params(("id" = ProjectId, Path), ("member" = String, Path)), request_body = MemberLevel,
     responses((status = 200, body = Project), (status = 403, body = Problem), (status = 404, body = Problem)))]
@@ -288,9 +288,10 @@ pub(crate) async fn take_videos(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Preview a move of videos into a project
+/// Preview moving videos into a project
 ///
-/// Lists the videos that would move, and the bins and review links that would lose one. Changes nothing.
+/// Lists the videos that would move, and the bins and review links that they would leave. This
+/// request changes nothing.
 #[utoipa::path(post, path = "/api/v1/projects/{id}/videos/preview", tag = "projects",
     params(("id" = ProjectId, Path)), request_body = Moved,
     responses((status = 200, body = MovePreview), (status = 403, body = Problem), (status = 404, body = Problem)))]

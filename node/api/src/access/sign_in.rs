@@ -1,4 +1,4 @@
-//! The page on which browsers sign in (`/api/v1/sign-in`), with a password or an API token.
+//! The browser sign-in page (`/api/v1/sign-in`), which takes a password or an API token.
 
 use axum::extract::{Form, Query, State};
 use axum::http::Extensions;
@@ -13,7 +13,7 @@ use crate::error::Error;
 use crate::prerender;
 use crate::state::Api;
 
-/// The form of the page: a token, or a name and a password.
+/// The sign-in form: a token, or a name and a password.
 #[derive(Deserialize)]
 pub(crate) struct SignIn {
     #[serde(default)]
@@ -26,7 +26,7 @@ pub(crate) struct SignIn {
     next: String,
 }
 
-/// Where the browser goes after signing in.
+/// The redirect target after sign-in.
 #[derive(Deserialize)]
 pub(crate) struct Onward {
     #[serde(default)]
@@ -40,14 +40,14 @@ pub(crate) async fn ask(
 ) -> Response {
     if sso::signs_in_automatically(&api, &headers) && api.catalog.read(Catalog::has_people) {
         let mut response = Redirect::to(&sso::address(&next)).into_response();
-        // The directory may not answer: whoever comes back can use a password.
+        // The identity provider may be down. If the user comes back, show the password form.
         sso::stop_automatic_sign_in(&mut response);
         return response;
     }
     page(&api, "", &next).into_response()
 }
 
-/// The page; without people it asks for a token only.
+/// Renders the sign-in page. If the cluster has no users, it asks only for a token.
 pub(crate) fn page(api: &Api, message: &str, next: &str) -> Html<String> {
     let has_people = api.catalog.read(Catalog::has_people);
     let message = if message.is_empty() {
@@ -93,7 +93,7 @@ pub(crate) async fn sign_in(
             session::set_cookie(&mut response, is_tls(&headers), &secret);
             response
         }
-        // A program that signs in with its token reads the code.
+        // An API client that signs in with a token needs the error code, not an HTML page.
         Err(error) if form.name.is_empty() && !accepts_pages(&headers) => error.into_response(),
         Err(error) => (error.status(), page(&api, error.detail(), &next)).into_response(),
     }
@@ -109,7 +109,7 @@ fn by_token(api: &Api, token: &str) -> Result<Secret, Error> {
     secret.ok_or_else(Error::token_unknown)
 }
 
-/// Whether the client is a browser that shows a page.
+/// Whether the client accepts HTML, as a browser does.
 pub(crate) fn accepts_pages(headers: &HeaderMap) -> bool {
     let accepted = headers.get(header::ACCEPT);
     accepted
@@ -117,7 +117,8 @@ pub(crate) fn accepts_pages(headers: &HeaderMap) -> bool {
         .is_some_and(|kinds| kinds.contains("text/html"))
 }
 
-/// Whether a form was sent by a page over TLS, by the page's own origin, since TLS may end at a proxy.
+/// Whether the request came from a page served over TLS. Uses the `Origin` header, because TLS may
+/// be terminated at a proxy.
 pub(crate) fn is_tls(headers: &HeaderMap) -> bool {
     let page = headers.get(header::ORIGIN).map(HeaderValue::as_bytes);
     page.is_some_and(|origin| origin.starts_with(b"https://"))

@@ -1,4 +1,4 @@
-//! Serves `/api/v1/synced-sound`: which recording is the sound of which video.
+//! Serves `/api/v1/synced-sound`: audio sync between recordings and videos.
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
@@ -20,24 +20,25 @@ use crate::error::Error;
 use crate::server::extract::{Json, Query};
 use crate::state::Api;
 
-/// Longest list.
+/// Maximum number of pairs in a response.
 const LISTED_MAX: usize = 500;
 
-/// Which pairs are listed.
+/// Filters for the list of pairs.
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct Asked {
-    /// Only those of this video or recording.
+    /// Only pairs that include this video or recording.
     video: Option<VideoId>,
-    /// Only those that a person has to settle, or only the others.
+    /// `true` lists only uncertain matches, which a user has to confirm; `false` lists only the
+    /// others.
     doubtful: Option<bool>,
 }
 
-/// List recordings with the videos that they are the sound of
+/// List audio recordings and the videos that they are synced to
 ///
-/// The newest videos come first, and at most 500 pairs are listed. Doubts about a video that has its sound
-/// are left out, unless `video` asks for them.
+/// Returns at most 500 pairs, newest video first. Uncertain matches for a video that already has
+/// synced audio are left out unless `video` is given.
 #[utoipa::path(get, path = "/api/v1/synced-sound", tag = "sound", params(Asked),
     responses((status = 200, body = Page<SyncedSound>)))]
 pub(crate) async fn list(
@@ -77,10 +78,10 @@ pub(crate) async fn list(
     })
 }
 
-/// Say that a recording is the sound of a video
+/// Sync an audio recording to a video
 ///
-/// The video plays with it from then on, unless `is_used` is `false`. With `start_ns` it is moved, or synced
-/// if it was not found.
+/// The video then plays with this recording, unless `is_used` is `false`. Use `start_ns` to adjust
+/// the offset, or to sync a pair that was not matched automatically.
 #[utoipa::path(put, path = "/api/v1/videos/{id}/synced-sound/{recording}", tag = "sound",
     params(("id" = VideoId, Path), ("recording" = VideoId, Path)), request_body = SoundChoice,
     responses((status = 200, body = SyncedSound), (status = 404, body = Problem), (status = 409, body = Problem)))]
@@ -108,9 +109,9 @@ pub(crate) async fn choose(
         .ok_or_else(|| Error::video_not_found(recording))
 }
 
-/// Say that a recording is not the sound of a video
+/// Reject the match between an audio recording and a video
 ///
-/// It is not offered again.
+/// The match is not suggested again.
 #[utoipa::path(delete, path = "/api/v1/videos/{id}/synced-sound/{recording}", tag = "sound",
     params(("id" = VideoId, Path), ("recording" = VideoId, Path)),
     responses((status = 204), (status = 404, body = Problem)))]

@@ -1,4 +1,4 @@
-//! Serves `/api/v1/presets` and `/api/v1/luts`: presets of edit proxies, and their LUTs.
+//! Serves `/api/v1/presets` and `/api/v1/luts`: edit proxy presets and their LUTs.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -18,11 +18,11 @@ use crate::error::Error;
 use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
 
-/// Largest LUT. A `.cube` file with 129 points per axis, the most that Resolve reads, has about
-/// 60 MB.
+/// Maximum size of an uploaded LUT. A `.cube` file with 129 points per axis, the most that Resolve
+/// reads, is about 60 MB.
 pub(crate) const CUBE_MAX_BYTES: usize = 80 << 20;
 
-/// List the presets of edit proxies by name
+/// List edit proxy presets by name
 #[utoipa::path(get, path = "/api/v1/presets", tag = "presets",
     responses((status = 200, body = Presets)))]
 pub(crate) async fn list(State(api): State<Api>) -> axum::Json<Presets> {
@@ -81,7 +81,7 @@ pub(crate) async fn save(
 
 /// Delete a preset
 ///
-/// Edit proxies that were made with it stay.
+/// Edit proxies that were created with it are kept.
 #[utoipa::path(delete, path = "/api/v1/presets/{name}", tag = "presets",
     params(("name" = String, Path)),
     responses(
@@ -124,7 +124,8 @@ pub(crate) async fn luts(State(api): State<Api>) -> axum::Json<Vec<Lut>> {
 
 /// Upload a LUT
 ///
-/// The body is a `.cube` file of Adobe, Iridas or Resolve: a 3D LUT, a 1D LUT, or both.
+/// The body is a `.cube` file in the Adobe, Iridas or Resolve format, containing a 3D LUT, a 1D
+/// LUT, or both.
 #[utoipa::path(post, path = "/api/v1/luts", tag = "presets", params(Named),
     request_body(content = String, content_type = "application/octet-stream"),
     responses((status = 201, body = Lut), (status = 422, body = Problem)))]

@@ -24,12 +24,13 @@ use media::hls::manifest as parsed;
 use media::hls::names;
 use media::interchange::relink;
 
-/// Preset of edit proxies if neither the request nor the project names one.
+/// The default preset, used if neither the request nor the project specifies one.
 const PRESET: &str = "prores-proxy";
 
 /// Create an edit proxy
 ///
-/// If one with the same version of the preset exists or is being made, it is returned instead.
+/// If a proxy with the same preset version already exists or is being rendered, that proxy is
+/// returned instead.
 #[utoipa::path(post, path = "/api/v1/videos/{id}/proxies", tag = "proxies",
     params(("id" = VideoId, Path)), request_body = NewProxy,
     responses(
@@ -51,7 +52,7 @@ pub(crate) async fn make(
         let probe = record.probe.as_deref();
         let probe = probe.ok_or_else(|| Error::video_not_probed(video))?;
         let preset = preset(catalog, new.preset.as_deref(), Some(*record.project))?;
-        // Checked before a job is queued.
+        // Validate the preset for this video before a job is queued.
         let lut = preset.lut.and_then(|lut| catalog.lut(lut));
         worker::proxy::pipeline::task(probe, &preset, lut.map(AsRef::as_ref), 1).map_err(
             |error| {
@@ -80,7 +81,8 @@ pub(crate) async fn make(
     shown(&api, id).map(|proxy| (StatusCode::CREATED, axum::Json(proxy)))
 }
 
-/// The preset called `name`; without a name that of the project, or else the default one.
+/// Finds the preset called `name`. Without a name, falls back to the project's preset and then to
+/// the default.
 pub(crate) fn preset(
     catalog: &Catalog,
     name: Option<&str>,
@@ -165,10 +167,10 @@ pub(crate) async fn download(
     immutable::file(&api, &headers, &key, &made.proxy.object, &name).await
 }
 
-/// Check whether edit software will relink an edit proxy to its original
+/// Check whether NLEs will relink an edit proxy to its original
 ///
-/// The report compares the analysis of both files. The proxy is decoded frame by frame before it
-/// counts as finished.
+/// The report compares the analysis of both files. Every frame of a proxy is decoded before the
+/// proxy counts as finished.
 #[utoipa::path(get, path = "/api/v1/proxies/{id}/report", tag = "proxies",
     params(("id" = ProxyId, Path)),
     responses((status = 200, body = Report), (status = 404, body = Problem), (status = 409, body = Problem)))]

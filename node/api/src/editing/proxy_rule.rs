@@ -1,4 +1,4 @@
-//! Serves `/api/v1/rules`: rules by which edit proxies are made.
+//! Serves `/api/v1/rules`: rules that create edit proxies automatically.
 
 use std::collections::BTreeMap;
 
@@ -44,7 +44,8 @@ fn shown(catalog: &Catalog, rule: &Rule, made: &BTreeMap<RuleId, Made>) -> Proxy
     }
 }
 
-/// Whether the account sees a rule of `project`; without one, it concerns all projects.
+/// Whether the account can see a rule of `project`. A rule without a project applies to all
+/// projects.
 fn sees(access: &Access, project: Option<ProjectId>) -> bool {
     project.map_or_else(
         || access.0.is_cluster_wide(),
@@ -64,7 +65,7 @@ fn one(api: &Api, access: &Access, id: RuleId) -> Result<axum::Json<ProxyRule>, 
     })
 }
 
-/// The preset of a rule, which has to be one that the account may make.
+/// Checks that the account has access to the rule's scope, and returns the rule's preset.
 fn preset_of(catalog: &Catalog, access: &Access, new: &NewProxyRule) -> Result<Preset, Error> {
     match new.project {
         Some(project) if !access.0.sees(project) => return Err(Error::project_not_found(project)),
@@ -92,7 +93,7 @@ async fn propose(api: &Api, caller: Caller, command: RuleCommand) -> Result<(), 
     Ok(())
 }
 
-/// List rules for edit proxies, by name
+/// List edit proxy rules by name
 #[utoipa::path(get, path = "/api/v1/rules", tag = "rules",
     responses((status = 200, body = Page<ProxyRule>)))]
 pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<ProxyRule>> {
@@ -109,9 +110,9 @@ pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<P
     })
 }
 
-/// Create a rule for edit proxies
+/// Create an edit proxy rule
 ///
-/// From now on an edit proxy is made of each video that matches, as soon as the video is analysed.
+/// From now on, each matching video gets an edit proxy as soon as it has been analysed.
 #[utoipa::path(post, path = "/api/v1/rules", tag = "rules", request_body = NewProxyRule,
     responses((status = 201, body = ProxyRule), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn create(
@@ -139,7 +140,7 @@ pub(crate) async fn create(
     Ok((StatusCode::CREATED, one(&api, &access, rule)?))
 }
 
-/// Estimate what a rule would make of the videos that are there already
+/// Estimate the proxies that a rule would create for existing videos
 #[utoipa::path(post, path = "/api/v1/rules/estimate", tag = "rules", request_body = NewProxyRule,
     responses((status = 200, body = ProxyRuleEstimate), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn estimate(
@@ -164,9 +165,9 @@ pub(crate) async fn estimate(
     })
 }
 
-/// Change a rule for edit proxies, or turn it on or off
+/// Change, enable or disable an edit proxy rule
 ///
-/// Videos that came while it was off are made up for.
+/// Enabling a rule also applies it to videos that were added while it was disabled.
 #[utoipa::path(patch, path = "/api/v1/rules/{id}", tag = "rules",
     params(("id" = RuleId, Path)), request_body = ProxyRuleChange,
     responses((status = 200, body = ProxyRule), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
@@ -189,7 +190,7 @@ pub(crate) async fn change(
             priority: change.priority.unwrap_or(rule.priority),
         };
         let preset = preset_of(catalog, &access, &new)?;
-        // A rule whose bin was deleted can still be turned off.
+        // Only validate a new filter, so that a rule whose bin was deleted can still be disabled.
         if has_new_filter {
             check_filter(catalog, &new)?;
         }
@@ -208,9 +209,9 @@ pub(crate) async fn change(
     one(&api, &access, id)
 }
 
-/// Delete a rule for edit proxies
+/// Delete an edit proxy rule
 ///
-/// The edit proxies that it has made stay.
+/// The edit proxies that it created are kept.
 #[utoipa::path(delete, path = "/api/v1/rules/{id}", tag = "rules",
     params(("id" = RuleId, Path)),
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]

@@ -26,9 +26,9 @@ use crate::server::idempotency::new_id;
 use crate::state::Api;
 use crate::view;
 
-/// Most cards in the library's filter.
+/// Maximum number of cards in the library's filter.
 const CARDS_MAX: usize = 200;
-/// Most cameras and most reels there.
+/// Maximum number of cameras, and of reels, in the library's filter.
 const NAMES_MAX: usize = 200;
 
 /// List the values that the library can be filtered by
@@ -96,7 +96,7 @@ pub(crate) async fn label(
     access: Access,
     Json(mut wanted): Json<Labelling>,
 ) -> Result<StatusCode, Error> {
-    // Like videos that no longer exist.
+    // Skip videos that the caller cannot see, as if they no longer existed.
     api.catalog.read(|catalog| {
         let sees = |id: &VideoId| {
             let video = catalog.video(*id);
@@ -188,9 +188,9 @@ pub(crate) async fn rename_bin(
     shown(&api, bin).map(axum::Json)
 }
 
-/// Move a bin into another one
+/// Move a bin into another bin
 ///
-/// What is in it moves with it.
+/// Its contents move with it.
 #[utoipa::path(put, path = "/api/v1/bins/{id}/parent", tag = "review",
     params(("id" = BinId, Path)), request_body = BinParent,
     responses((status = 200, body = Bin), (status = 404, body = Problem), (status = 409, body = Problem)))]
@@ -265,7 +265,7 @@ pub(crate) async fn order_clips(
     }))
 }
 
-/// Where a bin is: names are unique there.
+/// The location of a bin. Names must be unique within a location.
 #[derive(Debug, Clone, Copy)]
 struct Place {
     project: ProjectId,
@@ -281,8 +281,8 @@ impl Place {
     }
 }
 
-/// Refuses the name of another bin with its letters composed in another way. The catalogue refuses
-/// equal names itself.
+/// Rejects a name that differs from another bin's only in Unicode normalisation. The catalogue
+/// itself rejects identical names.
 fn check_bin_name(
     api: &Api,
     name: &str,
@@ -310,7 +310,7 @@ fn shown(api: &Api, id: BinId) -> Result<Bin, Error> {
     })
 }
 
-/// The bin around another one. One that the account does not see does not exist for it.
+/// Finds a parent bin. A bin that the account cannot see is reported as not found.
 fn outer(api: &Api, access: &Access, id: BinId) -> Result<Bin, Error> {
     let bin = shown(api, id)?;
     if access.0.sees(bin.project) {

@@ -21,13 +21,13 @@ use crate::server::immutable;
 use crate::state::Api;
 use media::hls::{manifest, names};
 
-/// Lists of files that are read at the same time.
+/// Number of manifests that are read concurrently.
 const AT_ONCE: usize = 16;
 
 /// Get the analysis of an original
 ///
-/// Tracks, frame rate, colour, keyframes, and timecode and reel name with the place in the file
-/// that each was read from.
+/// Returns the tracks, frame rate, colour, keyframes, timecode and reel name. For the timecode and
+/// reel name, it also says where in the file they were found.
 #[utoipa::path(get, path = "/api/v1/videos/{id}/probe", tag = "videos",
     params(("id" = VideoId, Path)),
     responses(
@@ -49,7 +49,7 @@ pub(crate) async fn facts(
 
 /// Get the raw output of the analysis tools
 ///
-/// For checking the interpreted facts. Its structure may change between versions.
+/// Use this to check the interpreted results. Its structure may change between versions.
 #[utoipa::path(get, path = "/api/v1/videos/{id}/probe/raw", tag = "videos",
     params(("id" = VideoId, Path)),
     responses(
@@ -71,7 +71,7 @@ pub(crate) async fn raw(
 
 /// Get the source frame of each output frame
 ///
-/// Only for a rendered video with a variable frame rate, which is converted to a constant one.
+/// Only available for a rendered video whose variable frame rate was converted to a constant one.
 #[utoipa::path(get, path = "/api/v1/videos/{id}/probe/frames", tag = "videos",
     params(("id" = VideoId, Path)),
     responses(
@@ -113,7 +113,7 @@ fn generation(api: &Api, id: VideoId) -> Result<(GenerationId, Arc<Video>), Erro
     })
 }
 
-/// Files of `unit`; an error while it is still being rendered.
+/// Reads the manifest of `unit`. Fails while the unit is still being rendered.
 async fn listed(
     api: &Api,
     id: VideoId,

@@ -36,7 +36,7 @@ pub(crate) async fn searches(
     })
 }
 
-/// Save a search for everybody who sees its project
+/// Save a search and share it with everyone in its project
 #[utoipa::path(post, path = "/api/v1/searches", tag = "review", request_body = NewSearch,
     responses((status = 201, body = SavedSearch), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn save_search(

@@ -1,4 +1,4 @@
-//! Serves the first piece of a video while this node renders it, or while it lacks a part of its sound.
+//! Serves a video's first piece while this node renders it or its audio is incomplete.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,8 @@ use crate::state::Api;
 
 const FIRST: Unit = Unit::Piece(0);
 
-/// The playlists by name, as far as there are segments with sound; `None` if there is none.
+/// The playlists by name, limited to the segments whose audio is ready; `None` if there are no such
+/// segments.
 pub(crate) async fn playlists(
     api: &Api,
     generation: &Generation,
@@ -49,7 +50,7 @@ pub(crate) async fn playlists(
     Ok(Some(texts.into_iter().collect()))
 }
 
-/// A segment of the piece; `None` if only the origin can have it.
+/// Serves a segment of the first piece from local disk; `None` if it has to come from the origin.
 pub(crate) async fn file(
     api: &Api,
     generation: &Generation,

@@ -1,7 +1,7 @@
-//! Serves `/hls/steering.json`, from which players learn the other nodes, and adds its address to
-//! multivariant playlists.
+//! HLS content steering, which lets players fail over to other nodes.
 //!
-//! Only where players ask the nodes themselves. Behind a CDN or a proxy, that chooses the node.
+//! Serves `/hls/steering.json` and adds its URL to multivariant playlists. Steering is only used
+//! when players connect to nodes directly. A CDN or proxy chooses the node itself.
 
 use axum::extract::{Request, State};
 use axum::http::{HeaderValue, header};
@@ -14,7 +14,7 @@ use super::hls;
 use crate::server::middleware;
 use crate::state::Api;
 
-/// The answer differs by host, which is a part of the URL.
+/// The response depends on the host, but that is part of the URL, so it can be cached.
 const CACHE: &str = "public, max-age=60";
 
 /// The text of the playlist `name`, with content steering if it is a multivariant playlist.

@@ -1,7 +1,7 @@
-//! Pure: renders the first screen of a page as HTML, to be shown before the scripts have loaded.
+//! Pure: prerenders a page's first screen as HTML, to be shown before the scripts load.
 //!
-//! The script then renders the same content from the data that is embedded in the page.
-//! `web/e2e/first.mjs` checks that both agree.
+//! The script then renders the same content from the data embedded in the page. `web/e2e/first.mjs`
+//! checks that both agree.
 
 #![deny(
     clippy::disallowed_methods,
@@ -18,7 +18,8 @@ use protocol::media::FrameRate;
 use protocol::review_link::ReviewState;
 use protocol::time::Timestamp;
 
-/// Cards in the prerendered HTML. The script renders the others when the user scrolls to them.
+/// Maximum video cards in the prerendered HTML. The script renders the rest when the user scrolls
+/// to them.
 const CARDS_MAX: usize = 12;
 
 /// Images that load eagerly: those on the first screen of a phone.
@@ -73,8 +74,8 @@ pub(super) fn video(video: &Video) -> String {
     )
 }
 
-/// Renders the picture of the first film behind a link, and what stands above it. Must match
-/// `web/src/review/ReviewPage.tsx`.
+/// Renders the header of a review page and the poster of its first video. Must match
+/// `ReviewPage.tsx`.
 pub(super) fn review(review: &Review) -> String {
     let Some(video) = (review.videos.first()).filter(|video| video.hls_url.is_some()) else {
         return String::new();
@@ -248,7 +249,7 @@ fn chip(video: &Video) -> String {
     format!("<span class=\"chip chip-{tone}\">{sign}<span>{word}{percent}</span></span>")
 }
 
-/// What all verdicts come to; must match `StateChip.tsx` and `strings/states.ts`.
+/// The overall approval status of a video; must match `StateChip.tsx` and `strings/states.ts`.
 fn verdict_chip(video: &Video) -> String {
     let (tone, sign, text) = match video.review {
         None => return String::new(),
@@ -269,7 +270,7 @@ fn waiting_for(awaited: &[Awaited]) -> String {
     }
 }
 
-/// The nodes that work on the video; must match `strings/library.ts`.
+/// Describes the nodes that are processing the video; must match `strings/library.ts`.
 fn at_work(nodes: &[String]) -> String {
     match nodes {
         [one] => format!("on {one}"),

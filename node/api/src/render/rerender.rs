@@ -1,7 +1,7 @@
-//! Serves `POST /api/v1/videos/{id}/render`, which renders a published video again.
+//! Serves `POST /api/v1/videos/{id}/render`, which re-renders a published video.
 //!
 //! With `missing`, only files that the origin has lost are restored. Subclips, edit proxies and
-//! markers are kept.
+//! comments are kept.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ use crate::library::video;
 use crate::server::extract::{Id, Json};
 use crate::state::Api;
 
-/// Render a published video again
+/// Re-render a published video
 #[utoipa::path(post, path = "/api/v1/videos/{id}/render", tag = "videos",
     params(("id" = VideoId, Path)), request_body = RenderAgain,
     responses((status = 200, body = RenderedAgain), (status = 404, body = Problem), (status = 409, body = Problem)))]
@@ -69,7 +69,7 @@ pub(crate) async fn again(
     Ok(axum::Json(done))
 }
 
-/// All published generations of a video: renditions, files of subclips, edit proxies.
+/// All published generations of a video: renditions, subclip files and edit proxies.
 fn published(api: &Api, id: VideoId) -> Vec<Arc<Generation>> {
     api.catalog.read(|catalog| {
         let published = catalog.generations_in(Stage::Published);

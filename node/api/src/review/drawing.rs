@@ -1,4 +1,4 @@
-//! Serves drawings on the frames of a marker (`/api/v1/markers/{id}/strokes`).
+//! Serves the drawings attached to comments (`/api/v1/markers/{id}/strokes`).
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
@@ -21,7 +21,7 @@ use crate::server::extract::{Id, Json};
 use crate::server::idempotency::new_id;
 use crate::state::Api;
 
-/// Draw on the frames of a marker
+/// Add a drawing to a comment
 #[utoipa::path(post, path = "/api/v1/markers/{id}/strokes", tag = "review",
     params(("id" = MarkerId, Path)), request_body = NewStroke,
     responses((status = 201, body = Marker), (status = 404, body = Problem), (status = 422, body = Problem)))]
@@ -51,7 +51,8 @@ pub(crate) async fn erase(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Creates a comment with its drawings, or nothing if one of them is refused.
+/// Builds a command that creates a comment with its drawings atomically. If a drawing is rejected,
+/// nothing is created.
 pub(crate) fn with_drawings(create: CreateMarker, strokes: Vec<NewStroke>) -> Command {
     if strokes.is_empty() {
         return Command::Review(ReviewCommand::CreateMarker(create));

@@ -1,4 +1,4 @@
-//! Serves `/api/v1/shares`: links for people without an account, as the team sees them.
+//! Serves `/api/v1/shares`: creates and manages review links.
 
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
@@ -23,11 +23,11 @@ use crate::server::extract::{Id, Json, text};
 use crate::server::idempotency::new_id;
 use crate::state::Api;
 
-/// Shortest passphrase in characters.
+/// Minimum length of a link's password in characters.
 const PASSPHRASE_MIN_CHARS: usize = 4;
 const PASSPHRASE_MAX_CHARS: usize = 200;
 
-/// List links, the newest first
+/// List review links, newest first
 #[utoipa::path(get, path = "/api/v1/shares", tag = "shares",
     responses((status = 200, body = Page<Share>)))]
 pub(crate) async fn list(
@@ -51,9 +51,9 @@ pub(crate) async fn list(
     })
 }
 
-/// Make a link
+/// Create a review link
 ///
-/// Whoever has its address can watch, without an account.
+/// Anyone with the link can view its videos without an account.
 #[utoipa::path(post, path = "/api/v1/shares", tag = "shares", request_body = NewShare,
     responses((status = 201, body = Share), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn create(
@@ -93,7 +93,7 @@ pub(crate) async fn create(
         .map(|share| (StatusCode::CREATED, axum::Json(share)))
 }
 
-/// Get a link, and who used it
+/// Get a review link and its visits
 #[utoipa::path(get, path = "/api/v1/shares/{id}", tag = "shares",
     params(("id" = ShareId, Path)),
     responses((status = 200, body = Share), (status = 404, body = Problem)))]
@@ -108,7 +108,7 @@ pub(crate) async fn one(
         .map(axum::Json)
 }
 
-/// Change, end or reopen a link
+/// Change, disable or re-enable a review link
 #[utoipa::path(patch, path = "/api/v1/shares/{id}", tag = "shares",
     params(("id" = ShareId, Path)), request_body = ShareChange,
     responses((status = 200, body = Share), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
@@ -148,9 +148,9 @@ pub(crate) async fn change(
     site.find(&api, id).map(axum::Json)
 }
 
-/// Delete a link, and what is known about its guests
+/// Delete a review link and its visit records
 ///
-/// What they wrote stays. `PATCH` with `ended` ends a link without deleting it.
+/// Guests' comments are kept. To disable a link without deleting it, use `PATCH` with `ended`.
 #[utoipa::path(delete, path = "/api/v1/shares/{id}", tag = "shares",
     params(("id" = ShareId, Path)),
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
@@ -189,8 +189,8 @@ fn items(items: &[body::ShareItem]) -> Result<Vec<ShareItem>, Error> {
     items.iter().map(one).collect()
 }
 
-/// The project of what a new link shows, and the name of the first item. What the account does not see
-/// is answered like something that does not exist.
+/// Returns the project of a link's items, and the name of the first item. An item that the account
+/// cannot see gets the same error as one that doesn't exist.
 fn place(
     catalog: &Catalog,
     access: &Access,
@@ -231,7 +231,8 @@ fn place(
     Ok((project.unwrap_or_default(), name.unwrap_or_default()))
 }
 
-/// The hash of a passphrase. An empty one is refused: a link that was to have one must not lack it.
+/// Hashes a link's password. An empty password is rejected, so that a link that was meant to be
+/// protected is never left open.
 async fn hashed(api: &Api, passphrase: Option<String>) -> Result<Option<PassphraseHash>, Error> {
     let Some(passphrase) = passphrase else {
         return Ok(None);
@@ -254,7 +255,7 @@ fn secret() -> Result<ShareSecret, Error> {
     Ok(ShareSecret(secret))
 }
 
-/// Where people reach the page, for the addresses of links.
+/// Context for building review link responses, including the web UI's origin for their URLs.
 struct Site {
     access: Access,
     origin: String,
@@ -262,7 +263,7 @@ struct Site {
 }
 
 impl Site {
-    /// The public address, or else the one under which the node was asked.
+    /// Uses the public address, or else the host of the request.
     fn of(api: &Api, access: &Access, headers: &HeaderMap) -> Self {
         let asked = || {
             let host = text(headers, &header::HOST)?;
@@ -291,7 +292,8 @@ impl Site {
             .collect();
         visits.sort_by_key(|visit| std::cmp::Reverse(visit.last_at));
         let created_by = share.created_by.and_then(|id| catalog.person(id));
-        // With the address, an editor could put any video into a shared bin and download its original.
+        // Hide the URL from users who cannot download originals. Otherwise an editor could add any
+        // video to a shared bin and download its original through the link.
         let can_use = !share
             .downloads
             .contains(&protocol::review_link::Download::Original)

@@ -1,4 +1,4 @@
-//! Serves the API to commands on the local machine over the node's Unix socket.
+//! Serves the API to the local CLI over the node's Unix socket.
 
 use std::time::Duration;
 
@@ -11,9 +11,10 @@ use tracing::{debug, info, warn};
 use super::local_client::Caller;
 use super::{STOP_TIMEOUT, speak};
 
-/// Serves until `shutdown`, then gives requests under way some time to finish.
+/// Serves until `shutdown`, then gives in-flight requests some time to finish.
 ///
-/// Has its own connection limit, so that an operator can connect while the network's is exhausted.
+/// The TCP connection limit doesn't apply here, so an operator can still connect when that limit is
+/// reached.
 pub(crate) async fn serve(socket: Socket, routes: Router, shutdown: CancellationToken) {
     info!(path = %socket.path().display(), "the socket for commands on this machine is open");
     let graceful = GracefulShutdown::new();

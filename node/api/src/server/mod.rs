@@ -47,7 +47,7 @@ use super::{error, events, routes};
 use crate::access::authenticate;
 use crate::review::guest;
 
-/// Most concurrent requests on one HTTP/2 connection.
+/// Maximum concurrent requests on one HTTP/2 connection.
 const STREAMS_MAX: u32 = 256;
 
 /// Interval of HTTP/2 pings on idle connections.
@@ -57,7 +57,7 @@ const KEEP_ALIVE: Duration = Duration::from_secs(30);
 const STREAM_WINDOW: u32 = 1 << 20;
 const CONNECTION_WINDOW: u32 = 4 << 20;
 
-/// How long requests under way may continue after shutdown has begun.
+/// How long in-flight requests can continue after shutdown has begun.
 pub(super) const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// First byte of a TLS connection (RFC 8446, 5.1). No plain HTTP request begins with it.
@@ -69,7 +69,7 @@ const BUFFER_BYTES: usize = 128 << 10;
 #[derive(Debug)]
 pub struct Server {
     pub acceptor: Acceptor,
-    /// Unix socket for commands on the local machine.
+    /// Unix socket for the CLI on the local machine.
     pub socket: Option<Socket>,
     pub api: Api,
     /// The complete router from [`router`].
@@ -88,7 +88,7 @@ pub struct Tls {
 }
 
 impl Server {
-    /// Serves until `shutdown`, then gives requests under way [`STOP_TIMEOUT`] to finish.
+    /// Serves until `shutdown`, then gives in-flight requests [`STOP_TIMEOUT`] to finish.
     ///
     /// # Errors
     /// No more connections can be accepted.
@@ -252,7 +252,8 @@ fn builder() -> auto::Builder<TokioExecutor> {
     builder
 }
 
-/// Builds the router with all middleware. `loopback`: only accept loopback host names.
+/// Builds the router with all middleware. If `loopback` is set, only loopback host names and the
+/// public name are accepted.
 pub fn router(api: Api, uploads: Router, quic: Router, loopback: bool) -> Router {
     let names = Names {
         is_loopback: loopback,

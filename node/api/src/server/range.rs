@@ -8,14 +8,14 @@
 
 use std::ops::Range;
 
-/// What a request asks for.
+/// The part of an object that a request asks for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Asked {
-    /// Also for range headers that a server may ignore: several ranges, other units, invalid
-    /// syntax.
+    /// The whole object. Also used for `Range` headers that a server may ignore: multiple ranges,
+    /// other units or invalid syntax.
     Whole,
     Part(Range<u64>),
-    /// Starts beyond the end: answered with 416 and the size.
+    /// The range starts beyond the end. The response is 416, with the object's size.
     Beyond,
 }
 
@@ -53,7 +53,7 @@ pub(crate) fn asked(range: Option<&str>, if_range: Option<&str>, etag: &str, siz
     }
 }
 
-/// Neither a number nor empty.
+/// The text is neither a number nor empty.
 struct Malformed;
 
 /// Parses the number in `text`; `None` for an empty text. Numbers beyond 64 bits are clamped.

@@ -1,4 +1,4 @@
-//! Tests that every route does what it declares: its permission, its idempotency and its errors.
+//! Tests that every route matches its declared permission, idempotency and errors.
 
 use std::collections::BTreeSet;
 
@@ -110,7 +110,7 @@ async fn every_retried_creation_returns_the_first_result() {
     let (node, video) = Node::studio().await;
     let stroke = json!({"shape": "arrow", "points": [[0, 0], [1, 1]]});
     let cube = format!("LUT_3D_SIZE 2\n{}", "0.5 0.5 0.5\n".repeat(8));
-    // In an order in which each request can name an object that an earlier one created.
+    // Ordered so that each request can refer to an object that an earlier one created.
     let samples = [
         ("/api/v1/projects", json!({"name": "Coast"})),
         ("/api/v1/groups", json!({"name": "Post", "members": []})),
@@ -236,7 +236,7 @@ async fn every_error_of_the_api_is_a_described_problem() {
     let description: Value = node.get("/api/v1/openapi.json").await.json();
     let mut undescribed = Vec::new();
     let too_large = " ".repeat(65 << 10);
-    // Events never end, and signing out would end the administrator's session.
+    // Event streams never end, and signing out would end the administrator's session.
     let routes = declared()
         .filter(|route| !route.path.ends_with("/events") && !route.path.ends_with("/session"));
     for route in routes.filter(|route| route.operation.is_some()) {

@@ -1,5 +1,6 @@
-//! Tests of what all routes share: problem documents, host names, idempotency keys, consistency
-//! and the protocols of the listener.
+//! Tests of behaviour shared by all routes.
+//!
+//! Covers problem documents, host names, idempotency keys, read consistency and HTTP versions.
 
 use axum::http::Version;
 use protocol::http::review::Bin;

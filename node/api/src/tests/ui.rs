@@ -1,4 +1,4 @@
-//! Tests of the web interface: which paths return its page, and the data in it.
+//! Tests of the web UI: the paths that serve it, and its embedded data.
 
 use protocol::http::Page;
 use protocol::http::library::video::Video;
@@ -44,7 +44,7 @@ async fn the_page_includes_its_first_screen_and_data() {
     node.ready().await;
     let page = node.get("/").await;
     let text = String::from_utf8(page.body.to_vec()).expect("UTF-8");
-    // Without the web interface in the program there is no page to fill.
+    // If the binary was built without the web UI, there is no page to check.
     if !text.contains("<!--") && !text.contains("id=\"first\"") {
         return;
     }

@@ -1,4 +1,4 @@
-//! Signs people in and out (`/api/v1/session`, `/api/v1/me`), and lets them choose a password.
+//! Signs users in and out (`/api/v1/session`, `/api/v1/me`), and lets them set a password.
 
 use axum::extract::{Extension, Form, Path, Query as RawQuery, State};
 use axum::http::header::{self, HeaderMap};
@@ -39,12 +39,12 @@ const SIGNED_IN_FOR: Span = Span::from_secs(30 * 86_400);
 const COOKIE_LIFE_S: u32 = 30 * 86_400;
 /// How long a personal token is valid.
 pub(crate) const TOKEN_VALID_FOR: Span = Span::from_secs(90 * 86_400);
-/// Longest description of a browser in characters.
+/// Maximum length of a session's label in characters.
 const LABEL_MAX_CHARS: usize = 60;
 
 /// Sign in with a name and a password
 ///
-/// Sets a cookie, or returns a personal token if the body names one.
+/// Sets a session cookie, or returns a personal token if the body has a `token_name`.
 #[utoipa::path(post, path = "/api/v1/session", tag = "access", request_body = SignIn,
     responses((status = 200, body = SignedIn), (status = 401, body = Problem), (status = 429, body = Problem), (status = 503, body = Problem)))]
 pub(crate) async fn sign_in(
@@ -99,7 +99,7 @@ pub(crate) async fn by_form(
     Ok(remember(api, sign_in).await?.0)
 }
 
-/// Checks name and password. The answer does not tell whether there is such a person.
+/// Verifies a name and password. The error doesn't reveal whether the user exists.
 async fn check(
     api: &Api,
     extensions: &Extensions,
@@ -127,7 +127,7 @@ async fn check(
         .ok_or_else(Error::sign_in_refused)
 }
 
-/// A browser, program or terminal to sign in.
+/// Parameters of a new session for a browser, an API client or the CLI.
 pub(crate) struct NewSignIn {
     pub(crate) person: PersonId,
     pub(crate) label: String,
@@ -148,14 +148,14 @@ impl NewSignIn {
     }
 }
 
-/// Makes a secret that signs the person in.
+/// Creates a session, and returns its secret and expiry time.
 pub(crate) async fn remember(api: &Api, sign_in: NewSignIn) -> Result<(Secret, Timestamp), Error> {
     let secret = new_secret()?;
     let valid_until = store(api, secret.hash(), sign_in).await?;
     Ok((secret, valid_until))
 }
 
-/// Signs in whoever has the secret with the hash `credential`; returns until when.
+/// Stores a session for the secret whose hash is `credential`, and returns its expiry time.
 pub(crate) async fn store(
     api: &Api,
     credential: BlobHash,
@@ -187,7 +187,7 @@ pub(crate) fn new_secret() -> Result<Secret, Error> {
     Ok(Secret::from_bytes(secret))
 }
 
-/// The cookie with the secret of a browser; an empty one deletes it.
+/// Builds the session cookie. An empty `secret` deletes it.
 fn cookie(is_tls: bool, secret: &str) -> Cookie<'_> {
     Cookie {
         name: authenticate::COOKIE,
@@ -202,13 +202,13 @@ pub(crate) fn set_cookie(response: &mut Response, is_tls: bool, secret: &Secret)
     cookie(is_tls, &secret.to_string()).set(response);
 }
 
-/// A short name for a browser, so that people recognise their sign-ins.
+/// A short description of the browser, so that users can recognise their sessions.
 pub(crate) fn browser(headers: &HeaderMap) -> String {
     let agent = headers.get(header::USER_AGENT);
     let agent = agent
         .and_then(|agent| agent.to_str().ok())
         .unwrap_or_default();
-    // The order matters: most browsers also name others.
+    // The order matters, because most user agents also mention other browsers.
     let known = ["Edg", "OPR", "Firefox", "Chrome", "Safari", "curl"];
     let name = known.into_iter().find(|name| agent.contains(name));
     let system = ["iPhone", "iPad", "Android", "Windows", "Macintosh", "Linux"];
@@ -245,7 +245,7 @@ pub(crate) async fn sign_out(
     Ok(response)
 }
 
-/// Get the account of this request
+/// Get the current account
 #[utoipa::path(get, path = "/api/v1/me", tag = "access", responses((status = 200, body = Me)))]
 pub(crate) async fn me(State(api): State<Api>, access: Access) -> axum::Json<Me> {
     axum::Json(describe(&api, &access))
@@ -277,7 +277,7 @@ pub(crate) fn describe(api: &Api, access: &Access) -> Me {
     })
 }
 
-/// Change one's own name or password
+/// Change your own name, password or email preference
 #[utoipa::path(patch, path = "/api/v1/me", tag = "access", request_body = MyChange,
     responses((status = 200, body = Me), (status = 401, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn change_me(
@@ -290,7 +290,7 @@ pub(crate) async fn change_me(
     let Some(id) = access.person() else {
         return Err(Error::forbidden());
     };
-    // The password is checked first, so that a refused request changes nothing.
+    // Check the password first, so that a rejected request changes nothing.
     if let Some(password) = &change.password {
         let name = api
             .catalog
@@ -329,8 +329,8 @@ pub(crate) async fn change_me(
     Ok(response)
 }
 
-/// The caller for a user's change to their own account. Below format level 3 only administrators can
-/// change accounts, so the node asks instead.
+/// The caller for a user's change to their own account. Below format level 3, only administrators
+/// can change accounts, so the node proposes the change instead.
 fn as_user(api: &Api, person: PersonId) -> Caller {
     if api.catalog.level() < Level::THIRD {
         return Caller::Node;
@@ -369,7 +369,7 @@ async fn set_password(
     Ok(())
 }
 
-/// List where one is signed in
+/// List your sessions
 #[utoipa::path(get, path = "/api/v1/me/sessions", tag = "access",
     responses((status = 200, body = Page<SignInEntry>)))]
 pub(crate) async fn sessions(
@@ -399,7 +399,7 @@ pub(crate) async fn sessions(
     })
 }
 
-/// Sign a browser or program out
+/// Revoke one of your sessions
 #[utoipa::path(delete, path = "/api/v1/me/sessions/{id}", tag = "access",
     params(("id" = String, Path)), responses((status = 204), (status = 404, body = Problem)))]
 pub(crate) async fn end_session(
@@ -422,15 +422,15 @@ pub(crate) async fn end_session(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The secret of an invitation, in the link.
+/// Query of an invitation link, which contains the invitation's secret.
 #[derive(Deserialize)]
 pub(crate) struct Link {
     #[serde(default)]
     code: String,
 }
 
-/// The page on which somebody chooses a password. Opening it changes nothing: mail programs open
-/// every address that they see.
+/// The page on which an invited user chooses a password. Opening it changes nothing, because email
+/// clients prefetch links.
 pub(crate) async fn invitation_page(
     State(api): State<Api>,
     RawQuery(link): RawQuery<Link>,

@@ -1,4 +1,4 @@
-//! Tests of the history whose older entries are in files.
+//! Tests of the audit log when its older entries are in archive files.
 
 use node_publish::audit_archive;
 use protocol::http::Page;
@@ -6,7 +6,7 @@ use protocol::http::library::trash::HistoryEntry;
 
 use crate::tests::*;
 
-/// Reads all pages as a program does that follows the history.
+/// Reads all pages, as a client that tails the audit log would.
 async fn follow(node: &Node, role: &str, query: &str) -> (Vec<HistoryEntry>, usize) {
     let (mut entries, mut pages) = (Vec::new(), 0);
     let mut cursor = String::new();
@@ -22,7 +22,8 @@ async fn follow(node: &Node, role: &str, query: &str) -> (Vec<HistoryEntry>, usi
     }
 }
 
-/// Regression: a filter skipped everything between the fifth file and the catalogue.
+/// Regression: a filtered query skipped all entries between the fifth archive file and the
+/// catalogue.
 #[tokio::test]
 async fn no_entry_is_skipped_however_many_files_there_are() {
     let (node, video) = Node::studio().await;

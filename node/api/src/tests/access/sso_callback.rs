@@ -1,4 +1,4 @@
-//! Tests of signing in with the company's directory, of which a server here plays the first answer.
+//! Tests of single sign-on, against a mock identity provider that only serves discovery.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +17,7 @@ use crate::tests::*;
 
 const FORM: (&str, &str) = ("content-type", "application/x-www-form-urlencoded");
 
-/// A provider that describes itself, and knows nobody.
+/// Starts an identity provider that serves its discovery document and has no users.
 async fn provider() -> Provider {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let issuer = format!("http://{}", listener.local_addr().unwrap());
@@ -38,7 +38,7 @@ async fn provider() -> Provider {
     Provider::new(settings).unwrap()
 }
 
-/// A studio with a directory, and a web interface at `public`.
+/// A test studio with single sign-on, and the web UI at `public`.
 async fn company(public: Option<&str>) -> Node {
     let (node, _) = Node::studio().await;
     let public = public.map(|public| WebOrigin::try_from(public.to_owned()).unwrap());
@@ -55,7 +55,7 @@ async fn company(public: Option<&str>) -> Node {
     }
 }
 
-/// Name and value of a cookie that an answer sets.
+/// The name and value of the cookie that a response sets.
 fn cookie(answer: &Answer) -> String {
     let cookie = answer.header("set-cookie").split(';').next();
     cookie.unwrap_or_default().to_owned()
@@ -67,7 +67,7 @@ fn state(answer: &Answer) -> String {
     query.find(|(name, _)| name == "state").unwrap().1.into()
 }
 
-/// Regression: while the directory was down, the browser never got to the form for passwords.
+/// Regression: while the identity provider was down, the browser never reached the password form.
 #[tokio::test]
 async fn whoever_comes_back_from_the_directory_can_use_a_password() {
     let node = company(None).await;
@@ -79,7 +79,7 @@ async fn whoever_comes_back_from_the_directory_can_use_a_password() {
     assert_eq!(node.get("/api/v1/sign-in").await.status, StatusCode::OK);
 }
 
-/// Regression: the last tab replaced the cookie of the others.
+/// Regression: the last tab overwrote the flow cookie of the others.
 #[tokio::test]
 async fn several_tabs_sign_in_at_once() {
     let node = company(None).await;
@@ -100,14 +100,15 @@ async fn several_tabs_sign_in_at_once() {
     assert!(text.contains("begun too long ago"), "{text}");
 }
 
-/// Regression: the cookie stayed at the node's own address, and the answer came to the public one.
+/// Regression: the flow cookie was set at the node's own address, but the callback went to the
+/// public one.
 #[tokio::test]
 async fn a_sign_in_begins_at_the_public_address() {
     let node = company(Some("https://reels.example")).await;
     let sent = node.get("/api/v1/sign-in/oidc?next=/jobs").await;
     let there = "https://reels.example/api/v1/sign-in/oidc?next=%2Fjobs&is_moved=true";
     assert_eq!(sent.header("location"), there);
-    // A proxy may put the node's own name into the request.
+    // A proxy may rewrite `Host` to the node's own name.
     let path = there.trim_start_matches("https://reels.example");
     let begun = node.get(path).await;
     assert!(begun.header("location").contains("/sign-in?response_type"));
@@ -172,7 +173,7 @@ async fn an_account_is_connected_only_with_whoever_is_signed_in() {
     assert!(refused.contains("belongs to another account"), "{refused}");
 }
 
-/// Regression: the terminal stayed signed in for 90 days, whatever the directory said.
+/// Regression: the CLI stayed signed in for 90 days, even after the single sign-on session ended.
 #[tokio::test]
 async fn a_terminal_is_signed_out_together_with_the_directory() {
     let node = company(None).await;
@@ -218,7 +219,7 @@ async fn a_terminal_is_signed_out_together_with_the_directory() {
     node.people(PeopleCommand::LeaveByDirectory { identity })
         .await;
     assert_eq!(credential(), None);
-    // One who used a password keeps the terminal for longer.
+    // A token authorised from a password session lasts longer.
     let token = format!("Bearer {}", secret("viewer"));
     let form = [FORM, ("authorization", token.as_str())];
     node.call(Method::POST, "/terminal", &form, &body).await;

@@ -1,4 +1,4 @@
-//! Tests of the looks of log footage.
+//! Tests of colour transforms for log footage.
 
 use protocol::http::editing::colour_transform::{ChosenFor, Look};
 use protocol::http::editing::proxy::Lut;

@@ -1,4 +1,4 @@
-//! Tests of documents for edit software and from it: options of exports, and cut lists.
+//! Tests of NLE interchange: export options, and timeline and marker imports.
 
 use axum::http::{Method, StatusCode};
 use protocol::http::Page;
@@ -24,7 +24,7 @@ async fn exports_say_where_the_media_lie_and_what_is_left_out() {
     };
     let (remarks, list) = export("format=edl").await;
     assert!(remarks.starts_with("One marker is outside all subclips"));
-    // The name is too long for the list, and says so.
+    // The reel name is too long for an EDL, so a comment line records its replacement.
     assert!(list.contains("FINAL CUT PRO REEL: Reel é REPLACED BY: REE"));
     let (remarks, document) = export("format=fcp7xml&media_folder=/Volumes/SAN/%7Bcard%7D").await;
     assert!(document.contains("<pathurl>file://localhost/Volumes/SAN/Reel%20%C3%A9.mov</pathurl>"));

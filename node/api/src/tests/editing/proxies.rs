@@ -128,7 +128,7 @@ async fn a_large_lut_is_saved_whole_however_often_it_is_sent() {
         node.call(Method::POST, "/api/v1/luts", &key, &cube(size))
             .await
     };
-    // Sent again after its LUT was deleted, a request has its effect again.
+    // If the LUT was deleted in between, repeating the request saves it again.
     for _ in 0..2 {
         let saved = save(33).await;
         assert_eq!(saved.status, StatusCode::CREATED);

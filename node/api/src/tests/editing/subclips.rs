@@ -162,7 +162,7 @@ async fn a_subclip_plays_from_its_videos_segments() {
     let init = map.split('"').next().unwrap();
     let segment = text.lines().find(|line| !line.starts_with('#')).unwrap();
     for relative in [init, segment] {
-        // Resolved as a player does it.
+        // Resolve the relative URL as a player would.
         let name = relative.strip_prefix("../../../").unwrap();
         let answer = node.get(&format!("{base}/{name}")).await;
         assert_eq!(answer.status, StatusCode::OK, "{relative}");

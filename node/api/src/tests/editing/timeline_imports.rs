@@ -1,4 +1,4 @@
-//! Tests of cut lists that a person confirms before anything is made.
+//! Tests of timeline imports that a user previews and confirms.
 
 use protocol::http::Page;
 use protocol::http::editing::subclip::{Clip, ClipStatus};
@@ -10,7 +10,8 @@ use crate::tests::*;
 
 use ImportOutcome::{Failed, Known, Marker as OnlyMarkers, New};
 
-/// Frames 10 to 40 of the video of [`Node::ready`], then a file that is not there.
+/// An EDL with frames 10 to 40 of the video from [`Node::ready`], followed by an event for a
+/// missing file.
 const LIST: &str = "TITLE: Cut 2\r\n\
     001  AX       V     C        01:00:00;10 01:00:01;10 00:00:00;00 00:00:01;00\r\n\
     * FROM CLIP NAME: Reel e\u{301}.MXF\r\n\
@@ -82,7 +83,7 @@ async fn a_list_is_shown_beside_the_videos_that_it_means() {
     assert_eq!(line.candidates[0].in_frame, 15);
 }
 
-/// Names in a code page of another region are read as the one that the library has.
+/// A file in a legacy code page is decoded with the encoding whose names match the library.
 #[tokio::test]
 async fn names_are_read_in_the_encoding_in_which_they_are_known() {
     let node = Node::new().await;
@@ -131,7 +132,7 @@ async fn confirmed_cuts_become_subclips_once() {
 
     let shown: Video = node.get(&format!("/api/v1/videos/{video}")).await.json();
     let clip: &Clip = &shown.clips[0];
-    // With handles, of which the video has only ten frames at its beginning.
+    // The handles are clamped: the video has only ten frames before the in point.
     assert_eq!(
         (clip.in_frame, clip.out_frame, clip.name.as_str()),
         (0, 52, "take 3")

@@ -1,4 +1,4 @@
-//! Tests of originals: downloads, hash lists and their analysis.
+//! Tests of originals: downloads, checksum files and analysis.
 
 use media::checksum::{Algorithm, Hasher, mhl};
 

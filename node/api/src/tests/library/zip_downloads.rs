@@ -1,4 +1,4 @@
-//! Tests of ZIP archives: names, contents and refusals.
+//! Tests of ZIP archives: names, contents and errors.
 
 use protocol::http::library::video::ArchiveSummary;
 use protocol::http::upload::card::Card;
@@ -12,7 +12,7 @@ async fn archive(node: &Node, form: &str) -> Answer {
     node.call(Method::POST, path, &FORM, form).await
 }
 
-/// Names and contents of an archive whose files are all stored, by its directory.
+/// Reads the names and contents of an uncompressed ZIP archive through its central directory.
 fn files(zip: &[u8]) -> Vec<(String, Vec<u8>)> {
     let u16_at = |at: usize| usize::from(u16::from_le_bytes([zip[at], zip[at + 1]]));
     let u32_at = |at: usize| u16_at(at) | u16_at(at + 2) << 16;

@@ -1,4 +1,4 @@
-//! Mail, from a comment to a server on loopback that the tests start.
+//! End-to-end tests of email notifications, with a mock SMTP server on loopback.
 
 mod server;
 
@@ -14,10 +14,10 @@ use server::{MailServer, PASSWORD, Taken, USER};
 use super::access::users::{film, person};
 use super::*;
 
-/// When the first mails are due: the clock of the tests stands still.
+/// When the first emails are due. The test clock is frozen.
 const DUE: Timestamp = Timestamp::from_millis(600_000);
 
-/// The usual studio, whose viewer, reviewer and manager have addresses.
+/// The standard test studio, with email addresses for its viewer, reviewer and manager.
 struct Studio {
     node: Node,
     video: VideoId,
@@ -120,7 +120,7 @@ async fn rights_are_asked_when_a_mail_is_sent() {
 async fn the_next_leader_sends_what_the_last_one_did_not_record() {
     let mut studio = Studio::new().await;
     studio.comment("reviewer", "@Ana Sá").await;
-    // The first leader dies after the mail has arrived, before it can say so.
+    // The first leader dies after the email is delivered, but before it records the delivery.
     let first = tokio::select! {
         biased;
         first = studio.server.next() => first,
@@ -216,7 +216,7 @@ async fn the_link_in_a_mail_stops_it_without_signing_in() {
         .by("viewer", "PATCH", path, r#"{"mail":"daily"}"#)
         .await;
     assert_eq!(choice().await, Some(MailChoice::Daily));
-    // The button of the page, in a browser in which somebody else has signed in.
+    // Use the confirmation page's button while another user is signed in.
     let stopped = studio.node.by("reviewer", "POST", link, "a=b").await;
     assert_eq!(stopped.status, StatusCode::OK);
     assert_eq!(choice().await, Some(MailChoice::Never));

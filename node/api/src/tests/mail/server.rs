@@ -1,4 +1,4 @@
-//! A mail server on loopback, as far as the tests need one.
+//! A minimal SMTP server on loopback, for tests.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -10,18 +10,18 @@ use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
 
-/// Name and password with which one may send.
+/// The credentials that the server accepts.
 pub(super) const USER: &str = "reels";
 pub(super) const PASSWORD: &str = "correct horse";
 
 pub(super) struct MailServer {
     pub(super) port: u16,
-    /// Addresses that it refuses.
+    /// Recipient addresses that the server rejects.
     pub(super) refuses: Arc<Mutex<BTreeSet<String>>>,
     taken: mpsc::UnboundedReceiver<Taken>,
 }
 
-/// A mail that the server has accepted.
+/// An email that the server has accepted.
 #[derive(Debug)]
 pub(super) struct Taken {
     pub(super) to: String,
@@ -38,7 +38,7 @@ impl MailServer {
         let refused = Arc::clone(&refuses);
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                // A client that hangs up is no fault of the server.
+                // Ignore errors: a client can disconnect at any time.
                 drop(serve(stream, &refused, &sender).await);
             }
         });
@@ -49,18 +49,18 @@ impl MailServer {
         }
     }
 
-    /// The next mail, before the client knows that it has arrived.
+    /// Waits for the next email, and returns it before the client learns that it was accepted.
     pub(super) async fn next(&mut self) -> Taken {
         self.taken.recv().await.unwrap()
     }
 
-    /// What has arrived since the last call.
+    /// Returns the emails received since the last call.
     pub(super) fn taken(&mut self) -> Vec<Taken> {
         std::iter::from_fn(|| self.taken.try_recv().ok()).collect()
     }
 }
 
-/// Answers one client, which has to sign in first.
+/// Serves one client, which must authenticate first.
 async fn serve(
     stream: TcpStream,
     refuses: &Mutex<BTreeSet<String>>,
@@ -101,7 +101,7 @@ async fn serve(
                 let (headers, body) = mail.split_once("\r\n\r\n").unwrap_or((&mail, ""));
                 drop(taken.send(Taken {
                     to: to.clone(),
-                    // Long lines are folded.
+                    // Unfold long header lines.
                     headers: headers.replace("\r\n ", " "),
                     body: body.to_owned(),
                 }));
@@ -119,7 +119,7 @@ async fn line(stream: &mut BufReader<TcpStream>) -> io::Result<String> {
     Ok(line.trim_end().to_owned())
 }
 
-/// The text up to the full stop on its own line, without soft line breaks (RFC 2045, 6.7).
+/// Reads the message up to the terminating `.` line, and removes soft line breaks (RFC 2045, 6.7).
 async fn data(stream: &mut BufReader<TcpStream>) -> io::Result<String> {
     let mut text = String::new();
     while !text.ends_with("\r\n.\r\n") {

@@ -1,4 +1,4 @@
-//! Tests of private playback, the address of a CDN, and hints from viewers.
+//! Tests of private playback, CDN URLs, and priority hints from viewers.
 
 use catalog::Command;
 use catalog::access::caller::Caller;
@@ -107,7 +107,7 @@ async fn private_videos_need_a_grant() {
     node.get(&master)
         .await
         .check_problem(403, "grant_key_unknown");
-    // Only the local machine may read the secrets.
+    // Only the local machine can read the secrets.
     node.get("/api/v1/delivery/keys")
         .await
         .check_problem(403, "not_local");
@@ -146,7 +146,7 @@ async fn watching_a_growing_video_prioritises_its_next_piece() {
         changes.changed().await.unwrap();
     }
     assert_eq!(node.catalog.read(|c| c.wishes()[0].unit), Unit::Piece(4));
-    // A repeated hint is dropped, and there is nothing to wait for beyond the end.
+    // A second hint within the rate limit is accepted but dropped.
     let hint = node
         .call(Method::POST, &want, &json, "{\"frame\": 0}")
         .await;

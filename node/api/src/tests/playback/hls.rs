@@ -31,7 +31,7 @@ async fn a_video_plays_while_it_is_rendered() {
         (body.status, body.hls_url.is_some(), playlist.status, text)
     };
 
-    // The third piece and the sound are missing, so nothing is playable yet.
+    // The third piece and the audio are missing, so nothing is playable yet.
     let outbox = node.outbox();
     let some = |unit| !matches!(unit, Unit::Piece(2) | Unit::Audio(_));
     fixture::render_some(&node.catalog, id, &outbox, some).await;
@@ -63,7 +63,7 @@ async fn a_video_plays_while_it_is_rendered() {
         .await;
     assert_eq!(master.status, StatusCode::OK);
 
-    // Now the sound for the next piece is missing.
+    // Now the audio for the next piece is missing.
     fixture::render_some(&node.catalog, id, &outbox, |unit| unit == Unit::Piece(2)).await;
     node.publish_until(published(Unit::Piece(2))).await;
     assert_eq!(texts().await.3, text);

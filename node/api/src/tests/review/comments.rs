@@ -1,4 +1,4 @@
-//! Tests of tags, bins, markers, comments and the order of subclips.
+//! Tests of tags, bins, comments, replies and the order of subclips.
 
 use protocol::http::Page;
 use protocol::http::editing::subclip::Clip;
@@ -270,7 +270,7 @@ async fn nobody_replaces_a_text_without_having_seen_it() {
         second.check_problem(409, "changed_meanwhile");
         assert!(String::from_utf8_lossy(&second.body).contains("Mia"));
         assert_eq!(change("both", Some("Mia")).await.status, StatusCode::OK);
-        // Programs that do not know this go on as before.
+        // Older clients that send no `previous_text` can still edit.
         assert_eq!(change("any", None).await.status, StatusCode::OK);
     }
 }

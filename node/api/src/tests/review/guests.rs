@@ -1,4 +1,4 @@
-//! Tests of links: what guests reach with one, without its passphrase, and after its end.
+//! Tests of review links: guest access, passwords and disabled links.
 
 use futures::StreamExt as _;
 use protocol::http::Page;
@@ -10,7 +10,7 @@ use protocol::http::review::review_link::{Review, ReviewNote, Share, Versions};
 
 use crate::tests::*;
 
-/// A guest's browser, with the cookie that it got.
+/// A guest's browser, which keeps its cookie between requests.
 struct Browser<'a> {
     node: &'a Node,
     link: String,
@@ -67,7 +67,7 @@ impl Node {
     }
 }
 
-/// Every address behind a link, with a body that would be accepted.
+/// Requests for the routes of a review link, each with a valid body.
 fn behind_a_link(video: VideoId, note: &str, comment: &str) -> Vec<(Method, String, String)> {
     let text = r#"{"text":"x","name":"Guest"}"#;
     let requests = [
@@ -142,7 +142,7 @@ async fn nothing_behind_a_link_opens_without_its_passphrase_or_after_its_end() {
     assert_eq!(unlock("open sesame ").await.status, StatusCode::NO_CONTENT);
     assert_eq!(guest.review().await.videos.len(), 1);
 
-    // With a note and a reply of this guest, every address works.
+    // Once the guest has a comment and a reply, every request succeeds.
     let note = serde_json::json!({ "in_frame": 1, "text": "dark", "name": "Guest" });
     let note: ReviewNote = guest
         .ask(Method::POST, &format!("/videos/{video}/notes"), &note)
@@ -163,7 +163,7 @@ async fn nothing_behind_a_link_opens_without_its_passphrase_or_after_its_end() {
         assert!(is_fine, "{method} {path}: {:?}", answer.body);
     }
 
-    // Another passphrase shuts everybody out, and so does the end.
+    // Changing the password locks out all guests, and so does disabling the link.
     let change = async |body: &str| {
         let path = format!("/api/v1/shares/{}", share.id);
         let answer = node.by("editor", "PATCH", &path, body).await;
@@ -176,7 +176,7 @@ async fn nothing_behind_a_link_opens_without_its_passphrase_or_after_its_end() {
     assert_eq!(guest.get("").await.status, StatusCode::NOT_FOUND);
     change(r#"{"ended":false}"#).await;
     assert_eq!(guest.review().await.videos.len(), 1);
-    // A link that never was is answered in the same words.
+    // A link that never existed gets the same response.
     let other = Browser {
         link: guest.link.replace(|c: char| c.is_ascii_digit(), "a"),
         ..Browser::new(&node, &share)
@@ -231,11 +231,11 @@ async fn guests_are_told_nothing_of_the_team() {
             assert!(!text.contains(word), "{path} has {word}");
         }
     }
-    // The original was not offered, and cannot be fetched.
+    // The link doesn't allow downloading the original, so the request fails.
     assert!(review.videos[0].files.is_empty());
     let path = format!("/files/original/{video}");
     guest.get(&path).await.check_problem(404, "video_not_found");
-    // A guest of a link is nobody elsewhere.
+    // The guest cookie gives no access to the API.
     let cookie = guest.cookie.borrow().clone();
     let answer = node
         .get_with("/api/v1/videos", &[("cookie", &cookie)])

@@ -1,14 +1,14 @@
-//! What answers tell about the videos of other projects.
+//! Tests that responses don't leak information about videos in other projects.
 
 use super::*;
 
-/// Every address that names nothing, and so is open to each account.
+/// All GET paths without parameters, which any account can request.
 fn lists() -> impl Iterator<Item = String> {
     let routes = routes::all().into_iter();
     let routes =
         routes.filter(|route| route.method == Method::GET && !route.permission.is_public());
     let routes = routes.map(|route| route.path);
-    // Events never end; they have a test of their own.
+    // Event streams never end, so they have their own test.
     let routes = routes.filter(|path| !path.contains('{') && !path.ends_with("/events"));
     routes.chain(["/", "/metrics", "/healthz", "/readyz"].map(str::to_owned))
 }

@@ -1,4 +1,4 @@
-//! Tests of people and projects: every route as every role, and what lists and events tell.
+//! Tests of users and projects: each route with each role, and filtered lists and events.
 
 mod leaks;
 
@@ -25,7 +25,7 @@ use crate::route::Permission;
 use crate::routes;
 use crate::tests::*;
 
-/// The people of the tests, with their level in the project of the video.
+/// The test users, with their roles in the video's project.
 const ROLES: [(&str, Option<AccessLevel>); 6] = [
     ("admin", None),
     ("outsider", None),
@@ -58,7 +58,7 @@ impl Node {
         self.catalog.propose(Caller::Node, command).await.unwrap();
     }
 
-    /// One video in the project "Film", and one person of each role who has signed in.
+    /// Creates a node with one video in the project "Film", and a signed-in user for each role.
     pub(crate) async fn studio() -> (Self, VideoId) {
         let node = Self::new().await;
         let (video, _) = node.ready().await;
@@ -104,7 +104,8 @@ impl Node {
         (node, video)
     }
 
-    /// Sends a request as a person, or as a stranger. A body that is no JSON is a form.
+    /// Sends a request as the user with `role`, or unauthenticated for `"stranger"`. A body that is
+    /// not JSON is sent as a form.
     pub(crate) async fn by(&self, role: &str, method: &str, path: &str, body: &str) -> Answer {
         let token = format!("Bearer {}", secret("admin"));
         let token = if role == "stranger" {
@@ -126,7 +127,7 @@ impl Node {
     }
 }
 
-/// The least level that may do `act` with the rules of a new project.
+/// The lowest role that has the permission `act` under a new project's default settings.
 fn least(act: Act) -> AccessLevel {
     match act {
         Act::Watch => AccessLevel::Viewer,
@@ -198,7 +199,7 @@ async fn every_route_refuses_the_roles_that_lack_its_right() {
                 );
                 continue;
             }
-            // Exactly like something that never was.
+            // The response must be identical to that for an object that never existed.
             let never = node.by(role, method, &path(nothing), "{}").await;
             let text = |answer: &Answer| String::from_utf8(answer.body.to_vec()).unwrap();
             assert_eq!(
@@ -215,7 +216,7 @@ async fn every_route_refuses_the_roles_that_lack_its_right() {
             }
         }
     }
-    // Nothing of this has changed anything.
+    // None of these requests changed anything.
     assert!(node.catalog.read(|catalog| catalog.video(video).is_some()));
 }
 
@@ -252,7 +253,7 @@ async fn lists_tell_nothing_about_other_projects() {
     let export = format!("/api/v1/export?videos={video}&format=csv");
     let hidden = node.by("outsider", "GET", &export, "").await;
     hidden.check_problem(404, "video_not_found");
-    // What one does not see is skipped like what does not exist.
+    // Videos that the user cannot see are skipped, as if they didn't exist.
     let label = node
         .by(
             "outsider",
@@ -270,7 +271,7 @@ async fn lists_tell_nothing_about_other_projects() {
     assert!(shown.private, "playback needs a grant");
 }
 
-/// Regression: the answer named a bin of a project that the account does not see.
+/// Regression: the response revealed a bin in a project that the account cannot see.
 #[tokio::test]
 async fn a_bin_does_not_move_into_one_that_is_not_seen() {
     let (node, _) = Node::studio().await;
@@ -289,7 +290,8 @@ async fn a_bin_does_not_move_into_one_that_is_not_seen() {
         .check_problem(404, "bin_not_found");
 }
 
-/// Regression: `/readyz` named files to strangers, and tokens without limits lost them.
+/// Regression: `/readyz` revealed file names to unauthenticated clients, while unrestricted tokens
+/// didn't get them.
 #[tokio::test]
 async fn names_of_damaged_originals_reach_those_who_see_the_video() {
     let (node, _) = Node::studio().await;
@@ -398,7 +400,7 @@ async fn ids_in_bodies_and_queries_are_checked_too() {
         let answer = node.by("viewer", "POST", "/api/v1/archive", form).await;
         answer.check_problem(403, "forbidden");
     }
-    // The own project in the path does not open the video in the body.
+    // Managing the project in the path gives no access to the video in the body.
     let own = ProjectId::derived(Timestamp::from_millis(1), 7, 2);
     node.people(PeopleCommand::CreateProject(CreateProject {
         project: own,
@@ -438,7 +440,7 @@ async fn no_cache_keeps_what_not_everybody_may_see() {
     node.by("outsider", "GET", &shown.thumbnails[0].url, "")
         .await
         .check_problem(404, "video_not_found");
-    // Without a grant, or with that of another video, nothing plays.
+    // Playback fails without a grant.
     let master = shown.hls_url.unwrap();
     node.by("viewer", "GET", &master, "")
         .await
@@ -601,7 +603,7 @@ async fn events_reach_those_who_see_the_video_until_they_lose_the_right() {
     while !text.contains("event: reset") {
         text += str::from_utf8(&viewer.next().await.unwrap().unwrap()).unwrap();
     }
-    // Nothing but the nodes, whose events come every two seconds.
+    // The outsider only gets node events, which are sent every two seconds.
     let mut heard = String::new();
     while !heard.contains("event: node") {
         heard += str::from_utf8(&outsider.next().await.unwrap().unwrap()).unwrap();
@@ -666,7 +668,7 @@ async fn the_first_administrator_signs_in_by_the_link() {
     let me: Me = node.get("/api/v1/me").await.json();
     assert!(!me.has_people && me.is_admin);
     let new = r#"{"name":"ana@studio.example","is_admin":true}"#;
-    // Over the network nobody can make the first one.
+    // The first user cannot be created over the network.
     let refused = node.json(Method::POST, "/api/v1/people", new).await;
     refused.check_problem(403, "not_local");
     let mut request = Request::post("/api/v1/people")
@@ -682,7 +684,7 @@ async fn the_first_administrator_signs_in_by_the_link() {
         .await
         .check_problem(401, "token_missing");
 
-    // Mail programs open every address that they see.
+    // Email clients prefetch links, so opening the invitation must not use it up.
     for _ in 0..3 {
         assert_eq!(node.get(&invitation.path).await.status, StatusCode::OK);
     }
