@@ -1,4 +1,4 @@
-//! Pure: the secrets of API tokens, with which clients authenticate.
+//! Pure: API token secrets, which clients use to authenticate.
 
 use std::fmt;
 use std::str::FromStr;

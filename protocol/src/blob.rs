@@ -1,8 +1,8 @@
-//! Pure: protocol for transferring originals between nodes, named by the hash of the whole file.
+//! Pure: the protocol that transfers originals between nodes, addressed by file hash.
 //!
-//! The chunk hashes of an original follow its last byte, as if they were a part of the file: offset
-//! `size_bytes + n` is byte `n` of [`crate::chunk_hashes::ChunkHashes::encode`]. A node that has no
-//! list, or knows nothing of them, sends nothing for such a range.
+//! An original's chunk hashes can be read as if they were appended to the file: offset
+//! `size_bytes + n` is byte `n` of [`crate::chunk_hashes::ChunkHashes::encode`]. A node that
+//! doesn't have the hashes, or doesn't support them, sends no data for such a range.
 
 use bincode::{Decode, Encode};
 
@@ -17,7 +17,7 @@ pub struct ReadRange {
     pub length: u64,
 }
 
-/// The response; `Found` is followed by the data and the end of the stream.
+/// The response to a [`ReadRange`]. `Found` is followed by the data, and then the stream ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum Have {
@@ -30,7 +30,7 @@ pub enum Have {
     } = 1,
 }
 
-/// Maximum size of a request or response in bytes, without file data.
+/// Maximum size of a request or response in bytes, excluding file data.
 pub const MESSAGE_MAX: usize = 256;
 
 /// Bytes per request.

@@ -1,15 +1,15 @@
-//! Pure: chunk hashes of an original, with which any part can be verified without reading the rest.
+//! Pure: an original's chunk hashes, which verify any chunk without reading the others.
 //!
-//! They are nodes of the BLAKE3 tree whose root hash identifies the original, so a list verifies
-//! itself: one with another root is discarded and computed again.
+//! The hashes are nodes of the BLAKE3 tree whose root hash identifies the original, so the list can
+//! be verified on its own. A list that leads to a different root is discarded and recomputed.
 
 use std::path::{Path, PathBuf};
 
 use crate::id::BlobHash;
 use crate::upload::{ChunkHash, Layout};
 
-/// Name of the folder with the lists, beside that of the originals. A list has the file name of its
-/// original.
+/// Name of the folder that holds the lists, a sibling of the originals folder. Each list has the
+/// same file name as its original.
 pub const FOLDER: &str = "chunk-hashes";
 
 /// The path of the list for the original at `path`.
@@ -45,12 +45,12 @@ impl ChunkHashes {
         self.layout
     }
 
-    /// Whether `hash` is that of chunk `index`.
+    /// Whether `hash` is the hash of chunk `index`.
     pub fn is(&self, index: u32, hash: &ChunkHash) -> bool {
         self.hashes.get(index as usize) == Some(hash)
     }
 
-    /// Whether `bytes` are the complete chunk `index`.
+    /// Verifies that `bytes` is exactly the content of chunk `index`.
     pub fn prove(&self, index: u32, bytes: &[u8]) -> bool {
         index < self.layout.chunks()
             && bytes.len() == self.layout.length(index) as usize

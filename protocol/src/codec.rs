@@ -1,9 +1,8 @@
 //! Pure: the binary encoding of all records.
 //!
-//! Every encoded record is one byte with the [`Level`] whose layout it has, followed by the bincode
-//! form of the value. bincode stores no field names, so this byte decides which fields are read.
-//! Decoding is bounded: lengths in malicious data can neither cause large allocations nor a panic,
-//! and trailing bytes are an error.
+//! An encoded record is one byte with its format [`Level`], followed by the value in bincode.
+//! bincode stores no field names, so this byte decides which fields are read. Decoding is bounded:
+//! a malicious length can't cause a large allocation or a panic, and trailing bytes are an error.
 
 use bincode::config::{Configuration, Limit, LittleEndian, Varint};
 use bincode::error::DecodeError;
@@ -11,7 +10,7 @@ use bincode::{Decode, Encode};
 
 use crate::cluster::format_level::{Level, Scope, within};
 
-/// Maximum size of an encoded record in bytes, version byte included.
+/// Maximum size of an encoded record in bytes, including the format level byte.
 pub const RECORD_MAX: usize = 1 << 20;
 
 /// Why data is not a valid record.
@@ -19,7 +18,7 @@ pub const RECORD_MAX: usize = 1 << 20;
 pub enum Error {
     #[error("the record is empty")]
     Empty,
-    /// A newer program wrote it.
+    /// A newer version of Reelmesh wrote the record.
     #[error(
         "the record is of level {found}, and this program supports levels up to {}; install the version that wrote it, or a newer one",
         Level::NEWEST
@@ -43,37 +42,37 @@ const fn config<const MAX: usize>() -> Bounded<MAX> {
     bincode::config::standard().with_limit::<MAX>()
 }
 
-/// Encodes `value` in the layout of the first level, which every program reads.
+/// Encodes `value` at the first format level, which every version can read.
 ///
 /// # Errors
-/// [`Error::TooLarge`] if the record would exceed [`RECORD_MAX`]; [`Error::NeedsLevel`] if the value
-/// uses something newer.
+/// [`Error::TooLarge`] if the record would exceed [`RECORD_MAX`]; [`Error::NeedsLevel`] if the
+/// value needs a newer format level.
 pub fn encode<T: Encode>(value: &T) -> Result<Vec<u8>, Error> {
     encode_at(Level::FIRST, value)
 }
 
-/// Encodes `value` in the layout of `level`.
+/// Encodes `value` at format level `level`.
 ///
 /// # Errors
-/// As [`encode`].
+/// Same as [`encode`].
 pub fn encode_at<T: Encode>(level: Level, value: &T) -> Result<Vec<u8>, Error> {
     encode_in::<RECORD_MAX, T>(level, false, value)
 }
 
-/// Encodes `value` in the layout of `level`, without fields that the level lacks. For messages whose
-/// receiver can do without them.
+/// Encodes `value` at format level `level`, dropping newer fields. Use it for messages whose
+/// receiver doesn't need those fields.
 ///
 /// # Errors
-/// As [`encode`]; a newer variant of an enum cannot be left out.
+/// Same as [`encode`]. A newer enum variant can't be dropped, so it is an error.
 pub fn encode_reduced<T: Encode>(level: Level, value: &T) -> Result<Vec<u8>, Error> {
     encode_in::<RECORD_MAX, T>(level, true, value)
 }
 
-/// Encodes `value` in the layout of the newest level, with up to `MAX` bytes. For messages between two
-/// processes of one program, which may be larger than any stored record.
+/// Encodes `value` at the newest format level, in at most `MAX` bytes. Use it for messages between
+/// two processes of the same binary, which can be larger than any stored record.
 ///
 /// # Errors
-/// As [`encode`].
+/// Same as [`encode`].
 pub fn encode_up_to<const MAX: usize, T: Encode>(value: &T) -> Result<Vec<u8>, Error> {
     encode_in::<MAX, T>(Level::NEWEST, false, value)
 }
@@ -100,23 +99,23 @@ fn encode_in<const MAX: usize, T: Encode>(
     Ok(bytes)
 }
 
-/// The level whose layout the record has; `None` for an empty one.
+/// The format level of an encoded record; `None` if `bytes` is empty.
 pub fn level_of(bytes: &[u8]) -> Option<Level> {
     bytes.first().copied().map(Level::new)
 }
 
-/// Decodes a value from all of `bytes`.
+/// Decodes a value, consuming all of `bytes`.
 ///
 /// # Errors
-/// `bytes` are not exactly one complete record of a level that this program supports.
+/// `bytes` is not exactly one complete record at a format level that this binary supports.
 pub fn decode<T: Decode<()>>(bytes: &[u8]) -> Result<T, Error> {
     decode_up_to::<RECORD_MAX, T>(bytes)
 }
 
-/// Decodes what [`encode_up_to`] has encoded.
+/// Decodes a record that was encoded with [`encode_up_to`].
 ///
 /// # Errors
-/// As [`decode`].
+/// Same as [`decode`].
 pub fn decode_up_to<const MAX: usize, T: Decode<()>>(bytes: &[u8]) -> Result<T, Error> {
     check_size::<MAX>(bytes)?;
     let (&level, body) = bytes.split_first().ok_or(Error::Empty)?;

@@ -1,4 +1,4 @@
-//! Pure: protocol error codes: stable number and name, whether to retry, and advice for users.
+//! Pure: protocol error codes, each with a stable number and name, a retry flag and advice.
 
 use bincode::{Decode, Encode};
 
@@ -20,12 +20,12 @@ macro_rules! codes {
                 match self { $(Self::$variant => $name,)* }
             }
 
-            /// Whether the same request may succeed when it is repeated.
+            /// Whether retrying the same request can succeed.
             pub const fn is_retryable(self) -> bool {
                 match self { $(Self::$variant => $retry,)* }
             }
 
-            /// What the user can do, as a full sentence.
+            /// A full sentence that tells the user what to do.
             pub const fn advice(self) -> &'static str {
                 match self { $(Self::$variant => $advice,)* }
             }
@@ -50,7 +50,7 @@ codes! {
     /// The received file differs from the announced one.
     FileMismatch = 4, "file_mismatch", false,
         "The file changed while it was sent; start the upload again.";
-    /// The free space does not suffice for the whole file.
+    /// There isn't enough free space for the whole file.
     NoSpace = 5, "no_space", false,
         "Free some space on the node's disk, or upload to another node.";
     /// The file is larger than this node accepts.
@@ -77,7 +77,7 @@ codes! {
     /// The node's disk failed.
     Storage = 13, "storage", false,
         "Check the node's log and disk.";
-    /// The catalogue is read-only at the moment: there is no leader, or no majority.
+    /// The catalogue is currently read-only, because there is no leader or no quorum.
     CatalogueUnavailable = 14, "catalogue_unavailable", true,
         "Try again in a moment.";
     /// The catalogue refused the change.
@@ -106,7 +106,7 @@ codes! {
     /// The file exceeds the quota of the API token.
     QuotaExceeded = 34, "quota_exceeded", false,
         "Delete what is no longer needed, or have the quota raised.";
-    /// The file does not match the media hash list beside it.
+    /// The file does not match the checksum file (MHL) that came with it.
     HashListMismatch = 35, "hash_list_mismatch", false,
         "Copy the file from the card again; it changed on the way here.";
 }

@@ -1,4 +1,4 @@
-//! Pure: job failures: a class that decides about retries, and a message for users.
+//! Pure: job failures, with a class that decides on retries and a message for users.
 
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 pub enum FailureClass {
     /// Not retried: another attempt would fail in the same way.
     Input = 0,
-    /// Retried a few times, since either the file or the machine may be at fault.
+    /// Retried a few times, because the cause can be either the file or the machine.
     Crashed = 1,
     /// Retried later, on this node or another: the disk was full, or the origin unavailable.
     Resource = 2,
@@ -25,7 +25,7 @@ pub enum FailureClass {
 }
 
 impl FailureClass {
-    /// Whether another attempt may succeed.
+    /// Whether another attempt can succeed.
     pub const fn is_retryable(self) -> bool {
         match self {
             Self::Input | Self::Cancelled => false,

@@ -1,7 +1,7 @@
-//! Pure: length-prefixed frames that contain a record of [`codec`].
+//! Pure: length-prefixed message frames, each containing one [`codec`] record.
 //!
-//! A frame is four bytes of length, big endian, followed by the record. The reader sets the maximum
-//! length before it reads, so a malicious length allocates nothing.
+//! A frame is a four-byte big-endian length, followed by the record. The reader checks the length
+//! against a limit before it reads the body, so a malicious length causes no allocation.
 
 use bincode::{Decode, Encode};
 
@@ -24,10 +24,10 @@ pub enum Error {
     Record(#[from] codec::Error),
 }
 
-/// Encodes `value` as a frame, header first, without fields that `level` lacks.
+/// Encodes `value` as a frame, including the header. Drops fields newer than format level `level`.
 ///
 /// # Errors
-/// The record is larger than [`BODY_MAX`], or contains a variant that `level` lacks.
+/// The record is larger than [`BODY_MAX`], or contains an enum variant newer than `level`.
 pub fn encode<T: Encode>(level: Level, value: &T) -> Result<Vec<u8>, Error> {
     let record = codec::encode_reduced(level, value)?;
     let size = u32::try_from(record.len()).map_err(|_| Error::TooLarge {

@@ -61,11 +61,11 @@ fn apply(mut bytes: Vec<u8>, damages: &[Damage]) -> Vec<u8> {
     bytes
 }
 
-/// Damaged records, and random data with and without a valid version byte.
+/// Generates damaged records, and random data with and without a valid format level byte.
 fn hostile(samples: Vec<Vec<u8>>) -> impl Strategy<Value = Vec<u8>> {
     prop_oneof![
         1 => prop::collection::vec(any::<u8>(), 0..300),
-        // Without a valid version byte the decoder would stop at once.
+        // Without a valid format level byte, the decoder would stop immediately.
         2 => prop::collection::vec(any::<u8>(), 0..300).prop_map(|mut bytes| {
             bytes.insert(0, codec::encode(&0_u8).expect("small")[0]);
             bytes
@@ -179,7 +179,7 @@ proptest! {
         index in any::<u32>(),
     ) {
         if let Ok(mut map) = codec::decode::<ChunkMap>(&bytes) {
-            // A map may claim four billion chunks in one byte; a lookup must not allocate.
+            // A one-byte map can claim four billion chunks, so a lookup must not allocate.
             let _there = map.contains(index);
             let _taken = map.insert(index);
             let _gone = map.remove(index);

@@ -55,10 +55,10 @@ impl std::fmt::Display for Mode {
     }
 }
 
-/// Whether the encoded frames of `video` can share a track with newly encoded ones.
+/// Checks whether frames copied from `video` can share a track with newly encoded frames.
 ///
 /// # Errors
-/// The reason why they cannot, as a clause.
+/// The reason why they can't, as a clause to embed in a sentence.
 pub fn joins(video: &VideoTrack) -> Result<(), &'static str> {
     if video.codec != "h264" {
         return Err("only H.264 can be copied in part");
@@ -82,7 +82,7 @@ pub fn joins(video: &VideoTrack) -> Result<(), &'static str> {
 }
 
 impl Mode {
-    /// Describes how this mode renders the frames of a subclip of `video`, as a sentence.
+    /// Returns a sentence that describes how this mode renders a subclip of `video`.
     pub fn told(self, video: &VideoTrack) -> String {
         if video.codec == VideoTrack::PLAIN {
             return "The sound is written to a WAV file, sample by sample.".to_owned();
@@ -112,7 +112,7 @@ pub struct Clock {
     start: Timecode,
 }
 
-/// Why a text is not a valid point on a clock.
+/// Why a string is not a valid timecode for a [`Clock`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum PointError {
     #[error(transparent)]
@@ -153,7 +153,7 @@ impl Clock {
         self.rate
     }
 
-    /// The timecode of `frame`, which may be after midnight.
+    /// The timecode of `frame`. Wraps around at midnight.
     pub fn at(&self, frame: u64) -> Timecode {
         self.start.plus(frame)
     }
@@ -183,7 +183,7 @@ impl Clock {
 }
 
 impl FrameRange {
-    /// Whether the range is not empty and within the first `frames` frames.
+    /// Whether the range is non-empty and fits within the first `frames` frames.
     pub const fn is_within(self, frames: u64) -> bool {
         !self.is_empty() && self.end <= frames
     }

@@ -16,16 +16,16 @@ use crate::id::{ClipId, MarkerId, ProxyId, VideoId};
 use crate::review_link::Decision;
 use crate::role::Concern;
 
-/// Something that concerns the person who follows.
+/// A notification for the user who subscribes to the event stream.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Told {
     pub reason: Concern,
-    /// Who did it; may be empty.
+    /// Name of the user or guest who caused the notification; can be empty.
     pub author: String,
     pub video_id: VideoId,
     pub filename: String,
-    /// The comment, or the one that was replied to; `null` for a verdict.
+    /// The comment, or the comment that was replied to; `null` for an approval.
     pub marker_id: Option<MarkerId>,
     pub verdict: Option<Decision>,
 }
@@ -49,17 +49,17 @@ pub enum Event {
         id: ClipId,
         video_id: VideoId,
     },
-    /// Also sent when its comments change.
+    /// A comment changed. Also sent when its replies change.
     Marker(Box<Marker>),
     MarkerDeleted {
         id: MarkerId,
         video_id: VideoId,
     },
-    /// Bins, the videos in them, or tags have changed: fetch `/facets` again.
+    /// Bins, their videos or tags have changed. Fetch `/facets` again.
     Bins {},
-    /// Links, or who uses them, have changed: fetch `/shares` again.
+    /// Review links or their visitors have changed. Fetch `/shares` again.
     Shares {},
-    /// Somebody did what concerns the person who follows.
+    /// A notification for the subscribed user.
     Told(Box<Told>),
     Job(Box<Job>),
     Node(Box<Node>),

@@ -34,7 +34,7 @@ pub struct Job {
     pub state: JobState,
     /// Name of the node that runs it or ran it last; `null` if none has started it.
     pub node: Option<String>,
-    /// Number of attempts, the current one included.
+    /// Number of attempts, including the current one.
     pub attempts: u32,
     pub max_attempts: u32,
     /// Progress of the current attempt, 0 to 1000.
@@ -43,8 +43,8 @@ pub struct Job {
     /// Start of the last attempt; `null` if there was none.
     pub started_at: Option<Timestamp>,
     pub finished_at: Option<Timestamp>,
-    /// Why it waits for a node, or why the files of a finished job are not in the origin yet: a
-    /// full sentence for each reason. Empty otherwise.
+    /// Why the job is still queued, or why a finished job's files aren't in the origin yet, with
+    /// one full sentence per reason. Empty otherwise.
     pub waiting_because: Vec<String>,
     /// The last failed attempt; `null` if none has failed.
     pub failure: Option<Failure>,
@@ -52,8 +52,8 @@ pub struct Job {
     pub priority: Priority,
 }
 
-/// The new priority of all unfinished jobs of the video. Jobs of subclips and edit proxies have a
-/// priority of their own.
+/// The new priority for all unfinished jobs of the video. Subclip and edit proxy jobs have their
+/// own priority.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

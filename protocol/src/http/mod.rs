@@ -1,6 +1,6 @@
 //! Pure: JSON bodies of the HTTP API, `/api/v1`.
 //!
-//! Names are snake case, times RFC 3339, frame rates fractions.
+//! Names are in snake case, times are in RFC 3339 format, and frame rates are fractions.
 
 pub mod access;
 pub mod cluster;

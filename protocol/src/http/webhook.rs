@@ -8,42 +8,43 @@ use crate::id::{MessageId, ProjectId, VideoId, WebhookId};
 use crate::time::Timestamp;
 use crate::webhook::{EventKind, Format};
 
-/// An address that is told what happens.
+/// A webhook: a URL that receives event notifications.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Webhook {
     pub id: WebhookId,
     pub url: String,
     pub kinds: Vec<EventKind>,
-    /// `null`: all projects but sealed ones.
+    /// `null` means all projects except sealed ones.
     pub project: Option<ProjectId>,
     pub format: Format,
     pub created_at: Timestamp,
-    /// `null` while it gets messages.
+    /// Why the webhook is disabled; `null` while it is enabled.
     pub off: Option<WebhookOff>,
-    /// Number of messages that wait.
+    /// Number of queued messages.
     pub waiting: u64,
     /// Number of messages that were never sent.
     pub dropped: u64,
-    /// Since when no message has arrived; `null` while they do.
+    /// When deliveries started to fail; `null` while they succeed.
     pub failing_since: Option<Timestamp>,
-    /// When the next attempt follows, if the last one failed.
+    /// Time of the next retry, if the last attempt failed.
     pub next_try_at: Option<Timestamp>,
-    /// Until when messages are also signed with the secret before.
+    /// Messages are also signed with the previous secret until this time.
     pub previous_secret_until: Option<Timestamp>,
 }
 
-/// Why a webhook gets no messages.
+/// Why a webhook is disabled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub enum WebhookOff {
     ByHand,
-    /// The receiver answered 410 Gone.
+    /// The receiver responded with 410 Gone.
     Gone,
-    /// It failed for three days.
+    /// Deliveries failed for three days.
     Failing,
-    /// It comes from a backup, and may have been removed since.
+    /// The webhook was restored from a backup, and might have been deleted after the backup was
+    /// made.
     Restored,
 }
 
@@ -64,17 +65,18 @@ impl WebhookOff {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NewWebhook {
     pub url: String,
-    /// Left out: all.
+    /// The event types to send. Defaults to all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kinds: Option<Vec<EventKind>>,
-    /// Left out: all projects but sealed ones, which only administrators may choose.
+    /// If left out, the webhook covers all projects except sealed ones. Only administrators can
+    /// create such a webhook.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub project: Option<ProjectId>,
     #[serde(default)]
     pub format: Format,
 }
 
-/// Redacted, because some receivers have a secret in their address.
+/// Redacted, because some webhook URLs contain a secret.
 impl fmt::Debug for NewWebhook {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("NewWebhook").finish_non_exhaustive()
@@ -92,7 +94,7 @@ pub struct WebhookChange {
     pub kinds: Option<Vec<EventKind>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub format: Option<Format>,
-    /// Turned on again, it gets what happens from then on.
+    /// Enables or disables the webhook. A re-enabled webhook receives only new events.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub is_on: Option<bool>,
 }
@@ -104,12 +106,12 @@ impl fmt::Debug for WebhookChange {
     }
 }
 
-/// A webhook with its new secret, which is shown only this once.
+/// A webhook with its new secret, which is returned only once.
 #[derive(Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct WebhookSecret {
     pub webhook: Webhook,
-    /// The receiver checks signatures with it; `whsec_…`.
+    /// The secret with which the receiver verifies signatures, in the form `whsec_…`.
     pub secret: String,
 }
 
@@ -126,21 +128,21 @@ impl fmt::Debug for WebhookSecret {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct WebhookDelivery {
-    /// The `webhook-id` of the message; the same when it is sent again.
+    /// The message's `webhook-id`, which stays the same on retries.
     pub id: MessageId,
     pub kind: EventKind,
-    /// When it happened.
+    /// When the event occurred.
     pub at: Timestamp,
-    /// File name of the video, or title of the link.
+    /// File name of the video, or title of the review link.
     pub subject: String,
     pub video: Option<VideoId>,
     pub state: WebhookDeliveryState,
     pub tries: u32,
     /// When the last attempt ended.
     pub answered_at: Option<Timestamp>,
-    /// HTTP status of the last answer.
+    /// HTTP status of the last response.
     pub status: Option<u16>,
-    /// Why there was no answer.
+    /// Why there was no response.
     pub error: Option<String>,
 }
 
@@ -150,7 +152,7 @@ pub struct WebhookDelivery {
 pub enum WebhookDeliveryState {
     Waiting,
     Sent,
-    /// Never sent, because the webhook was turned off.
+    /// Never sent, because the webhook was disabled.
     Dropped,
 }
 

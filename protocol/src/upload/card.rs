@@ -1,9 +1,9 @@
-//! Pure: camera cards: folders uploaded as a whole, and how their files belong together.
+//! Pure: camera cards (folders uploaded as a whole) and how their files are grouped.
 //!
-//! Besides recordings a card has sidecars, small proxies, and recordings split into several files,
-//! since its file system limits them to 2 or 4 GiB. Edit software needs the original folder
-//! structure, so paths are kept. They are plain text here; only the command that writes a card to a
-//! folder uses them as paths.
+//! Besides recordings, a card holds sidecar files and camera proxies. A recording can span several
+//! files, because the card's file system limits a file to 2 or 4 GiB. NLEs need the original folder
+//! structure, so paths are preserved. Here they are plain strings; only the CLI command that writes
+//! a card to a folder uses them as file system paths.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,7 +23,7 @@ const VIDEOS: [&str; 20] = [
     "mxf", "ogv", "qt", "ts", "vob", "webm", "wmv",
 ];
 
-/// File extensions that are imported as sound, unless it belongs to a clip of a camera.
+/// File extensions that are imported as audio recordings, unless the file belongs to a camera clip.
 const SOUNDS: [&str; 14] = [
     "aac", "aif", "aifc", "aiff", "bwf", "flac", "m4a", "mka", "mp3", "oga", "ogg", "opus", "rf64",
     "wav",
@@ -35,13 +35,13 @@ const RAW: [&str; 6] = ["ari", "arx", "braw", "crm", "nev", "r3d"];
 /// Raw formats that have one file for each frame.
 const RAW_FRAMES: [&str; 2] = ["ari", "arx"];
 
-/// Folders of small proxies, as cameras write them.
+/// Names of the folders in which cameras store their proxies.
 const PROXY_FOLDERS: [&str; 6] = ["PROXY", "Proxy", "proxy", "SUB", "Sub", "sub"];
 
-/// Folders of clips that have the folder of their proxies beside them instead of in them.
+/// Names of clip folders whose proxy folder is a sibling rather than a subfolder.
 const CLIP_FOLDERS: [&str; 2] = ["CLIP", "Clip"];
 
-/// Folders in which cameras put files that accompany a recording: separate audio, small proxies,
+/// Folders in which cameras store a recording's sidecar files: separate audio, proxies and
 /// thumbnails.
 const ASIDE: [&str; 7] = [
     "audio", "icon", "proxy", "sub", "subclip", "thmbnl", "voice",
@@ -51,7 +51,7 @@ const ASIDE: [&str; 7] = [
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Place {
     pub card: CardId,
-    /// Name of the card: that of its folder.
+    /// Name of the card, which is the name of its folder.
     pub name: String,
     /// Relative to the card's folder, separated by `/`.
     pub path: String,
@@ -68,7 +68,7 @@ pub enum PathError {
     Characters,
 }
 
-/// Checks that every operating system can write `path` below a folder.
+/// Checks that `path` stays inside its folder and can be written on every operating system.
 ///
 /// # Errors
 /// The path is absolute, leaves the folder, is too long, or contains unprintable characters.
@@ -86,7 +86,7 @@ pub fn check_path(path: &str) -> Result<(), PathError> {
 }
 
 impl CardId {
-    /// The id of the card with this client `key`; the same folder always gives the same id.
+    /// Derives a card id from the client's `key`. The same folder always gives the same id.
     #[must_use]
     pub fn of_key(key: &str) -> Self {
         let mut hasher = blake3::Hasher::new_derive_key("reelmesh 2026 card id v1");
@@ -96,7 +96,8 @@ impl CardId {
         Self::from_uuid(uuid::Builder::from_custom_bytes(bytes).into_uuid())
     }
 
-    /// The id of the same folder in `project`: two projects that upload one card do not share it.
+    /// Derives this card's id within `project`, so that two projects that upload the same card
+    /// don't share it.
     #[must_use]
     pub fn in_project(self, project: ProjectId) -> Self {
         if project == ProjectId::LIBRARY {
@@ -106,29 +107,30 @@ impl CardId {
     }
 }
 
-/// The key of a card: its name and its oldest file. It stays the same when more is recorded on the
-/// card, and differs for another card named `Untitled`. The web client computes the same key.
+/// Builds a card's key from its name and its oldest file. The key stays the same when more clips
+/// are recorded, and differs between two cards that are both named `Untitled`. The web UI computes
+/// the same key.
 ///
-/// `files` are paths with sizes in bytes and modification times in milliseconds.
+/// Each item of `files` is a path, a size in bytes and a modification time in milliseconds.
 pub fn key<'a>(name: &str, files: impl IntoIterator<Item = (&'a str, u64, i64)>) -> String {
     let age = |&(path, _, modified_ms): &(&'a str, u64, i64)| (modified_ms, path);
     let (path, size_bytes, modified_ms) = files.into_iter().min_by_key(age).unwrap_or_default();
     format!("{name}/{path} {size_bytes} {modified_ms}")
 }
 
-/// Whether a file of a card becomes a video. So does sound of its own; other files are stored
-/// unprocessed.
+/// Whether a card file is imported as a video. Standalone audio is imported too, but isn't matched
+/// here; all other files are stored unprocessed.
 pub fn is_video(path: &str) -> bool {
     has_ending(path, &VIDEOS) && !is_aside(path)
 }
 
-/// Whether a file of a card has sound, of its own or of a clip beside it.
+/// Whether a card file is an audio file, either standalone or belonging to a clip in its folder.
 pub fn is_sound(path: &str) -> bool {
     has_ending(path, &SOUNDS) && !is_aside(path)
 }
 
-/// Whether `sound` is what a camera recorded apart for the clip at `video`: they are in one folder,
-/// and have the same name.
+/// Whether the first path is audio that the camera recorded separately for the clip at `video`.
+/// That is the case if both are in the same folder and have the same base name.
 pub fn is_sound_of(sound: &str, video: &str) -> bool {
     let of = stem(video);
     is_sound(sound)
@@ -141,18 +143,18 @@ fn is_recording(path: &str) -> bool {
     is_video(path) || (has_ending(path, &RAW) && !is_aside(path))
 }
 
-/// Whether the file at `clip` is camera raw, with all frames of a clip.
+/// Whether `clip` is a camera raw file that holds a clip rather than a single frame.
 pub fn is_raw(clip: &str) -> bool {
     has_ending(clip, &RAW) && !has_ending(clip, &RAW_FRAMES) && !is_aside(clip)
 }
 
-/// Whether a raw clip begins in another file.
+/// Whether `clip` is a continuation file of a spanned raw clip.
 pub fn is_later_part(clip: &str) -> bool {
     is_raw(clip) && clip_name(clip).is_none()
 }
 
-/// Whether `proxy` is the small copy that a camera recorded together with `clip`: in the same
-/// folder, if the clip is raw, or in one for proxies.
+/// Whether `proxy` is the camera proxy of `clip`. It must be in a proxy folder or, for a raw clip,
+/// in the clip's own folder.
 pub fn is_proxy_of(proxy: &str, clip: &str) -> bool {
     let (folder, of_clip) = (split(proxy).0, split(clip).0);
     let is_near = if is_aside(proxy) {
@@ -168,13 +170,14 @@ pub fn is_proxy_of(proxy: &str, clip: &str) -> bool {
         && name.is_some_and(|name| shortened(&stem).any(|stem| stem == name))
 }
 
-/// What the paths of all proxies of `clip` begin with, according to [`is_proxy_of`].
+/// The path prefixes to search for proxies of `clip`. Every path that [`is_proxy_of`] accepts
+/// starts with one of them.
 pub fn proxies_begin_with(clip: &str) -> Vec<String> {
     let (folder, name) = split(clip);
     let Some(known) = clip_name(clip) else {
         return Vec::new();
     };
-    // The same letters in their own case.
+    // `known` is lower case, so take the same prefix in its original case.
     let name = name.get(..known.len()).unwrap_or(name);
     let (above, last) = split(folder);
     let beside = CLIP_FOLDERS.contains(&last).then_some(above);
@@ -187,7 +190,7 @@ pub fn proxies_begin_with(clip: &str) -> Vec<String> {
     folders.map(|folder| joined(&folder, name)).collect()
 }
 
-/// What the path of the clip begins with of which `proxy` is one, according to [`is_proxy_of`].
+/// The path prefixes to search for the clip that `proxy` belongs to, according to [`is_proxy_of`].
 pub fn clips_begin_with(proxy: &str) -> Vec<String> {
     if !has_ending(proxy, &VIDEOS) {
         return Vec::new();
@@ -202,7 +205,7 @@ pub fn clips_begin_with(proxy: &str) -> Vec<String> {
     let stem = stem(proxy);
     let names = shortened(&stem).filter_map(|stem| name.get(..stem.len()));
     let paths = names.flat_map(|name| folders.iter().map(move |folder| joined(folder, name)));
-    // The whole name, or that of the first part.
+    // Match either the complete name or the first part of a spanned clip.
     paths
         .flat_map(|path| [format!("{path}."), format!("{path}_0")])
         .collect()
@@ -216,8 +219,8 @@ fn joined(folder: &str, name: &str) -> String {
     }
 }
 
-/// The name of a clip in lower case, without the number of its part; `None` for all parts but the
-/// first.
+/// A clip's name in lower case, without the part number. Returns `None` for a continuation file of
+/// a raw clip.
 fn clip_name(path: &str) -> Option<String> {
     match chapter(path) {
         Some(((_, name), number)) if is_raw(path) => (number <= 1).then_some(name),
@@ -225,15 +228,15 @@ fn clip_name(path: &str) -> Option<String> {
     }
 }
 
-/// The clips of cameras on a card, by which sound of its own is told from theirs.
+/// The camera clips on a card, used to tell standalone audio from camera audio.
 #[derive(Debug, Clone, Default)]
 pub struct Clips {
-    /// Folder and name without extension.
+    /// The folder and file stem of each clip.
     names: BTreeSet<(String, String)>,
 }
 
 impl Clips {
-    /// Of a card with files at these paths.
+    /// Collects the clips among a card's file paths.
     pub fn of<'a>(paths: impl IntoIterator<Item = &'a str>) -> Self {
         let clips = paths.into_iter().filter(|path| is_recording(path));
         Self {
@@ -243,7 +246,7 @@ impl Clips {
         }
     }
 
-    /// Whether the file at `path` is sound that belongs to none of them.
+    /// Whether `path` is an audio file that belongs to none of the clips.
     pub fn is_own_sound(&self, path: &str) -> bool {
         let folder = split(path).0;
         let has_clip = |stem: &str| self.names.contains(&(folder.to_owned(), stem.to_owned()));
@@ -274,7 +277,7 @@ pub struct File<'a> {
 pub struct Recording {
     /// Indexes into the list of files, in playback order.
     pub parts: Vec<usize>,
-    /// Files that the camera wrote for it: metadata, thumbnails, small proxies.
+    /// The recording's sidecar files: metadata, thumbnails and camera proxies.
     pub sidecars: Vec<usize>,
 }
 
@@ -286,7 +289,7 @@ pub struct Sorted {
     pub others: Vec<usize>,
 }
 
-/// Groups files by the naming schemes of cameras and by size.
+/// Groups files into recordings, using camera naming schemes and file sizes.
 ///
 /// `files` must be sorted by path.
 pub fn sort(files: &[File<'_>]) -> Sorted {
@@ -324,7 +327,7 @@ pub fn sort(files: &[File<'_>]) -> Sorted {
         parts.insert(at, index);
         before = Some((index, of));
     }
-    // A sidecar may have the name of the recording without the part number.
+    // A sidecar can be named after the recording without the part number.
     let mut by_stem: BTreeMap<String, Vec<usize>> =
         (by_key.into_iter().map(|((_, name), of)| (name, vec![of]))).collect();
     for (of, recording) in sorted.recordings.iter().enumerate() {
@@ -354,7 +357,7 @@ pub fn sort(files: &[File<'_>]) -> Sorted {
     sorted
 }
 
-/// The key of a recording and the part number, if the name contains them.
+/// Parses a file name into a recording key and a part number, if it contains them.
 fn chapter(path: &str) -> Option<((String, String), u32)> {
     let (folder, _) = split(path);
     let stem = stem(path);
@@ -388,12 +391,12 @@ fn split_at(files: &[File<'_>]) -> Option<u64> {
         .find(|&limit| is_full(largest, limit))
 }
 
-/// Cameras stop slightly below the limit.
+/// Whether a file has reached the size limit. Cameras stop slightly below it.
 const fn is_full(size_bytes: u64, limit: u64) -> bool {
     size_bytes <= limit && size_bytes > limit - (64 << 20)
 }
 
-/// Whether `next` has the number after `file`, which was split at the size limit.
+/// Whether `next` continues `file`: `file` reached the size limit, and `next` has the next number.
 fn goes_on(file: File<'_>, next: File<'_>, limit: u64) -> bool {
     let (before, after) = (stem(file.path), stem(next.path));
     let number = |stem: &str| {
@@ -409,8 +412,8 @@ fn goes_on(file: File<'_>, next: File<'_>, limit: u64) -> bool {
             .is_some_and(|(before, after)| before.0 == after.0 && after.1 == before.1 + 1)
 }
 
-/// `stem` and the shorter recording names that it may belong to, longest first: `c0001m01` and
-/// `c0001_proxy` belong to `c0001`.
+/// Yields `stem` and the shorter recording names that it could belong to, longest first. For
+/// example, `c0001m01` and `c0001_proxy` belong to `c0001`.
 fn shortened(stem: &str) -> impl Iterator<Item = &str> {
     let heads = (1..=stem.len())
         .rev()
@@ -441,7 +444,7 @@ fn common_folders(one: &str, other: &str) -> usize {
     pairs.take_while(|(one, other)| one == other).count()
 }
 
-/// Folder and name.
+/// Splits a path into its folder and file name.
 fn split(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or(("", path))
 }
@@ -464,7 +467,8 @@ fn stem(path: &str) -> String {
 mod tests {
     use super::*;
 
-    /// Files by path, with a size in MiB where it matters; recordings as `parts+sidecars`.
+    /// Checks the grouping. `files` lists paths, with a size in MiB where it matters; `recordings`
+    /// lists the expected groups as `parts+sidecars`.
     #[track_caller]
     fn check(files: &str, recordings: &str, others: &str) {
         let mut files: Vec<File<'_>> = files
@@ -512,7 +516,7 @@ mod tests {
             "0001AB.MXF+0001AB00.MXF,0001AB01.MXF,0001AB.XML",
             "LASTCLIP.TXT",
         );
-        // A consecutive number is another recording.
+        // A name with extra digits is a different recording.
         check(
             "clip1.mov clip12.mov clip123.xml",
             "clip1.mov clip12.mov",
@@ -522,13 +526,13 @@ mod tests {
 
     #[test]
     fn sound_of_its_own_is_a_recording() {
-        // A recorder, with a file for each microphone or one for all.
+        // A field recorder, with one file per microphone or one polyphonic file.
         check(
             "12A-003.WAV 12A-004.WAV 12A-004.XML SOUND/ZOOM0001_Tr1.WAV SOUND/ZOOM0001_Tr2.WAV r.csv",
             "12A-003.WAV 12A-004.WAV+12A-004.XML ZOOM0001_Tr1.WAV ZOOM0001_Tr2.WAV",
             "r.csv",
         );
-        // Cameras that record sound apart.
+        // Cameras that record audio to a separate file.
         check(
             "DCIM/GX010001.MP4 DCIM/GX010001.WAV DCIM/DR01.WAV CONTENTS/VOICE/0001AB.WAV",
             "DR01.WAV GX010001.MP4+GX010001.WAV",
@@ -570,9 +574,9 @@ mod tests {
         check("Proxy/A001_C002.mp4", "A001_C001.braw", false);
         check("Proxy/A001_C001.xml", "A001_C001.braw", false);
         check("B/Proxy/A001_C001.mp4", "A/A001_C001.braw", false);
-        // Two clips of one name, neither of which is raw.
+        // Two clips with the same name, neither of which is raw.
         check("C0001.MP4", "C0001.MXF", false);
-        // A frame, not a clip.
+        // An `.ari` file is a single frame, not a clip.
         check("A001_0001.mov", "A001_0001.ari", false);
     }
 
@@ -620,7 +624,7 @@ mod tests {
             "MVI_0001.MP4 MVI_0003.MP4",
             "",
         );
-        // A larger file fits, so none was split.
+        // The card holds a file above the limit, so no recording was split.
         check("a1.mov:4092 a2.mov:9000", "a1.mov a2.mov", "");
     }
 

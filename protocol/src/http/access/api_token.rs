@@ -13,7 +13,7 @@ use crate::time::Timestamp;
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct CreateApiToken {
-    /// Display name; no other API token may have it.
+    /// Display name. Must be unique among API tokens.
     pub name: String,
     /// Limit for the total size of the originals uploaded with this token, in bytes; unlimited if
     /// `null` or left out.
@@ -23,20 +23,20 @@ pub struct CreateApiToken {
     pub access: TokenAccess,
 }
 
-/// What an API token may do, and for how long.
+/// The permissions and expiry of an API token.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct TokenAccess {
-    /// Its level in each project, by id. If `null` or left out, it may do everything that a manager
-    /// may, in all projects.
+    /// The token's role in each project, by project id. If `null` or left out, the token has a
+    /// manager's permissions in all projects.
     #[serde(default)]
     pub projects: Option<BTreeMap<ProjectId, AccessLevel>>,
-    /// When it stops being accepted; never if `null` or left out.
+    /// When the token expires. It never expires if this is `null` or left out.
     #[serde(default)]
     pub valid_until: Option<Timestamp>,
 }
 
-/// A new API token. Its secret is returned only this once.
+/// A new API token. Its secret is returned only once.
 #[derive(Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NewApiToken {
@@ -54,12 +54,12 @@ impl fmt::Debug for NewApiToken {
     }
 }
 
-/// How to replace the secret of an API token.
+/// Options for rotating the secret of an API token.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ReplaceSecret {
-    /// How long the previous secret is accepted too, in seconds, so that programs can be changed one
-    /// after another.
+    /// How long the previous secret stays valid, in seconds, so that clients can be updated one at
+    /// a time.
     pub previous_valid_for_s: u64,
 }
 
@@ -67,7 +67,8 @@ pub struct ReplaceSecret {
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ChangeApiToken {
-    /// Limit in bytes; unlimited if `null` or left out. Videos above a new limit are kept.
+    /// Limit in bytes; unlimited if `null` or left out. Existing videos are kept even if they
+    /// exceed the new limit.
     pub quota_bytes: Option<u64>,
 }
 
@@ -78,7 +79,8 @@ pub struct ApiToken {
     pub name: String,
     /// Limit in bytes; `null` if unlimited.
     pub quota_bytes: Option<u64>,
-    /// Total size of the originals uploaded with it. Unfinished uploads count in full.
+    /// Total size of the originals uploaded with this token. Unfinished uploads count at their full
+    /// size.
     pub used_bytes: u64,
     pub created_at: Timestamp,
     #[serde(default)]

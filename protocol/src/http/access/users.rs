@@ -1,4 +1,4 @@
-//! Pure: HTTP bodies for signing in, people, groups and projects.
+//! Pure: HTTP bodies for sign-in, users, groups and projects.
 
 use std::fmt;
 
@@ -8,44 +8,44 @@ use crate::id::{GroupId, PersonId, ProjectId, VideoId};
 use crate::role::{AccessLevel, MailChoice};
 use crate::time::Timestamp;
 
-/// The account of a request.
+/// The account that made the request.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Me {
-    /// Whether everybody has to sign in. `false` until the first administrator exists.
+    /// Whether sign-in is required. `false` until the first administrator is created.
     pub has_people: bool,
-    /// `null` without a person, as for programs and commands on the machine itself.
+    /// The signed-in user; `null` if there is none, as for API tokens and local CLI commands.
     pub person: Option<Person>,
     pub is_admin: bool,
-    /// Whether people can sign in with the directory of their company.
+    /// Whether single sign-on is available.
     #[serde(default)]
     pub has_directory: bool,
-    /// How often the person gets mail about what concerns them; `null` if the cluster sends none, or
-    /// the name is no address.
+    /// How often the user gets email notifications; `null` if the cluster doesn't send email or the
+    /// username isn't an email address.
     #[serde(default)]
     pub mail: Option<MailChoice>,
-    /// The projects that the account sees, in alphabetical order.
+    /// The projects that the account can see, in alphabetical order.
     pub projects: Vec<MyProject>,
 }
 
-/// A project as its member sees it.
+/// A project that the account can see.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct MyProject {
     pub id: ProjectId,
     pub name: String,
-    /// What the account may do there.
+    /// The account's role in the project.
     pub level: AccessLevel,
 }
 
-/// Name and password.
+/// Username and password.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SignIn {
     pub name: String,
     pub password: String,
-    /// Return a personal token instead of a cookie, under this name.
+    /// If set, the response has a personal token with this name instead of a cookie.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub token_name: Option<String>,
 }
@@ -59,12 +59,12 @@ impl fmt::Debug for SignIn {
     }
 }
 
-/// The answer to a successful sign-in.
+/// The response to a successful sign-in.
 #[derive(Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SignedIn {
     pub person: Person,
-    /// To be sent as `Authorization: Bearer`; only if a token was asked for.
+    /// The token to send as `Authorization: Bearer`. Only present if one was requested.
     pub token: Option<String>,
     pub valid_until: Timestamp,
 }
@@ -78,28 +78,28 @@ impl fmt::Debug for SignedIn {
     }
 }
 
-/// A browser or program that is signed in.
+/// A session: a browser or other client that is signed in.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SignInEntry {
-    /// Identifies it for `DELETE /me/sessions/{id}`.
+    /// The session id, for `DELETE /me/sessions/{id}`.
     pub id: String,
-    /// Such as `Firefox` or the name of a machine.
+    /// A label such as `Firefox` or a machine name.
     pub name: String,
     pub created_at: Timestamp,
     pub valid_until: Timestamp,
-    /// Whether this very request came from there.
+    /// Whether this is the session that made the request.
     pub is_this: bool,
 }
 
-/// Changes to one's own account; fields that are left out keep their value.
+/// Changes to your own account; fields that are left out keep their value.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct MyChange {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub full_name: Option<String>,
-    /// A new password; needs `old_password`. All other browsers and tokens are signed out.
+    /// A new password. Requires `old_password`, and signs out all other browsers and tokens.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub password: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -115,7 +115,7 @@ impl fmt::Debug for MyChange {
     }
 }
 
-/// A person.
+/// A user.
 #[expect(
     clippy::struct_excessive_bools,
     reason = "each says something of its own"
@@ -124,27 +124,26 @@ impl fmt::Debug for MyChange {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Person {
     pub id: PersonId,
-    /// What the person signs in with.
+    /// The username.
     pub name: String,
-    /// May be empty.
+    /// Can be empty.
     pub full_name: String,
     pub is_admin: bool,
     pub is_disabled: bool,
-    /// Whether the person has never signed in: neither chosen a password, nor used the company's
-    /// directory.
+    /// `true` until the user sets a password or uses single sign-on for the first time.
     pub is_invited: bool,
-    /// Whether the person signs in with the company's directory.
+    /// Whether the user signs in with single sign-on.
     #[serde(default)]
     pub is_by_directory: bool,
     pub created_at: Timestamp,
 }
 
-/// The person to add.
+/// The user to add.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NewPerson {
-    /// What the person signs in with, such as an e-mail address.
+    /// The username, such as an email address.
     pub name: String,
     #[serde(default)]
     pub full_name: String,
@@ -152,7 +151,7 @@ pub struct NewPerson {
     pub is_admin: bool,
 }
 
-/// Changes to a person; fields that are left out keep their value.
+/// Changes to a user; fields that are left out keep their value.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -163,20 +162,20 @@ pub struct PersonChange {
     pub full_name: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub is_admin: Option<bool>,
-    /// Signs the person out everywhere, until it is `false` again.
+    /// `true` signs the user out everywhere and blocks sign-in until it is set to `false`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub is_disabled: Option<bool>,
 }
 
-/// A link with which a person chooses a password. It is shown only this once.
+/// An invitation link that lets a user set a password. It is returned only once.
 #[derive(Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Invitation {
     pub person: Person,
-    /// Path of the link, on any node.
+    /// Path of the link, which works on any node.
     pub path: String,
     pub valid_until: Timestamp,
-    /// Whether the link was also sent to the person by mail.
+    /// Whether the link was also emailed to the user.
     #[serde(default)]
     pub is_mailed: bool,
 }
@@ -190,14 +189,14 @@ impl fmt::Debug for Invitation {
     }
 }
 
-/// A group of people.
+/// A group of users.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Group {
     pub id: GroupId,
     pub name: String,
     pub members: Vec<PersonId>,
-    /// The group of the company's directory whose members are those of this one.
+    /// The identity provider's group from which this group's members are synced.
     #[serde(default)]
     pub directory_name: Option<String>,
 }
@@ -210,8 +209,8 @@ pub struct GroupContent {
     pub name: String,
     #[serde(default)]
     pub members: Vec<PersonId>,
-    /// Name of a group in the company's directory: whoever signs in with the directory becomes a
-    /// member, or ceases to be one, as it says.
+    /// Name of a group at the identity provider. On each single sign-on, the user is added to or
+    /// removed from this group to match it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub directory_name: Option<String>,
 }
@@ -229,45 +228,46 @@ pub struct Project {
     pub created_at: Timestamp,
     /// Number of videos in it.
     pub videos: u64,
-    /// What the account that asks may do there; `null` for a closed project.
+    /// The caller's role in the project; `null` for a closed project.
     pub level: Option<AccessLevel>,
     /// In alphabetical order.
     pub members: Vec<Member>,
-    /// Whether viewers and reviewers may download subclips and edit proxies.
+    /// Whether viewers and reviewers can download subclips and edit proxies.
     pub viewers_download: bool,
-    /// Whether editors may download originals.
+    /// Whether editors can download originals.
     pub editors_download_originals: bool,
-    /// Whether editors may make links for people without an account.
+    /// Whether editors can create review links.
     #[serde(default)]
     pub editors_share: bool,
-    /// Hidden from administrators who are not members.
+    /// Whether the project is hidden from administrators who aren't members.
     pub is_sealed: bool,
-    /// Put away: nobody sees its videos until it is opened again.
+    /// Whether the project is closed. Its videos are hidden from all users until it is reopened.
     pub is_closed: bool,
-    /// Until then, no original can be deleted for good.
+    /// Deletion lock: no original can be permanently deleted before this time.
     pub locked_until: Option<Timestamp>,
-    /// Size of the originals in it, without those in the trash.
+    /// Total size of the project's originals, excluding the trash.
     #[serde(default)]
     pub used_bytes: u64,
-    /// Limit for `used_bytes`; `null`: none.
+    /// Limit for `used_bytes`; `null` if unlimited.
     #[serde(default)]
     pub quota_bytes: Option<u64>,
-    /// Number of machines that store each original; `null`: as many as `cluster.copies`.
+    /// Number of nodes that store each original; `null` to use `cluster.copies`.
     #[serde(default)]
     pub copies: Option<u32>,
-    /// While several projects wait for renders, each gets them in proportion to its share.
+    /// Scheduling weight. When several projects have queued jobs, they share the render capacity in
+    /// proportion to their weights.
     #[serde(default)]
     pub share: u32,
-    /// Preset of edit proxies for which none is named.
+    /// The default preset for edit proxies.
     #[serde(default)]
     pub preset: Option<String>,
 }
 
-/// A member of a project: a person or a group.
+/// A member of a project: a user or a group.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Member {
-    /// Id of the person or group.
+    /// Id of the user or group.
     pub id: String,
     pub name: String,
     pub is_group: bool,
@@ -299,24 +299,24 @@ pub struct ProjectChange {
     pub is_sealed: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub is_closed: Option<bool>,
-    /// Can only be extended.
+    /// The deletion lock can only be extended.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub locked_until: Option<Timestamp>,
-    /// 0: no limit.
+    /// 0 removes the limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub quota_bytes: Option<u64>,
-    /// 1 to 16; 0: as many as `cluster.copies`.
+    /// 1 to 16, or 0 to use `cluster.copies`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub copies: Option<u32>,
-    /// 1 to 1000; a new project has 10.
+    /// Scheduling weight, 1 to 1000. A new project has 10.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub share: Option<u32>,
-    /// Empty: none.
+    /// An empty string clears the default preset.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub preset: Option<String>,
 }
 
-/// What a member may do.
+/// The role of a project member.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -333,17 +333,17 @@ pub struct Moved {
     pub videos: Vec<VideoId>,
 }
 
-/// What moving videos to another project would change.
+/// A preview of the effects of moving videos to another project.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct MovePreview {
-    /// The videos that would move: the named ones and their other versions.
+    /// The videos that would move: the requested ones and their other versions.
     pub videos: Vec<MovingVideo>,
     /// The bins that would lose a video.
     pub bins: Vec<LosingVideo>,
-    /// The open review links that would lose a video.
+    /// The active review links that would lose a video.
     pub links: Vec<LosingVideo>,
-    /// The deletion lock that the videos would take along; `null` if there is none.
+    /// The deletion lock that would move with the videos; `null` if there is none.
     pub locked_until: Option<Timestamp>,
 }
 

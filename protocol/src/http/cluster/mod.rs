@@ -18,11 +18,11 @@ use crate::time::Timestamp;
 pub struct CreateToken {
     /// Role of the node that joins: `voter`, `learner` or `worker`.
     pub role: String,
-    /// Validity in seconds, at most 604800 (7 days).
+    /// How long the token is valid, in seconds. At most 604800 (7 days).
     pub valid_for_s: u64,
 }
 
-/// A token with which one machine can join the cluster. Keep it secret until it is used.
+/// A token that lets one machine join the cluster. Keep it secret until it is used.
 #[derive(Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct JoinToken {
@@ -40,7 +40,7 @@ impl fmt::Debug for JoinToken {
     }
 }
 
-/// The content of a `cluster.toml`: nodes, and settings of the whole cluster.
+/// The content of a `cluster.toml`: the nodes and the cluster-wide settings.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Apply {
@@ -68,8 +68,8 @@ pub struct Machine {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Applied {
-    /// What was changed, and what the operator still has to do, in full sentences. Empty if the
-    /// cluster already matched the configuration.
+    /// Full sentences that describe the changes made and any steps left for the operator. Empty if
+    /// the cluster already matched the configuration.
     pub sentences: Vec<String>,
     /// Whether settings were applied as well. Older nodes apply only `nodes`.
     #[serde(default)]
@@ -85,27 +85,27 @@ pub struct Drain {
     pub draining: bool,
 }
 
-/// The level of the cluster: the set of record layouts and rules that its nodes share. It rises after
-/// an upgrade, and from then on older versions cannot read the data of the cluster.
+/// The cluster's format level: the record layouts and rules that all its nodes share. It is raised
+/// after an upgrade, and from then on older versions can't read the cluster's data.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ClusterLevel {
     pub level: Level,
-    /// The next level; `null` if the program of the node that answers does not support it.
+    /// The next format level; `null` if the responding node doesn't support it.
     pub next: Option<Level>,
-    /// Since when all nodes support the next level; `null` if some do not.
+    /// The time since which all nodes have supported the next format level; `null` if some don't.
     pub possible_since: Option<Timestamp>,
-    /// When the next level begins by itself; `null` if it does not.
+    /// When the format level will be raised automatically; `null` if that isn't scheduled.
     pub begins_at: Option<Timestamp>,
-    /// Nodes that prevent the next level.
+    /// The nodes that block the next format level.
     pub waits_for: Vec<Obstacle>,
 }
 
-/// Why a node prevents the next level.
+/// A node that blocks the next format level, and the reason.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Obstacle {
     pub node: String,
-    /// Half a sentence, such as `north-1 runs 0.1.0, which does not support it`.
+    /// The reason as a clause, such as `north-1 runs 0.1.0, which does not support it`.
     pub why: String,
 }

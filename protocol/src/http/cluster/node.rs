@@ -6,7 +6,7 @@ use crate::cluster::format_level::Levels;
 use crate::id::NodeId;
 use crate::time::Timestamp;
 
-/// A node of the cluster, as seen by the node that answers.
+/// A cluster node, as seen by the responding node.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Node {
@@ -23,7 +23,7 @@ pub struct Node {
     pub leader: bool,
     /// Host and port at which other nodes reach it.
     pub address: String,
-    /// URL of its web interface; `null` if the node that answers has none in its configuration.
+    /// URL of its web UI; `null` if the responding node's configuration has none for it.
     pub page_url: Option<String>,
     /// Whether it is being drained: it gets no new work, and its originals are copied to other
     /// nodes.
@@ -31,10 +31,10 @@ pub struct Node {
     /// Number of videos whose original is only on this node; `null` in lists.
     pub sole_originals: Option<u64>,
     pub version: String,
-    /// Version of the program that is installed and waits to be started; `null` if it runs.
+    /// The installed version that will run after a restart; `null` if it is already running.
     #[serde(default)]
     pub installed_version: Option<String>,
-    /// Levels of the cluster that its program supports.
+    /// The format levels that the node supports.
     #[serde(default)]
     pub levels: Levels,
     /// `up`, or `away` if it has not reported for several seconds.
@@ -42,37 +42,39 @@ pub struct Node {
     /// Time of its last report; `null` if there is none. CPU, memory and disk are then `null` as
     /// well.
     pub seen_at: Option<Timestamp>,
-    /// Number of log entries by which its copy of the catalogue is behind the leader's.
+    /// Number of log entries by which its copy of the catalogue lags behind the leader's.
     pub lag: u64,
     /// Number of jobs that it can run at once.
     pub slots: u16,
-    /// Number of jobs that it runs now.
+    /// Number of jobs that it is running now.
     pub slots_busy: u16,
     pub cpu_cores: u16,
     /// Usage of all CPU cores, 0 to 1000.
     pub cpu_permille: Option<u16>,
     pub memory_total_bytes: Option<u64>,
     pub memory_used_bytes: Option<u64>,
-    /// Size of the file system with the data folder.
+    /// Size of the file system that holds the data folder.
     pub disk_total_bytes: Option<u64>,
     pub disk_free_bytes: Option<u64>,
     /// Video encoders that passed a test, such as `x264enc`. A node without encoders renders
     /// nothing.
     pub encoders: Vec<String>,
-    /// Its watched folders; `null` unless it is the node that answers.
+    /// Its watched folders; `null` except for the responding node.
     pub watches: Option<Vec<Watch>>,
-    /// Isolation of the processes that decode media: `full`, or what is missing.
+    /// Sandboxing of the processes that decode media: `full`, or a description of the missing
+    /// protections.
     pub sandbox: String,
-    /// Why it takes no work now: `off_hours` (outside its working hours) or `in_use` (someone uses
-    /// the machine); `null` if it takes work.
+    /// Why the node isn't accepting work: `off_hours` (outside its working hours) or `in_use` (a
+    /// user is working on the machine); `null` if it is accepting work.
     pub resting: Option<String>,
-    /// Kinds of work that failed repeatedly on this node, so that others are preferred for a while.
+    /// Job types that failed repeatedly on this node. The scheduler prefers other nodes for them
+    /// for a while.
     pub barred: Vec<Bar>,
-    /// File names of videos whose original is damaged on this node; empty unless it is the node
-    /// that answers.
+    /// File names of videos whose original is damaged on this node; empty except for the responding
+    /// node.
     #[serde(default)]
     pub damaged_originals: Vec<String>,
-    /// Number of running jobs that can use its hardware encoder; `null` if it has none.
+    /// Maximum number of concurrent jobs that can use its hardware encoder; `null` if it has none.
     pub gpu_sessions: Option<u16>,
     /// Disk space used by cached segments.
     pub cache_bytes: Option<u64>,
@@ -82,7 +84,7 @@ pub struct Node {
     pub links: Vec<Link>,
 }
 
-/// A kind of work for which other nodes are preferred.
+/// A job type for which the scheduler temporarily prefers other nodes.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Bar {
@@ -103,8 +105,8 @@ pub struct Link {
     pub site: String,
     /// Round-trip time in microseconds; `null` if the other node did not answer.
     pub rtt_us: Option<u32>,
-    /// Speed of the last transfer of an original from there, in bytes per second; `null` if there
-    /// was none.
+    /// Speed of the last transfer of an original from that node, in bytes per second; `null` if
+    /// there was none.
     pub bytes_per_s: Option<u64>,
 }
 
@@ -117,6 +119,6 @@ pub struct Watch {
     pub waiting: u64,
     /// Number of files imported since the node started.
     pub taken: u64,
-    /// Messages in full sentences, newest last.
+    /// Problems with the folder, in full sentences, newest last.
     pub problems: Vec<String>,
 }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::time::Timestamp;
 
-/// Options of a sweep, which deletes objects from the origin that nothing refers to.
+/// Options for a sweep, which deletes unreferenced objects from the origin.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
@@ -15,7 +15,7 @@ pub struct BeginSweep {
     pub limit: Option<usize>,
 }
 
-/// State of the sweeps on the node that answers.
+/// The status of sweeps on the responding node.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Sweeps {
@@ -36,8 +36,7 @@ pub struct Sweep {
     pub error: Option<String>,
     /// Objects that the catalogue refers to.
     pub needed: Sum,
-    /// Objects that nothing refers to, but that are kept because they are younger than
-    /// `origin.sweep_grace`.
+    /// Unreferenced objects that are kept because they are newer than `origin.sweep_grace`.
     pub young: Sum,
     /// Objects with names that Reelmesh does not use; they are kept.
     pub foreign: Sum,
@@ -45,7 +44,7 @@ pub struct Sweep {
     pub gone: Vec<Reason>,
     /// The first of these objects, up to `limit`.
     pub objects: Vec<Orphan>,
-    /// What could not be checked, in full sentences.
+    /// Full sentences about anything that couldn't be checked.
     pub remarks: Vec<String>,
 }
 
@@ -69,7 +68,7 @@ pub struct Reason {
     pub bytes: u64,
 }
 
-/// An object that nothing refers to.
+/// An unreferenced object.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Orphan {

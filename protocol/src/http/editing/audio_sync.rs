@@ -1,26 +1,26 @@
-//! Pure: HTTP bodies for sound that was recorded apart from the pictures.
+//! Pure: HTTP bodies for audio sync, which pairs videos with separately recorded audio.
 
 use serde::{Deserialize, Serialize};
 
 use crate::id::VideoId;
 
-/// A recording that is, or may be, the sound of a video.
+/// An audio recording that matches, or might match, a video.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SyncedSound {
     pub video: NamedVideo,
     pub recording: NamedVideo,
-    /// Where the recording begins on the timeline of the video, in nanoseconds; negative if it began
-    /// first.
+    /// Where the recording starts on the video's timeline, in nanoseconds. Negative if it started
+    /// before the video.
     pub start_ns: i64,
     pub found_by: FoundBy,
-    /// Whether a person has to say if it is right.
+    /// Whether a user needs to confirm the match.
     pub is_doubtful: bool,
-    /// Whether the video plays with this sound. At most one recording of each video is used.
+    /// Whether the video plays with this audio. A video uses at most one recording.
     pub is_used: bool,
 }
 
-/// A video or recording by id and name.
+/// The id and file name of a video or audio recording.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NamedVideo {
@@ -28,7 +28,7 @@ pub struct NamedVideo {
     pub filename: String,
 }
 
-/// How the place of a recording was found. `listening`: camera and recorder heard the same.
+/// How a recording was synced: by `timecode`, by waveform (`listening`), or by a user (`person`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -38,16 +38,16 @@ pub enum FoundBy {
     Person,
 }
 
-/// Says that a recording is the sound of a video.
+/// Confirms that an audio recording belongs to a video.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SoundChoice {
-    /// Where the recording begins on the timeline of the video, in nanoseconds; where it was found if
-    /// left out.
+    /// Where the recording starts on the video's timeline, in nanoseconds. Defaults to the detected
+    /// offset.
     #[serde(default)]
     pub start_ns: Option<i64>,
-    /// `false`: it is right, but the video plays with the sound of the camera. `true` if left out.
+    /// `false` confirms the match but keeps playing the camera's audio. Defaults to `true`.
     #[serde(default)]
     pub is_used: Option<bool>,
 }

@@ -1,18 +1,20 @@
-//! Pure: HTTP bodies for the looks of log footage.
+//! Pure: HTTP bodies for the colour transforms of log footage.
 
 use serde::{Deserialize, Serialize};
 
-/// How a video is shown.
+/// The colour transform with which a video is displayed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Look {
     /// `off`, the name of a log curve such as `s-log3`, or the hash of a LUT.
     pub look: String,
-    /// What somebody has chosen it for; `null` if it is the curve that the file names.
+    /// The scope for which a user chose the transform; `null` if it comes from the log curve in the
+    /// file's metadata.
     pub chosen_for: Option<ChosenFor>,
 }
 
-/// `camera`: clips of the project whose files name the same camera and curve.
+/// The scope of a colour transform. `camera` covers all videos in the project whose metadata has
+/// the same camera and log curve.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -23,12 +25,12 @@ pub enum ChosenFor {
     Project,
 }
 
-/// Chooses a look.
+/// Sets a colour transform.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct LookChange {
-    /// As in `Look`; `null` takes the choice back.
+    /// Takes the same values as in `Look`; `null` clears the setting.
     pub look: Option<String>,
     #[serde(default)]
     pub chosen_for: ChosenFor,

@@ -19,7 +19,7 @@ pub enum ProxyStatus {
     Failed,
 }
 
-/// An edit proxy: a smaller file that edit software can relink to the original.
+/// An edit proxy: a smaller file that an NLE can relink to the original.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Proxy {
@@ -36,7 +36,7 @@ pub struct Proxy {
     pub status: ProxyStatus,
     /// Progress of rendering, 0 to 1000.
     pub progress_permille: u16,
-    /// The file name that edit software expects: that of the original, with the extension `.mov`.
+    /// The file name that NLEs expect: the original's name with the extension `.mov`.
     pub filename: String,
     /// `null` until it is ready.
     pub size_bytes: Option<u64>,
@@ -50,7 +50,7 @@ pub struct Proxy {
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NewProxy {
-    /// Name of a preset; by default that of the project, or else `prores-proxy`.
+    /// Name of a preset. Defaults to the project's preset, or to `prores-proxy` if it has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub preset: Option<String>,
 }
@@ -74,16 +74,16 @@ pub struct Preset {
     /// Built-in presets cannot be changed or deleted.
     pub built_in: bool,
     pub codec: EditCodec,
-    /// Maximum length of the shorter side in pixels. It may be exceeded to divide the size of the
-    /// original by a whole number.
+    /// Maximum length of the shorter side in pixels. The proxy can be larger if that makes it an
+    /// integer fraction of the original's size.
     pub lines: u32,
     /// Hash of the LUT that is applied; `null` for none.
     pub lut: Option<String>,
     pub burn_in: BurnIn,
-    /// Whether the look of the video is applied.
+    /// Whether the video's colour transform is applied.
     #[serde(default)]
     pub look: bool,
-    /// Whether the recording with which the video plays is added.
+    /// Whether the video's synced audio is included.
     #[serde(default)]
     pub synced_sound: bool,
 }
@@ -110,10 +110,10 @@ pub struct PresetChange {
     pub lut: Option<String>,
     #[serde(default)]
     pub burn_in: BurnIn,
-    /// Whether to apply the look of the video, unless there is a LUT.
+    /// Whether to apply the video's colour transform. Ignored if `lut` is set.
     #[serde(default)]
     pub look: bool,
-    /// Whether to add the recording with which the video plays, behind the tracks of the camera.
+    /// Whether to include the video's synced audio, after the camera's audio tracks.
     #[serde(default)]
     pub synced_sound: bool,
 }
@@ -129,7 +129,8 @@ pub struct Lut {
     pub size: u8,
 }
 
-/// Whether edit software will relink the proxy to its original, from a comparison of both files.
+/// The result of a relink check, which compares a proxy with its original to predict whether NLEs
+/// will relink them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Report {
@@ -142,7 +143,7 @@ pub struct Report {
     pub editors: Vec<Editor>,
 }
 
-/// A property that edit software compares when relinking.
+/// A property that NLEs compare when relinking.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Rule {
@@ -159,17 +160,17 @@ pub struct Rule {
     pub note: String,
 }
 
-/// Whether one edit program will relink the proxy.
+/// Whether a particular NLE will relink the proxy.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Editor {
     /// `Premiere Pro`, `DaVinci Resolve`, `Avid Media Composer`, `Final Cut Pro`.
     pub editor: String,
     pub relinks: bool,
-    /// Rules that do not hold and prevent relinking.
+    /// Failed rules that prevent relinking.
     pub blocked_by: Vec<String>,
-    /// Rules that do not hold, but do not prevent relinking.
+    /// Failed rules that don't prevent relinking.
     pub warnings: Vec<String>,
-    /// How to relink in this program.
+    /// Instructions for relinking in this NLE.
     pub how: String,
 }

@@ -1,4 +1,4 @@
-//! Pure: HTTP bodies for rules by which edit proxies are made.
+//! Pure: HTTP bodies for proxy rules, which create edit proxies automatically.
 
 use std::collections::BTreeMap;
 
@@ -8,25 +8,25 @@ use crate::id::{ProjectId, RuleId};
 use crate::job::Priority;
 use crate::time::Timestamp;
 
-/// A rule that has an edit proxy made of each video that it concerns.
+/// A rule that creates an edit proxy for each matching video.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ProxyRule {
     pub id: RuleId,
     pub name: String,
-    /// `null`: all projects but sealed ones.
+    /// `null` means all projects except sealed ones.
     pub project: Option<ProjectId>,
-    /// Which videos, by the filters of the library `q`, `tags`, `bin`, `card`, `camera`, `reel`, `shot`,
-    /// `rate`, `hdr` and `bits`; all have to match.
+    /// The library filters that select the videos: `q`, `tags`, `bin`, `card`, `camera`, `reel`,
+    /// `shot`, `rate`, `hdr` and `bits`. A video must match all of them.
     pub filter: BTreeMap<String, String>,
     pub preset: String,
     pub is_on: bool,
-    /// Whether it concerns videos that were there before it.
+    /// Whether the rule also applies to videos that were added before it was created.
     pub past: bool,
-    /// Of its jobs in the queue.
+    /// Queue priority of the rule's jobs.
     pub priority: Priority,
     pub created_at: Timestamp,
-    /// Number of videos that it concerns now.
+    /// Number of videos that currently match.
     pub videos: u64,
     /// Number of its edit proxies that are ready.
     pub ready: u64,
@@ -34,7 +34,7 @@ pub struct ProxyRule {
     pub waiting: u64,
     /// Number of its edit proxies that failed.
     pub failed: u64,
-    /// Why it finds nothing, such as a bin that does not exist any more.
+    /// Why the rule can't match any videos, such as a bin that no longer exists.
     pub problem: Option<String>,
 }
 
@@ -44,20 +44,23 @@ pub struct ProxyRule {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NewProxyRule {
     pub name: String,
-    /// Left out: all projects but sealed ones, which only administrators may choose.
+    /// If left out, the rule covers all projects except sealed ones. Only administrators can create
+    /// such a rule.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub project: Option<ProjectId>,
-    /// Names in it are found in any case, and `*` stands for any letters.
+    /// The library filters that select the videos. Names are case-insensitive, and `*` matches any
+    /// characters.
     #[serde(default)]
     pub filter: BTreeMap<String, String>,
-    /// Name of a preset; by default that of the project, or else `prores-proxy`.
+    /// Name of a preset. Defaults to the project's preset, or to `prores-proxy` if it has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub preset: Option<String>,
-    /// Whether it concerns videos that are there already; `POST /rules/estimate` says what that means.
+    /// Whether the rule also applies to existing videos. `POST /rules/estimate` estimates how much
+    /// that would render.
     #[serde(default)]
     pub past: bool,
-    /// `low`, the default: when nothing else has to be rendered; `normal`: in turn with the videos; `high`:
-    /// before them.
+    /// Queue priority of the rule's jobs. `low` (the default): only when nothing else is queued.
+    /// `normal`: the same as videos. `high`: ahead of videos.
     #[serde(default = "low")]
     pub priority: Priority,
 }
@@ -75,27 +78,27 @@ pub struct ProxyRuleChange {
     pub name: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub filter: Option<BTreeMap<String, String>>,
-    /// With another preset, all edit proxies of the rule are made again. The old ones are deleted when the
-    /// new ones are ready.
+    /// Changing the preset renders all of the rule's edit proxies again. The old ones are deleted
+    /// when the new ones are ready.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub preset: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub is_on: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub past: Option<bool>,
-    /// Also of what waits already.
+    /// Also applies to jobs that are already queued.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub priority: Option<Priority>,
 }
 
-/// What a rule would make of the videos that are there already.
+/// An estimate of the edit proxies that a rule would create for existing videos.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ProxyRuleEstimate {
     /// Number of edit proxies.
     pub proxies: u64,
-    /// Length of all of them.
+    /// Their total duration.
     pub duration_ms: u64,
-    /// Estimated size of all of them.
+    /// Their estimated total size.
     pub size_bytes: u64,
 }

@@ -28,7 +28,7 @@ pub struct Clip {
     pub video_id: VideoId,
     pub name: String,
     pub mode: Mode,
-    /// How `mode` produces the video track of the file, as a sentence.
+    /// A sentence that describes how `mode` produces the file's video track.
     pub made_by: String,
     pub status: ClipStatus,
     /// Progress of rendering the file, 0 to 1000.
@@ -44,9 +44,9 @@ pub struct Clip {
     #[serde(rename = "out")]
     pub out_timecode: Option<String>,
     pub duration_frames: u64,
-    /// HLS multivariant playlist; `null` until the video is completely rendered. Playback may load
-    /// frames before the in point: `EXT-X-START` marks the exact start, and the player has to stop
-    /// after `duration_frames`.
+    /// URL of the HLS multivariant playlist; `null` until the video is fully rendered. The playlist
+    /// can include frames before the in point: `EXT-X-START` marks the exact start, and the player
+    /// must stop after `duration_frames`.
     pub hls_url: Option<String>,
     /// Size of the file; `null` until it is ready.
     pub size_bytes: Option<u64>,
@@ -102,7 +102,7 @@ pub struct ClipChange {
     pub mode: Option<Mode>,
 }
 
-/// The cuts of a list from edit software, and what became of them.
+/// The result of a timeline import from an NLE.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct CutList {
@@ -113,16 +113,16 @@ pub struct CutList {
     pub cuts: Vec<Cut>,
 }
 
-/// One cut of a list.
+/// One event of an imported timeline.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Cut {
-    /// File or reel that the list names.
+    /// The file or reel name that the event refers to.
     pub media: String,
     pub outcome: CutOutcome,
     /// Why no video matches; `null` if one does.
     pub reason: Option<String>,
-    /// The video that matches by name or reel, and timecode.
+    /// The video that matches the event's file or reel name and its timecode.
     pub video_id: Option<VideoId>,
     pub filename: Option<String>,
     /// Name of the subclip.
@@ -131,12 +131,13 @@ pub struct Cut {
     pub in_frame: Option<u64>,
     /// First frame after the subclip.
     pub out_frame: Option<u64>,
-    /// Number of its markers that are new.
+    /// Number of new markers from this event.
     pub new_markers: u64,
 }
 
-/// What became of a cut: `new` is a subclip that is created, or would be in a dry run, `known` one
-/// that the video has already, `marker` only has markers, and `missed` matches no video.
+/// The result for one event. `new`: a subclip was created, or would be in a dry run. `known`: the
+/// video already has this subclip. `marker`: the event has only markers. `missed`: no video
+/// matches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

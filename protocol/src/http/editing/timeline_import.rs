@@ -1,4 +1,4 @@
-//! Pure: HTTP bodies for cut lists of edit software: what each line means, and what is made of it.
+//! Pure: HTTP bodies for timeline import: matching events to videos and creating subclips.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,48 +6,47 @@ use crate::id::{ClipId, ProjectId, VideoId};
 use crate::marker::Colour;
 use crate::subclip::Mode;
 
-/// A cut list, with the videos that its lines mean.
+/// A parsed timeline, with the videos that match its events.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Import {
-    /// What the list was read as: `edl`, `ale`, `csv` for tables of all kinds, `fcpxml`, `fcp7xml`
-    /// or `otio`.
+    /// The detected format: `edl`, `ale`, `csv` (any kind of table), `fcpxml`, `fcp7xml` or `otio`.
     pub format: String,
-    /// Name that the list has for itself.
+    /// The title stored in the timeline file.
     pub title: Option<String>,
-    /// In the order of the list. Pictures and sound of one cut are one line.
+    /// The events in timeline order. The video and audio of one cut are merged into one event.
     pub lines: Vec<ImportLine>,
-    /// What the list has beside these lines, such as titles without media, in full sentences.
+    /// Full sentences about other content of the timeline, such as titles without media.
     pub remarks: Vec<String>,
 }
 
-/// One cut of a list.
+/// One event of a timeline.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ImportLine {
-    /// Place in the list, from 1 on.
+    /// Position in the timeline, starting at 1.
     pub line: u32,
-    /// Name that the list gives the cut; `null` if it is that of the file.
+    /// The event's name in the timeline; `null` if it is the same as the file name.
     pub name: Option<String>,
-    /// File or reel that the list names.
+    /// The file or reel name that the event refers to.
     pub media: String,
-    /// In point in the notation of the list: a timecode, a time, or a number of frames.
+    /// In point as written in the timeline file: a timecode, a time or a frame count.
     pub start: String,
     /// Out point, in the same notation.
     pub end: String,
     #[serde(rename = "match")]
     pub matched: ImportMatch,
-    /// Why no video is sure, as a sentence; `null` if one is.
+    /// A sentence that explains why the match is uncertain; `null` if it is certain.
     pub reason: Option<String>,
-    /// The best one first; only one if it is sure, and at most 10.
+    /// Matching videos, best first, at most 10. A certain match has exactly one.
     pub candidates: Vec<ImportCandidate>,
-    /// On the first candidate.
+    /// The event's markers, positioned on the first candidate.
     pub markers: Vec<ImportMarker>,
 }
 
-/// What is known about a line: a `sure` one has one video that fits, of a `doubtful` one a person has
-/// to choose or check the candidate, and a `missing` one has none. `marker` is a line with markers and
-/// no cut.
+/// How well an event matches. `sure`: exactly one video matches. `doubtful`: a user needs to choose
+/// or confirm a candidate. `missing`: no video matches. `marker`: the event has only markers and no
+/// cut.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -58,13 +57,13 @@ pub enum ImportMatch {
     Marker,
 }
 
-/// A video that a line may mean, with the frames of the cut.
+/// A video that could match an event, with the event's frame range in that video.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ImportCandidate {
     pub video_id: VideoId,
     pub filename: String,
-    /// Name of the card with the video.
+    /// Name of the camera card that contains the video.
     pub card: Option<String>,
     pub project_id: ProjectId,
     /// First frame, counted from 0 at the start of the video.
@@ -75,13 +74,13 @@ pub struct ImportCandidate {
     pub start: String,
     /// Out point as a timecode of the video.
     pub end: String,
-    /// What speaks for or against this video, as a sentence.
+    /// A sentence with the evidence for or against this video.
     pub reason: Option<String>,
-    /// The subclip that exists already with these frames.
+    /// The existing subclip with this frame range, if there is one.
     pub clip_id: Option<ClipId>,
 }
 
-/// A marker of a cut list, on the frames of a video.
+/// A timeline marker, mapped to the frames of a video.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -98,22 +97,23 @@ pub struct ImportMarker {
     pub author: String,
 }
 
-/// The cuts that a person has confirmed.
+/// The events to import, as confirmed by a user.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ImportCuts {
     pub cuts: Vec<ImportCut>,
-    /// Frames that are added before and after each cut, as far as the video has them.
+    /// Handles: the number of frames to add before and after each cut, limited to the length of the
+    /// video.
     #[serde(default)]
     pub handles: u64,
     /// Render each subclip to a file.
     #[serde(default)]
     pub files: bool,
-    /// How the files are made. A subclip that has a file already keeps it.
+    /// How the files are rendered. A subclip that already has a file keeps it.
     #[serde(default)]
     pub mode: Mode,
-    /// Name of a new cut list.
+    /// Title of the new timeline.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
 }
@@ -133,12 +133,12 @@ pub struct ImportCut {
     pub name: Option<String>,
     #[serde(default)]
     pub markers: Vec<ImportMarker>,
-    /// Make only the markers and no subclip, as for a line that matched as `marker`.
+    /// Create only the markers and no subclip. Use this for an event that matched as `marker`.
     #[serde(default)]
     pub markers_only: bool,
 }
 
-/// What became of confirmed cuts.
+/// The result of importing the confirmed events.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ImportedClips {
@@ -146,11 +146,11 @@ pub struct ImportedClips {
     pub new_clips: u64,
     /// Number of new markers.
     pub new_markers: u64,
-    /// In the order of the cuts.
+    /// The results, in the same order as `cuts` in the request.
     pub clips: Vec<ImportedClip>,
 }
 
-/// What became of one cut.
+/// The result for one event.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ImportedClip {
@@ -161,8 +161,8 @@ pub struct ImportedClip {
     pub reason: Option<String>,
 }
 
-/// `new` is a subclip that was created, `known` one that the video had already, `marker` only has
-/// markers, and `failed` is none.
+/// `new`: a subclip was created. `known`: the video already had this subclip. `marker`: the event
+/// has only markers. `failed`: no subclip was created.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

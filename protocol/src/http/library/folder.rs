@@ -1,4 +1,4 @@
-//! Pure: HTTP bodies for the folders of a studio's storage.
+//! Pure: HTTP bodies for folders on external storage.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,14 +9,15 @@ pub struct Folders {
     pub items: Vec<FolderCount>,
 }
 
-/// A folder, and the number of videos whose originals lie in it or inside it.
+/// A folder, and the number of videos whose originals are in it or in its subfolders.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct FolderCount {
     pub name: String,
-    /// The storage and the path there, such as `san/Day 4`, for the filter `folder` of the videos.
+    /// The storage name and the path on it, such as `san/Day 4`. Pass it as the `folder` filter
+    /// when listing videos.
     pub path: String,
     pub videos: u64,
-    /// Whether no running node has the storage mounted.
+    /// `true` if no running node has the storage mounted.
     pub is_away: bool,
 }

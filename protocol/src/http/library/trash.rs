@@ -1,4 +1,4 @@
-//! Pure: HTTP bodies for the trash and the history.
+//! Pure: HTTP bodies for the trash and the audit log.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,10 +13,10 @@ pub struct TrashedVideo {
     pub filename: String,
     pub size_bytes: u64,
     pub deleted_at: Timestamp,
-    /// Name of the person or program; `null` if it is not known.
+    /// Name of the user or API token; `null` if it is not known.
     pub deleted_by: Option<String>,
-    /// When it is deleted for good. A node that runs out of disk space deletes the oldest ones
-    /// earlier.
+    /// When the video will be permanently deleted. A node that runs low on disk space deletes the
+    /// oldest videos earlier.
     pub kept_until: Timestamp,
     pub project: ProjectId,
 }
@@ -37,27 +37,28 @@ pub struct TrashedComment {
     pub deleted_at: Timestamp,
     /// Name of the user, guest or API token; `null` if it is not known.
     pub deleted_by: Option<String>,
-    /// When it is deleted permanently.
+    /// When the comment will be permanently deleted.
     pub kept_until: Timestamp,
 }
 
-/// A change that a person or a program made.
+/// An entry of the audit log.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct HistoryEntry {
-    /// Counts from one, without gaps.
+    /// Sequence number, starting at 1, without gaps.
     pub number: u64,
     pub at: Timestamp,
-    /// Name of the person, the program, or the machine on which a command was run.
+    /// Name of the user, the API token, or the machine on which a CLI command ran.
     pub who: String,
     /// Such as `video.delete`.
     pub action: String,
-    /// Name of what was changed, as it was then.
+    /// Name of the changed item at the time of the change.
     pub subject: String,
-    /// What happened, in words.
+    /// A readable description of the change.
     pub text: String,
     pub project: ProjectId,
     pub video: Option<VideoId>,
-    /// Hash of this entry and of the seal before: a missing or changed entry breaks the chain.
+    /// Hash of this entry and the previous entry's `seal`. A missing or altered entry breaks the
+    /// hash chain.
     pub seal: String,
 }

@@ -35,53 +35,55 @@ pub struct Video {
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
     pub blake3: Option<String>,
     pub status: VideoStatus,
-    /// Progress of the current status, 0 to 1000: of the bytes while uploading, of the frames while
-    /// rendering.
+    /// Progress within the current status, 0 to 1000. Measured in bytes while uploading, and in
+    /// frames while rendering.
     pub progress_permille: u16,
     pub created_at: Timestamp,
     /// Number of frames. This and the other properties of the source are `null` until the original
     /// has been analysed.
     pub duration_frames: Option<u64>,
     pub frame_rate: Option<FrameRate>,
-    /// `null` also if the source has no timecode.
+    /// Also `null` if the source has no timecode.
     pub start_timecode: Option<String>,
     /// Width in pixels as displayed: upright, with square pixels.
     pub width: Option<u32>,
     /// Height in pixels as displayed.
     pub height: Option<u32>,
-    /// `none` for a file with only sound, which is shown with a plain picture.
+    /// `none` for an audio-only file, which plays with a placeholder image.
     pub video_codec: Option<String>,
     /// Whether the original is HDR (PQ or HLG).
     #[serde(default)]
     pub hdr: Option<bool>,
-    /// Bits of each colour.
+    /// Bits per colour component.
     #[serde(default)]
     pub bit_depth: Option<u8>,
-    /// Maker and model of the camera, if the file names them.
+    /// Make and model of the camera, if the file's metadata has them.
     #[serde(default)]
     pub camera: Option<String>,
-    /// The log curve in which the camera recorded, if the file names it: `s-log2`, `s-log3`,
-    /// `s-log3-cine`, `logc3`, `logc4`, `v-log` or `d-log`.
+    /// The camera's log curve, if the file's metadata has it: `s-log2`, `s-log3`, `s-log3-cine`,
+    /// `logc3`, `logc4`, `v-log` or `d-log`.
     #[serde(default)]
     pub log: Option<String>,
-    /// How it is shown; `null` for HDR, and for footage that nobody has chosen a look for and whose file names
-    /// no log curve.
+    /// The colour transform used for display. `null` for HDR, and if none was chosen and the file's
+    /// metadata has no log curve.
     #[serde(default)]
     pub look: Option<Look>,
-    /// Name of the reel, tape or card, if the file names it.
+    /// Name of the reel, tape or card, if the file's metadata has it.
     #[serde(default)]
     pub reel: Option<String>,
-    /// As the camera or sound recorder wrote it, such as `12A`; so are the next three.
+    /// The scene as written by the camera or audio recorder, such as `12A`. `take`, `circled` and
+    /// `note` come from the same source.
     #[serde(default)]
     pub scene: Option<String>,
     #[serde(default)]
     pub take: Option<String>,
-    /// Whether the take was marked as a good one; `null` if the file names no take.
+    /// Whether the take is circled (marked as good); `null` if the file has no take metadata.
     #[serde(default)]
     pub circled: Option<bool>,
     #[serde(default)]
     pub note: Option<String>,
-    /// When it was recorded, as the file says: RFC 3339, without an offset if it names no time zone.
+    /// The recording time from the file's metadata, in RFC 3339 format. Has no offset if the file
+    /// has no time zone.
     #[serde(default)]
     pub recorded_at: Option<String>,
     pub container: Option<String>,
@@ -106,24 +108,25 @@ pub struct Video {
     /// `sprites.vtt` in the same folder has the same content as `WebVTT`. `null` until the video is
     /// playable. It grows while the video is rendered.
     pub sprites_url: Option<String>,
-    /// Index of the waveforms, as JSON (see `Outlines`); `null` until all sound is rendered, and
-    /// for videos without sound.
+    /// Index of the waveforms, as JSON (see `Outlines`); `null` until all audio is rendered, and
+    /// for videos without audio.
     pub peaks_url: Option<String>,
     /// The poster image in several sizes; empty until it exists.
     pub thumbnails: Vec<Thumbnail>,
     /// The finished render that is played; `null` until there is one.
     pub generation: Option<GenerationId>,
-    /// Subclips in the order that a user chose; the others follow, sorted by in point.
+    /// The subclips. Those that a user has ordered come first; the rest are sorted by in point.
     pub clips: Vec<Clip>,
     /// In alphabetical order.
     pub tags: Vec<String>,
     /// The bins that contain it.
     pub bins: Vec<BinId>,
-    /// Number of markers that are not resolved.
+    /// Number of unresolved comments.
     pub open_markers: u64,
     /// The nodes that have the original.
     pub copies: Vec<Copy>,
-    /// Names of the nodes that receive, analyse or render it now, in alphabetical order.
+    /// Names of the nodes that are currently receiving, analysing or rendering the video, in
+    /// alphabetical order.
     #[serde(default)]
     pub at_work: Vec<String>,
     /// Unusual properties of the source that were corrected for, in full sentences.
@@ -132,29 +135,29 @@ pub struct Video {
     pub error: Option<VideoError>,
     /// The unfinished upload; `null` if there is none.
     pub upload: Option<VideoUpload>,
-    /// Where it is on camera cards.
+    /// The video's locations on camera cards.
     #[serde(default)]
     pub cards: Vec<CardPlace>,
-    /// Where the original lies, if it stays on a studio's storage.
+    /// Location of the original, if it is in-place media on external storage.
     #[serde(default)]
     pub in_place: Option<VideoPlace>,
-    /// Number of this version, from 1.
+    /// The number of this version, starting at 1.
     #[serde(default)]
     pub version: u64,
-    /// Number of all versions of the film.
+    /// Total number of versions of the video.
     #[serde(default)]
     pub versions: u64,
     #[serde(default)]
     pub verdicts: Vec<Verdict>,
-    /// What all verdicts come to; `null` if nobody gave one or is asked for one.
+    /// The overall approval status; `null` if no approval was given or requested.
     #[serde(default)]
     pub review: Option<ReviewState>,
-    /// Whose verdict it waits for.
+    /// The reviewers whose approval is pending.
     #[serde(default)]
     pub waits_for: Vec<Awaited>,
 }
 
-/// Where a file is on a camera card.
+/// The location of a file on a camera card.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct CardPlace {
@@ -165,22 +168,23 @@ pub struct CardPlace {
     pub path: String,
 }
 
-/// Where an original lies on a studio's storage.
+/// The location of an original on external storage.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct VideoPlace {
     /// Name of the storage.
     pub folder: String,
-    /// Below the folder, separated by `/`.
+    /// Relative to the storage's folder, separated by `/`.
     pub path: String,
     pub state: PlaceState,
-    /// Since when the file is missing; `null` if it is not.
+    /// When the file went missing; `null` if it isn't missing.
     pub missing_since: Option<Timestamp>,
 }
 
-/// `there`: nodes can read the original. `listed`: the same, but it has not been analysed yet, and is not
-/// about to be. `away`: no running node has the storage mounted. `missing`: the file is gone, or was
-/// changed so that it is not recognised. `replaced`: another file has its path.
+/// Status of in-place media. `there`: nodes can read the original. `listed`: nodes can read it, but
+/// it hasn't been analysed or queued for analysis. `away`: no running node has the storage mounted.
+/// `missing`: the file is gone, or has changed so that it isn't recognised. `replaced`: a different
+/// file is at its path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -275,7 +279,7 @@ pub struct VideoError {
     pub retryable: bool,
 }
 
-/// Which source frame each output frame shows, for a source with a variable frame rate.
+/// Maps output frames to source frames, for a source with a variable frame rate.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct FrameMap {
@@ -293,7 +297,7 @@ pub struct VideoChange {
     pub filename: Option<String>,
 }
 
-/// The files that an archive would have.
+/// The number and total size of the files that an archive would contain.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ArchiveSummary {

@@ -17,23 +17,23 @@ pub struct Grant {
     /// Replaces the leading `/hls/` in other URLs of the video, such as those of subclips.
     pub prefix: String,
     pub expires_at: Timestamp,
-    /// Request a new grant from this time on to continue playback.
+    /// The time from which to request a new grant to continue playback.
     pub renew_at: Timestamp,
 }
 
-/// A key for playback grants. The newest key signs, the previous one still verifies, and the next
-/// one is announced in advance.
+/// A key that signs playback grants. The newest key signs new grants, the previous key still
+/// verifies them, and the next key is announced in advance.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SigningKey {
     pub id: u32,
     /// The key as base64url, for a CDN that verifies grants itself.
     pub secret: String,
-    /// When it began to sign; for an announced key, when it will begin.
+    /// When the key started signing or, for an announced key, when it will start.
     pub added_at: Timestamp,
     /// Whether new grants are signed with it.
     pub signs: bool,
-    /// Whether it is the next key, which a CDN should have before it begins to sign.
+    /// Whether this is the next key. Give it to your CDN before it starts signing.
     #[serde(default)]
     pub announced: bool,
 }
@@ -58,7 +58,7 @@ impl fmt::Debug for SigningKey {
     }
 }
 
-/// The frame that a viewer waits for while the video is rendered.
+/// The frame that a viewer is waiting for while the video is still rendering.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

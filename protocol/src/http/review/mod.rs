@@ -1,4 +1,4 @@
-//! Pure: HTTP bodies for tags, bins, saved searches, subclip order, markers and comments.
+//! Pure: HTTP bodies for tags, bins, saved searches, subclip order, comments and replies.
 
 pub mod review_link;
 
@@ -18,23 +18,23 @@ use review_link::{NewStroke, Stroke};
 pub struct Bin {
     pub id: BinId,
     pub name: String,
-    /// Number of videos in it and in the bins inside it.
+    /// Number of videos in this bin and its nested bins.
     pub videos: u64,
     pub created_at: Timestamp,
-    /// Only videos of this project can be in it.
+    /// The bin's project. A bin can only contain videos of its project.
     #[serde(default)]
     pub project: ProjectId,
-    /// The bin that contains it; `null` at the top.
+    /// The parent bin; `null` for a top-level bin.
     #[serde(default)]
     pub parent: Option<BinId>,
 }
 
-/// The bin that contains another one.
+/// The new parent of a bin.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct BinParent {
-    /// `null`: the top.
+    /// `null` moves the bin to the top level.
     pub parent: Option<BinId>,
 }
 
@@ -44,21 +44,22 @@ pub struct BinParent {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct BinName {
     pub name: String,
-    /// Project of a new bin; by default the library, or the first project where one may edit.
+    /// The project of a new bin. Defaults to the library, or to the first project that you can
+    /// edit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub project: Option<ProjectId>,
-    /// The bin that contains a new one.
+    /// The parent of a new bin.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub parent: Option<BinId>,
 }
 
-/// A search that everybody who sees its project can use.
+/// A saved search, available to all users who can see its project.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SavedSearch {
     pub id: SearchId,
     pub name: String,
-    /// Parameters of the library's address, such as `q=night&tag=Take`.
+    /// The query string of the library's URL, such as `q=night&tag=Take`.
     pub query: String,
     pub project: ProjectId,
     pub created_at: Timestamp,
@@ -70,14 +71,14 @@ pub struct SavedSearch {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NewSearch {
     pub name: String,
-    /// Parameters of the library's address, such as `q=night&tag=Take`.
+    /// The query string of the library's URL, such as `q=night&tag=Take`.
     pub query: String,
-    /// By default the library, or the first project where one may edit.
+    /// Defaults to the library, or to the first project that you can edit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub project: Option<ProjectId>,
 }
 
-/// A tag of videos.
+/// A tag on videos.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Tag {
@@ -123,16 +124,16 @@ pub struct Facets {
     pub sites: Vec<SiteCount>,
     /// The newest cards, at most 200.
     pub cards: Vec<CardCount>,
-    /// Maker and model of the cameras, at most 200.
+    /// Camera makes and models, at most 200.
     #[serde(default)]
     pub cameras: Vec<NameCount>,
-    /// At most 200.
+    /// Reel names, at most 200.
     #[serde(default)]
     pub reels: Vec<NameCount>,
     /// Number of HDR videos.
     #[serde(default)]
     pub hdr: u64,
-    /// Number of videos that are analysed and not HDR.
+    /// Number of videos that have been analysed and are not HDR.
     #[serde(default)]
     pub sdr: u64,
     #[serde(default)]
@@ -150,7 +151,7 @@ pub struct NameCount {
     pub videos: u64,
 }
 
-/// Bits of each colour, and the number of videos with so many.
+/// A bit depth, and the number of videos that have it.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct BitDepthCount {
@@ -180,7 +181,8 @@ pub struct ClipOrder {
     pub clips: Vec<ClipId>,
 }
 
-/// A note on a frame or a range of frames.
+/// A comment on a frame or a range of frames. The API calls comments markers, and their replies
+/// comments.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Marker {
@@ -188,7 +190,7 @@ pub struct Marker {
     pub video_id: VideoId,
     /// First frame, counted from 0 at the start of the source.
     pub in_frame: u64,
-    /// First frame after the marker; `in_frame` + 1 if it is on a single frame.
+    /// First frame after the commented range; `in_frame` + 1 for a single frame.
     pub out_frame: u64,
     /// In point as a timecode of the source; `null` if the frame rate has no timecode.
     #[serde(rename = "in")]
@@ -197,60 +199,61 @@ pub struct Marker {
     #[serde(rename = "out")]
     pub out_timecode: Option<String>,
     pub colour: Colour,
-    /// May be empty, or have several lines.
+    /// Can be empty or span several lines.
     pub text: String,
-    /// Name that the author entered, or that of the person who had signed in; may be empty.
+    /// The signed-in user's name, or the name that the author entered; can be empty.
     pub author: String,
-    /// The person who set it, if they had signed in.
+    /// The user who wrote the comment, if they were signed in.
     #[serde(default)]
     pub author_id: Option<PersonId>,
     pub created_at: Timestamp,
-    /// Last change of the text; `null` if it was never changed.
+    /// When the text was last edited; `null` if it never was.
     pub edited_at: Option<Timestamp>,
-    /// When the marker was resolved; `null` while it is open.
+    /// When the comment was resolved; `null` while it is open.
     pub resolved_at: Option<Timestamp>,
-    /// Name of the person who resolved it, which may be empty; `null` while it is open.
+    /// Name of the user who resolved the comment, which can be empty; `null` while it is open.
     pub resolved_by: Option<String>,
-    /// Oldest first.
+    /// The replies, oldest first.
     pub comments: Vec<Comment>,
-    /// Whether people with a link see it too.
+    /// Whether guests with a review link can see the comment.
     #[serde(default)]
     pub shared: bool,
-    /// Whether somebody with a link wrote it.
+    /// Whether a guest wrote the comment through a review link.
     #[serde(default)]
     pub guest: bool,
     #[serde(default)]
     pub strokes: Vec<Stroke>,
-    /// The note on an older version that this one repeats.
+    /// The comment on an earlier version that this one was carried over from.
     #[serde(default)]
     pub carried_from: Option<MarkerId>,
-    /// Whether its frame has to be checked, since it was not found for certain.
+    /// Whether the carried-over comment's position needs checking, because the frame match was
+    /// uncertain.
     #[serde(default)]
     pub is_doubtful: bool,
 }
 
-/// A reply to a marker.
+/// A reply to a comment.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Comment {
     pub id: CommentId,
     pub text: String,
     pub author: String,
-    /// The person who wrote it, if they had signed in.
+    /// The user who wrote the reply, if they were signed in.
     #[serde(default)]
     pub author_id: Option<PersonId>,
     pub created_at: Timestamp,
-    /// Last change of the text; `null` if it was never changed.
+    /// When the text was last edited; `null` if it never was.
     pub edited_at: Option<Timestamp>,
-    /// Whether people with a link see it too, if they see the marker.
+    /// Whether guests who can see the comment can also see this reply.
     #[serde(default)]
     pub shared: bool,
-    /// Whether somebody with a link wrote it.
+    /// Whether a guest wrote the reply through a review link.
     #[serde(default)]
     pub guest: bool,
 }
 
-/// The marker to create. Give each point either as a frame or as a timecode; the in point is
+/// The comment to create. Give each point either as a frame or as a timecode; the in point is
 /// required.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -259,7 +262,8 @@ pub struct NewMarker {
     /// First frame, counted from 0 at the start of the source.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_frame: Option<u64>,
-    /// First frame after the marker. Without an out point the marker is on a single frame.
+    /// First frame after the commented range. Without an out point, the comment is on a single
+    /// frame.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub out_frame: Option<u64>,
     /// In point as a timecode of the source, such as `01:00:00:00`.
@@ -274,16 +278,16 @@ pub struct NewMarker {
     pub text: String,
     #[serde(default)]
     pub author: String,
-    /// Whether people with a link see it too.
+    /// Whether guests with a review link can see the comment.
     #[serde(default)]
     pub shared: bool,
-    /// Drawings on its frames.
+    /// Drawings on the commented frames.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub strokes: Vec<NewStroke>,
 }
 
-/// Changes to a marker; fields that are left out keep their value. If only the in point changes,
-/// the marker keeps its length.
+/// Changes to a comment; fields that are left out keep their value. If only the in point changes,
+/// the range keeps its length.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -300,16 +304,17 @@ pub struct MarkerChange {
     pub colour: Option<Colour>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub text: Option<String>,
-    /// The text that is replaced: refused with `changed_meanwhile` if somebody has changed it since.
+    /// The text that you expect to replace. The request fails with `changed_meanwhile` if the
+    /// current text differs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub previous_text: Option<String>,
-    /// Whether people with a link see it too.
+    /// Whether guests with a review link can see the comment.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shared: Option<bool>,
-    /// `true` resolves the marker, `false` opens it again.
+    /// `true` resolves the comment, `false` reopens it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resolved: Option<bool>,
-    /// Name of the person who resolves it.
+    /// Name of the user who resolves the comment.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub by: String,
 }
@@ -322,23 +327,24 @@ pub struct NewComment {
     pub text: String,
     #[serde(default)]
     pub author: String,
-    /// Whether people with a link see it too, if they see the marker.
+    /// Whether guests who can see the comment can also see this reply.
     #[serde(default)]
     pub shared: bool,
 }
 
-/// The new text of a comment.
+/// Changes to a reply.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct CommentChange {
-    /// Only the author can change it.
+    /// The new text. Only the author can change it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub text: Option<String>,
-    /// Whether guests see the reply, if they see its comment.
+    /// Whether guests who can see the comment can also see this reply.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shared: Option<bool>,
-    /// The text that is replaced: refused with `changed_meanwhile` if somebody has changed it since.
+    /// The text that you expect to replace. The request fails with `changed_meanwhile` if the
+    /// current text differs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub previous_text: Option<String>,
 }

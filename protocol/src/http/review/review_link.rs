@@ -1,4 +1,4 @@
-//! Pure: HTTP bodies for links, versions, verdicts and drawings.
+//! Pure: HTTP bodies for review links, versions, approvals and drawings.
 
 use serde::{Deserialize, Deserializer, Serialize};
 
@@ -12,7 +12,7 @@ use crate::media::FrameRate;
 use crate::review_link::{Decision, Download, Point, Shape};
 use crate::time::Timestamp;
 
-/// Something that a link shows. Exactly one field is there.
+/// An item of a review link. Exactly one field is set.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -22,55 +22,56 @@ pub struct ShareItem {
     /// A subclip.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub clip: Option<ClipId>,
-    /// All videos in a bin and in those inside it.
+    /// All videos in a bin and its nested bins.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bin: Option<BinId>,
-    /// The newest version of this video, whatever it is when somebody opens the link.
+    /// The latest version of this video at the time a guest opens the link.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub newest_of: Option<VideoId>,
 }
 
-/// A link for people without an account.
+/// A review link, which gives access to guests without an account.
 #[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Share {
     pub id: ShareId,
-    /// The address to send. Empty if the link offers originals that this account can't download.
+    /// The URL to send to guests. Empty if the link offers originals that this account can't
+    /// download.
     pub url: String,
     pub title: String,
-    /// A few words above the videos; may be empty.
+    /// A short message shown above the videos; can be empty.
     pub welcome: String,
     pub project: ProjectId,
     pub items: Vec<ShareItem>,
-    /// Number of videos that it shows now.
+    /// Number of videos that the link currently shows.
     pub videos: u64,
     pub has_passphrase: bool,
-    /// `null`: until somebody ends it.
+    /// When the link expires; `null` if it stays valid until it is disabled.
     pub ends_at: Option<Timestamp>,
-    /// When somebody ended it; `null` otherwise.
+    /// When the link was disabled; `null` if it wasn't.
     pub ended_at: Option<Timestamp>,
-    /// Whether guests can use it now.
+    /// Whether guests can currently use the link.
     pub is_open: bool,
-    /// Whether guests may comment and draw.
+    /// Whether guests can comment and draw.
     pub comments: bool,
-    /// Whether guests may approve, or ask for changes.
+    /// Whether guests can approve or request changes.
     pub verdicts: bool,
-    /// What guests may download.
+    /// The kinds of files that guests can download.
     pub download: Vec<Download>,
     pub created_at: Timestamp,
-    /// Name of the person who made it; `null` in a cluster without people.
+    /// Name of the user who created the link; `null` in a cluster without users.
     pub created_by: Option<String>,
-    /// Who used it, the last one first.
+    /// The guests who used the link, most recent first.
     pub visits: Vec<Visit>,
 }
 
-/// What a guest has done with a link.
+/// A guest's activity on a review link.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Visit {
     pub guest: GuestId,
-    /// As the guest wrote it with a comment or verdict; may be empty.
+    /// The name that the guest entered with a comment or approval; can be empty.
     pub name: String,
     pub first_at: Timestamp,
     pub last_at: Timestamp,
@@ -87,19 +88,19 @@ pub struct Watched {
     pub permille: u16,
 }
 
-/// The link to make.
+/// The review link to create.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NewShare {
-    /// By default the name of what it shows.
+    /// Defaults to the name of the shared item.
     #[serde(default)]
     pub title: String,
     #[serde(default)]
     pub welcome: String,
-    /// All from one project.
+    /// All items must be from the same project.
     pub items: Vec<ShareItem>,
-    /// Guests have to type it. At least 4 characters; `null` for none.
+    /// The password that guests must enter, at least 4 characters long; `null` for none.
     #[serde(default)]
     pub passphrase: Option<String>,
     #[serde(default)]
@@ -116,7 +117,7 @@ const fn yes() -> bool {
     true
 }
 
-/// Changes to a link; fields that are left out keep their value.
+/// Changes to a review link; fields that are left out keep their value.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -127,15 +128,16 @@ pub struct ShareChange {
     pub welcome: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub items: Option<Vec<ShareItem>>,
-    /// `null` removes it. After a change, every guest has to type the new one.
+    /// The new password; `null` removes it. After a change, every guest must enter the new
+    /// password.
     #[serde(deserialize_with = "some", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
     pub passphrase: Option<Option<String>>,
-    /// `null`: until somebody ends it.
+    /// When the link expires; `null` keeps it valid until it is disabled.
     #[serde(deserialize_with = "some", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<Timestamp>))]
     pub ends_at: Option<Option<Timestamp>>,
-    /// `true` ends the link at once, `false` opens it again.
+    /// `true` disables the link immediately, `false` enables it again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ended: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -146,7 +148,7 @@ pub struct ShareChange {
     pub download: Option<Vec<Download>>,
 }
 
-/// Tells `null` from a missing field.
+/// Distinguishes `null` from a missing field.
 #[expect(clippy::option_option, reason = "both mean something")]
 fn some<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
     deserializer: D,
@@ -154,18 +156,18 @@ fn some<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
     Option::deserialize(deserializer).map(Some)
 }
 
-/// The versions of a film.
+/// The versions of a video.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Versions {
-    /// Oldest first; at least the video itself.
+    /// Oldest first. Always includes the video itself.
     pub versions: Vec<Version>,
-    /// Films whose file names differ only in their number, such as `cut_v3.mov` for `cut_v4.mov`: this
-    /// video is probably the next version of the first one.
+    /// Videos whose file names differ only in a number, such as `cut_v3.mov` for `cut_v4.mov`. This
+    /// video is probably the next version of the first candidate.
     pub candidates: Vec<Version>,
 }
 
-/// A version of a film.
+/// One version of a video.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Version {
@@ -177,10 +179,11 @@ pub struct Version {
     pub frame_rate: Option<FrameRate>,
     pub open_markers: u64,
     pub verdicts: Vec<Verdict>,
-    /// Whether open notes of the version before are still to come, once both are rendered.
+    /// Whether the previous version's open comments are still to be carried over. That happens once
+    /// both versions are rendered.
     #[serde(default)]
     pub awaits_notes: bool,
-    /// Open notes of the version before whose pictures are not in this one.
+    /// The previous version's open comments whose frames aren't in this version.
     #[serde(default)]
     pub gone_notes: Vec<MarkerId>,
 }
@@ -193,44 +196,44 @@ pub struct NewVersion {
     pub video: VideoId,
 }
 
-/// What somebody thinks of a version.
+/// A reviewer's decision on a version: approved, or changes requested.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Verdict {
     pub name: String,
     pub decision: Decision,
     pub at: Timestamp,
-    /// The person who gave it, if they had signed in.
+    /// The user who made the decision, if they were signed in.
     pub person: Option<PersonId>,
-    /// Title of the link by which a guest gave it; `null` for the team.
+    /// Title of the review link that the guest used; `null` for a team member.
     pub link: Option<String>,
 }
 
-/// One's own verdict.
+/// Your own approval or change request.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NewVerdict {
-    /// `null` takes it back.
+    /// `null` withdraws your decision.
     pub decision: Option<Decision>,
-    /// Needed from guests, and in a cluster without people.
+    /// Your name. Required for guests, and in a cluster without users.
     #[serde(default)]
     pub name: String,
 }
 
-/// Somebody whose verdict a film waits for.
+/// A reviewer whose approval is pending.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Awaited {
-    /// Name of a person or guest, or the title of a link whose guests have not given a verdict yet.
+    /// Name of the user or guest, or the title of a review link whose guests haven't decided yet.
     pub name: String,
-    /// `null` for guests, and where nobody signs in.
+    /// `null` for guests, and in a cluster without users.
     pub person: Option<PersonId>,
-    /// Title of the link of a guest; `null` for the team.
+    /// Title of the guest's review link; `null` for a team member.
     pub link: Option<String>,
 }
 
-/// Somebody who can be asked for a verdict.
+/// A user who can be asked for approval.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Reviewer {
@@ -238,29 +241,30 @@ pub struct Reviewer {
     pub name: String,
 }
 
-/// Asks somebody for a verdict, or no longer.
+/// Requests approval from a reviewer, or withdraws the request.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NewReviewer {
     #[serde(default)]
     pub person: Option<PersonId>,
-    /// In a cluster without people, in place of `person`.
+    /// Used instead of `person` in a cluster without users.
     #[serde(default)]
     pub name: String,
     pub asked: bool,
 }
 
-/// A drawing on the frames of a marker.
+/// A drawing that belongs to a comment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Stroke {
     pub id: StrokeId,
     pub shape: Shape,
     pub colour: Colour,
-    /// Width of the line, in the unit of the points.
+    /// Line width, in the same unit as the points.
     pub width: u16,
-    /// Pairs of x and y, 0 to 65535 from the left and from the top of the displayed frame.
+    /// Pairs of x and y coordinates from 0 to 65535, measured from the top left of the displayed
+    /// frame.
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<Vec<u16>>))]
     pub points: Vec<Point>,
 }
@@ -283,7 +287,7 @@ const fn line_width() -> u16 {
     300
 }
 
-/// What a guest sees behind a link.
+/// The content of a review link, as a guest sees it.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Review {
@@ -293,14 +297,15 @@ pub struct Review {
     pub verdicts: bool,
     pub download: Vec<Download>,
     pub ends_at: Option<Timestamp>,
-    /// The name that this guest wrote last; may be empty.
+    /// The name that this guest last entered; can be empty.
     pub name: String,
     pub videos: Vec<ReviewVideo>,
-    /// The frame that everybody sees; `null` while nobody leads.
+    /// The presenter's playback position, which other guests follow; `null` if there is no
+    /// presenter.
     pub leading: Option<Leading>,
 }
 
-/// A video behind a link. Fields have the meaning of those of a video.
+/// A video on a review link. The fields have the same meaning as in `Video`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ReviewVideo {
@@ -312,13 +317,13 @@ pub struct ReviewVideo {
     pub start_timecode: Option<String>,
     pub width: Option<u32>,
     pub height: Option<u32>,
-    /// The log curve in which the camera recorded, as of a video; `null` for HDR.
+    /// The camera's log curve, as in `Video`; `null` for HDR.
     #[serde(default)]
     pub log: Option<String>,
-    /// How it is shown, as of a video.
+    /// The colour transform, as in `Video`.
     #[serde(default)]
     pub look: Option<Look>,
-    /// Valid until `renew_at`; then ask again for what is behind the link.
+    /// Valid until `renew_at`. Fetch the review link's content again to get a new URL.
     pub hls_url: Option<String>,
     pub sprites_url: Option<String>,
     pub peaks_url: Option<String>,
@@ -326,7 +331,7 @@ pub struct ReviewVideo {
     pub thumbnails: Vec<Thumbnail>,
     /// The subclip that is shown; `null` for the whole video.
     pub clip: Option<ReviewClip>,
-    /// Number of this version, from 1, and of all versions.
+    /// The number of this version, starting at 1. `versions` is the total.
     pub version: u64,
     pub versions: u64,
     pub notes: Vec<ReviewNote>,
@@ -334,7 +339,7 @@ pub struct ReviewVideo {
     pub files: Vec<ReviewFile>,
 }
 
-/// The part of a video that a link shows.
+/// The subclip that a review link shows.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ReviewClip {
@@ -344,7 +349,7 @@ pub struct ReviewClip {
     pub out_frame: u64,
 }
 
-/// A file that a guest may download.
+/// A file that a guest can download.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ReviewFile {
@@ -354,7 +359,7 @@ pub struct ReviewFile {
     pub url: String,
 }
 
-/// A note on a frame or a range, as guests see it.
+/// A comment on a frame or a range of frames, as guests see it.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ReviewNote {
@@ -368,7 +373,7 @@ pub struct ReviewNote {
     pub colour: Colour,
     pub text: String,
     pub author: String,
-    /// Whether a guest wrote it, and not somebody of the team.
+    /// Whether the author is a guest rather than a team member.
     pub is_guest: bool,
     pub is_mine: bool,
     pub created_at: Timestamp,
@@ -391,7 +396,7 @@ pub struct ReviewComment {
     pub edited_at: Option<Timestamp>,
 }
 
-/// A verdict, as guests see it.
+/// An approval or change request, as guests see it.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ReviewVerdict {
@@ -401,11 +406,11 @@ pub struct ReviewVerdict {
     pub is_mine: bool,
 }
 
-/// The frame that everybody with the link sees.
+/// The presenter's playback position, which the other guests of the review link follow.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Leading {
-    /// Name of the one who leads.
+    /// Name of the presenter.
     pub name: String,
     pub is_me: bool,
     pub video: VideoId,
@@ -413,17 +418,17 @@ pub struct Leading {
     pub frame: u64,
     pub is_playing: bool,
     pub at: Timestamp,
-    /// The time of the node at this answer, to correct the clock of the browser.
+    /// The node's time when it sent this response, used to correct for the browser's clock offset.
     pub now: Timestamp,
 }
 
-/// The note to add.
+/// The comment to add.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NewNote {
     pub in_frame: u64,
-    /// First frame after it; by default it is on one frame.
+    /// First frame after the commented range. By default, the comment is on a single frame.
     #[serde(default)]
     pub out_frame: Option<u64>,
     #[serde(default)]
@@ -434,7 +439,7 @@ pub struct NewNote {
     pub strokes: Vec<NewStroke>,
 }
 
-/// The new text of a note or reply of one's own.
+/// The new text of your own comment or reply.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -451,7 +456,7 @@ pub struct NewReply {
     pub name: String,
 }
 
-/// The passphrase of a link.
+/// The password of a review link.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -459,7 +464,7 @@ pub struct Passphrase {
     pub passphrase: String,
 }
 
-/// Redacted, so that it never appears in a log.
+/// Redacted, so that the password never appears in a log.
 impl std::fmt::Debug for Passphrase {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("Passphrase")
@@ -475,12 +480,12 @@ pub struct Progress {
     pub permille: u16,
 }
 
-/// The frame to show everybody.
+/// Your playback position, for other guests to follow.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Lead {
-    /// `null`: stop leading.
+    /// `null` stops presenting.
     pub video: Option<VideoId>,
     #[serde(default)]
     pub frame: u64,

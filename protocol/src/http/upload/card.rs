@@ -1,4 +1,4 @@
-//! Pure: HTTP bodies for cards.
+//! Pure: HTTP bodies for camera cards.
 
 use serde::{Deserialize, Serialize};
 
@@ -29,17 +29,17 @@ pub struct CardContents {
     #[serde(flatten)]
     pub card: Card,
     pub recordings: Vec<Recording>,
-    /// Files that belong to no single recording.
+    /// Files that don't belong to a particular recording.
     pub others: Vec<CardFile>,
 }
 
-/// A single recording of a camera, with everything that belongs to it.
+/// One camera recording with all of its files.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Recording {
     /// Its video files in playback order. Cameras start a new file at 2 or 4 GiB.
     pub parts: Vec<CardFile>,
-    /// Metadata, thumbnails, small proxies and separate audio.
+    /// Metadata, thumbnails, camera proxies and separate audio.
     pub sidecars: Vec<CardFile>,
 }
 
@@ -50,8 +50,8 @@ pub struct CardFile {
     /// Relative to the card's folder, separated by `/`.
     pub path: String,
     pub size_bytes: u64,
-    /// `null` for an empty file. `/videos/{id}/original` returns the content, also of files that
-    /// are not videos.
+    /// `null` for an empty file. `/videos/{id}/original` returns the content, even for files that
+    /// aren't videos.
     pub id: Option<VideoId>,
     /// `kept` for files that are not videos; `null` for an empty file.
     pub status: Option<VideoStatus>,

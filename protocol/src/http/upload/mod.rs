@@ -17,13 +17,13 @@ pub struct Upload {
     pub video_id: VideoId,
     pub filename: String,
     pub size_bytes: u64,
-    /// Number of bytes received without a gap from the start of the file, which is where tus
-    /// resumes; 0 if `is_here` is `false`.
+    /// Number of contiguous bytes received from the start of the file, which is where tus resumes;
+    /// 0 if `is_here` is `false`.
     pub offset_bytes: u64,
-    /// Number of all bytes received, also after a gap; 0 if `is_here` is `false`.
+    /// Total number of bytes received, including those after a gap; 0 if `is_here` is `false`.
     pub received_bytes: u64,
     pub created_at: Timestamp,
-    /// When it is cancelled, unless more data arrives before.
+    /// When the upload expires, unless more data arrives first.
     pub expires_at: Timestamp,
     /// Whether a client is sending data, or was until a moment ago. If `is_here` is `false`, this
     /// is only a guess.
@@ -32,7 +32,7 @@ pub struct Upload {
     pub url: String,
     /// Name of the node that has its data.
     pub node: String,
-    /// Whether that is the node that answers. If not, a `HEAD` request to `url` moves the upload
-    /// here and returns its offset.
+    /// Whether that is the responding node. If not, a `HEAD` request to `url` moves the upload here
+    /// and returns its offset.
     pub is_here: bool,
 }

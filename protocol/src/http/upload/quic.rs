@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Quic {
-    /// UDP port. The host is the one that this request was sent to, since the node may not know its
+    /// UDP port. Use the host that this request was sent to, because the node might not know its
     /// public name or address.
     pub port: u16,
     /// The only address on which the node listens; `null` if it listens on all. Clients that sent
@@ -18,12 +18,12 @@ pub struct Quic {
     pub listens_on: Option<IpAddr>,
     /// Name in the node's certificate, to be sent in the TLS handshake.
     pub server_name: String,
-    /// Certificate of the cluster's authority as PEM: the only one to trust.
+    /// The cluster's CA certificate in PEM format. Clients should trust only this CA.
     pub authority_pem: String,
 }
 
 impl Quic {
-    /// Where QUIC is, for a client that reached the node over HTTP at `host`.
+    /// The QUIC address for a client that reached the node over HTTP at `host`.
     pub fn address(&self, host: SocketAddr) -> SocketAddr {
         let ip = match self.listens_on {
             Some(ip) if host.ip().is_loopback() => ip,
@@ -47,7 +47,7 @@ mod tests {
         };
         let address = |quic: &Quic, host: [u8; 4]| quic.address((host, 8080).into()).to_string();
         assert_eq!(address(&quic, [127, 0, 0, 1]), "10.0.0.2:7443");
-        // Behind an address that the node does not know.
+        // The client used an address that the node doesn't know, as with NAT.
         assert_eq!(address(&quic, [192, 0, 2, 1]), "192.0.2.1:7443");
         quic.listens_on = None;
         assert_eq!(address(&quic, [127, 0, 0, 1]), "127.0.0.1:7443");
