@@ -1,7 +1,7 @@
-//! Pure: identifier types: parsing, printing, ordering.
+//! Pure: identifier types, with their parsing, printing and ordering.
 //!
-//! Record ids are UUIDs (RFC 9562) chosen by the proposer of a command, version 7 so that they sort
-//! by time; ids derived by `apply` are version 8 and depend only on the log position. Files are
+//! Record ids are UUIDs (RFC 9562). The proposer of a command chooses version 7 ids, which sort by
+//! time. Ids that `apply` derives are version 8 and depend only on the log position. Files are
 //! identified by their BLAKE3 hash.
 
 use std::fmt;
@@ -51,8 +51,8 @@ macro_rules! uuid_id {
                 &self.0
             }
 
-            /// Derives an id from a log position: number `sequence` of the ids that the entry at
-            /// `index` creates, as a version 8 UUID (RFC 9562, 5.8).
+            /// Derives a version 8 UUID (RFC 9562, 5.8) from a log position. `index` is the log
+            /// entry, and `sequence` numbers the ids that the entry creates.
             #[must_use]
             pub fn derived(at: crate::time::Timestamp, index: u64, sequence: u16) -> Self {
                 let millis = u128::try_from(at.as_millis().max(0)).unwrap_or(0) & 0xffff_ffff_ffff;
@@ -124,7 +124,7 @@ uuid_id!(
     "proxy id"
 );
 uuid_id!(
-    /// A rule by which edit proxies are made.
+    /// A proxy rule, which creates edit proxies automatically.
     RuleId,
     "rule id"
 );
@@ -144,57 +144,57 @@ uuid_id!(
     "card id"
 );
 uuid_id!(
-    /// A marker on a video.
+    /// A comment on a video. The API calls comments markers.
     MarkerId,
     "marker id"
 );
 uuid_id!(
-    /// A comment on a marker.
+    /// A reply to a comment. The API calls replies comments.
     CommentId,
     "comment id"
 );
 uuid_id!(
-    /// A drawing on a frame, which belongs to a marker.
+    /// A drawing on a frame, which belongs to a comment.
     StrokeId,
     "drawing id"
 );
 uuid_id!(
-    /// Several versions of one film.
+    /// A version stack: all versions of one video.
     StackId,
     "stack id"
 );
 uuid_id!(
-    /// A link for people without an account.
+    /// A review link, which gives access to guests without an account.
     ShareId,
     "link id"
 );
 uuid_id!(
-    /// Somebody who uses such a link.
+    /// A guest who uses a review link.
     GuestId,
     "guest id"
 );
 uuid_id!(
-    /// A webhook: an address that is told what happens.
+    /// A webhook: a URL that receives event notifications.
     WebhookId,
     "webhook id"
 );
 uuid_id!(
-    /// A message to a webhook; the same when it is sent again.
+    /// A webhook message. The id stays the same on retries.
     MessageId,
     "message id"
 );
 uuid_id!(
-    /// A person who signs in.
+    /// A user.
     PersonId,
     "person id"
 );
 uuid_id!(
-    /// A group of people.
+    /// A group of users.
     GroupId,
     "group id"
 );
 uuid_id!(
-    /// A project: videos with the people who may use them.
+    /// A project: a set of videos and the users who can access them.
     ProjectId,
     "project id"
 );
@@ -264,7 +264,8 @@ impl BlobHash {
         Self(*blake3::hash(bytes).as_bytes())
     }
 
-    /// The first 16 hexadecimal digits, which suffice to distinguish versions of the same object.
+    /// The first 16 hexadecimal digits, which are enough to distinguish versions of the same
+    /// object.
     pub fn short(&self) -> String {
         let mut text = self.to_string();
         text.truncate(16);

@@ -72,7 +72,7 @@ pub enum Priority {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Progress {
-    /// Number of finished source frames; for audio and stills another count that only increases.
+    /// Number of source frames finished. Audio and stills jobs use a different increasing counter.
     pub done: u64,
     /// Value of `done` at the end.
     pub total: u64,

@@ -1,8 +1,8 @@
 //! Pure: types shared between processes, and the rules for changing them.
 //!
-//! Everything here is plain data: no clock, disk, network or random numbers.
-//! Records on the wire or on disk are encoded by [`codec`] in the layout of a [`level`]; stored enums
-//! are append-only, and their variants have explicit numbers.
+//! Everything here is plain data: no clock, disk, network or random numbers. [`codec`] encodes
+//! records for the wire and the disk at a given format [`level`]. Stored enums are append-only, and
+//! their variants have explicit numbers.
 
 #![deny(
     clippy::disallowed_methods,

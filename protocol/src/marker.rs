@@ -1,9 +1,9 @@
-//! Pure: the colours of markers.
+//! Pure: the colours of comments and NLE markers.
 
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-/// Colour of a marker. Only colours that all common editing software supports.
+/// Colour of a comment or marker. Limited to the colours that all common NLEs support.
 // Append only.
 #[derive(
     Debug,

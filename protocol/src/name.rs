@@ -1,7 +1,8 @@
-//! Pure: compares names of files, tags and bins as people read them, and fits names into a folder.
+//! Pure: Unicode-aware comparison of file, tag and bin names, and file name length limits.
 //!
-//! macOS and some cameras write `é` as two code points, most other systems as one. Both are one name
-//! (Unicode Standard Annex 15), so names are compared in the composed form and stored as they came.
+//! macOS and some cameras write `é` as two code points, and most other systems as one. Both forms
+//! are the same name (Unicode Standard Annex 15), so names are compared in NFC but stored
+//! unchanged.
 
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
@@ -10,7 +11,7 @@ use unicode_normalization::{UnicodeNormalization, is_nfc};
 
 use crate::id::BlobHash;
 
-/// Longest name of a file in a folder of Linux, in bytes.
+/// Maximum length of a file name on Linux, in bytes.
 pub const FILE_NAME_BYTES_MAX: usize = 255;
 
 /// `name` in the composed form (NFC).
@@ -22,13 +23,13 @@ pub fn composed(name: &str) -> Cow<'_, str> {
     }
 }
 
-/// Whether two names are the same apart from how their letters are composed.
+/// Whether two names are equal after Unicode normalisation.
 pub fn is_same(one: &str, other: &str) -> bool {
     one == other || composed(one) == composed(other)
 }
 
-/// The items called `name`. Only if none has exactly this name, they are those with its letters
-/// composed in another way.
+/// Keeps the items named exactly `name`. If there are none, keeps the items whose names are equal
+/// after Unicode normalisation.
 pub fn called<T>(mut items: Vec<T>, name: &str, name_of: impl Fn(&T) -> &str) -> Vec<T> {
     if items.iter().any(|item| name_of(item) == name) {
         items.retain(|item| name_of(item) == name);
@@ -38,7 +39,7 @@ pub fn called<T>(mut items: Vec<T>, name: &str, name_of: impl Fn(&T) -> &str) ->
     items
 }
 
-/// The form in which names are searched and sorted: composed, without case.
+/// Normalises and case-folds a name for searching and sorting.
 ///
 /// Names that [`str::to_lowercase`] makes equal are equal here too.
 pub fn folded(name: &str) -> String {
@@ -46,16 +47,16 @@ pub fn folded(name: &str) -> String {
         return name.to_ascii_lowercase();
     }
     (name.to_lowercase().chars())
-        // They choose between the text and the emoji form of a character.
+        // Drop the variation selectors that choose between a character's text and emoji forms.
         .filter(|c| !matches!(c, '\u{fe0e}' | '\u{fe0f}'))
-        // The lower case of Σ depends on what follows it, which differs between a name and a part
-        // of it.
+        // The lower case of Σ depends on whether it ends a word, which can differ between a name
+        // and a substring of it.
         .map(|c| if c == 'ς' { 'σ' } else { c })
         .nfc()
         .collect()
 }
 
-/// The form in which a text is searched: as [`folded`], and without accents.
+/// Normalises text for searching: applies [`folded`] and removes accents.
 pub fn searched(text: &str) -> String {
     let folded = folded(text);
     match without_accents(&folded) {
@@ -64,8 +65,8 @@ pub fn searched(text: &str) -> String {
     }
 }
 
-/// `text` without the accents of Latin, Greek and Cyrillic letters. The marks of other scripts, such as
-/// the vowels of Devanagari, make other words.
+/// Removes the accents from Latin, Greek and Cyrillic letters. Marks in other scripts, such as
+/// Devanagari vowel signs, are kept because they distinguish words.
 pub fn without_accents(text: &str) -> Cow<'_, str> {
     if text.is_ascii() {
         return Cow::Borrowed(text);
@@ -74,14 +75,14 @@ pub fn without_accents(text: &str) -> Cow<'_, str> {
     Cow::Owned(letters.nfc().collect())
 }
 
-/// A file name of `stem` and `ending`; a stem that is too long for a folder is cut.
+/// Joins `stem` and `ending` into a file name, truncating the stem if the name would be too long.
 pub fn fitted(stem: &str, ending: &str) -> String {
     let room = FILE_NAME_BYTES_MAX.saturating_sub(ending.len());
     format!("{}{ending}", &stem[..stem.floor_char_boundary(room)])
 }
 
-/// Path of a temporary file beside `path`: its name with `ending`, or a hash of the name if that
-/// would be too long for a folder.
+/// The path of a temporary file next to `path`: the file name with `ending` appended. If that would
+/// be too long, a hash replaces the file name.
 pub fn beside(path: &Path, ending: &str) -> PathBuf {
     let name = path.file_name().unwrap_or_default();
     if name.len() + ending.len() <= FILE_NAME_BYTES_MAX {

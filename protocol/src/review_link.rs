@@ -1,9 +1,9 @@
-//! Pure: what people outside the team may do with a link, verdicts, and drawings on frames.
+//! Pure: review link permissions, approvals and drawings on frames.
 
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-/// What can be downloaded with a link.
+/// A kind of file that guests can download from a review link.
 // Append only.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode, Serialize, Deserialize,
@@ -31,7 +31,7 @@ impl Download {
     }
 }
 
-/// What somebody thinks of a version.
+/// A reviewer's decision on a version.
 // Append only.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode, Serialize, Deserialize,
@@ -44,12 +44,12 @@ pub enum Decision {
     NeedsChanges = 1,
 }
 
-/// What all verdicts on a version come to.
+/// The overall approval status of a version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub enum ReviewState {
-    /// Somebody has not given a verdict yet.
+    /// At least one reviewer hasn't decided yet.
     Waiting,
     NeedsChanges,
     Approved,
@@ -66,13 +66,13 @@ pub enum ReviewState {
 pub enum Shape {
     /// A line through all points.
     Pen = 0,
-    /// From the first point to the last one, with its head there.
+    /// An arrow from the first point to the last.
     Arrow = 1,
-    /// A rectangle with two opposite corners.
+    /// A rectangle, given by two opposite corners.
     Box = 2,
 }
 
-/// A place on a frame as it is displayed, 0 to 65535 from the left and from the top.
+/// A point on the displayed frame. Both coordinates run from 0 to 65535, starting at the top left.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Encode, Decode, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Point(pub u16, pub u16);

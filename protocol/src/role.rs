@@ -1,11 +1,11 @@
-//! Pure: what people may do in a project.
+//! Pure: project roles and notification settings of users.
 
 use std::str::FromStr;
 
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-/// What a member of a project may do there. Each level includes the ones before it.
+/// A member's role in a project. Each role includes the permissions of the roles before it.
 // Append only.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode, Serialize, Deserialize,
@@ -14,13 +14,13 @@ use serde::{Deserialize, Serialize};
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[repr(u8)]
 pub enum AccessLevel {
-    /// Find and watch videos, read comments, export cut lists.
+    /// Find and watch videos, read comments and export timelines.
     Viewer = 0,
     /// Comment and resolve comments.
     Reviewer = 1,
-    /// Upload, rename, tag, cut, render and delete.
+    /// Upload, rename, tag, create subclips, render and delete.
     Editor = 2,
-    /// Manage members and settings, delete for good, move videos to another project.
+    /// Manage members and settings, delete permanently, and move videos to another project.
     Manager = 3,
 }
 
@@ -37,39 +37,39 @@ impl AccessLevel {
     }
 }
 
-/// How often somebody gets mail about what concerns them.
+/// How often a user gets email notifications.
 // Append only.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[repr(u8)]
 pub enum MailChoice {
-    /// What happens within ten minutes in one mail.
+    /// Notifications within ten minutes are combined into one email.
     #[default]
     Soon = 0,
-    /// One mail a day.
+    /// One email a day.
     Daily = 1,
     Never = 2,
 }
 
-/// Why somebody is told about a comment or a verdict.
+/// Why a user is notified about a comment or an approval.
 // Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[repr(u8)]
 pub enum Concern {
-    /// A guest used a link that the person made.
+    /// A guest used a review link that the user created.
     Guest = 0,
-    /// Somebody replied in a thread in which the person wrote.
+    /// A thread that the user took part in has a new reply.
     Replied = 1,
-    /// A text has `@` and the name of the person.
+    /// The user was mentioned with `@`.
     Mentioned = 2,
-    /// A film waits for the person's verdict.
+    /// The user was asked to approve a video.
     Asked = 3,
 }
 
-/// A word that names no level.
+/// The string is not the name of a role.
 #[derive(Debug, thiserror::Error)]
 #[error("the levels are viewer, reviewer, editor and manager")]
 pub struct UnknownLevel;

@@ -1,9 +1,9 @@
-//! Pure: what webhooks are told, and in which form.
+//! Pure: webhook event types and message formats.
 
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-/// Something that a webhook can be told.
+/// A type of event that a webhook can receive.
 // Append only.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode, Serialize, Deserialize,
@@ -11,33 +11,33 @@ use serde::{Deserialize, Serialize};
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[repr(u8)]
 pub enum EventKind {
-    /// A video can be played.
+    /// A video is ready to play.
     #[serde(rename = "video.ready")]
     VideoReady = 0,
-    /// A video cannot be rendered.
+    /// A video failed to render.
     #[serde(rename = "video.failed")]
     VideoFailed = 1,
-    /// Somebody wrote a note or a reply.
+    /// A comment or reply was added.
     #[serde(rename = "comment.created")]
     CommentCreated = 2,
     #[serde(rename = "comment.resolved")]
     CommentResolved = 3,
-    /// Somebody approved a version, or wants changes.
+    /// A reviewer approved a version or requested changes.
     #[serde(rename = "verdict.set")]
     VerdictSet = 4,
     /// A video became the next version of another one.
     #[serde(rename = "version.added")]
     VersionAdded = 5,
-    /// Somebody opened a link for the first time.
+    /// A guest opened a review link for the first time.
     #[serde(rename = "share.opened")]
     ShareOpened = 6,
-    /// Sent by hand, to see whether messages arrive.
+    /// A test message, sent manually to check delivery.
     #[serde(rename = "webhook.test")]
     Test = 7,
 }
 
 impl EventKind {
-    /// All kinds from which a webhook can choose.
+    /// All event types that a webhook can subscribe to.
     pub const ALL: [Self; 7] = [
         Self::VideoReady,
         Self::VideoFailed,
@@ -62,7 +62,7 @@ impl EventKind {
     }
 }
 
-/// The form of the messages.
+/// The format of a webhook's messages.
 // Append only.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -72,7 +72,7 @@ pub enum Format {
     /// Signed JSON as in Standard Webhooks 1.0.
     #[default]
     Standard = 0,
-    /// `{"text": …}`, for the incoming webhooks of Slack and of programs that understand the same.
+    /// `{"text": …}`, for the incoming webhooks of Slack and compatible services.
     Slack = 1,
 }
 

@@ -1,13 +1,15 @@
 //! Pure: the protocol between a node and the sandboxed worker process that decodes media.
 //!
-//! The node writes one [`Request`] to the standard input of the worker and closes it. The worker
-//! writes [`Event`]s to its standard output, the last of which is [`Event::Done`] or
-//! [`Event::Failed`]. If parts of the input are missing on the node, [`Here`] follows the request,
-//! and then the number of each chunk that has arrived. If neither arrives, because the worker exits, is killed by a signal or hangs,
+//! The node writes one [`Request`] to the worker's standard input and closes it. If parts of the
+//! input file are still missing on the node, it instead follows the request with [`Here`], and then
+//! with the number of each chunk that arrives.
+//!
+//! The worker writes [`Event`]s to its standard output, ending with [`Event::Done`] or
+//! [`Event::Failed`]. If neither arrives, because the worker exits, is killed by a signal or hangs,
 //! the failure is [`FailureClass::Crashed`].
 //!
-//! In both directions a message is a frame: its length as four bytes, big endian, followed by one
-//! record of [`crate::codec`]. [`write_frame`] and [`read_frame`] do this for blocking pipes.
+//! In both directions, a message is a frame: a four-byte big-endian length, followed by one
+//! [`crate::codec`] record. [`write_frame`] and [`read_frame`] implement this for blocking pipes.
 //!
 //! [`FailureClass::Crashed`]: crate::failure::FailureClass::Crashed
 
@@ -25,7 +27,7 @@ use crate::media::{FrameRange, Rendition, Resolution};
 use crate::preset::{Lut, Preset};
 use crate::subclip::Mode;
 
-/// Maximum size of a record that a blocking pipe takes: a task with the largest LUT.
+/// Maximum size of a record on a blocking pipe. It fits a task with the largest LUT.
 const PIPE_MAX: usize = 4 << 20;
 
 /// One job attempt, with everything that the worker needs to know.
@@ -40,7 +42,7 @@ pub struct Request {
     pub task: Task,
 }
 
-/// Chunks of the input that are on the disk, as ranges of their numbers. A chunk has
+/// The chunks of the input that are on disk, as ranges of chunk numbers. A chunk has
 /// [`crate::upload::CHUNK_SIZE`] bytes.
 pub type Here = Vec<Range<u32>>;
 
@@ -65,16 +67,16 @@ pub enum Task {
     Proxy(Box<ProxyTask>) = 6,
     /// Extracts the text subtitles.
     Subtitles(SubtitlesTask) = 7,
-    /// Reads the signatures of all frames. `input` is a part of a rendition: an init segment and
-    /// segments; `output` is not used.
+    /// Computes a perceptual signature of every frame. `input` is part of a rendition (an init
+    /// segment followed by media segments); `output` is not used.
     Signatures = 8,
-    /// Decodes sound to one channel of [`SOUND_RATE`] samples a second, with 16 bits each, in the
-    /// file [`SOUND_FILE`]. `input` has segments of an audio rendition.
+    /// Decodes audio to 16-bit mono PCM at [`SOUND_RATE`] Hz, and writes it to [`SOUND_FILE`].
+    /// `input` contains segments of an audio rendition.
     Sound = 9,
 }
 
 impl Task {
-    /// The recording that is read beside the input.
+    /// The synced audio recording that the task reads in addition to the input.
     pub fn recording(&self) -> Option<&Recording> {
         match self {
             Self::Clip(task) => task.recording.as_deref(),
@@ -92,16 +94,18 @@ impl Task {
     }
 }
 
-/// What [`Task::Sound`] writes: samples of 16 bits, little endian.
+/// The output file of [`Task::Sound`], with 16-bit little-endian samples.
 pub const SOUND_FILE: &str = "sound.pcm";
 pub const SOUND_RATE: u32 = 16_000;
 
-/// Sound of an input that arrives, and a video that is rendered as a whole, can be played before they are
-/// done. For that, the segments that are written so far are listed in a file for each track, as JSON of
-/// [`crate::manifest::Track`]. Its name is that of the track and this.
+/// File name suffix of a track's progress file, which is appended to the track's name.
+///
+/// The file lists the segments written so far, as a [`crate::manifest::Track`] in JSON. It allows
+/// playback before the job is done, for the audio of an input that is still uploading and for a
+/// video that is rendered in one piece.
 pub const SO_FAR: &str = ".so-far.json";
 
-/// Kinds of encoders: those of H.264, best first, and that of AV1. Append only.
+/// Encoder types: the H.264 encoders, best first, and then the AV1 encoder. Append only.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode, Serialize, Deserialize,
 )]
@@ -129,13 +133,13 @@ impl Encoder {
         Self::SvtAv1,
     ];
 
-    /// Whether it runs on the processor and not on a device.
+    /// Whether the encoder runs on the CPU rather than on a hardware device.
     pub const fn is_software(self) -> bool {
         matches!(self, Self::X264 | Self::SvtAv1)
     }
 
-    /// Prefix and suffix of the names of its GStreamer elements. For the first device nothing is
-    /// between them; for others it is a number or the name of the device file, as in
+    /// Prefix and suffix of the encoder's GStreamer element names. The first device has nothing in
+    /// between. Other devices have a number or the name of the device file, as in
     /// `nvh264device1enc` and `varenderD129h264enc`.
     const fn affixes(self) -> (&'static str, &'static str) {
         match self {
@@ -286,20 +290,20 @@ pub struct StillsTask {
     pub widths: Vec<u32>,
 }
 
-/// A recording with which a video plays, for files that are made of the video.
+/// A video's synced audio recording, to be included in a subclip or edit proxy.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 pub struct Recording {
     /// Absolute path of the recording, to which the worker has read-only access.
     pub input: String,
     pub probe: Probe,
-    /// Where the recording begins on the timeline of the video; negative if it began first.
+    /// Where the recording starts on the video's timeline. Negative if it started before the video.
     pub start_ns: i64,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 pub struct ClipTask {
     pub probe: Probe,
-    /// Its tracks follow those of the video.
+    /// Synced audio, whose tracks are added after the video's own.
     pub recording: Option<Box<Recording>>,
     /// Size of the original.
     pub size_bytes: u64,
@@ -318,7 +322,7 @@ pub struct ProxyTask {
     pub preset: Preset,
     /// The LUT that the preset refers to.
     pub lut: Option<Lut>,
-    /// Its tracks follow those of the video.
+    /// Synced audio, whose tracks are added after the video's own.
     pub recording: Option<Box<Recording>>,
     /// Frame size of the proxy as stored.
     pub size: Resolution,
@@ -356,17 +360,17 @@ pub enum Output {
         devices: Vec<Device>,
     } = 2,
     Signatures(Signatures) = 3,
-    /// The decoded sound is in the output folder.
+    /// The decoded audio is in the output folder.
     Sound = 4,
 }
 
-/// What frames show, so that they can be found in another version of a film.
+/// Perceptual signatures of frames, used to find the same frames in another version of a video.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 pub struct Signatures {
     /// 32 bytes for each frame.
     pub frames: Vec<u8>,
-    /// Black bars at the top, bottom, left and right, in thousandths of the frame; `None` if all is
-    /// black.
+    /// Size of the black bars at the top, bottom, left and right, in thousandths of the frame;
+    /// `None` if the image is entirely black.
     pub bars: Option<[u16; 4]>,
 }
 
@@ -425,11 +429,11 @@ pub fn read_frame<T: Decode<()>>(reader: &mut impl Read) -> Result<Option<T>, Er
     Ok(Some(codec::decode_up_to::<PIPE_MAX, T>(&record)?))
 }
 
-/// Decodes the length of a record from the header of its frame, for the node, which must not block
-/// or trust the worker.
+/// Decodes the record length from a frame header. The node uses this because it must neither block
+/// nor trust the worker.
 ///
 /// # Errors
-/// [`Error::TooLarge`], so that a malicious length allocates nothing.
+/// [`Error::TooLarge`], so that a malicious length causes no allocation.
 pub fn frame_size(header: [u8; 4]) -> Result<usize, Error> {
     size_up_to(header, codec::RECORD_MAX)
 }

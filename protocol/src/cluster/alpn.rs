@@ -1,8 +1,8 @@
 //! Pure: protocol names for the TLS handshake (RFC 7301, ALPN).
 //!
-//! All protocols share one QUIC port. A name ends with the [`Level`] of the messages, as in
-//! `reelmesh-blob/2`. Both sides offer a name for each level that they support, so a connection has
-//! the newest level that both know, whatever the level of the cluster.
+//! All protocols share one QUIC port. Each name ends with the format [`Level`] of the messages, as
+//! in `reelmesh-blob/2`. Both sides offer one name per supported level, so a connection uses the
+//! newest level that both support, regardless of the cluster's level.
 
 use crate::cluster::format_level::Level;
 use crate::id::{ClusterId, NodeId};
@@ -27,7 +27,7 @@ pub const LOG: Protocol = Protocol("reelmesh-log");
 pub const JOIN: Protocol = Protocol("reelmesh-join");
 
 impl Protocol {
-    /// Its ALPN names, newest level first, which is the order of preference.
+    /// The protocol's ALPN names in order of preference, newest format level first.
     pub fn names(self) -> Vec<Vec<u8>> {
         (Level::FIRST.number()..=Level::NEWEST.number())
             .rev()
@@ -36,7 +36,7 @@ impl Protocol {
     }
 }
 
-/// The level of the messages on a connection with the ALPN name `name`.
+/// The format level of the messages on a connection with the ALPN name `name`.
 pub fn level_of(name: &[u8]) -> Level {
     let name = str::from_utf8(name).unwrap_or_default();
     let number = name

@@ -1,13 +1,12 @@
-//! Pure: levels, by which nodes of different versions share one cluster.
+//! Pure: format levels, which let nodes of different versions run in one cluster.
 //!
-//! A level is a set of record layouts and rules. A program supports a range of levels, a cluster is
-//! at one of them, and it goes to the next one when all its nodes support that.
-//! [`codec`](crate::codec) writes a record in the layout of a given level and notes the level in
-//! the record's first byte.
+//! A format level is a set of record layouts and rules. Each binary supports a range of levels. A
+//! cluster runs at one level, and moves to the next when all of its nodes support it.
+//! [`codec`](crate::codec) encodes a record at a given level and stores that level in the record's
+//! first byte.
 //!
-//! What a level adds is marked in the types: a new field of a struct has the type [`Since`], and a
-//! new variant of an enum contains an [`Only`]. Nothing else may be inserted into a type that is
-//! stored or sent.
+//! The types show which level added what: a new struct field has the type [`Since`], and a new enum
+//! variant contains an [`Only`]. Never add anything else to a type that is stored or sent.
 
 use std::cell::Cell;
 use std::fmt;
@@ -19,22 +18,22 @@ use bincode::enc::{Encode, Encoder};
 use bincode::error::{DecodeError, EncodeError};
 use serde::{Deserialize, Serialize};
 
-/// A set of record layouts and rules.
+/// A format level: a set of record layouts and rules.
 ///
-/// The newest level may be extended until the first release that has it.
+/// The newest level can be extended until it is first released.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Level(u8);
 
 impl Level {
-    /// What commit `464a10b` writes and reads.
+    /// The format that commit `464a10b` reads and writes.
     pub const FIRST: Self = Self(1);
-    /// What commit `f5b1a520` writes and reads.
+    /// The format that commit `f5b1a520` reads and writes.
     pub const SECOND: Self = Self(2);
     /// Not released yet, so it can still be extended.
     pub const THIRD: Self = Self(3);
-    /// The newest level of this program.
+    /// The newest format level that this binary supports.
     pub const NEWEST: Self = Self::THIRD;
 
     pub const fn new(number: u8) -> Self {
@@ -83,7 +82,7 @@ impl<'de, Context> BorrowDecode<'de, Context> for Level {
     }
 }
 
-/// The levels that a program supports. The default is what `464a10b` supports.
+/// The range of format levels that a binary supports. The default is the range of commit `464a10b`.
 #[derive(
     Debug,
     Clone,
@@ -103,7 +102,7 @@ pub struct Levels {
 }
 
 impl Levels {
-    /// Those of this program.
+    /// The range that this binary supports.
     pub const OWN: Self = Self {
         oldest: Level::FIRST,
         newest: Level::NEWEST,
@@ -113,10 +112,10 @@ impl Levels {
     }
 }
 
-/// The version text that a node announces: the program's version and its levels, as in
+/// The version string that a node announces, with its release and format levels, as in
 /// `0.2.0 (levels 1-2)`.
 ///
-/// The levels are in the text because nodes of the first level read no further fields.
+/// The levels are part of the string because nodes at format level 1 can't read additional fields.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Version {
     pub program: String,
@@ -131,7 +130,7 @@ impl fmt::Display for Version {
 }
 
 impl From<&str> for Version {
-    /// Takes any text: without levels, it is the version of a program of the first level.
+    /// Accepts any string. A version without levels comes from a binary at format level 1.
     fn from(text: &str) -> Self {
         let parse = || {
             let (program, rest) = text.strip_suffix(')')?.split_once(" (levels ")?;
@@ -150,24 +149,25 @@ impl From<&str> for Version {
     }
 }
 
-/// How values are encoded and decoded on this thread at the moment.
+/// The settings of the encoding or decoding that is running on this thread.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Scope {
     pub(crate) level: Level,
-    /// Leaves out fields that the level lacks, even if they are set.
+    /// Whether to drop fields that are newer than `level`, even if they are set.
     pub(crate) reduces: bool,
-    /// The level that a value needed which could not be encoded.
+    /// After a failed encoding, the format level that the value would have needed.
     pub(crate) needed: Option<Level>,
 }
 
 thread_local! {
-    // bincode has no place for such a setting in an encoder.
+    // A thread-local, because a bincode encoder can't carry custom settings.
     static SCOPE: Cell<Scope> = const {
         Cell::new(Scope { level: Level::NEWEST, reduces: false, needed: None })
     };
 }
 
-/// Runs `work`, which encodes or decodes, in `scope`. Returns the scope as `work` has left it.
+/// Runs `work`, which encodes or decodes, with `scope` active. Returns its result and the updated
+/// scope.
 pub(crate) fn within<T>(scope: Scope, work: impl FnOnce() -> T) -> (T, Scope) {
     let before = SCOPE.replace(scope);
     let done = work();
@@ -187,8 +187,8 @@ fn needs(level: Level) -> EncodeError {
     EncodeError::Other("the value needs a newer level")
 }
 
-/// A field that exists since a level. Below that level it is not stored, and has its default value
-/// when read.
+/// A field that was added at format level `LEVEL`. Below that level it isn't stored, and decodes as
+/// its default value.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Since<const LEVEL: u8, T>(pub T);
@@ -238,8 +238,8 @@ impl<'de, const LEVEL: u8, T: Decode<Context> + Default, Context> BorrowDecode<'
     }
 }
 
-/// Content of an enum variant that exists since a level. Below that level it can be neither written
-/// nor read.
+/// The payload of an enum variant that was added at format level `LEVEL`. Below that level it can't
+/// be encoded or decoded.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Only<const LEVEL: u8, T>(pub T);
@@ -278,7 +278,7 @@ mod tests {
 
     use super::*;
 
-    /// A record that got a field in the middle and a variant at the second level.
+    /// A record that gained a field in the middle and an enum variant at format level 2.
     #[derive(Debug, Clone, PartialEq, Eq, bincode::Encode, bincode::Decode)]
     struct Clip {
         name: String,
@@ -292,7 +292,7 @@ mod tests {
         Hdr(Only<2, u8>),
     }
 
-    /// The same record as the first level knew it.
+    /// The same record as it was at format level 1.
     #[derive(Debug, PartialEq, Eq, bincode::Encode, bincode::Decode)]
     struct OldClip {
         name: String,

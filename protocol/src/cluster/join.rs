@@ -1,4 +1,4 @@
-//! Pure: the protocol with which a machine joins the cluster: join token, request and response.
+//! Pure: the protocol for joining a cluster: the join token, request and response.
 
 use std::fmt;
 use std::str::FromStr;
@@ -16,7 +16,7 @@ const PREFIX: &str = "rmj-";
 const TEXT_MAX: usize = 4096;
 /// Maximum size of a request or response in bytes.
 pub const MESSAGE_MAX: usize = 64 << 10;
-/// Maximum clock difference; a machine with a larger one must correct its clock before it joins.
+/// Maximum clock skew. A machine that exceeds it must correct its clock before it can join.
 pub const CLOCKS_DIFFER_MAX_MS: u64 = 30_000;
 
 /// A join token, valid for one machine and a limited time.
@@ -76,7 +76,7 @@ impl FromStr for Token {
     }
 }
 
-/// The request of a machine that joins.
+/// A machine's request to join the cluster.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Request {
     pub secret: [u8; 32],
@@ -86,13 +86,13 @@ pub struct Request {
     pub address: String,
     /// P-256 public key, uncompressed.
     pub public_key: Vec<u8>,
-    /// Time of the machine's clock.
+    /// Current time on the machine's clock.
     pub at: Timestamp,
-    /// Levels that its program supports.
+    /// The format levels that the machine's binary supports.
     pub levels: Since<2, Levels>,
 }
 
-/// The response.
+/// The response to a join request.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum Answer {
@@ -101,15 +101,15 @@ pub enum Answer {
     Refused(String) = 1,
 }
 
-/// Everything that a new node needs.
+/// The identity and certificates that a new node needs.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Admission {
     pub node: NodeId,
     pub certificate_pem: String,
     pub authority_pem: String,
-    /// Only for voters, so that any remaining voter can admit new nodes.
+    /// The CA's private key. Sent only to voters, so that any remaining voter can admit new nodes.
     pub authority_key_pem: Option<String>,
-    /// The level of the cluster, whose records the new node will store.
+    /// The cluster's format level, at which the new node will store records.
     pub level: Since<2, Level>,
 }
 

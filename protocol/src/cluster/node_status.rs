@@ -1,4 +1,4 @@
-//! Pure: status reports that nodes send to the leader every few seconds. They are not replicated.
+//! Pure: node status reports, sent to the leader every few seconds and not replicated.
 
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
@@ -17,7 +17,7 @@ pub struct Vitals {
     pub cpu_permille: u16,
     pub memory_total_bytes: u64,
     pub memory_used_bytes: u64,
-    /// Size of the file system with the data folder.
+    /// Size of the file system that holds the data folder.
     pub disk_total_bytes: u64,
     pub disk_free_bytes: u64,
     /// Index of the last log entry applied to its copy of the catalogue.
@@ -26,7 +26,7 @@ pub struct Vitals {
     pub disk_reserve_bytes: u64,
     /// Speed of its last transfer of an original from another node; 0 if there was none.
     pub link_bytes_per_s: u64,
-    /// Why it accepts no work now.
+    /// Why the node currently isn't accepting work.
     pub rest: Option<PauseReason>,
     /// Connections to the other nodes.
     pub links: Vec<Link>,
@@ -34,14 +34,14 @@ pub struct Vitals {
     pub cache_bytes: u64,
     /// Disk space used by unfinished work.
     pub scratch_bytes: u64,
-    /// Version of the program that is installed, if it is not the one that runs.
+    /// Version of the installed binary, if it differs from the running one.
     pub installed: Since<2, Option<String>>,
-    /// Hashes of a name and the address that sent many wrong passwords for it to this node.
+    /// Counts for the combinations of username and address with many failed sign-ins on this node.
     pub wrong_passwords: Since<2, Vec<WrongPasswords>>,
 }
 
 impl Vitals {
-    /// A report that says nothing yet.
+    /// A report with all values zero or empty.
     pub fn empty(node: NodeId, at: Timestamp) -> Self {
         Self {
             node,
@@ -64,10 +64,10 @@ impl Vitals {
     }
 }
 
-/// Wrong passwords for one name from one address.
+/// The failed sign-in attempts for one username from one address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 pub struct WrongPasswords {
-    /// Hash of the name and the address.
+    /// Hash of the username and the address.
     pub of: u64,
     pub count: u32,
 }
@@ -78,7 +78,7 @@ pub struct Link {
     pub to: NodeId,
     /// Round-trip time in microseconds; `None` if the other node did not answer.
     pub rtt_us: Option<u32>,
-    /// Speed of the last transfer of an original from there; 0 if there was none.
+    /// Speed of the last transfer of an original from that node; 0 if there was none.
     pub bytes_per_s: u64,
 }
 
@@ -95,8 +95,8 @@ pub enum PauseReason {
 /// The leader's response to a report: the latest reports of all nodes.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct VitalsReply {
-    /// Time of the leader's clock.
+    /// Current time on the leader's clock.
     pub now: Timestamp,
-    /// Dated by the leader's clock, independent of the clocks of the nodes.
+    /// Timestamped with the leader's clock, so they don't depend on the nodes' clocks.
     pub reports: Vec<Vitals>,
 }

@@ -33,15 +33,16 @@ pub enum Kind {
     Change = 9,
     /// The leader found that this node has lost log entries that it had acknowledged.
     Quarantine = 10,
-    /// Asks a node to support a new level from now on. Sent only to nodes that announced it.
+    /// Asks a node to commit to supporting a new format level. Sent only to nodes that have
+    /// announced that level.
     PromiseLevel = 11,
-    /// Raises the level of the cluster.
+    /// Raises the cluster's format level.
     RaiseLevel = 12,
     /// Asks the leader to restart a node.
     RestartNode = 13,
-    /// The leader asks this node to restart with the program that is installed.
+    /// The leader asks this node to restart with the installed binary.
     Restart = 14,
-    /// A worker without a copy of the catalogue asks for what concerns it.
+    /// A worker node without a catalogue replica requests the records for its own jobs.
     OwnWork = 15,
 }
 

@@ -1,7 +1,7 @@
-//! Pure: manifests: the lists of files that units of work produced.
+//! Pure: manifests, which list the files that a unit of work produced.
 //!
-//! A manifest is stored beside its files, first on the node that rendered them, then in the origin;
-//! the catalogue holds only its totals. Playlists are written from manifests alone.
+//! A manifest is stored next to its files, first on the node that rendered them and then in the
+//! origin. The catalogue holds only its totals. Playlists are generated from manifests alone.
 
 use std::collections::BTreeMap;
 
@@ -40,7 +40,7 @@ pub struct Segment {
 pub struct KeyframeRange {
     pub offset: u64,
     pub size_bytes: u64,
-    /// Ticks from the start of the segment to its presentation.
+    /// The keyframe's presentation time, in ticks from the start of the segment.
     pub at: u64,
 }
 
@@ -56,7 +56,7 @@ pub enum TrackKind {
         channels: u16,
         sample_rate: u32,
         language: Option<String>,
-        /// Display name; `None` for the language or number.
+        /// Display name. If `None`, the language or track number is shown.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         label: Option<String>,
     },

@@ -60,12 +60,13 @@ impl FrameRate {
         })
     }
 
-    /// Reads a rate as people write it: `25`, `30000/1001`, or `29.97` for the same.
+    /// Parses a frame rate in its usual notations: `25`, `30000/1001` or the equivalent `29.97`.
     pub fn parse(text: &str) -> Option<Self> {
         let whole = |text: &str| text.parse::<u32>().ok();
         let (num, den) = match (text.split_once('/'), text.split_once('.')) {
             (Some((num, den)), _) => whole(num).zip(whole(den)),
-            // 23.976, 23.98, 29.97, 59.94, 119.88: slightly below a whole number.
+            // NTSC rates such as 23.976, 23.98, 29.97, 59.94 and 119.88 are slightly below a whole
+            // number.
             (None, Some((below, tail)))
                 if (1..=3).contains(&tail.len()) && whole(tail).is_some() =>
             {
@@ -191,9 +192,10 @@ pub struct Ladder {
     pub gop_ms: u32,
     /// AAC bit rate in kbit/s for a stereo track.
     pub audio_kbps: u32,
-    /// Whether the top rendition may be a copy of the source video.
+    /// Whether the top rendition can be a copy of the source video.
     pub keep_top: KeepTop,
-    /// Whether each rendition is made in AV1 as well, where all nodes that render have an encoder.
+    /// Whether each rendition is also encoded in AV1, provided that all rendering nodes have an AV1
+    /// encoder.
     pub av1: Since<2, bool>,
 }
 
@@ -218,8 +220,8 @@ pub struct Rung {
     pub video_kbps: u32,
 }
 
-/// The ladder of a catalogue that was never given one. Logs are replayed with it, so it must not change;
-/// the defaults of `cluster.toml` may.
+/// The ladder of a catalogue that has none configured. Old logs are replayed with it, so it must
+/// never change, unlike the defaults of `cluster.toml`.
 impl Default for Ladder {
     fn default() -> Self {
         let rung = |height, video_kbps| Rung { height, video_kbps };
@@ -234,13 +236,13 @@ impl Default for Ladder {
     }
 }
 
-/// How the pictures of a rendition are coded. Append only.
+/// The video codec of a rendition. Append only.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[repr(u8)]
 pub enum VideoCodec {
-    /// Every browser and television plays it.
+    /// Plays in every browser and on every television.
     #[default]
     H264 = 0,
     /// Needs about a quarter fewer bits than H.264.
@@ -248,7 +250,7 @@ pub enum VideoCodec {
 }
 
 impl VideoCodec {
-    /// As people write it.
+    /// The codec's display name.
     pub const fn name(self) -> &'static str {
         match self {
             Self::H264 => "H.264",
@@ -267,8 +269,8 @@ pub struct Rendition {
     pub resolution: Resolution,
     /// Target average video bit rate in kbit/s.
     pub video_kbps: u32,
-    /// Frames that are left out after each one, for players that cannot show as many a second.
-    /// Every GOP begins with its first frame.
+    /// Number of source frames dropped after each kept frame, for players that can't handle the
+    /// full frame rate. The first frame of every GOP is kept.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = u32))]
     pub skipped: Since<2, u32>,
@@ -278,12 +280,12 @@ pub struct Rendition {
 }
 
 impl Rendition {
-    /// Frames of the source for each frame of the rendition.
+    /// Number of source frames per rendition frame.
     pub fn step(&self) -> u32 {
         self.skipped.0.saturating_add(1)
     }
 
-    /// Frame rate of the rendition of a video with `rate`.
+    /// The rendition's frame rate, given the source's `rate`.
     pub fn frame_rate(&self, rate: FrameRate) -> FrameRate {
         let den = rate.den().saturating_mul(self.step());
         FrameRate::new(rate.num(), den).unwrap_or(rate)

@@ -14,7 +14,7 @@ pub struct Probe {
     pub container: String,
     /// Whether the video track can be published without re-encoding.
     pub web: Web,
-    /// The video track that is rendered. A file with only sound has a plain picture of the codec
+    /// The video track that is rendered. An audio-only file has a placeholder track with the codec
     /// `none`.
     pub video: VideoTrack,
     /// Audio tracks in the order of the file.
@@ -23,7 +23,7 @@ pub struct Probe {
     pub timecode: Option<SourceTimecode>,
     /// Name of the reel, tape or card of the recording; `null` if the file has none.
     pub reel: Option<String>,
-    /// Keyframes, number of source frames, and origin of the reel name.
+    /// Keyframes, the number of source frames, and the source of the reel name.
     pub found: Found,
     /// Unusual properties of the file that are corrected for, such as a variable frame rate, in
     /// full sentences.
@@ -37,53 +37,53 @@ pub struct Probe {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Found {
-    /// Origin of the reel name: `tmcd` for the timecode track, `mxf` for the source package of an MXF
-    /// file, or else the metadata key; `null` if there is no reel name.
+    /// Where the reel name was found: `tmcd` for the timecode track, `mxf` for the source package
+    /// of an MXF file, or else the metadata key; `null` if there is no reel name.
     pub reel_source: Option<String>,
     pub key_pictures: Keyframes,
     /// Number of frames in the file if its frame rate is variable, otherwise `null`. Such a video
     /// is converted to a constant frame rate: each output frame shows the source frame that is
     /// visible at its time.
     pub pictures: Option<u64>,
-    /// When the file was recorded, and with what.
+    /// When the file was recorded, and with which equipment.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = Recording))]
     pub recording: Since<2, Recording>,
 }
 
-/// When and where a file was recorded, with which camera or sound recorder, and what was noted about
-/// the take.
+/// Recording metadata: the time and location, the camera or audio recorder, and the slate
+/// information.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeRecording))]
 pub struct Recording {
-    /// In RFC 3339 format; without an offset if the file names no time zone.
+    /// In RFC 3339 format. Has no offset if the file has no time zone.
     pub at: Option<String>,
-    /// Maker and model.
+    /// Make and model.
     pub camera: Option<String>,
     pub lens: Option<String>,
     /// Latitude and longitude in degrees, such as `48.8577,2.295`. Always `null` unless
     /// `render.keep_location` is set in `cluster.toml`.
     pub place: Option<String>,
-    /// The log curve of the picture, such as `s-log3`, `logc3` or `v-log`.
+    /// The camera's log curve, such as `s-log3`, `logc3` or `v-log`.
     pub log: Option<String>,
     pub scene: Option<String>,
     pub take: Option<String>,
-    /// Whether the take was marked as a good one.
+    /// Whether the take is circled (marked as good).
     #[serde(default)]
     pub circled: bool,
     pub note: Option<String>,
-    /// Time of day of the first sample, in samples since midnight, as sound recorders write it.
+    /// Time of day of the first sample, in samples since midnight, as written by audio recorders.
     pub first_sample: Option<u64>,
 }
 
 impl Probe {
-    /// Whether the place of each frame is known from a small part of the file: the index of an MP4 or
-    /// MOV file.
+    /// Whether the file has an index that gives the byte offset of every frame, as MP4 and MOV
+    /// files do.
     pub fn locates_parts(&self) -> bool {
         matches!(self.container.as_str(), "mp4" | "mov")
     }
 
-    /// Whether the file has only sound.
+    /// Whether the file is audio-only.
     pub fn is_sound(&self) -> bool {
         self.video.codec == VideoTrack::PLAIN
     }
@@ -110,7 +110,8 @@ impl Keyframes {
     /// Maximum number of listed keyframes: one every seven seconds for an hour.
     pub const NOTED_MAX: usize = 512;
 
-    /// The keyframes at `frames`, in any order, of a video with `length` frames.
+    /// Summarises the keyframe numbers in `frames`, which can be in any order, for a video of
+    /// `length` frames.
     pub fn of(mut frames: Vec<u32>, length: u64) -> Self {
         frames.sort_unstable();
         frames.dedup();
@@ -137,8 +138,8 @@ pub struct Web {
     pub entries: Vec<u32>,
     /// Bit rate of the video track in kbit/s; 0 if the track must be re-encoded.
     pub kbps: u32,
-    /// Why the track must be re-encoded, as a clause such as `it is interlaced`; `null` if it need
-    /// not be, or if its format is never copied.
+    /// Why the track must be re-encoded, as a clause such as `it is interlaced`; `null` if it can
+    /// be copied, or if its format is never copied.
     pub refused: Option<String>,
 }
 
@@ -147,7 +148,7 @@ pub struct Web {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct VideoTrack {
     /// Short name of the codec, such as `h264`, `hevc`, `vp9`, `av1`, `mpeg2`, `prores`, `dnxhd` or
-    /// `mjpeg`; `none` if the file has only sound.
+    /// `mjpeg`; `none` for an audio-only file.
     pub codec: String,
     /// Frame size as stored, before rotation and pixel aspect ratio are applied.
     pub coded: Resolution,
@@ -185,13 +186,13 @@ pub struct VideoTrack {
 }
 
 impl VideoTrack {
-    /// The codec of the plain picture that is shown with sound.
+    /// The codec name of the placeholder video track of an audio-only file.
     pub const PLAIN: &'static str = "none";
 
-    /// The plain picture of a file with only sound, `duration_ns` long. The sound ends within the last
-    /// of its frames.
+    /// Creates the placeholder video track for `duration_ns` of audio. The duration is rounded up
+    /// to a whole frame.
     pub fn plain(frame_rate: FrameRate, duration_ns: u64) -> Self {
-        /// Less than a sample.
+        /// Rounding tolerance, shorter than one audio sample.
         const ROUNDING_NS: u64 = 1000;
         let size = |width, height| Resolution { width, height };
         let whole = frame_rate.ns_to_frame(duration_ns);
@@ -199,9 +200,10 @@ impl VideoTrack {
         let frames = (whole + u64::from(is_longer)).max(1);
         Self {
             codec: Self::PLAIN.to_owned(),
-            // Too small for any edit codec, so that no program makes edit proxies of it.
+            // Too small for any edit codec, so that no version of Reelmesh creates edit proxies of
+            // it.
             coded: size(2, 2),
-            // Small, because it is encoded like any other, and large enough for every decoder.
+            // Small because it is encoded like any other video, but large enough for every decoder.
             display: size(160, 90),
             pixel_aspect: (1, 1),
             rotation: 0,
@@ -235,7 +237,7 @@ pub struct AudioTrack {
     pub channels: u16,
     /// In hertz.
     pub sample_rate: u32,
-    /// ISO 639 code; `null` if the file names no language.
+    /// ISO 639 code; `null` if the file specifies no language.
     pub language: Option<String>,
     /// In nanoseconds.
     pub duration_ns: u64,
@@ -254,7 +256,7 @@ pub struct AudioTrack {
 pub struct SubtitleTrack {
     /// Subtitle format: `ass`, `text`, `tx3g` or `webvtt`.
     pub codec: String,
-    /// ISO 639 code; `null` if the file names no language.
+    /// ISO 639 code; `null` if the file specifies no language.
     pub language: Option<String>,
     /// Name of the track in the file, such as `Director's comments`; `null` if it has none.
     pub label: Option<String>,
@@ -272,7 +274,7 @@ pub struct Colour {
     pub full_range: bool,
 }
 
-/// A start timecode and its origin.
+/// A start timecode and where it was found.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SourceTimecode {
@@ -280,8 +282,7 @@ pub struct SourceTimecode {
     pub text: String,
     pub drop_frame: bool,
     /// Where it was found: `tmcd` (timecode track), `mxf` (MXF stream), `tag` (file metadata),
-    /// `rtmd` (metadata that Sony cameras record with each frame) or `bext` (time reference of a sound
-    /// recorder).
+    /// `rtmd` (per-frame metadata of Sony cameras) or `bext` (an audio recorder's time reference).
     pub source: String,
 }
 

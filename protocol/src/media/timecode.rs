@@ -55,8 +55,8 @@ impl Counting {
     }
 
     /// Whether drop-frame counting is possible at `rate`. ST 12-1, 5.2.2 defines it for 30000/1001
-    /// and 60000/1001. Cameras and edit software also use it at 120000/1001, and phones that record
-    /// exactly 30 frames per second too.
+    /// and 60000/1001. Cameras and NLEs also use it at 120000/1001, and some phones at exactly 30
+    /// frames per second.
     pub fn can_drop(rate: FrameRate) -> bool {
         rate.num().div_ceil(rate.den()).is_multiple_of(30)
     }
@@ -84,7 +84,7 @@ impl Counting {
         }
     }
 
-    /// Nine of ten minutes skip numbers.
+    /// Number of frames in ten minutes, nine of which skip frame numbers in drop-frame counting.
     const fn frames_in_ten_minutes(self) -> u32 {
         600 * self.per_second - 9 * self.dropped_per_minute()
     }
@@ -100,11 +100,11 @@ impl Timecode {
         }
     }
 
-    /// The timecode of a recorder that has counted `frame` frames since midnight at `per_second`
-    /// frame numbers a second, for video at `rate`. Recorders may count at a part of the frame rate:
-    /// frame 15 of 30 is frame 30 of 60.
+    /// Converts a recorder's frame count since midnight, at a timecode base of `per_second`, to a
+    /// timecode for video at `rate`. The base can be a fraction of the frame rate: frame 15 at base
+    /// 30 is frame 30 at 60 frames per second.
     ///
-    /// `None` if there is no such counting.
+    /// Returns `None` if either rate has no valid timecode counting.
     pub fn counted(frame: u64, per_second: u32, drop_frame: bool, rate: FrameRate) -> Option<Self> {
         let own_rate = FrameRate::new(per_second, 1)?;
         // Some phones set the flag at rates without drop-frame counting.
@@ -142,7 +142,7 @@ impl Timecode {
 
     /// Parses `HH:MM:SS:FF` or `HH:MM:SS;FF`.
     ///
-    /// The separator before the frames selects drop-frame counting: `;`, `.` and `,` stand for it.
+    /// A `;`, `.` or `,` before the frames selects drop-frame counting.
     pub fn parse(text: &str, rate: FrameRate) -> Result<Self, Error> {
         let (rest, frames) = text.rsplit_once([':', ';', '.', ',']).ok_or(Error::Shape)?;
         let drop_frame = !text[rest.len()..].starts_with(':');

@@ -22,7 +22,7 @@ pub const LINES_DEFAULT: u32 = 540;
 pub const LINES_MAX: u32 = 4320;
 /// Minimum height of a proxy in lines.
 pub const LINES_MIN: u32 = 64;
-/// Maximum points of a LUT on each axis.
+/// Maximum number of LUT grid points per axis.
 pub const LUT_SIZE_MAX: u8 = 65;
 
 /// Video codec of an edit proxy. `h264_intra` is H.264 in which every frame is a keyframe.
@@ -109,11 +109,11 @@ pub struct Preset {
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
     pub lut: Option<BlobHash>,
     pub burn_in: BurnIn,
-    /// Whether the look of the video is applied, unless there is a LUT.
+    /// Whether the video's colour transform is applied. Ignored if `lut` is set.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = bool))]
     pub look: Since<2, bool>,
-    /// Whether the recording with which the video plays is added as tracks.
+    /// Whether the video's synced audio is added as extra tracks.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = bool))]
     pub synced_sound: Since<2, bool>,
@@ -193,7 +193,7 @@ impl Preset {
         Ok(())
     }
 
-    /// Whether the settings are equal, regardless of the version.
+    /// Whether the settings are equal, ignoring the version.
     pub fn is_like(&self, other: &Self) -> bool {
         Self {
             version: 0,
@@ -204,8 +204,9 @@ impl Preset {
         }
     }
 
-    /// The frame size of a proxy of `video`: the coded size of the original divided by the smallest
-    /// integer that meets the line limit. If no integer divides it, the nearest even size.
+    /// The frame size of a proxy of `video`: the original's coded size divided by the smallest
+    /// integer that meets the line limit. If no integer divides it exactly, returns the nearest
+    /// even size.
     ///
     /// # Errors
     /// The original is too small for the codec.
@@ -295,7 +296,7 @@ impl Lut {
     }
 }
 
-/// Numbers in the table of a LUT with `size` points on each axis.
+/// The number of values in the table of a LUT with `size` points per axis.
 fn numbers(size: u8) -> usize {
     usize::from(size).pow(3) * 3
 }

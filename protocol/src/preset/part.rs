@@ -7,7 +7,7 @@ use bincode::{Decode, Encode};
 use super::{Error, LUT_SIZE_MAX, Lut};
 use crate::id::BlobHash;
 
-/// Bytes of the table in one part, of which the last one may have fewer.
+/// Bytes of table data per part. The last part can be shorter.
 const PART_BYTES: usize = 48 << 10;
 
 /// One part of a LUT.
@@ -21,7 +21,7 @@ pub struct LutPart {
     pub size: u8,
     /// Position of this part, from 0.
     pub number: u16,
-    /// Consecutive numbers of the table, each as two bytes, big-endian.
+    /// A slice of the table, with each value as two big-endian bytes.
     pub table: Vec<u8>,
 }
 
@@ -65,10 +65,10 @@ impl LutPart {
         self.whole_bytes().div_ceil(PART_BYTES)
     }
 
-    /// Checks that the part belongs to a LUT of its size.
+    /// Checks that the part's position and length are valid for the LUT's size.
     ///
     /// # Errors
-    /// The size is not supported, or the part has too few or too many numbers.
+    /// The size is not supported, or the part has too few or too many values.
     pub fn check(&self) -> Result<(), Error> {
         if !(2..=LUT_SIZE_MAX).contains(&self.size) {
             return Err(Error::LutSize(self.size.into()));

@@ -185,7 +185,8 @@ impl ChunkMap {
         self.chunks
     }
 
-    /// Never panics: a map from the wire may have fewer bits than it claims.
+    /// Whether chunk `index` has been received. Never panics, even though a map from the wire can
+    /// have fewer bits than it claims.
     pub fn contains(&self, index: u32) -> bool {
         index < self.chunks
             && self

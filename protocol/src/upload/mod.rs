@@ -1,9 +1,9 @@
-//! Pure: the upload protocol: chunks in any order, identified by hash, acknowledged when on disk.
+//! Pure: the upload protocol, which sends hashed chunks in any order.
 //!
 //! Every bidirectional stream carries one [`Request`] and its responses. `Open` returns the chunks
-//! that the node already has, each `Put` sends one chunk on its own stream, and `Finish` verifies
-//! the file and creates the video. Before that, `Look` queries the state of a node, and `Known`
-//! checks whether the cluster already has the file.
+//! that the node already has. Each `Put` sends one chunk on its own stream, and is acknowledged
+//! once the chunk is on disk. `Finish` verifies the file and creates the video. Before an upload,
+//! `Look` queries a node's status, and `Known` checks whether the cluster already has the file.
 //!
 //! The hash of a chunk is the chaining value of its subtree in the file's BLAKE3 tree (BLAKE3
 //! paper, 5.1), so the hash of the whole file is computed from the chunk hashes, and nothing is
@@ -26,10 +26,12 @@ use crate::upload::card::Place;
 pub use chunk::{CHUNK_SIZE, ChunkHash, ChunkHasher, ChunkMap, FILE_SIZE_MAX, Layout};
 pub use name::{NAME_BYTES_MAX, NAME_CHARS_MAX, NameError, display_name};
 
-/// Maximum size of a request frame in bytes: `Open` with the longest name and place.
+/// Maximum size of a request frame in bytes. It fits an `Open` with the longest file name and card
+/// path.
 pub const REQUEST_MAX: usize = 4 << 10;
 
-/// Maximum size of a response frame in bytes: `Opened` with the map of the largest file.
+/// Maximum size of a response frame in bytes. It fits an `Opened` with the chunk map of the largest
+/// file.
 pub const ANSWER_MAX: usize = 800 << 10;
 
 /// First message of a client on a stream. Append only.
@@ -59,13 +61,14 @@ pub struct Open {
     /// Moves the upload to this node even if its current node is running, because the client cannot
     /// reach that one.
     pub here: bool,
-    /// Hash of the first chunk, by which an upload started over HTTP is found; those have no key.
+    /// Hash of the first chunk. It identifies an upload that was started over HTTP, which has no
+    /// file key.
     pub first: Option<ChunkHash>,
     /// Required by nodes that need authentication.
     pub secret: Option<Secret>,
     /// Location of the file on its card, if it belongs to one.
     pub place: Option<Place>,
-    /// Project of the video; the node chooses one if there is none.
+    /// The video's project. If `None`, the node chooses one.
     pub project: Since<2, Option<ProjectId>>,
 }
 
@@ -96,17 +99,18 @@ pub struct Known {
     pub place: Option<Place>,
 }
 
-/// Proof that the client has a file and not only its hash: a keyed hash of parts of it.
+/// Proof of possession: a keyed hash of samples of a file, which shows that the client has the file
+/// and not just its hash.
 ///
-/// Key and parts are derived from the TLS connection (RFC 8446, 7.5), so the client cannot choose
-/// them, and a proof from another connection is not valid.
+/// The key and the sample positions are derived from the TLS connection (RFC 8446, 7.5), so the
+/// client can't choose them or replay a proof from another connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Proof([u8; 32]);
 
 /// Label with which both sides export the key for a [`Proof`] from their TLS connection.
 pub const PROOF_LABEL: &[u8] = b"EXPORTER-reelmesh-upload-proof";
 
-/// Number of parts in a proof, and the size of each. A client with nine tenths of a file succeeds
+/// Number of samples in a proof, and the size of each. A client that has 90% of a file succeeds
 /// once in 800 attempts.
 const PROOF_PARTS: usize = 64;
 const PROOF_PART_BYTES: u32 = 256;
@@ -163,7 +167,8 @@ pub enum Answer {
         /// Number of nodes that have it.
         copies: u8,
     },
-    /// Sent regularly while the file is verified, so that silence indicates a failure.
+    /// Sent periodically while the file is being verified, so that the client can treat silence as
+    /// a failure.
     Verifying {
         done_bytes: u64,
     },
@@ -173,7 +178,8 @@ pub enum Answer {
     },
     Refused(Refused),
     Seen(NodeOutlook),
-    /// The upload was started at another node, which is running: continue there.
+    /// The upload was started on another node that is still running. The client should continue
+    /// there.
     Elsewhere {
         node: String,
         /// Host and port.
@@ -191,7 +197,7 @@ pub enum Answer {
     Filed,
 }
 
-/// The state of a node, by which a client chooses where to upload.
+/// A node's status, which a client uses to choose where to upload.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct NodeOutlook {
     /// Name of the node.
@@ -203,12 +209,12 @@ pub struct NodeOutlook {
     pub uploads: u32,
     /// CPU load of all cores, 0 to 1000.
     pub cpu_permille: u16,
-    /// Whether it refuses uploads: it is draining, or is a worker only.
+    /// Whether the node refuses uploads, because it is draining or is only a worker.
     pub is_closed: bool,
-    /// TCP port of its web interface, on the same host.
+    /// TCP port of its web UI, on the same host.
     pub http_port: u16,
-    /// Whether an original of the requested size exists, so that the client should hash the file
-    /// before sending it.
+    /// Whether the cluster has an original of the same size. If so, the client should hash the file
+    /// first, because it could be a duplicate.
     pub has_twin: bool,
     /// Other running nodes.
     pub peers: Vec<PeerAddress>,
@@ -247,8 +253,8 @@ pub struct Refused {
     pub message: String,
 }
 
-/// Identifies a file before it is completely read: hash of name, size, modification time and the
-/// hashes of the first and last chunk. It finds an upload again even if the client has no stored
+/// Identifies a file without reading all of it. It is a hash of the name, size, modification time
+/// and the hashes of the first and last chunk, so a client can resume an upload without any stored
 /// state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode)]
 pub struct FileKey([u8; 32]);

@@ -12,13 +12,13 @@ use crate::upload::{ChunkHash, Put, Refused};
 /// Maximum size of a request frame in bytes.
 pub const REQUEST_MAX: usize = 1 << 10;
 
-/// Maximum size of a response frame in bytes, without chunk data: a full list.
+/// Maximum size of a response frame in bytes, excluding chunk data. It is enough for a full list.
 pub const ANSWER_MAX: usize = 800 << 10;
 
 /// Maximum chunks per `List` response; a response with this many has a next page.
 pub const LISTED_MAX: usize = 16 << 10;
 
-/// Append only.
+/// A request to another node. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum Request {
@@ -35,7 +35,7 @@ pub enum Request {
     } = 2,
 }
 
-/// Append only.
+/// The response to a [`Request`]. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum Answer {

@@ -1,4 +1,4 @@
-//! Compares encoded samples with files, so that no program writes what another one cannot read.
+//! Compares encoded samples with golden files, so that all versions stay compatible.
 
 use std::collections::BTreeMap;
 use std::fmt::{Debug, Write as _};
@@ -8,16 +8,16 @@ use protocol::cluster::format_level::Level;
 use protocol::codec;
 use protocol::id::BlobHash;
 
-/// The bytes of all samples at all levels.
+/// The expected bytes of all samples at all format levels.
 ///
 /// `level-N.txt` lists the samples whose bytes are new or different at that level, in hexadecimal
-/// and without the level's byte. The file of a released level never changes. For a new variant or
-/// field run the test with `REELMESH_BLESS=1`, which adds the missing lines to the newest file.
+/// and without the level byte. The file of a released level never changes. After adding a variant
+/// or field, run the test with `REELMESH_BLESS=1` to append the missing lines to the newest file.
 pub(crate) struct Golden {
     folder: &'static str,
-    /// By level, then by sample.
+    /// Keyed by format level, then by sample name.
     known: BTreeMap<u8, BTreeMap<String, String>>,
-    /// Lines that the file of the newest level lacks.
+    /// Lines that are missing from the newest level's file.
     missing: String,
 }
 
@@ -39,7 +39,7 @@ impl Golden {
         }
     }
 
-    /// Checks one sample at every level.
+    /// Checks one sample at every format level.
     #[track_caller]
     pub(crate) fn check<T>(&mut self, name: &str, value: &T)
     where
@@ -76,8 +76,8 @@ impl Golden {
         }
     }
 
-    /// Fails if a sample is in no file, or if the file of a released level has changed. `released`
-    /// are the hashes of those files, the first level first.
+    /// Fails if a sample is in none of the files, or if the file of a released level has changed.
+    /// `released` has the hashes of those files, starting with level 1.
     #[track_caller]
     pub(crate) fn finish(self, released: &[&str]) {
         assert!(

@@ -1,4 +1,4 @@
-//! Checks the bytes of every message between processes at every level. See [`Golden`].
+//! Checks the encoding of every inter-process message at every format level. See [`Golden`].
 
 mod golden;
 
@@ -16,7 +16,7 @@ use protocol::upload::{card, spool};
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/messages/golden");
 
-/// Hashes of the files of released levels, the first level first.
+/// Hashes of the golden files of released format levels, starting with level 1.
 const RELEASED: [&str; 2] = [
     "a97d13f527530d5cd16aba7fe86a6d01c85c2526048dac059653b4acce04ceb4",
     "3b25bfbe345d9655253959ef787d4e3c2275a6a64a0e7e9ee0974b82127ef2e9",

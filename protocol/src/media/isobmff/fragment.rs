@@ -1,7 +1,6 @@
-//! Pure: reads fragmented tracks as CMAF has them: init segments and fragments (ISO/IEC 14496-12,
-//! 8.8).
+//! Pure: parses the init segments and fragments of CMAF tracks (ISO/IEC 14496-12, 8.8).
 //!
-//! Such tracks are our own, so a box that is missing, repeated or truncated is an error.
+//! Reelmesh writes these tracks itself, so a missing, repeated or truncated box is an error.
 
 use super::{Boxes, Reader, handler, timescale};
 
@@ -111,7 +110,7 @@ impl Defaults {
         })
     }
 
-    /// The defaults of a fragment: those in its `tfhd` box (8.8.7), and else those of the track.
+    /// Applies the overrides in a fragment's `tfhd` box (8.8.7) to the track's defaults.
     fn with_fragment(self, tfhd: &[u8]) -> Option<Self> {
         let mut fields = Reader::new(tfhd);
         let (_, flags) = fields.version_flags()?;
@@ -206,7 +205,7 @@ fn run(trun: &[u8], defaults: Defaults) -> Result<(i64, Vec<Sample>), Error> {
     Ok((i64::from(data_offset.cast_signed()), samples))
 }
 
-/// The content of the only box of type `kind` in `bytes`, which has nothing but whole boxes.
+/// The content of the only box of type `kind` in `bytes`, which must consist of complete boxes.
 fn only<'a>(bytes: &'a [u8], kind: &'static str) -> Result<&'a [u8], Error> {
     let mut boxes = Boxes::new(bytes);
     let mut found = None;

@@ -1,24 +1,25 @@
-//! Pure: finds the index of an MP4 or MOV file of which only parts are at hand.
+//! Pure: locates the index (`moov` box) of an MP4 or MOV file that is only partly available.
 
 use std::ops::Range;
 
 use super::Header;
 
-/// Where the index of a file is.
+/// The location of a file's index.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum IndexPlace {
-    /// The whole box.
+    /// The byte range of the whole box.
     At(Range<u64>),
-    /// What lies at this offset leads to it, and is not at hand yet.
+    /// The search needs the box header at this offset, which isn't available yet.
     Behind(u64),
-    /// The file has none, or is of another kind.
+    /// The file has no index, or isn't an MP4 or MOV file.
     Nowhere,
 }
 
-/// Boxes in front of an index: a camera writes a handful.
+/// Maximum number of boxes to scan for the index. Cameras write only a few before it.
 const BOXES_MAX: u32 = 64;
 
-/// Finds the index of a file of `size_bytes`. `read` returns a range of the file, if it is at hand.
+/// Locates the index in a file of `size_bytes`. `read` returns a byte range of the file, or `None`
+/// if that range isn't available.
 pub fn find_index(size_bytes: u64, read: impl Fn(Range<u64>) -> Option<Vec<u8>>) -> IndexPlace {
     let mut at: u64 = 0;
     for _ in 0..BOXES_MAX {
@@ -69,7 +70,7 @@ mod tests {
         let other = |bytes: &[u8]| find_index(bytes.len() as u64, |_| Some(bytes.to_vec()));
         assert_eq!(other(b"\x1a\x45\xdf\xa3........"), IndexPlace::Nowhere);
         assert_eq!(other(b""), IndexPlace::Nowhere);
-        // A box that promises more than the file has.
+        // A box whose size exceeds the file.
         assert_eq!(other(b"\0\0\xff\0mdat........"), IndexPlace::Nowhere);
     }
 }

@@ -1,18 +1,18 @@
-//! Pure: reads the boxes of MP4 and MOV files (ISO/IEC 14496-12, 4.2): of originals, and of what the
-//! worker hands over.
+//! Pure: reads the boxes of MP4 and MOV files (ISO/IEC 14496-12, 4.2).
 //!
-//! The files are not trusted: nothing is read past the end, and nothing panics. Nothing here writes,
-//! so that a check of a rendered file shares no code with its writer.
+//! It is used for both originals and the worker's output. The files are untrusted, so the parser
+//! never reads past the end and never panics. This module has no writer, so the verification of a
+//! rendered file shares no code with the muxer that wrote it.
 
 pub mod fragment;
 mod locate_index;
 
 pub use locate_index::{IndexPlace, find_index};
 
-/// Reads consecutive big-endian fields; returns `None` where the bytes end.
+/// Reads consecutive big-endian fields. Each method returns `None` if too few bytes remain.
 ///
-/// What reads sample tables, which have millions of entries, is marked `inline`: the worker is always
-/// optimised, and this crate is not.
+/// The methods that read sample tables, which have millions of entries, are marked `inline`,
+/// because the worker is always compiled with optimisation and this crate is not.
 #[derive(Debug, Clone, Copy)]
 pub struct Reader<'a> {
     rest: &'a [u8],
@@ -62,7 +62,7 @@ impl<'a> Reader<'a> {
         self.array().map(i64::from_be_bytes)
     }
 
-    /// A field that is there only if `present`, or else `otherwise`.
+    /// Reads an optional field if `present`, and returns `otherwise` if not.
     fn u32_if(&mut self, present: bool, otherwise: u32) -> Option<u32> {
         if present { self.u32() } else { Some(otherwise) }
     }
@@ -98,7 +98,7 @@ impl Header {
     pub fn parse(bytes: &[u8], available: u64) -> Option<Self> {
         let header = Self::raw(bytes)?;
         let size_bytes = match (header.head_bytes, header.size_bytes) {
-            // To the end of the container.
+            // Size 0 means that the box extends to the end of the container.
             (8, 0) => available,
             (_, size_bytes) => size_bytes,
         };
@@ -109,8 +109,9 @@ impl Header {
         })
     }
 
-    /// The header at the start of `bytes` with its size as it is written, unchecked: 0 means to the
-    /// end of the container, and a truncated file has less.
+    /// Parses the header at the start of `bytes` without checking its size. Size 0 means that the
+    /// box extends to the end of the container, and in a truncated file the size can exceed the
+    /// data.
     pub fn raw(bytes: &[u8]) -> Option<Self> {
         let mut reader = Reader::new(bytes);
         let size = reader.u32()?;
@@ -127,7 +128,7 @@ impl Header {
     }
 }
 
-/// The boxes that lie side by side in `rest`; ends at the first that does not fit.
+/// An iterator over consecutive boxes. It stops at the first box that doesn't fit.
 #[derive(Debug, Clone)]
 pub struct Boxes<'a> {
     rest: &'a [u8],
@@ -144,8 +145,8 @@ impl<'a> Boxes<'a> {
         boxes.find_map(|(found, content)| (found == kind).then_some(content))
     }
 
-    /// What comes after the boxes read so far. At the end this is empty, unless there is something
-    /// that is not a whole box.
+    /// The bytes after the boxes read so far. Once iteration has ended, this is empty unless the
+    /// data ends with an incomplete box.
     pub const fn rest(&self) -> &'a [u8] {
         self.rest
     }
@@ -165,17 +166,18 @@ impl<'a> Iterator for Boxes<'a> {
     }
 }
 
-/// The content of the box that lies along `path`.
+/// The content of the nested box at `path`.
 pub fn descend<'a>(bytes: &'a [u8], path: &[[u8; 4]]) -> Option<&'a [u8]> {
     path.iter()
         .try_fold(bytes, |bytes, kind| Boxes::new(bytes).find(*kind))
 }
 
-/// Ticks per second in `mvhd` or `mdhd`, which begin alike (8.2.2, 8.4.2).
+/// Reads the ticks per second from `mvhd` or `mdhd`, which start with the same fields (8.2.2,
+/// 8.4.2).
 pub fn timescale(header: &[u8]) -> Option<u32> {
     let mut reader = Reader::new(header);
     let (version, _) = reader.version_flags()?;
-    // Two times come first, of 8 bytes each in version 1.
+    // Skip the creation and modification times, which have 8 bytes each in version 1.
     reader.skip(if version == 1 { 16 } else { 8 })?;
     reader.u32()
 }
@@ -218,7 +220,7 @@ mod tests {
 
     #[test]
     fn a_header_has_a_size_that_is_possible() {
-        // A size below the header, a size beyond the end.
+        // One size is smaller than the header, and the other exceeds the available bytes.
         assert_eq!(Header::parse(b"\0\0\0\x07moof", 100), None);
         assert_eq!(Header::parse(b"\0\0\0\x65moof", 100), None);
         let raw = Header::raw(b"\0\0\0\x65moof");
