@@ -1,7 +1,7 @@
 //! Pure: the commands that change the catalogue.
 //!
-//! Append only: existing logs contain the variants by their position. A new variant contains an
-//! [`Only`], so that it enters the log when all nodes can read it.
+//! Append only, because existing logs identify the variants by position. A new variant must contain
+//! an [`Only`], so that it can't enter the log until all nodes can read it.
 
 use bincode::{Decode, Encode};
 use protocol::cluster::format_level::Only;
@@ -58,7 +58,7 @@ pub enum Command {
         upload: UploadId,
     } = 4,
 
-    /// The scheduler assigns a waiting job to a node.
+    /// The scheduler assigns a queued job to a node.
     AssignJob(AssignJob) = 5,
     /// Extends the lease of a running job.
     RenewLease(RenewLease) = 6,
@@ -66,7 +66,7 @@ pub enum Command {
     FinishJob(FinishJob) = 7,
     /// The attempt failed.
     FailJob(FailJob) = 8,
-    /// The lease lapsed or the node gave the job back: not counted as a failed attempt.
+    /// The lease expired, or the node released the job. This doesn't count as a failed attempt.
     ReleaseJob(ReleaseJob) = 9,
     /// A user retries a failed or cancelled job.
     RetryJob {
@@ -91,7 +91,7 @@ pub enum Command {
     DeleteVideo {
         video: VideoId,
     } = 16,
-    /// The objects of a retired generation are deleted from the origin.
+    /// The objects of a retired generation have been deleted from the origin.
     ForgetGeneration {
         generation: GenerationId,
     } = 17,
@@ -110,41 +110,41 @@ pub enum Command {
     } = 21,
     /// Cluster membership and copies of originals.
     Cluster(ClusterCommand) = 22,
-    /// Tags, bins, markers and comments.
+    /// Tags, bins, comments and replies.
     Review(ReviewCommand) = 23,
     /// Uploads that move between nodes, are mirrored or are deduplicated.
     Ingest(IngestCommand) = 24,
     /// Edit proxies, presets and LUTs.
     Proxy(ProxyCommand) = 25,
-    /// Playback: signing keys and segments that viewers wait for.
+    /// Playback: signing keys, and segments that viewers are waiting for.
     Delivery(DeliveryCommand) = 26,
     /// API tokens and quotas.
     Access(AccessCommand) = 27,
     /// Job priorities.
     Priority(PriorityCommand) = 28,
-    /// Folders uploaded as a whole.
+    /// Camera cards.
     Card(CardCommand) = 29,
-    /// Raises the level of the cluster.
+    /// Raises the cluster's format level.
     RaiseLevel(Only<2, RaiseLevel>) = 30,
-    /// People, groups and projects.
+    /// Users, groups and projects.
     People(Only<2, PeopleCommand>) = 31,
-    /// Deleted videos that can be restored.
+    /// The trash, from which deleted videos can be restored.
     Trash(Only<2, TrashCommand>) = 32,
-    /// Records that something was read.
+    /// Records a read access in the audit log.
     Note(Only<2, Note>) = 33,
-    /// Links for people without an account.
+    /// Review links.
     Share(Only<2, ShareCommand>) = 34,
-    /// Webhooks.
+    /// Webhooks and email notifications.
     Notify(Only<2, NotifyCommand>) = 35,
-    /// Rules by which edit proxies are made.
+    /// Proxy rules, which create edit proxies automatically.
     Rule(Only<2, RuleCommand>) = 36,
-    /// Originals that stay on a studio's storage.
+    /// In-place media: originals that stay on external storage.
     InPlace(Only<2, InPlaceCommand>) = 37,
-    /// Sound that was recorded apart.
+    /// Audio sync for separately recorded audio.
     SyncedSound(Only<2, SyncedSoundCommand>) = 38,
-    /// Chooses how log footage is shown.
+    /// Sets the colour transform for log footage.
     SetLook(Only<2, SetLook>) = 39,
-    /// Adds subclips and comments, all or none.
+    /// Adds subclips and comments atomically.
     Add(Only<3, Vec<Addition>>) = 40,
 }
 
@@ -156,7 +156,7 @@ pub struct CompleteUpload {
     pub node: NodeId,
 }
 
-/// The scheduler assigns a waiting job to a node.
+/// The scheduler assigns a queued job to a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct AssignJob {
     pub job: JobId,
@@ -192,7 +192,7 @@ pub struct FailJob {
     pub failure: Failure,
 }
 
-/// The lease lapsed or the node gave the job back: not counted as a failed attempt.
+/// The lease expired, or the node released the job. This doesn't count as a failed attempt.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct ReleaseJob {
     pub job: JobId,

@@ -6,12 +6,12 @@ use protocol::time::Timestamp;
 use super::outcome::{Effect, Stamp};
 use crate::access::caller::By;
 
-/// Exists for the duration of one command.
+/// The state for applying one command.
 #[derive(Debug)]
 pub(super) struct Context {
     /// Time of the log entry, clamped so that it never precedes the previous one.
     pub(super) at: Timestamp,
-    /// `None` for a command of a node itself.
+    /// The client that issued the command; `None` if a node issued it itself.
     pub(super) by: Option<By>,
     stamp: Stamp,
     /// Number of ids derived so far.
@@ -30,7 +30,7 @@ impl Context {
         }
     }
 
-    /// The project of what the command creates.
+    /// The project for items that the command creates.
     pub(super) fn project(&self) -> ProjectId {
         self.by.map_or(ProjectId::LIBRARY, |by| by.project)
     }
@@ -66,11 +66,11 @@ impl Context {
         MessageId::derived(self.at, index, sequence)
     }
 
-    /// The next position, unique in the whole log, from which an id is derived.
+    /// Returns the next position from which to derive an id. It is unique in the whole log.
     ///
     /// An id has a 12-bit sequence and a 62-bit index. The upper 46 bits of the index hold the log
-    /// index (enough for 7e13 entries); below it are the upper bits of the command's position in
-    /// its entry and the number of the id within the command.
+    /// index, which is enough for 7e13 entries. The remaining bits hold the upper bits of the
+    /// command's position in its entry, and the number of the id within the command.
     pub(super) fn next_position(&mut self) -> (u64, u16) {
         let number = u64::from(self.derived & 0x0fff);
         self.derived = self.derived.wrapping_add(1);

@@ -14,11 +14,13 @@ use super::outcome::{Effect, Rejection, Reply};
 use crate::render::generation::{Stage, UnitState};
 use crate::render::job::{Job, Kind, State};
 
-/// The current signing key and the previous one, whose grants are still valid.
+/// Number of keys to keep: the current signing key, and the previous one, whose grants are still
+/// valid.
 const KEYS_MAX: usize = 2;
-/// Lifetime of a viewer's request for a piece; a player that still waits repeats it.
+/// Lifetime of a viewer's request for a piece. A player that is still waiting repeats the request.
 const WISH_LASTS: Span = Span::from_secs(60);
-/// Maximum number of requested pieces per video: after several seeks the newest requests count.
+/// Maximum number of requested pieces per video. After several seeks, only the newest requests are
+/// kept.
 const WISHES_PER_GENERATION: usize = 2;
 /// Maximum number of requested pieces in total, to bound the cost of scheduling them.
 const WISHES_MAX: usize = 64;
@@ -29,7 +31,7 @@ const WISHES_MAX: usize = 64;
 pub enum DeliveryCommand {
     /// Adds a signing key.
     AddKey(AddKey) = 0,
-    /// A viewer waits for a piece that is not rendered yet.
+    /// A viewer is waiting for a piece that isn't rendered yet.
     WantUnit(WantUnit) = 1,
     /// The objects of a published generation are missing from the origin: render it again.
     LoseGeneration { generation: GenerationId } = 2,
@@ -38,13 +40,13 @@ pub enum DeliveryCommand {
 /// Adds a signing key and drops the oldest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct AddKey {
-    /// The newest id that the proposer knew, or zero: if two nodes add a key at the same time, only
-    /// one succeeds.
+    /// The newest key id that the proposer knew, or zero. If two nodes add a key at the same time,
+    /// only one succeeds.
     pub after: u32,
     pub secret: Secret,
 }
 
-/// A viewer waits for a piece that is not rendered yet.
+/// A viewer is waiting for a piece that isn't rendered yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct WantUnit {
     pub generation: GenerationId,
@@ -70,7 +72,7 @@ pub struct SigningKey {
     pub added_at: Timestamp,
 }
 
-/// A request for a piece that a viewer waits for.
+/// A viewer's request to render a piece first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Wish {
     pub generation: GenerationId,
@@ -79,7 +81,8 @@ pub struct Wish {
 }
 
 impl Catalog {
-    /// Whether playback needs a grant: by the settings, or since people have to sign in.
+    /// Whether playback needs a grant, either because it is configured or because the cluster has
+    /// users.
     pub fn is_playback_private(&self) -> bool {
         self.settings.delivery_private || self.has_people()
     }
@@ -94,7 +97,7 @@ impl Catalog {
         &self.wishes
     }
 
-    /// Waiting jobs that render pieces requested by viewers.
+    /// Queued jobs that render pieces requested by viewers.
     pub(crate) fn wanted_jobs(&self, now: Timestamp) -> impl Iterator<Item = &Arc<Job>> {
         let live = self.wishes.iter().filter(move |wish| now <= wish.until);
         live.filter_map(|wish| {
@@ -108,7 +111,7 @@ impl Catalog {
         })
     }
 
-    /// Whether a viewer waits for the result of `job`.
+    /// Whether a viewer is waiting for the result of `job`.
     pub fn is_wanted(&self, job: &Job, now: Timestamp) -> bool {
         let Kind::Unit { generation, unit } = job.kind else {
             return false;

@@ -27,29 +27,30 @@ const NAME_MAX_CHARS: usize = 100;
 pub enum AccessCommand {
     /// Creates an API token.
     CreateToken(CreateApiToken) = 0,
-    /// Revokes the token. Videos uploaded with it stay.
+    /// Revokes a token. Videos that were uploaded with it are kept.
     RevokeToken { name: String } = 1,
     /// Changes the quota of a token.
     SetQuota(SetQuota) = 2,
     /// Opens an upload that is charged to a token.
     OpenUpload(OpenCharged) = 3,
-    /// Gives a token another secret.
+    /// Rotates a token's secret.
     ReplaceSecret(Only<2, ReplaceSecret>) = 4,
-    /// Limits a token to some projects, and its life.
+    /// Sets a token's project roles and expiry.
     SetScope(Only<2, SetScope>) = 5,
 }
 
-/// Limits what a token may do.
+/// Sets the scope of a token.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct SetScope {
     pub name: String,
     pub scope: Option<Scope>,
 }
 
-/// What a token may do, and for how long.
+/// The permissions and expiry of a token.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Scope {
-    /// `None`: everything but administration, in all projects.
+    /// The token's role in each project. `None` allows everything except administration, in all
+    /// projects.
     pub projects: Option<BTreeMap<ProjectId, AccessLevel>>,
     pub valid_until: Option<Timestamp>,
 }
@@ -64,20 +65,20 @@ pub struct CreateApiToken {
     pub scope: Since<2, Option<Scope>>,
 }
 
-/// Changes the quota of a token. Videos already stored stay, even above the new quota.
+/// Changes the quota of a token. Existing videos are kept, even if they exceed the new quota.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct SetQuota {
     pub name: String,
     pub quota_bytes: Option<u64>,
 }
 
-/// Gives a token another secret. Its quota and its videos stay with it.
+/// Rotates a token's secret. The token keeps its quota and its videos.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct ReplaceSecret {
     pub name: String,
     /// Hash of the new secret.
     pub token: BlobHash,
-    /// Until when the previous secret is accepted too.
+    /// The previous secret stays valid until this time.
     pub previous_until: Timestamp,
 }
 
@@ -86,7 +87,7 @@ pub struct ReplaceSecret {
 pub struct OpenCharged {
     pub token: BlobHash,
     pub open: OpenUpload,
-    /// File key, by which any node finds the upload again.
+    /// The file key, which lets any node find the upload to resume it.
     pub key: Option<FileKey>,
 }
 
@@ -101,13 +102,13 @@ pub struct ApiToken {
     pub used_bytes: u64,
     pub created_at: Timestamp,
     pub previous: Since<2, Option<PreviousSecret>>,
-    /// The person whose account this is; a program has none.
+    /// The user who owns this account; `None` for an ordinary API token.
     pub person: Since<2, Option<PersonId>>,
-    /// `None`: everything but administration.
+    /// `None` allows everything except administration.
     pub scope: Since<2, Option<Scope>>,
 }
 
-/// The secret that a token had before its present one.
+/// A token's previous secret, which stays valid for a while after rotation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct PreviousSecret {
     pub hash: BlobHash,
@@ -115,7 +116,8 @@ pub struct PreviousSecret {
 }
 
 impl ApiToken {
-    /// The account of a person. No secret opens it; people sign in.
+    /// Creates the account record of a user. It can't be used as a token, because users sign in
+    /// instead.
     pub(crate) fn of_person(person: PersonId, hash: BlobHash, created_at: Timestamp) -> Self {
         Self {
             hash,
@@ -136,7 +138,7 @@ impl ApiToken {
     }
 }
 
-/// The size that one video charges to a token.
+/// The bytes that one video counts against a token's quota.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Charge {
     pub video: VideoId,
@@ -303,7 +305,7 @@ impl Catalog {
             key,
         } = command;
         if self.upload(open.upload).is_some() {
-            // A repeated command: the upload is already charged.
+            // This is a retried command, so the upload is already charged.
             return self.open_upload(context, open, key);
         }
         if key.is_some_and(|key| self.upload_by_key(&key).is_some()) {
@@ -355,16 +357,16 @@ impl Catalog {
             })
     }
 
-    /// The token whose present or previous secret has this hash. Says nothing about whether a client
-    /// may use it; see [`Self::authenticate`].
+    /// The token whose current or previous secret has this hash. This doesn't check that the secret
+    /// is still valid; use [`Self::authenticate`] for that.
     pub fn api_token(&self, hash: &BlobHash) -> Option<&ApiToken> {
         let had = |token: &&ApiToken| token.previous.is_some_and(|old| old.hash == *hash);
         let token = self.api_tokens.get(hash);
         token.or_else(|| self.api_tokens().find(had))
     }
 
-    /// The account of a client whose secret has the hash `hash`: that of a person who signed in, or an
-    /// API token. `None` if that secret is not valid.
+    /// Returns the account for the secret with this hash, which belongs to either a signed-in user
+    /// or an API token. Returns `None` if the secret isn't valid.
     pub fn authenticate(&self, hash: &BlobHash, now: Timestamp) -> Option<BlobHash> {
         if let Some(credential) = self.credential(hash) {
             let person = self.person(credential.person)?;
@@ -381,13 +383,13 @@ impl Catalog {
         (is_valid && until.is_none_or(|until| now < until)).then_some(token.hash)
     }
 
-    /// The person who asked for a command.
+    /// The user who issued the current command.
     pub(crate) fn person_behind(&self, context: &Context) -> Option<PersonId> {
         let account = context.by.as_ref().and_then(super::authorize::account)?;
         *self.api_tokens.get(&account)?.person
     }
 
-    /// The author of what a command writes; `None` in a cluster without users.
+    /// The author to record for the current command; `None` in a cluster without users.
     pub(crate) fn writer_behind(&self, context: &Context) -> Option<Writer> {
         self.writer_of(context.by)
     }
@@ -405,7 +407,7 @@ impl Catalog {
         if let Some(person) = *token.person {
             return Some(Writer::Person(person));
         }
-        // A revoked token's name can be used again.
+        // Include the creation time, because a revoked token's name can be reused.
         let id = format!("{} {}", token.created_at.as_millis(), token.name);
         let writer = Writer::Token(Only(BlobHash::of(id.as_bytes())));
         (self.level >= protocol::cluster::format_level::Level::THIRD).then_some(writer)

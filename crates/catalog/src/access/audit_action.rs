@@ -1,4 +1,4 @@
-//! Pure: the actions of the audit log. Each declares its stored name, who can see it, and its text.
+//! Pure: audit log actions, each with its stored name, audience and text.
 
 use protocol::cluster::format_level::Level;
 use protocol::id::{PersonId, ProjectId};
@@ -10,7 +10,8 @@ use crate::Catalog;
 /// Who can see the entries of an action.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Audience {
-    /// The managers of the entry's project. Administrators are managers unless it is sealed.
+    /// The managers of the entry's project. This includes administrators, unless the project is
+    /// sealed.
     Managers,
     Admins,
     /// Managers if the webhook or rule belongs to a project, otherwise administrators.
@@ -19,7 +20,7 @@ pub enum Audience {
 
 macro_rules! actions {
     ($($action:ident $name:literal $level:literal $audience:ident $text:literal,)*) => {
-        /// What an entry of the audit log records.
+        /// The action that an audit log entry records.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Action {
             $($action,)*
@@ -41,7 +42,7 @@ macro_rules! actions {
                 }
             }
 
-            /// The format level from which it is logged.
+            /// The first format level at which the action is logged.
             pub const fn since(self) -> Level {
                 Level::new(match self {
                     $(Self::$action => $level,)*
@@ -54,7 +55,8 @@ macro_rules! actions {
                 }
             }
 
-            /// What follows the caller's name in a sentence; `{}` stands for the subject.
+            /// The text that follows the caller's name in a sentence. `{}` is the placeholder for
+            /// the subject.
             const fn text(self) -> &'static str {
                 match self {
                     $(Self::$action => $text,)*
@@ -156,17 +158,17 @@ actions! {
     WebhookSend "webhook.send" 3 Owners "sent a message with the webhook for {}",
 }
 
-/// Stands for the name of a user who was removed.
+/// Shown instead of the name of a user who has been removed.
 pub const REMOVED_USER: &str = "a removed user";
 
 impl Action {
-    /// The sentence that says that `who` did this to `subject`.
+    /// Formats the action as a sentence about `who` and `subject`.
     pub fn sentence(self, who: &str, subject: &str) -> String {
         format!("{who} {}", self.text().replace("{}", subject))
     }
 
-    /// Whether the subject is a user. It is stored as an id from format level 3 on, so that removing
-    /// the user removes the name.
+    /// Whether the subject is a user. From format level 3, such a subject is stored as an id, so
+    /// that removing the user also removes the name.
     fn is_about_user(self) -> bool {
         self.name().starts_with("person.")
             || matches!(self, Self::SealedInvite | Self::SealedPerson)
@@ -174,13 +176,13 @@ impl Action {
 }
 
 impl Catalog {
-    /// Whether an account can see an entry. An unknown action is for administrators.
+    /// Whether an account can see an entry. Only administrators can see unknown actions.
     pub fn sees_entry(&self, rights: &Rights, entry: &Entry) -> bool {
         let audience = Action::named(&entry.action).map_or(Audience::Admins, Action::audience);
         let is_of_project = match audience {
             Audience::Managers => true,
             Audience::Admins => false,
-            // Cluster-wide entries name the library too.
+            // Cluster-wide entries also have the library as their project, so check the flag.
             Audience::Owners => entry.project != ProjectId::LIBRARY || *entry.is_of_project,
         };
         if !is_of_project {
@@ -192,7 +194,7 @@ impl Catalog {
         self.manages(rights, entry.project)
     }
 
-    /// The subject of an entry, without the name of a user who was removed since.
+    /// The subject of an entry for display. Hides the name of a user who has since been removed.
     pub fn subject_of<'a>(&'a self, entry: &'a Entry) -> &'a str {
         if !Action::named(&entry.action).is_some_and(Action::is_about_user) {
             return &entry.subject;

@@ -1,7 +1,8 @@
-//! Pure: the history: which person or program changed what.
+//! Pure: the audit log, which records who changed what.
 //!
-//! An entry is written together with the change that it describes. Each has a seal, a hash of itself
-//! and of the seal before, so that a missing or changed entry shows.
+//! An entry is written atomically with the change that it describes. The entries form a hash chain:
+//! each has a seal, which is a hash of the entry and the previous seal. This makes a missing or
+//! altered entry detectable.
 
 use std::fmt::Write as _;
 use std::sync::Arc;
@@ -18,31 +19,33 @@ use crate::Catalog;
 use crate::context::Context;
 use crate::outcome::{Effect, Rejection, Reply};
 
-/// Maximum number of entries. The leader moves the oldest into the origin before there are so many.
+/// Maximum number of entries. The leader archives the oldest ones to the origin before this limit
+/// is reached.
 const ENTRIES_MAX: usize = if cfg!(test) { 20 } else { 50_000 };
-/// Maximum length of the name of what was changed, in bytes.
+/// Maximum length of an entry's subject in bytes.
 const SUBJECT_MAX_BYTES: usize = 300;
 
-/// One change.
+/// An entry of the audit log.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Entry {
-    /// Counts from one, without gaps.
+    /// Sequence number, starting at 1, without gaps.
     pub number: u64,
     pub at: Timestamp,
     pub who: Who,
-    /// What was done, such as `video.delete`.
+    /// The action's stored name, such as `video.delete`.
     pub action: String,
-    /// Name of what was changed, as it was then.
+    /// Name of the changed item at the time of the change.
     pub subject: String,
     pub project: ProjectId,
     pub video: Option<VideoId>,
-    /// Hash of the entry and of the seal of the previous one.
+    /// Hash of this entry and the previous entry's seal.
     pub seal: BlobHash,
-    /// Tells a webhook or rule of the library from one of the whole cluster.
+    /// Distinguishes a webhook or rule of the library project from a cluster-wide one.
     pub is_of_project: Since<3, bool>,
 }
 
-/// Records that something was read that one has to account for.
+/// A command that affects only the audit log: it records a sensitive read, or trims archived
+/// entries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum Note {
@@ -50,14 +53,14 @@ pub enum Note {
     Original { video: VideoId } = 0,
     /// A backup of the catalogue was downloaded.
     Backup = 1,
-    /// The keys of private playback were shown.
+    /// The signing keys for private playback were read.
     Keys = 2,
-    /// The entries up to this number are in the origin, and the catalogue need not keep them.
+    /// The entries up to this number are archived in the origin, so the catalogue can drop them.
     Archived { last: u64 } = 3,
 }
 
 impl Entry {
-    /// The seal of this entry after one with the seal `previous`.
+    /// Computes this entry's seal, given the `previous` entry's seal.
     pub fn sealed(&self, previous: &BlobHash) -> BlobHash {
         let who = match &self.who {
             Who::Account(account) => format!("account {account}"),
@@ -94,18 +97,18 @@ impl Catalog {
             .map(|(_, entry)| entry)
     }
 
-    /// Number of entries that the catalogue has; older ones are in the origin.
+    /// Number of entries in the catalogue. Older ones are archived in the origin.
     pub fn history_len(&self) -> usize {
         self.history.len()
     }
 
-    /// The entries before `number`, newest first, or all.
+    /// The entries before `number`, or all entries if it is `None`, newest first.
     pub fn history_before(&self, number: Option<u64>) -> impl Iterator<Item = &Arc<Entry>> {
         let entries = self.history.range(..number.unwrap_or(u64::MAX)).rev();
         entries.map(|(_, entry)| entry)
     }
 
-    /// Numbers of the entries whose seal does not follow from the one before.
+    /// The numbers of the entries at which the hash chain is broken.
     pub fn broken_seals(&self) -> Vec<u64> {
         let mut broken = Vec::new();
         let mut previous: Option<&Arc<Entry>> = None;
@@ -167,12 +170,13 @@ impl Catalog {
         context.wake(Effect::HistoryChanged);
     }
 
-    /// Most notes change nothing themselves: the entry is written like that of any other command.
+    /// Applies an audit log command. Most variants change nothing here, because their entry is
+    /// written like that of any other command.
     pub(crate) fn take_note(&mut self, note: Note) -> Result<Reply, Rejection> {
         match note {
             Note::Original { video } => drop(self.video_or_refuse(video)?),
             Note::Archived { last } => {
-                // The newest entry stays, since the next seal follows from its own.
+                // Keep the newest entry, because the next seal is computed from its seal.
                 let newest = self
                     .history
                     .last_key_value()

@@ -1,21 +1,21 @@
-//! Pure: on whose behalf a command is carried out.
+//! Pure: identifies the caller on whose behalf a command runs.
 
 use bincode::{Decode, Encode};
 use protocol::cluster::format_level::Only;
 use protocol::id::{BlobHash, GuestId, NodeId, PersonId, ProjectId, ShareId};
 
-/// On whose behalf a command is proposed. There is no default: the node has every permission, so it
-/// has to be named.
+/// The caller on whose behalf a command is proposed. There is deliberately no default: the node has
+/// every permission, so it must be chosen explicitly.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Caller {
     /// The node itself, or any client of a cluster that has no users.
     Node,
-    /// A user, an API token, a guest, or a command on a node's machine.
+    /// A user, an API token, a guest, or a CLI command on a node's machine.
     Client(By),
 }
 
 impl Caller {
-    /// A command on the machine of `node`, or a folder that its configuration names.
+    /// The caller for a local CLI command on `node`, or for a folder in that node's configuration.
     pub const fn machine(node: NodeId) -> Self {
         Self::Client(By {
             who: Who::Machine(node),
@@ -23,7 +23,8 @@ impl Caller {
         })
     }
 
-    /// The same caller, creating things in `project`. `node` is the proposing node.
+    /// Returns the same caller with `project` as the target for new items. `node` is the proposing
+    /// node.
     #[must_use]
     pub fn in_project(self, node: NodeId, project: ProjectId) -> Self {
         match self {
@@ -33,7 +34,7 @@ impl Caller {
         }
     }
 
-    /// The project in which this caller creates things.
+    /// The project in which this caller creates new items.
     pub fn project(self) -> ProjectId {
         self.by().map_or(ProjectId::LIBRARY, |by| by.project)
     }
@@ -47,8 +48,8 @@ impl Caller {
     }
 }
 
-/// Who asked for a command, and where what it creates belongs. Commands of the nodes themselves have
-/// none.
+/// The client that issued a command, and the project for the items that it creates. Commands that
+/// nodes issue themselves have none.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct By {
     pub who: Who,
@@ -56,29 +57,30 @@ pub struct By {
     pub project: ProjectId,
 }
 
-/// Who asked for a change. Append only.
+/// The identity of the client that requested a change. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 #[repr(u8)]
 pub enum Who {
-    /// A person or a program, by the hash of its account; see `access`.
+    /// A user or API token, identified by its account hash.
     Account(BlobHash) = 0,
-    /// A command on the machine of this node, over its socket.
+    /// A CLI command on this node's machine, sent over the local socket.
     Machine(NodeId) = 1,
-    /// Somebody without an account, who has a link.
+    /// A guest who uses a review link.
     Guest { share: ShareId, guest: GuestId } = 2,
 }
 
 impl Who {
-    /// The cluster itself, in entries of the audit log that no caller asked for. No node has this id.
+    /// Represents the cluster itself in audit log entries for automatic changes. No node has this
+    /// id.
     pub const CLUSTER: Self = Self::Machine(NodeId(0));
 }
 
-/// Who wrote something. Append only.
+/// The author of a comment or other content. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 #[repr(u8)]
 pub enum Writer {
     Person(PersonId) = 0,
     Guest(GuestId) = 1,
-    /// An API token, by an id that survives a new secret.
+    /// An API token, identified by an id that doesn't change when its secret is rotated.
     Token(Only<3, BlobHash>) = 2,
 }

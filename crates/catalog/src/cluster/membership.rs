@@ -12,7 +12,7 @@ use crate::library::video::Video;
 use crate::limits;
 use crate::outcome::{Rejection, Reply};
 
-/// Maximum number of join tokens, used ones included.
+/// Maximum number of join tokens, including used ones.
 const TOKENS_MAX: usize = 1_000;
 /// Expired tokens are deleted after this time.
 const TOKEN_KEPT: Span = Span::from_secs(24 * 3600);
@@ -31,7 +31,7 @@ pub enum ClusterCommand {
     PlaceNode(PlaceNode) = 2,
     /// Stops or resumes assigning work to a node.
     DrainNode(DrainNode) = 3,
-    /// Removes a node from the cluster for good.
+    /// Permanently removes a node from the cluster.
     RemoveNode { node: NodeId } = 4,
     /// Records a copy of an original.
     AddCopy(AddCopy) = 5,
@@ -56,11 +56,11 @@ pub struct AdmitNode {
     pub name: String,
     pub site: String,
     pub address: String,
-    /// Levels that its program supports.
+    /// The format levels that the machine's binary supports.
     pub levels: Since<2, Levels>,
 }
 
-/// Sets the site, role and address that the cluster file gives a node.
+/// Sets a node's site, role and address to the values in `cluster.toml`.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct PlaceNode {
     pub node: NodeId,
@@ -101,14 +101,14 @@ pub struct Token {
     pub used_by: Option<TokenUse>,
 }
 
-/// The machine that used a token; it may repeat the request if the reply was lost.
+/// The machine that used a token. It can repeat its request if the reply was lost.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct TokenUse {
     pub node: NodeId,
     pub key: BlobHash,
 }
 
-/// A node as the cluster file describes it.
+/// A node as configured in `cluster.toml`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Wanted {
     pub name: String,
@@ -117,23 +117,23 @@ pub struct Wanted {
     pub address: String,
 }
 
-/// A difference between the cluster file and the cluster.
+/// A difference between `cluster.toml` and the running cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Difference {
-    /// The node's name, site or role differs from the cluster file.
+    /// The node's site, role or address differs from `cluster.toml`.
     Place {
         name: String,
         node: NodeId,
         wanted: Wanted,
         before: Role,
     },
-    /// The cluster file lists a machine that has not joined.
+    /// `cluster.toml` lists a machine that has not joined.
     NotJoined { name: String },
-    /// A node of the cluster is missing from the cluster file.
+    /// A node of the cluster is missing from `cluster.toml`.
     NotInFile { name: String },
 }
 
-/// Compares the cluster file (`wanted`) with the nodes of the cluster.
+/// Compares the nodes in `cluster.toml` (`wanted`) with the nodes of the cluster.
 pub fn differences(catalog: &Catalog, wanted: &[Wanted]) -> Vec<Difference> {
     let mut found = Vec::new();
     for machine in wanted {
@@ -163,7 +163,7 @@ pub fn differences(catalog: &Catalog, wanted: &[Wanted]) -> Vec<Difference> {
     found
 }
 
-/// `site` truncated as in the record of `node`, so that the two compare equal.
+/// Truncates `site` the same way as a node record does, so that the two can be compared.
 fn bounded_site(node: &Node, site: &str) -> String {
     let mut record = node.clone();
     site.clone_into(&mut record.site);
@@ -394,7 +394,8 @@ impl Catalog {
     fn drop_copy(&mut self, context: &mut Context, command: DropCopy) -> Result<Reply, Rejection> {
         let DropCopy { video, blob, node } = command;
         let mut video = self.video_with_blob(video, blob)?;
-        // The file on the studio's storage remains.
+        // The last copy can only be dropped for in-place media, whose file remains on external
+        // storage.
         if video.copies == [node] && video.state_in_place().is_none() {
             return Err(Rejection::WrongState {
                 what: format!("the copy of video {} on node {node}", video.id),
@@ -406,7 +407,7 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Stores a video whose copies changed, where it is: in the library or in the trash.
+    /// Saves a video whose copies changed, either in the library or in the trash.
     fn put_original(&mut self, context: &mut Context, video: Video) {
         if self.video(video.id).is_some() {
             self.put_video(context, video);

@@ -11,7 +11,7 @@ use protocol::cluster::format_level::Only;
 use crate::command::{LoseUnit, ReleaseJob};
 
 impl Catalog {
-    /// The catalogue with which a restored cluster starts.
+    /// Converts a restored catalogue into the initial catalogue of a new cluster.
     ///
     /// The old nodes no longer exist, so their keys, open uploads and unpublished results are
     /// dropped, and unpublished work is rendered again. No copy of an original is recorded until a
@@ -37,7 +37,7 @@ impl Catalog {
         self
     }
 
-    /// Commands that end everything the old nodes had in progress.
+    /// Commands that abort all work that the old nodes had in progress.
     fn abort_commands(&self) -> Vec<Command> {
         let uploads = self
             .uploads()
@@ -74,7 +74,8 @@ impl Record {
             | Self::Token(_)
             | Self::Upload(_)
             | Self::Wish(_)
-            // Whoever was shut out since the backup must not be signed in again.
+            // Drop all credentials, so that sessions revoked since the backup don't become valid
+            // again.
             | Self::People(Only(PeopleRecord::Credential(_))) => return None,
             Self::Video(mut video) => {
                 video.copies.clear();

@@ -1,7 +1,7 @@
-//! Pure: adds several subclips and comments, either all of them or none.
+//! Pure: adds several subclips and comments atomically.
 //!
-//! The additions are first applied to a scratch catalogue that holds only their videos. That runs the
-//! ordinary checks, at a cost that doesn't depend on the size of the library.
+//! The additions are first applied to a scratch catalogue that holds only their videos. This dry
+//! run performs the usual checks, at a cost that doesn't depend on the size of the library.
 
 use bincode::{Decode, Encode};
 use protocol::cluster::format_level::{Level, Only};
@@ -18,12 +18,13 @@ use crate::review::ReviewCommand;
 use crate::review::comment::CreateMarker;
 use crate::review::drawing::Draw;
 
-/// Each addition can queue a message for 50 webhooks, and one command can derive 4096 ids.
+/// Maximum number of additions per command. Each can queue a message for 50 webhooks, and one
+/// command can derive only 4096 ids.
 const BATCH_MAX: usize = 64;
-/// Leaves room in a log entry of 64 KiB.
+/// Maximum encoded size of a batch, which leaves headroom in a 64 KiB log entry.
 const BATCH_MAX_BYTES: usize = 48 << 10;
 
-/// Something to add to a video. Append only.
+/// A subclip or comment to add to a video. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum Addition {
@@ -40,7 +41,7 @@ impl Addition {
         }
     }
 
-    /// The command that creates the subclip or comment, and the drawings that follow it.
+    /// Splits the addition into the command that creates the subclip or comment, and its drawings.
     fn split(self) -> (Command, Vec<Draw>) {
         match self {
             Self::Clip(clip) => (Command::CreateClip(clip), Vec::new()),
@@ -57,7 +58,7 @@ impl Addition {
         }
     }
 
-    /// The same as separate commands.
+    /// Converts the addition into the equivalent individual commands.
     pub(crate) fn commands(self) -> impl Iterator<Item = Command> {
         let (create, drawings) = self.split();
         std::iter::once(create).chain(drawings.into_iter().map(draw))
@@ -114,7 +115,7 @@ impl Catalog {
         Ok(reply)
     }
 
-    /// Refuses the additions if applying them in order would refuse one.
+    /// Applies the additions in order as a dry run, and returns the first rejection.
     pub(crate) fn rehearse(&self, by: Option<By>, additions: &[Addition]) -> Result<(), Rejection> {
         let mut scratch = Self::at_level(self.level);
         let stamp = Stamp {
@@ -130,7 +131,7 @@ impl Catalog {
                 .video_with(addition)
                 .or_else(|| scratch.video_with(addition))
             {
-                // A repeated command: the proposer did not receive the first reply.
+                // This is a retried command: the proposer didn't receive the first reply.
                 Some(known) if known == video => continue,
                 Some(_) => {
                     let what = "a subclip or comment with this id".to_owned();

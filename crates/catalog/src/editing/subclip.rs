@@ -51,8 +51,8 @@ pub enum Status {
 }
 
 impl Catalog {
-    /// The subclips of one video in the order that a user chose; subclips without a position
-    /// follow, sorted by in point.
+    /// The subclips of a video. Those that a user has ordered come first; the rest are sorted by in
+    /// point.
     pub fn clips_of_video(&self, video: VideoId) -> impl Iterator<Item = &std::sync::Arc<Clip>> {
         let set = self.index.clips.by_video.get(&video);
         (set.into_iter().flatten()).filter_map(|(.., id)| self.clips.get(id))
@@ -102,7 +102,7 @@ impl Catalog {
             mode,
         } = command;
         if let Some(known) = self.clips.get(&id) {
-            // A repeated command: the proposer did not receive the first reply.
+            // This is a retried command: the proposer didn't receive the first reply.
             let same = known.video == video
                 && known.name == name
                 && known.frames == frames
@@ -271,7 +271,8 @@ impl Catalog {
             })
     }
 
-    /// Checks that the video is probed and has `frames`; `what` names the subject of the error.
+    /// Checks that the video has been probed and contains `frames`. `what` is the subject of the
+    /// error message.
     pub(crate) fn check_frames(
         &self,
         what: &str,

@@ -1,7 +1,7 @@
-//! Pure: bins, which group videos of a project, and can be inside each other.
+//! Pure: bins, which group the videos of a project and can be nested.
 //!
-//! `apply` compares lower-case names, as all released programs do. Queries also ignore how letters are
-//! composed, so proposers ask [`Catalog::bin_called`] first.
+//! `apply` compares lower-case names, as all released versions do. Queries also apply Unicode
+//! normalisation, so proposers check [`Catalog::bin_called`] first.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ use crate::outcome::{Effect, Rejection, Reply};
 pub const BINS_MAX: usize = 1_000;
 /// Maximum length of a bin name in characters.
 pub const BIN_NAME_MAX_CHARS: usize = 100;
-/// Maximum number of bins inside each other.
+/// Maximum nesting depth of bins.
 const BIN_DEPTH_MAX: usize = 10;
 /// Maximum number of videos per bin, so that one command can delete a bin.
 pub const VIDEOS_PER_BIN_MAX: u64 = 10_000;
@@ -30,12 +30,12 @@ pub const VIDEOS_PER_BIN_MAX: u64 = 10_000;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Bin {
     pub id: BinId,
-    /// Display name; unique beside others regardless of case.
+    /// Display name. Unique among sibling bins, ignoring case.
     pub name: String,
     pub created_at: Timestamp,
-    /// Only videos of this project can be in it.
+    /// The bin's project. A bin can only contain videos of its project.
     pub project: Since<2, ProjectId>,
-    /// The bin that contains this one.
+    /// The parent bin; `None` at the top level.
     pub parent: Since<2, Option<BinId>>,
 }
 
@@ -44,18 +44,18 @@ pub struct Bin {
 pub struct CreateBin {
     pub bin: BinId,
     pub name: String,
-    /// The bin that contains it.
+    /// The parent bin; `None` at the top level.
     pub parent: Since<2, Option<BinId>>,
 }
 
-/// Moves a bin, with what is in it, into another one or to the top.
+/// Moves a bin and its contents into another bin, or to the top level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct MoveBin {
     pub bin: BinId,
     pub parent: Option<BinId>,
 }
 
-/// Gives a bin another name.
+/// Renames a bin.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct RenameBin {
     pub bin: BinId,
@@ -71,8 +71,8 @@ impl Catalog {
         self.bins.values()
     }
 
-    /// The bin beside others in `parent`, or at the top of a project, with this name, whatever its
-    /// case and composition.
+    /// Finds a bin by name among the children of `parent`, or at the project's top level. Ignores
+    /// case and Unicode normalisation.
     pub fn bin_called(
         &self,
         name: &str,
@@ -89,12 +89,12 @@ impl Catalog {
         bins.filter(move |bin| *bin.project == project && *bin.parent == parent)
     }
 
-    /// A bin and all bins inside it.
+    /// A bin and all of its descendants.
     pub fn with_descendants(&self, bin: BinId) -> Vec<BinId> {
         with_descendants(&self.inner_bins(), bin)
     }
 
-    /// The bins directly inside each bin.
+    /// Maps each bin to its direct children.
     fn inner_bins(&self) -> InnerBins {
         let mut inner = InnerBins::new();
         for bin in self.bins() {
@@ -105,17 +105,17 @@ impl Catalog {
         inner
     }
 
-    /// `bin`, the bin that contains it, the one that contains that one, and so on.
+    /// Yields `bin` and then its ancestors, innermost first.
     pub(crate) fn with_ancestors(&self, bin: BinId) -> impl Iterator<Item = BinId> {
         std::iter::successors(Some(bin), |bin| *self.bin(*bin)?.parent)
     }
 
-    /// Number of videos in a bin and the bins inside it.
+    /// Number of videos in a bin and its descendants.
     pub fn count_within_bin(&self, bin: BinId) -> u64 {
         self.in_bins(&self.with_descendants(bin)).len()
     }
 
-    /// The same for each bin, which costs less than one by one.
+    /// Computes [`Self::count_within_bin`] for all bins, faster than calling it for each one.
     pub fn counts_of_bins(&self) -> BTreeMap<BinId, u64> {
         let inner = self.inner_bins();
         let bins = self.bins().map(|bin| {
@@ -136,7 +136,7 @@ impl Catalog {
         sets.union()
     }
 
-    /// Number of videos in a bin itself.
+    /// Number of videos directly in a bin, excluding its descendants.
     pub fn count_in_bin(&self, bin: BinId) -> u64 {
         let facet = Facet::Bin(bin);
         (self.index.videos.by_text.with(&facet)).map_or(0, RoaringBitmap::len)
@@ -230,7 +230,8 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Checks that a bin with `height` levels of bins, itself included, may be in `parent`.
+    /// Checks that a tree of bins that is `height` deep, including its root, can be placed in
+    /// `parent`.
     fn check_bin_parent(
         &self,
         project: ProjectId,
@@ -291,7 +292,7 @@ impl Catalog {
         })
     }
 
-    /// Checks that the name is display text and not used by another bin.
+    /// Checks that the name is valid display text and isn't used by a sibling bin.
     fn check_bin_name(
         &self,
         name: &str,

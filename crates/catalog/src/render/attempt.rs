@@ -1,4 +1,4 @@
-//! Pure: ends a job attempt: finished, failed, or lost without a fault of the job.
+//! Pure: ends a job attempt as finished, failed or lost.
 
 use crate::command::{FailJob, FinishJob, ReleaseJob};
 use std::sync::Arc;
@@ -19,12 +19,12 @@ use crate::limits;
 use crate::outcome::{Rejection, Reply};
 use crate::render::scheduler::retry::{self, Verdict};
 
-/// Why an attempt was lost without a fault of the job.
+/// Why an attempt was lost. Unlike a failure, a loss isn't caused by the job itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Loss {
     /// The job finished, but its result files were lost before they were published.
     Files,
-    /// The lease lapsed or the node gave the job back.
+    /// The lease expired, or the node released the job.
     Lease,
 }
 
@@ -144,12 +144,13 @@ impl Catalog {
         let stopped = |video: &Arc<Video>| video.failure.is_some();
         let alone = self.stands_alone(&job);
         if !alone && self.videos.get(&job.video).is_some_and(stopped) {
-            // Other jobs of the video failed meanwhile; retrying those also revives this one.
+            // Another job of the video has failed in the meantime. Retrying that job also revives
+            // this one.
             self.end_job(context, job, State::Cancelled);
             return;
         }
-        // A lost node is not the job's fault, so the first losses are retried at once. Lost files
-        // may be lost again, so those retries always wait.
+        // The job didn't cause its node to be lost, so the first lease losses are retried
+        // immediately. Files can be lost again, so those retries always back off.
         let free = match loss {
             Loss::Files => 0,
             Loss::Lease => 2,
@@ -183,7 +184,7 @@ impl Catalog {
     }
 
     /// Ends `job` without a result. The video can no longer be completed, so its other jobs are
-    /// cancelled too; a running attempt stops when it finds its assignment gone.
+    /// cancelled too. A running attempt stops when it sees that its assignment is gone.
     pub(crate) fn give_up(
         &mut self,
         context: &mut Context,
@@ -233,7 +234,7 @@ impl Catalog {
         let generation = match planned {
             Ok(generation) => generation,
             Err(failure) => {
-                // The file itself is at fault, so another node would fail too: no retry.
+                // The file itself is the problem, so another node would fail too. Don't retry.
                 job.failed_attempts = job.failed_attempts.saturating_add(1);
                 job.failure = Some(failure.clone());
                 self.put_video(context, video);

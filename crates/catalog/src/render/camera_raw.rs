@@ -1,5 +1,4 @@
-//! Pure: camera raw and other clips that nodes cannot decode. They are shown from the small proxies
-//! that cameras record with them.
+//! Pure: falls back to the camera's proxy for raw and other files that nodes can't decode.
 
 use std::sync::Arc;
 
@@ -14,7 +13,7 @@ use crate::context::Context;
 use crate::library::video::Video;
 use crate::upload::card::Slot;
 
-/// Codes of failures that say that a file cannot be decoded, whatever is done about it.
+/// Failure codes which mean that a file can't be decoded, so retrying won't help.
 const UNDECODABLE: [&str; 4] = [
     "not_media",
     "undecodable",
@@ -23,34 +22,32 @@ const UNDECODABLE: [&str; 4] = [
 ];
 
 impl Catalog {
-    /// The file from which a video is rendered: its own, or the proxy of its camera.
+    /// The file from which a video is rendered: either its own original or its camera proxy.
     pub fn footage<'a>(&'a self, video: &'a Video) -> &'a Video {
         let proxy = video.shown_from.and_then(|id| self.videos.get(&id));
         proxy.map_or(video, AsRef::as_ref)
     }
 
-    /// The raw file beside a video that the camera recorded as its proxy, with its path on the
-    /// card.
+    /// If `video` is the camera proxy of a raw file, returns that file and its path on the card.
     pub fn raw_beside(&self, video: &Video) -> Option<(&Slot, &Arc<Video>)> {
         let mut clips = video.slots.iter().flat_map(|slot| self.clips_of(slot));
         clips.find(|(slot, clip)| clip.is_kept && card::is_raw(&slot.path))
     }
 
-    /// Whether nodes have a decoder for the raw clip at this path, and it is the first part of its
-    /// clip.
+    /// Whether `path` is the first file of a raw clip that the nodes have a decoder for.
     pub(crate) fn decodes_raw(&self, path: &str) -> bool {
         let mut formats = self.settings.raw.iter();
         let ending = path.rsplit_once('.').map_or("", |(_, ending)| ending);
         formats.any(|format| format.eq_ignore_ascii_case(ending)) && !card::is_later_part(path)
     }
 
-    /// Whether a raw clip has a proxy from which it can be shown.
+    /// Whether a raw clip has a camera proxy to render from.
     pub(crate) fn has_proxy(&self, clip: &Slot) -> bool {
         self.proxy_of(clip).is_some()
     }
 
-    /// Renders a video from the proxy of its camera, if there is one and `failure` says that its
-    /// own file cannot be decoded.
+    /// Switches a video to its camera proxy, if it has one and `failure` says that the original
+    /// can't be decoded. Returns whether it did.
     pub(crate) fn show_from_proxy(
         &mut self,
         context: &mut Context,
@@ -79,7 +76,7 @@ impl Catalog {
         true
     }
 
-    /// Shows the clips of which a file that has just arrived is the proxy.
+    /// Handles a newly uploaded file: if it is a camera proxy, starts rendering its clips from it.
     pub(crate) fn proxy_arrived(&mut self, context: &mut Context, proxy: VideoId) {
         if self.level() < Level::new(2) {
             return;
@@ -98,7 +95,7 @@ impl Catalog {
         }
     }
 
-    /// The proxy that the camera recorded with the clip at `slot`, once it is whole.
+    /// The camera proxy of `clip`, once it is completely uploaded.
     fn proxy_of(&self, clip: &Slot) -> Option<VideoId> {
         let files = self.files_from(clip, card::proxies_begin_with(&clip.path));
         let mut proxies = files.filter(|(slot, file)| {
@@ -107,14 +104,14 @@ impl Catalog {
         proxies.next().map(|(_, proxy)| proxy.id)
     }
 
-    /// The clips of which the file at `slot` is the proxy.
+    /// The clips for which `proxy` is the camera proxy.
     fn clips_of(&self, proxy: &Slot) -> impl Iterator<Item = (&Slot, &Arc<Video>)> {
         let path = proxy.path.clone();
         self.files_from(proxy, card::clips_begin_with(&proxy.path))
             .filter(move |(slot, _)| card::is_proxy_of(&path, &slot.path))
     }
 
-    /// The files on the card of `slot` whose paths begin like one of these.
+    /// The files on the same card as `slot` whose paths start with one of the given prefixes.
     fn files_from(
         &self,
         slot: &Slot,

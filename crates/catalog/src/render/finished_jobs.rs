@@ -1,5 +1,6 @@
-//! Pure: the oldest finished jobs leave the catalogue once their results are published. They would be
-//! more than half of it.
+//! Pure: prunes the oldest finished jobs once their results are published.
+//!
+//! Without pruning, finished jobs would make up more than half of the catalogue.
 
 use protocol::cluster::format_level::Level;
 use protocol::id::JobId;
@@ -8,14 +9,15 @@ use super::generation::Stage;
 use super::job::{Kind, Phase};
 use crate::Catalog;
 
-/// Finished jobs that people can look at.
+/// Number of finished jobs that are kept for users to inspect.
 pub const KEPT: usize = 10_000;
-/// Most jobs that are looked at, and removed, at once: a catalogue of an older version has millions.
+/// Maximum number of jobs to scan, and to remove, in one pass. A catalogue from an older version
+/// can have millions.
 const LOOKED_AT: usize = 10_000;
 const REMOVED: usize = 500;
 
 impl Catalog {
-    /// Removes the oldest finished jobs above [`KEPT`].
+    /// Removes the oldest finished jobs in excess of [`KEPT`].
     pub(crate) fn forget_finished_jobs(&mut self) {
         if self.level() < Level::new(2) {
             return;

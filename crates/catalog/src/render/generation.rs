@@ -78,8 +78,8 @@ impl Generation {
         !self.cuts.is_empty()
     }
 
-    /// Frames at which every rendition has a keyframe, if they are not at fixed intervals:
-    /// keyframes of the source at least `apart` frames away from each other.
+    /// The keyframe positions that all renditions share when they aren't at fixed intervals. They
+    /// are keyframes of the source, at least `apart` frames from each other.
     pub fn keys(&self, probe: &Probe, frames: FrameRange, apart: u64) -> Vec<u64> {
         let from = self.cuts.partition_point(|cut| *cut < frames.start);
         let to = self.cuts.partition_point(|cut| *cut < frames.end);
@@ -319,7 +319,8 @@ impl Catalog {
             .map(|job| (**job).clone())
     }
 
-    /// The epoch of a rendered unit is that of its job, even if the job runs again.
+    /// Builds the rejection for a stale result. A rendered unit has the epoch of its job, even if
+    /// the job runs again.
     fn stale_unit(&self, generation: &Generation, unit: Unit, epoch: u32) -> Rejection {
         let job = self.job_of_unit(generation, unit);
         Rejection::Stale {

@@ -1,7 +1,7 @@
-//! Pure: cards: folders uploaded as a whole, in which every file keeps its path.
+//! Pure: camera cards, which are folders uploaded as a whole with their paths preserved.
 //!
-//! A file of a card is either a normal video or a sidecar file that is stored without being
-//! processed. A card exists as long as at least one of its files does.
+//! A file on a card is either a normal video or a sidecar file that is stored unprocessed. A card
+//! exists as long as at least one of its files does.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -28,7 +28,7 @@ use crate::render::job::{Job, Kind};
 pub const CARDS_MAX: usize = 100_000;
 /// Maximum length of a card name in characters.
 pub const CARD_NAME_MAX_CHARS: usize = 255;
-/// Maximum number of card paths that refer to one file, over all cards.
+/// Maximum number of card paths that refer to one file, across all cards.
 pub const SLOTS_PER_VIDEO_MAX: usize = 32;
 
 /// A folder uploaded as a whole.
@@ -65,14 +65,15 @@ impl Slot {
 pub enum CardCommand {
     /// Adds a file to a card.
     File(AddFile) = 0,
-    /// Removes a card. Its videos stay, and the files stored only for it go to the trash.
+    /// Removes a card. Its videos are kept, and sidecar files that are on no other card go to the
+    /// trash.
     Delete { card: CardId } = 1,
 }
 
 /// Adds a file to a card and creates the card if needed.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct AddFile {
-    /// `None` is an empty file.
+    /// `None` for an empty file.
     pub video: Option<VideoId>,
     pub place: Place,
 }
@@ -86,7 +87,7 @@ impl Catalog {
         self.cards.values()
     }
 
-    /// Number of files on a card, without the empty ones.
+    /// Number of files on a card, excluding empty files.
     pub fn count_on_card(&self, card: CardId, scope: &Scope) -> u64 {
         let facet = Facet::Card(card);
         (self.index.videos.by_text.with(&facet)).map_or(0, |videos| scope.count(videos))
@@ -100,7 +101,7 @@ impl Catalog {
         cards
     }
 
-    /// The files of a card in path order, without the empty ones.
+    /// The files of a card in path order, excluding empty files.
     pub fn files_of_card(&self, card: CardId) -> impl Iterator<Item = (&str, &Arc<Video>)> {
         let first = Slot {
             card,
@@ -118,7 +119,8 @@ impl Catalog {
         self.index.videos.by_slot.get(slot).copied()
     }
 
-    /// The files that `command` leaves without a card, and whether the card is then empty and removed.
+    /// Returns the sidecar files that `command` would leave without a card, and whether removing
+    /// them would also remove the card.
     pub(crate) fn displaced_by(&self, command: &CardCommand) -> (BTreeSet<VideoId>, bool) {
         match command {
             CardCommand::File(file) => {
@@ -211,7 +213,8 @@ impl Catalog {
             video.slots.insert(slot.clone());
             self.update_is_kept(context, video);
             self.keep_sound_of(context, &slot);
-            // Its content may have been known already.
+            // If the cluster already had the content, no upload will complete, so check for a
+            // camera proxy now.
             if let Some(id) = id {
                 self.proxy_arrived(context, id);
             }
@@ -219,13 +222,13 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Whether the file at `slot` is a video, sound that belongs to no clip beside it, or camera
-    /// raw with a proxy.
+    /// Whether the file at `slot` appears in the library: a video, standalone audio, or a camera
+    /// raw clip that has a decoder or a proxy.
     fn is_entry(&self, slot: &Slot) -> bool {
         if card::is_video(&slot.path) {
             return true;
         }
-        // Programs of the first level only store these.
+        // Format level 1 treats audio and raw files as sidecars.
         if self.level() < Level::new(2) {
             return false;
         }
@@ -236,7 +239,7 @@ impl Catalog {
         card::is_raw(&slot.path) && (self.decodes_raw(&slot.path) || self.has_proxy(slot))
     }
 
-    /// The files in the folder of `slot` and below it.
+    /// The files in the folder of `slot` and its subfolders.
     fn files_beside(&self, slot: &Slot) -> impl Iterator<Item = (&str, VideoId)> {
         let folder = slot.path.rfind('/').map_or("", |end| &slot.path[..=end]);
         let first = Slot {
@@ -250,7 +253,7 @@ impl Catalog {
             .map(|(slot, id)| (slot.path.as_str(), *id))
     }
 
-    /// Sound that arrived before its clip becomes a sidecar file.
+    /// Turns audio that arrived before its clip into a sidecar file.
     fn keep_sound_of(&mut self, context: &mut Context, clip: &Slot) {
         if !card::is_video(&clip.path) {
             return;
@@ -327,7 +330,8 @@ impl Catalog {
             };
             self.trash_card_file(context, id, &card);
         } else if is_orphan {
-            // The released rule, for old logs. `proposal` trashes such files first.
+            // This is the released behaviour, kept for replaying old logs. Proposers now move such
+            // files to the trash first.
             if let Some(upload) = video.upload {
                 self.remove_upload(context, upload);
             }

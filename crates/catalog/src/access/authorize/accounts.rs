@@ -1,4 +1,4 @@
-//! Pure: the permissions and audit entries of commands on users, groups, projects and API tokens.
+//! Pure: permissions and audit log entries for user, group, project and token commands.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,7 @@ use crate::access::users::{
 
 impl Catalog {
     pub(super) fn on_people(&self, command: &PeopleCommand) -> Deed {
-        // An id, so that removing the user also removes the name from the audit log.
+        // Store the id, so that removing the user also removes the name from the audit log.
         let user = |id: PersonId, name: &str| {
             if self.level >= Level::THIRD {
                 id.to_string()
@@ -174,7 +174,8 @@ impl Catalog {
         }
     }
 
-    /// Entries for the sealed projects whose access an administrator changes from outside.
+    /// Extra audit log entries for the sealed projects whose access is affected by an
+    /// administrator's change.
     fn sealed_with(
         &self,
         action: Action,

@@ -1,5 +1,4 @@
-//! Pure: what a command means when a person or a program asks for it: the right that it needs, and
-//! its entry in the history.
+//! Pure: maps each command to the permission that it needs and to its audit log entry.
 
 mod accounts;
 pub(crate) mod safeguard;
@@ -35,11 +34,11 @@ use crate::upload::card::{AddFile, CardCommand, Slot};
 use crate::upload::resume::IngestCommand;
 use protocol::cluster::format_level::{Level, Only};
 
-/// The right that a command needs, and its entry in the history.
+/// The permission that a command needs, and its audit log entry.
 #[derive(Debug)]
 pub(crate) struct Deed {
     needs: Needs,
-    /// `None` for a command without an entry.
+    /// `None` if the command isn't logged.
     pub(crate) action: Option<Action>,
     pub(crate) subject: String,
     pub(crate) project: ProjectId,
@@ -52,20 +51,22 @@ pub(crate) struct Deed {
 
 #[derive(Debug)]
 enum Needs {
-    /// Nodes propose such commands while they serve a request, and check the rights themselves.
+    /// No permission. Nodes propose such commands while serving a request, and check permissions
+    /// themselves.
     Nothing,
-    /// Only nodes propose it. Below format level 3 that was left to them to ensure.
+    /// Only nodes can propose the command. This is enforced from format level 3; below that, it was
+    /// up to the nodes.
     Node,
     /// Each part of the command is authorised separately.
     Parts,
-    /// This user, or an administrator.
+    /// The caller must be this user or an administrator.
     Own(PersonId),
     In(Act, BTreeSet<ProjectId>),
-    /// Two rights in one project.
+    /// Two permissions in one project.
     InEach([Act; 2], ProjectId),
-    /// The author of a marker or comment, or somebody who may change those of others.
+    /// The caller must be the author of the comment or reply, or have permission to moderate.
     Author(ProjectId, Option<Writer>),
-    /// Manager of a project, also of a closed one.
+    /// The caller must be a manager of the project, which can be closed.
     ManagerOf(ProjectId),
     Admin,
 }
@@ -119,8 +120,8 @@ impl Deed {
 }
 
 impl Catalog {
-    /// Refuses a command that `by` has no permission for under the rules of format level `rules`.
-    /// Returns its entry in the audit log, unless the caller is the node.
+    /// Rejects a command that `by` has no permission for under the rules of format level `rules`.
+    /// Returns the command's audit log entry, unless the caller is the node.
     pub(crate) fn authorize(
         &self,
         by: Option<By>,
@@ -137,8 +138,8 @@ impl Catalog {
         Ok(deed)
     }
 
-    /// Refuses what the account behind `by` may not do. Rights are those of this very moment, also if
-    /// the node that was asked does not know the newest ones yet.
+    /// Rejects a command that the caller has no permission for. This uses the current permissions,
+    /// even if the node that received the request had stale ones.
     fn check_rights(&self, by: &By, deed: &Deed, rules: Level) -> Result<(), Rejection> {
         let account = match by.who {
             Who::Account(account) => account,
@@ -162,7 +163,7 @@ impl Catalog {
             }
             Needs::Author(project, author) => self.may_edit_note(&rights, *project, *author),
             Needs::ManagerOf(project) => {
-                // Below level 3, closing a sealed project opened it to administrators.
+                // Below format level 3, closing a sealed project gave administrators access to it.
                 let is_closed = self.project(*project).is_some_and(|found| found.is_closed);
                 self.manages(&rights, *project)
                     || (rules < Level::THIRD && is_closed && rights.is_admin)
@@ -177,8 +178,8 @@ impl Catalog {
         )))
     }
 
-    /// Guests comment and decide where their link allows it, change what they wrote themselves, and do
-    /// nothing else.
+    /// Checks a guest's command. Guests can comment and approve if their review link allows it, and
+    /// edit their own comments, but can change nothing else.
     fn check_deed_of_guest(
         &self,
         share: ShareId,
@@ -193,7 +194,7 @@ impl Catalog {
                     share.comments
                 }
             }
-            // Only noted in the history.
+            // This command only records the download in the audit log.
             Needs::In(Act::DownloadOriginal, _) => share.downloads.contains(&Download::Original),
             Needs::Author(_, author) => share.comments && *author == Some(Writer::Guest(guest)),
             Needs::Nothing
@@ -207,7 +208,7 @@ impl Catalog {
         })
     }
 
-    /// Whether an account may change a marker or comment that `author` wrote.
+    /// Whether an account can edit a comment or reply that `author` wrote.
     pub fn may_edit_note(
         &self,
         rights: &Rights,
@@ -222,7 +223,7 @@ impl Catalog {
         self.permits(rights, act, project)
     }
 
-    /// What `command` means if `by` asks for it.
+    /// The required permission and the audit log entry when `by` issues `command`.
     fn deed(&self, by: &By, command: &Command) -> Deed {
         match command {
             Command::RetryJob { job } => self.on_job(*job, Action::JobRetry),
@@ -306,7 +307,8 @@ impl Catalog {
         self.video(video).map_or("", |video| &video.filename)
     }
 
-    /// A missing video needs no right: the command then fails by itself.
+    /// Describes a command on a video. If the video doesn't exist, no permission is needed, because
+    /// the command fails anyway.
     fn on_video(&self, id: VideoId, act: Act, action: Action) -> Deed {
         self.video(id)
             .map_or_else(Deed::nothing, |video| Deed::on(video, act, action))
@@ -332,7 +334,8 @@ impl Catalog {
         }
     }
 
-    /// The recording is heard by all who see the video, so it needs a right as well.
+    /// All viewers of the video will hear the recording, so the caller also needs permission in the
+    /// recording's project.
     fn on_settled_sound(&self, settle: &SettleSound) -> Deed {
         let action = match settle.choice {
             Choice::Use => Action::SoundUse,
@@ -413,7 +416,8 @@ impl Catalog {
         }
     }
 
-    /// `safeguard` checks the permission. A file that is being uploaded has the entry of its upload.
+    /// The safeguard checks handle the permission. A file that is still uploading gets no entry
+    /// here, because its upload has one.
     fn on_card_file(&self, by: &By, file: &AddFile) -> Deed {
         let video = file.video.and_then(|id| self.video(id));
         let replaced = self
@@ -666,7 +670,7 @@ impl Catalog {
             Deed {
                 project: projects.first().copied().flatten().unwrap_or_default(),
                 is_of_project: named.is_some(),
-                // One without a project concerns all of them.
+                // A rule without a project applies to all projects, so it needs an administrator.
                 needs: named.map_or(Needs::Admin, |named| Needs::In(Act::Edit, named)),
                 action: Some(action),
                 subject: name.to_owned(),
@@ -730,12 +734,12 @@ fn new_video(by: &By, filename: &str) -> Deed {
     }
 }
 
-/// Entries for all of `projects` but the first, which has the main entry.
+/// Audit log entries for all of `projects` except the first, which gets the main entry.
 fn others(projects: &BTreeSet<ProjectId>, action: Action) -> Vec<(ProjectId, Action)> {
     projects.iter().skip(1).map(|id| (*id, action)).collect()
 }
 
-/// The account behind a change, if it was a person or a program.
+/// The caller's account, if the caller is a user or an API token.
 pub(crate) const fn account(by: &By) -> Option<BlobHash> {
     match by.who {
         Who::Account(account) => Some(account),
