@@ -1,7 +1,7 @@
-//! Pure: idempotency keys: a repeated client request has its effect only once.
+//! Pure: idempotency keys, which make a repeated client request take effect only once.
 //!
-//! `session` does the same for requests of nodes; here a client may repeat its request at another
-//! node. One client request may consist of several numbered commands.
+//! Sessions do the same for requests from nodes. Unlike a session, a key also works if the client
+//! retries at another node. One client request can consist of several numbered commands.
 
 use std::collections::BTreeMap;
 

@@ -294,7 +294,7 @@ fn proxies_are_consistent(catalog: &Catalog, found: &mut Found) {
 }
 
 fn labels_and_markers_are_consistent(catalog: &Catalog, found: &mut Found) {
-    // Projects do not learn from each other how a tag is written.
+    // Each project has its own spelling of a tag.
     let mut spellings: BTreeMap<(ProjectId, String), &str> = BTreeMap::new();
     for video in catalog.videos() {
         found.require(
@@ -410,7 +410,7 @@ fn units_and_jobs_agree(catalog: &Catalog, generation: &Generation, found: &mut 
     for (unit, state) in &generation.units {
         let subject = || format!("{unit} of {}", generation.id);
         let Some(job) = jobs.remove(unit) else {
-            // Jobs of published files are forgotten in the end.
+            // The finished jobs of published generations are eventually pruned.
             let is_over = generation.stage == Stage::Published;
             found.require(is_over, "a unit has one job", subject());
             continue;
@@ -457,7 +457,7 @@ fn jobs_are_consistent(catalog: &Catalog, found: &mut Found) {
     }
 }
 
-/// Every unfinished video has a job that is pending or a result to publish; none is stuck.
+/// Checks that no video is stuck: each unfinished one has a pending job or a result to publish.
 fn unfinished_videos_have_work(catalog: &Catalog, found: &mut Found) {
     for video in catalog.videos() {
         let alone = |kind| {
@@ -473,7 +473,7 @@ fn unfinished_videos_have_work(catalog: &Catalog, found: &mut Found) {
         let busy = jobs.any(|job| matches!(job.state, State::Waiting | State::Running { .. }));
         let holds = match video.status {
             Status::Uploading | Status::Failed | Status::Kept => !busy,
-            // Files in place are analysed a few at a time.
+            // In-place files are probed a few at a time, so one may not have a job yet.
             Status::Probing => busy || video.in_place.is_some(),
             Status::Rendering => {
                 let pending = video.building.and_then(|id| catalog.generation(id));

@@ -1,7 +1,7 @@
 //! Pure: the replicated catalogue and its scheduler.
 //!
-//! Texts that `apply` puts into records and replies are state: with another wording, nodes of two
-//! versions would hold different catalogues.
+//! Strings that `apply` puts into records and replies are replicated state. Rewording one would
+//! make nodes of different versions hold different catalogues.
 
 #![deny(
     clippy::disallowed_methods,
@@ -85,12 +85,13 @@ use upload::card::Card;
 /// The whole catalogue. Cheap to clone: records are shared until they change.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Catalog {
-    /// Decides the layout of records and the rules of `apply`.
+    /// The format level, which selects the layout of records and the rules of `apply`.
     level: Level,
     settings: Settings,
     /// Time of the newest entry; `apply` clamps it, so it never decreases.
     at: Timestamp,
-    // Where a library may have millions of records, a copy of the map shares its nodes.
+    // Tables that can hold millions of records are persistent maps, so clones share their
+    // structure.
     videos: OrdMap<VideoId, Arc<Video>>,
     uploads: OrdMap<UploadId, Arc<Upload>>,
     generations: OrdMap<GenerationId, Arc<Generation>>,
@@ -107,15 +108,15 @@ pub struct Catalog {
     /// At most 500 entries, so there is no index.
     rules: BTreeMap<RuleId, Rule>,
     cards: OrdMap<CardId, Arc<Card>>,
-    /// Folders of a studio's storage.
+    /// Folders on external storage.
     in_place: InPlaceTables,
     synced_sound: SyncedSoundTables,
     looks: LookTable,
     markers: OrdMap<MarkerId, Arc<Marker>>,
     comments: OrdMap<CommentId, Arc<Comment>>,
-    /// Oldest first; the last one signs.
+    /// Oldest first. The last key is used for signing.
     signing_keys: Vec<SigningKey>,
-    /// Pieces that viewers wait for, oldest first.
+    /// Pieces that viewers are waiting for, oldest first.
     wishes: Vec<Wish>,
     /// Requests already applied, by session.
     sessions: BTreeMap<SessionId, Session>,
@@ -126,23 +127,23 @@ pub struct Catalog {
     /// The token and size charged for each video.
     charges: OrdMap<VideoId, Charge>,
     people: PeopleTables,
-    /// Links, versions, verdicts and drawings.
+    /// Review links, versions, approvals and drawings.
     reviews: ReviewTables,
     /// Webhooks and their messages.
     notify: NotifyTables,
     trash: OrdMap<VideoId, Arc<Bundle>>,
     trashed_threads: OrdMap<(VideoId, MarkerId), Arc<TrashedThread>>,
-    /// Only videos that left a lock or a bin behind.
+    /// Only has entries for moved videos that left a deletion lock or a bin behind.
     moved: OrdMap<VideoId, Moved>,
-    /// By number.
+    /// The audit log, keyed by entry number.
     history: BTreeMap<u64, Arc<Entry>>,
     /// Derived from the records; only `tables` changes it.
     index: SharedIndex,
 }
 
 impl Catalog {
-    /// A copy with the records alone, to be written as a snapshot: the index takes three quarters
-    /// of the time of a whole copy, in which nothing can be applied.
+    /// A copy without indexes, for writing a snapshot. No command can be applied during a copy, and
+    /// the indexes would account for three quarters of that time.
     #[must_use]
     pub fn records_alone(&self) -> Self {
         Self {
@@ -151,13 +152,14 @@ impl Catalog {
         }
     }
 
-    /// Total: any command, however stale, yields an outcome. Never panics, never waits.
+    /// Applies a command. Every command yields an outcome, however stale it is. Never panics or
+    /// blocks.
     pub fn apply(&mut self, stamp: Stamp, command: Command) -> Outcome {
         self.apply_by(stamp, None, command)
     }
 
-    /// As [`Self::apply`], for a person or a program: refused if the account behind `by` may not do
-    /// this, and written into the history if it changes something.
+    /// Like [`Self::apply`], but on behalf of a user or API client. Refuses the command if `by`
+    /// lacks permission, and records it in the audit log if it changes anything.
     pub fn apply_by(&mut self, stamp: Stamp, by: Option<By>, command: Command) -> Outcome {
         self.at = self.at.max(stamp.at);
         self.shelf.luts.forget_unfinished(self.at);

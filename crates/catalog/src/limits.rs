@@ -24,12 +24,12 @@ pub const PRESETS_MAX: usize = 64;
 pub const LUTS_MAX: usize = 16;
 /// Maximum number of audio tracks stored from a probe.
 const AUDIO_TRACKS_MAX: usize = 32;
-/// Maximum number of remarks stored from a probe, and the size of each in bytes.
+/// Maximum number of warnings stored from a probe, and the size of each in bytes.
 const REMARKS_MAX: usize = 16;
 const REMARK_MAX_BYTES: usize = 300;
-/// Maximum length of the note on a take.
+/// Maximum length of a slate note.
 const NOTE_MAX_BYTES: usize = 200;
-/// Maximum number of possible segment starts that are reported: all facts of a file travel in one
+/// Maximum number of possible segment starts to report. The whole probe result must fit into one
 /// command.
 const ENTRIES_MAX: usize = 10_000;
 /// Maximum number of subtitle tracks that are reported.
@@ -127,8 +127,8 @@ pub(super) fn bounded_failure(failure: Failure) -> Failure {
     Failure::new(failure.class, failure.code, failure.message, failure.detail)
 }
 
-/// Shortens the facts of an unusual file, and leaves out those that `level` lacks, so that a node
-/// can report them in one command.
+/// Trims the probe result of an unusual file so that it fits into one command, and drops fields
+/// that format level `level` does not have.
 pub fn fit_into_command(probe: &mut Probe, level: Level) {
     *probe = bounded_probe(probe.clone());
     let entries = std::mem::take(&mut probe.web.entries);
@@ -145,8 +145,7 @@ pub fn fit_into_command(probe: &mut Probe, level: Level) {
             cut(text, WORD_MAX_BYTES);
         }
     }
-    // The programs of level 1 cannot find the frames of other containers, nor those of a variable
-    // rate.
+    // Binaries at format level 1 cannot seek in other containers or in variable frame rate video.
     let is_found = matches!(probe.container.as_str(), "mp4" | "mov" | "mxf")
         && !probe.video.variable_frame_rate;
     if level < Level::new(2) && !is_found {

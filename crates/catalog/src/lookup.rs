@@ -1,4 +1,4 @@
-//! Pure: finds generations and originals by what they belong to.
+//! Pure: lookups of generations and originals.
 
 use std::collections::BTreeSet;
 use std::ops::Bound;
@@ -18,7 +18,8 @@ impl Catalog {
         (set.into_iter().flatten()).filter_map(|id| self.generations.get(id))
     }
 
-    /// At most `most` of the generations in one stage, evenly spread. The others are not looked up.
+    /// An evenly spaced sample of at most `most` generations in one stage. The others are not
+    /// loaded.
     pub fn sample_of(&self, stage: Stage, most: usize) -> impl Iterator<Item = &Arc<Generation>> {
         let set = self.index.generations.by_stage.get(&stage);
         let step = set.map_or(0, |set| set.len().div_ceil(most.max(1)));
@@ -63,13 +64,13 @@ impl Catalog {
         self.index.videos.with_hash(*blob).count() + in_trash.map_or(0, BTreeSet::len)
     }
 
-    /// A video, also if it is in the trash.
+    /// Finds a video, even if it is in the trash.
     pub fn original(&self, id: VideoId) -> Option<&Video> {
         let in_trash = || self.trashed(id).map(|trashed| &trashed.video);
         self.video(id).map(AsRef::as_ref).or_else(in_trash)
     }
 
-    /// The videos after `after` in id order, also those in the trash.
+    /// The videos after `after` in id order, including those in the trash.
     pub fn originals_after(&self, after: Option<VideoId>) -> impl Iterator<Item = &Video> {
         let from = after.map_or(Bound::Unbounded, Bound::Excluded);
         let mut kept = self.videos.range((from, Bound::Unbounded)).peekable();
@@ -86,7 +87,7 @@ impl Catalog {
         })
     }
 
-    /// Videos with `blob` as their original, also those in the trash.
+    /// Videos with `blob` as their original, including those in the trash.
     pub fn originals_of_blob(&self, blob: &BlobHash) -> impl Iterator<Item = &Video> {
         let in_trash = self.index.trash_by_hash.get(blob);
         let in_trash = in_trash.into_iter().flatten();

@@ -61,7 +61,7 @@ pub enum Reply {
         job: JobId,
         epoch: u32,
     } = 4,
-    /// A machine has its node id, from this or an earlier request.
+    /// The node has been given its id, by this request or an earlier one.
     NodeAdmitted {
         node: NodeId,
         role: Role,
@@ -92,30 +92,30 @@ pub enum Rejection {
     Answered = 5,
     #[error("this Idempotency-Key was used for another request; take a new key for each")]
     KeyReused = 6,
-    /// The account that asked may not do this.
+    /// The caller does not have permission.
     #[error("{}", .0.0)]
     Denied(Only<2, String>) = 7,
 }
 
-/// Ends the name of the limit if a quota is exceeded.
+/// Suffix of the `what` of a `Limit` rejection that marks it as an exceeded quota.
 const QUOTA: &str = "keeps in bytes";
 
 impl Rejection {
-    /// Refuses `given` bytes of `owner`, such as a project, if they exceed its quota.
+    /// Refuses if `given` bytes exceed the quota of `owner`, such as a project.
     pub(super) fn check_quota(owner: &str, given: u64, limit: u64) -> Result<(), Self> {
         super::limits::at_most(&format!("what {owner} {QUOTA}"), given, limit)
     }
 
-    /// Whether a quota is exceeded: that of an API token or a project.
+    /// Whether the quota of an API token or a project was exceeded.
     pub fn is_over_quota(&self) -> bool {
         matches!(self, Self::Limit { what, .. } if what.ends_with(QUOTA))
     }
 }
 
-/// What changed; wakes the loops that depend on it.
+/// A change notification, which wakes the loops that depend on the changed data.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Effect {
-    /// People, groups, projects or what they may do changed.
+    /// Users, groups, projects or permissions changed.
     AccessChanged,
     /// Bins, their content or tags changed.
     BinsChanged,
@@ -125,14 +125,14 @@ pub enum Effect {
         video: VideoId,
     },
     GenerationChanged(GenerationId),
-    /// The history has a new entry.
+    /// The audit log has a new entry.
     HistoryChanged,
     JobChanged(JobId),
     /// Rules for edit proxies changed.
     RulesChanged,
-    /// Links, what they show, or who uses them changed.
+    /// Review links, their videos or their guests changed.
     SharesChanged,
-    /// A marker or its comments changed.
+    /// A comment or its replies changed.
     MarkerChanged(MarkerId),
     MarkerDeleted {
         marker: MarkerId,
@@ -144,7 +144,7 @@ pub enum Effect {
         proxy: ProxyId,
         video: VideoId,
     },
-    /// Somebody did what concerns a person. Without it, the person learns of it later, by mail.
+    /// A notification for a user. If this effect is lost, the user still gets it later by email.
     Told(Box<Notice>),
     TrashChanged,
     UploadChanged(UploadId),

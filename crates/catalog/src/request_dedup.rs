@@ -1,8 +1,8 @@
-//! Pure: sessions: a repeated request of a node is applied only once.
+//! Pure: sessions, which ensure that a node's repeated request is applied only once.
 //!
-//! Each proposer numbers the requests of its session. The reply to a number is stored until the
-//! proposer confirms it, so a request repeated after the leader died before it could answer gets
-//! the first reply.
+//! Each proposer numbers the requests in its session, and each reply is stored until the proposer
+//! confirms it. If the leader dies before it can answer, the retried request gets the original
+//! reply.
 
 use std::collections::BTreeMap;
 
@@ -24,14 +24,14 @@ const SESSIONS_MAX: usize = 4 * 1024;
 /// Lifetime of an idle session; nodes do not retry after that.
 const IDLE_MAX: Span = Span::from_secs(3600);
 
-/// A command with the keys that identify repetitions.
+/// A command with the keys used to detect retries.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Request {
-    /// `None`: applied without a check for repetitions.
+    /// If `None`, the command is applied without checking for a retry.
     pub id: Option<RequestId>,
     /// Idempotency key of a client request, if any.
     pub once: Option<IdempotencyKey>,
-    /// Who asked for it; `None` for the node itself.
+    /// The caller; `None` if the node itself issued the command.
     pub by: Since<2, Option<By>>,
     pub command: Command,
 }

@@ -1,7 +1,7 @@
 //! Pure: converts the catalogue to a sequence of records and back.
 //!
-//! Separate records rather than one large document: a reader needs no more memory than the
-//! catalogue itself, and damage is located to one record.
+//! A snapshot has separate records rather than one large document. A reader then needs no more
+//! memory than the catalogue itself, and corruption can be traced to one record.
 
 use std::iter::Peekable;
 use std::sync::Arc;
@@ -40,8 +40,8 @@ use crate::render::quarantine::Strikes;
 use crate::review::comment::{Comment, Marker};
 use crate::upload::card::Card;
 
-/// One record of a snapshot, encoded at the level of the catalogue. Append only; a new variant
-/// contains an [`Only`].
+/// One record of a snapshot, encoded at the catalogue's format level. Append only; a new variant
+/// must contain an [`Only`].
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum Record {
@@ -69,7 +69,7 @@ pub enum Record {
     Charge(Charge) = 17,
     StoredReplies(StoredReplies) = 18,
     Card(Card) = 19,
-    /// The level of the cluster; missing at the first one.
+    /// The cluster's format level. Absent at format level 1.
     Level(Only<2, Level>) = 20,
     People(Only<2, PeopleRecord>) = 21,
     /// Follows the records of cards, bins and API tokens.

@@ -1,5 +1,7 @@
-//! Pure: a set as a sorted list. The smallest `BTreeSet` has room for eleven items, and a large library
-//! has a million sets of one or two. Both have the same encoding.
+//! Pure: a set stored as a sorted `Vec`, to save memory.
+//!
+//! The smallest `BTreeSet` allocates room for eleven items, and a large library has a million sets
+//! with only one or two. Both types have the same encoding.
 
 use std::ops::Deref;
 
@@ -7,7 +9,7 @@ use bincode::de::{BorrowDecoder, Decoder};
 use bincode::error::DecodeError;
 use bincode::{BorrowDecode, Decode, Encode};
 
-/// Few items, in their order.
+/// A small set, kept in sorted order.
 #[derive(Debug, Clone, PartialEq, Eq, Encode)]
 pub struct SortedSet<T>(Vec<T>);
 

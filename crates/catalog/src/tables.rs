@@ -96,7 +96,7 @@ impl Catalog {
         }
     }
 
-    /// Removes a finished job, of which nobody needs to hear.
+    /// Removes a finished job without emitting an effect.
     pub(super) fn forget_job(&mut self, id: JobId) {
         if let Some(old) = self.jobs.remove(&id) {
             let project = self.project_of(old.video);
@@ -109,14 +109,15 @@ impl Catalog {
         self.load_node(node);
     }
 
-    // Without effects, for loading snapshots.
+    // The functions below emit no effects, so they can also be used to load snapshots.
 
     fn project_of(&self, video: VideoId) -> ProjectId {
         self.video(video)
             .map_or(ProjectId::LIBRARY, |video| *video.project)
     }
 
-    /// Loads one of the first videos of a snapshot, before anything that belongs to them.
+    /// Bulk-loads one of the videos at the start of a snapshot, before any records that refer to
+    /// them.
     pub(super) fn load_first_video(&mut self, video: Video, unsorted: &mut Unsorted) {
         let new = Arc::new(video);
         self.index.videos.load(&new, unsorted);
@@ -148,7 +149,7 @@ impl Catalog {
         }
     }
 
-    /// Indexes where the original of a video lies on a studio's storage.
+    /// Indexes the path of an in-place original.
     fn index_place(&mut self, old: Option<&Video>, new: &Video) {
         self.index.places.updated(old, Some(new));
         let path = new.in_place.as_deref().map_or("", |place| &place.path);

@@ -1,7 +1,7 @@
-//! Pure: what a worker may propose once there are people: its own results, and nothing else.
+//! Pure: restricts a worker node to proposing its own results once the cluster has users.
 //!
-//! A worker may be a laptop that its owner takes home. Whoever controls it must not be able to act
-//! for others.
+//! A worker can be a laptop that its owner takes home. Controlling it must not be enough to act on
+//! behalf of others.
 
 use protocol::cluster::format_level::Only;
 use protocol::id::{GenerationId, NodeId};
@@ -17,7 +17,8 @@ use crate::render::generation::UnitState;
 use crate::render::job::State;
 
 impl Catalog {
-    /// Whether the worker `node` may propose this: nothing on behalf of people or programs.
+    /// Whether node `worker` is allowed to propose `request`. It can never act on behalf of a user
+    /// or API token.
     pub fn may_propose(&self, worker: NodeId, request: &Request) -> bool {
         let is_own = request.id.is_none_or(|id| id.session.node == worker);
         is_own && request.by.is_none() && self.is_of_worker(worker, &request.command)

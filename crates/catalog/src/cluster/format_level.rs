@@ -1,7 +1,7 @@
-//! Pure: the level of the cluster, which decides how records are written and which rules apply.
+//! Pure: the cluster's format level, which selects record encodings and `apply` rules.
 //!
-//! Nodes of different versions must compute the same catalogue, so a rule that differs from the
-//! previous release asks for [`Catalog::level`] and never for the version of the program.
+//! Nodes that run different versions must compute the same catalogue. A rule that differs from the
+//! previous release therefore checks [`Catalog::level`], never the version of the binary.
 
 use std::collections::BTreeSet;
 
@@ -14,21 +14,21 @@ use crate::Catalog;
 use crate::context::Context;
 use crate::outcome::{Effect, Rejection, Reply};
 
-/// Raises the level of the cluster by one.
+/// Raises the cluster's format level by one.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct RaiseLevel {
     pub to: Level,
-    /// Nodes that have promised to support the new level from now on.
+    /// Nodes that have promised to support the new format level from now on.
     pub nodes: BTreeSet<NodeId>,
 }
 
 impl Catalog {
-    /// The level of the cluster.
+    /// The cluster's format level.
     pub fn level(&self) -> Level {
         self.level
     }
 
-    /// An empty catalogue at `level`.
+    /// An empty catalogue at format level `level`.
     pub fn at_level(level: Level) -> Self {
         Self {
             level,
@@ -36,7 +36,7 @@ impl Catalog {
         }
     }
 
-    /// Members whose program does not support `level`, as far as they have announced.
+    /// Members that have not announced support for format level `level`.
     pub fn lack_level(&self, level: Level) -> impl Iterator<Item = &super::node::Node> {
         self.members()
             .filter(move |node| !node.version().levels.contains(level))
@@ -66,7 +66,7 @@ impl Catalog {
         if *to != self.level.next() {
             return Err(refused("not the next one".to_owned()));
         }
-        // It may have joined after the others had promised.
+        // A node may have joined after the promises were collected.
         if let Some(node) = self.members().find(|node| !nodes.contains(&node.id)) {
             return Err(refused(format!("not promised by node {} yet", node.name)));
         }
@@ -78,7 +78,7 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Refuses a machine whose program does not support the level of the cluster.
+    /// Refuses a node whose binary does not support the cluster's format level.
     pub(crate) fn check_levels(&self, levels: Levels) -> Result<(), Rejection> {
         if levels.contains(self.level) {
             return Ok(());

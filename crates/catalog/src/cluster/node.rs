@@ -26,14 +26,14 @@ pub struct Node {
     pub name: String,
     pub site: String,
     pub role: Role,
-    /// Version and levels of its program, see [`Version`].
+    /// Version of its binary and the format levels it supports; see [`Version`].
     pub version: String,
     /// Maximum number of concurrent jobs.
     pub slots: u16,
     pub cpu_cores: u16,
     /// Encoders that passed a test encode; empty if the node cannot render.
     pub encoders: Vec<String>,
-    /// Sandbox state of its workers: `full`, or what is missing.
+    /// Sandbox state of its workers: `full`, or a description of the missing protections.
     pub sandbox: String,
     /// Address for connections from other nodes; empty if not announced.
     pub address: String,
@@ -43,7 +43,7 @@ pub struct Node {
     pub announced_at: Timestamp,
     /// When it was removed. The record is kept, so that its id is never reused.
     pub removed_at: Option<Timestamp>,
-    /// Whether it has no copy of the catalogue, and knows only its own work.
+    /// Whether the node has no replica of the catalogue and knows only its own work.
     pub no_replica: Since<2, bool>,
 }
 
@@ -68,12 +68,12 @@ impl Node {
         }
     }
 
-    /// Version and levels of its program.
+    /// Version of its binary and the format levels it supports.
     pub fn version(&self) -> Version {
         Version::from(self.version.as_str())
     }
 
-    /// Whether the scheduler may assign work to it, as far as the catalogue knows.
+    /// Whether the scheduler can assign work to it, as far as the catalogue knows.
     pub fn renders(&self) -> bool {
         self.removed_at.is_none() && !self.draining && self.slots > 0 && !self.encoders.is_empty()
     }
@@ -113,8 +113,8 @@ impl Role {
 }
 
 impl Catalog {
-    /// Refuses a node more than the cluster can have. Programs of the first level also count nodes
-    /// that were removed.
+    /// Refuses a new node if the cluster is at its limit. At format level 1, removed nodes count
+    /// too.
     pub(crate) fn check_room_for_node(&self) -> Result<(), Rejection> {
         let nodes = if self.level() >= Level::new(2) {
             self.members().count()
@@ -128,8 +128,8 @@ impl Catalog {
         )
     }
 
-    /// Stores what a node announces about itself. Role and drain state of a known node are managed
-    /// by the cluster and stay unchanged.
+    /// Stores a node's announcement. The role and drain state of a known node are managed by the
+    /// cluster and stay unchanged.
     pub(crate) fn announce_node(
         &mut self,
         context: &mut Context,

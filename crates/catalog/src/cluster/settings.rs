@@ -14,7 +14,7 @@ use crate::outcome::{Rejection, Reply};
 
 const HOUR_MS: u64 = 3_600_000;
 
-/// Range of the first back-off before a retry.
+/// Range of the initial retry backoff.
 pub const RETRY_BACKOFF_MS: RangeInclusive<u64> = 0..=HOUR_MS;
 /// Range of the time after which an idle upload expires.
 pub const UPLOAD_EXPIRY_MS: RangeInclusive<u64> = 1000..=10 * 366 * 24 * HOUR_MS;
@@ -35,7 +35,7 @@ pub struct Settings {
     pub max_lost_attempts: u32,
     /// Duration of a lease without renewal.
     pub lease: Span,
-    /// Back-off before the first retry; doubles with each attempt.
+    /// Backoff before the first retry; doubles with each attempt.
     pub retry_backoff: Span,
     /// Idle time after which an upload is aborted.
     pub upload_expiry: Span,
@@ -51,7 +51,7 @@ pub struct Settings {
     pub delivery_private: bool,
     /// How long deleted videos can be restored; `None` is the default of 30 days.
     pub trash_kept_for: Since<2, Option<Span>>,
-    /// Raw formats of cameras that nodes can decode, by the endings of their files.
+    /// File extensions of the camera raw formats that nodes can decode.
     pub raw: Since<2, BTreeSet<String>>,
 }
 

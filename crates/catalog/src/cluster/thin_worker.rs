@@ -1,7 +1,7 @@
-//! Pure: what a worker without a copy of the catalogue has to know of it: the jobs that it runs, the
-//! results that it still has to publish, and everything that these refer to.
+//! Pure: the subset of the catalogue that a worker without a replica needs.
 //!
-//! A catalogue with only these records answers the questions of a job runner like the whole one.
+//! It holds the worker's running jobs, its unpublished results, and every record they refer to. A
+//! catalogue built from these records answers a job runner's queries just like the full one.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,7 +27,7 @@ use crate::render::job::{Job, Kind};
 use crate::render::units::Units;
 use crate::snapshot::Record;
 
-/// The records that concern one node. Comparing two of them is quick if little has changed.
+/// The records that one node needs. Comparing two values is fast if little has changed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct OwnWork {
     settings: Settings,
@@ -44,8 +44,8 @@ pub struct OwnWork {
     folders: BTreeMap<String, Folder>,
 }
 
-/// A generation with the units that the node renders or has. Those of other nodes change all the time,
-/// and a long film has thousands.
+/// A generation with only the units that this node is rendering or holds. Other nodes' units change
+/// constantly, and a long video has thousands.
 #[derive(Debug, Clone)]
 struct OwnPart {
     generation: Arc<Generation>,
@@ -71,14 +71,14 @@ impl PartialEq for OwnPart {
 impl Eq for OwnPart {}
 
 impl OwnWork {
-    /// The records, without the time of the catalogue: it changes with every entry.
+    /// The records. The catalogue's timestamp is omitted, because it changes with every log entry.
     pub fn records(&self) -> Vec<Record> {
         let head = Record::Head {
             settings: self.settings.clone(),
             at: Timestamp::default(),
         };
         let level = (self.level > Level::FIRST).then_some(Record::Level(Only(self.level)));
-        // Videos come first, since the others are indexed by them.
+        // Videos come first, because the other records are indexed by video.
         let videos = self.videos.values().map(|v| Record::Video((**v).clone()));
         let generations = self.generations.values();
         let luts = self.luts.values();
@@ -103,7 +103,7 @@ impl OwnWork {
             .collect()
     }
 
-    /// A video with all that a job asks about it.
+    /// Adds a video and all related records that a job reads.
     fn take_video(&mut self, catalog: &Catalog, id: VideoId) {
         let Some(video) = catalog.video(id) else {
             return;
@@ -128,11 +128,11 @@ impl OwnWork {
             self.sounds.insert((pair.video, pair.recording), *pair);
             self.take_video(catalog, pair.recording);
         }
-        // Camera raw is read from the proxy that the camera has recorded with it.
+        // Camera raw may be rendered from the proxy that the camera recorded with it.
         self.take_video(catalog, catalog.footage(video).id);
     }
 
-    /// A unit with its generation and all that this refers to.
+    /// Adds a unit, its generation, and the records that the generation refers to.
     fn take_unit(&mut self, catalog: &Catalog, id: GenerationId, unit: Unit) {
         let Some(generation) = catalog.generation(id) else {
             return;
@@ -174,7 +174,7 @@ impl OwnWork {
 }
 
 impl Catalog {
-    /// What `node` has to know for its own work, with the nodes that it talks to.
+    /// The records that `node` needs for its own work, including the nodes it connects to.
     pub fn own_work(&self, node: NodeId) -> OwnWork {
         let mut own = OwnWork {
             settings: self.settings.clone(),
@@ -199,7 +199,7 @@ impl Catalog {
         own
     }
 
-    /// Sets the time of a catalogue that has only the records of one node's work.
+    /// Sets the timestamp of a catalogue built from one node's records.
     #[must_use]
     pub fn dated(mut self, at: Timestamp) -> Self {
         self.at = self.at.max(at);

@@ -1,4 +1,4 @@
-//! Pure: the looks with which log footage is shown: for one video, for a camera, or for a project.
+//! Pure: colour transforms for log footage, set per video, camera or project.
 
 use std::collections::BTreeMap;
 
@@ -11,22 +11,22 @@ use crate::library::video::Video;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 
-/// Maximum number of looks that somebody has chosen.
+/// Maximum number of colour transform settings.
 const LOOKS_MAX: usize = 20_000;
 const NAME_MAX_CHARS: usize = 100;
 
-/// How footage is shown. Append only.
+/// The colour transform used to display footage. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum Look {
-    /// As it was recorded.
+    /// No transform: the footage is shown as recorded.
     Off = 0,
-    /// The look of a log curve, such as `s-log3`.
+    /// The built-in transform for a log curve, such as `s-log3`.
     Curve(String) = 1,
     Lut(BlobHash) = 2,
 }
 
-/// What a look is for. Append only.
+/// The scope that a colour transform applies to. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 #[repr(u8)]
 pub enum LookOf {
@@ -35,28 +35,28 @@ pub enum LookOf {
     Video(VideoId) = 2,
 }
 
-/// Clips of a project that say the same about their camera and its curve.
+/// The videos in a project whose metadata names the same camera and log curve.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 pub struct Camera {
     pub project: ProjectId,
-    /// Maker and model.
+    /// Camera make and model.
     pub name: String,
-    /// The curve that the files name; empty if they name none.
+    /// The log curve in the files' metadata; empty if there is none.
     pub log: String,
 }
 
-/// Chooses a look, or with `None` takes the choice back.
+/// Sets a colour transform, or clears the setting if `look` is `None`.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct SetLook {
     pub of: LookOf,
     pub look: Option<Look>,
 }
 
-/// Looks that somebody has chosen.
+/// The colour transforms that users have set.
 pub(crate) type LookTable = BTreeMap<LookOf, Look>;
 
 impl LookOf {
-    /// The camera of a video, if its file names one.
+    /// The camera scope of a video, if its metadata names a camera.
     pub fn camera(video: &Video) -> Option<Self> {
         let recording = &video.probe.as_deref()?.found.recording;
         Some(Self::Camera(Camera {
@@ -68,8 +68,9 @@ impl LookOf {
 }
 
 impl Catalog {
-    /// How a video is shown, and what decided it: the choice for the video, for its camera or its
-    /// project, or else (`None`) the curve that its file names.
+    /// The colour transform of a video and the scope that set it. The video's own setting wins,
+    /// then its camera's, then its project's. Without any, the log curve from the file's metadata
+    /// is used and the scope is `None`.
     pub fn look(&self, video: &Video) -> Option<(Look, Option<LookOf>)> {
         let probe = video.probe.as_deref().filter(|_| has_looks(video))?;
         let of = [
@@ -85,7 +86,7 @@ impl Catalog {
         chosen.next().or_else(|| Some((Look::Curve(log?), None)))
     }
 
-    /// Whether a LUT is the look of something.
+    /// Whether any video, camera or project uses this LUT as its colour transform.
     pub(crate) fn is_look(&self, lut: BlobHash) -> bool {
         self.looks.values().any(|look| *look == Look::Lut(lut))
     }
@@ -137,19 +138,21 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Forgets the look of a video that is deleted for good.
+    /// Removes the setting of a video that is permanently deleted.
     pub(crate) fn forget_look(&mut self, video: VideoId) {
         self.looks.remove(&LookOf::Video(video));
     }
 }
 
-/// Nodes make SDR of HDR themselves, and sound has no picture.
+/// Whether a video can have a colour transform. HDR video is tone-mapped to SDR by the nodes
+/// instead, and audio files have no frames.
 fn has_looks(video: &Video) -> bool {
     let probe = video.probe.as_deref();
     probe.is_none_or(|probe| !probe.video.hdr && !probe.is_sound())
 }
 
-/// Videos of a camera or project are many: pages read those that they show again.
+/// Emits an effect for a single video only. A camera or project can have many videos, so the web UI
+/// reloads the ones it is showing.
 fn look_changed(context: &mut Context, of: &LookOf) {
     if let LookOf::Video(video) = of {
         context.wake(Effect::VideoChanged(*video));

@@ -1,7 +1,7 @@
-//! Pure: the LUTs that presets of edit proxies apply.
+//! Pure: stored LUTs, used by edit proxy presets and colour transforms.
 //!
-//! A LUT that is too large for one command arrives in parts. It exists once all of them are there;
-//! what a proposer leaves unfinished is dropped after a while.
+//! A LUT that is too large for one command arrives in parts, and only exists once all parts have
+//! arrived. An incomplete LUT is dropped after a timeout.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,8 +16,7 @@ use crate::Catalog;
 use crate::limits::{self, count};
 use crate::outcome::{Rejection, Reply};
 
-/// Largest LUT, in points on each axis, that fits into one command and one record, whatever its
-/// numbers.
+/// Size of the largest LUT, in points per axis, that always fits into one command and one record.
 pub const WHOLE_SIZE_MAX: u8 = 19;
 
 /// How long the parts of an unfinished LUT are kept after the newest one.
@@ -46,7 +45,8 @@ impl Luts {
         self.whole.insert(lut.hash(), Arc::new(lut));
     }
 
-    /// Adds a part, and the LUT once it is complete. Returns whether all parts are there.
+    /// Stores a part, and assembles the LUT if this was the last one. Returns whether all parts
+    /// have arrived.
     pub(crate) fn load_part(&mut self, at: Timestamp, part: LutPart) -> bool {
         let (hash, wanted) = (part.lut, part.count());
         let unfinished = self.unfinished.entry(hash).or_default();
@@ -70,7 +70,7 @@ impl Luts {
         }
     }
 
-    /// Records of a snapshot at `level`.
+    /// The snapshot records at format level `level`.
     pub(crate) fn records(&self, level: Level) -> impl Iterator<Item = ProxyRecord> {
         let whole = self.whole.values();
         let whole = whole.flat_map(move |lut| records_of(lut, level));
@@ -82,9 +82,9 @@ impl Luts {
     }
 }
 
-/// The records of one LUT at `level`.
+/// The records of one LUT at format level `level`.
 pub(crate) fn records_of(lut: &Lut, level: Level) -> Vec<ProxyRecord> {
-    // Every LUT of the first level came in one command.
+    // At format level 1, every LUT arrived in a single command, so it fits into one record.
     if level == Level::FIRST || lut.size <= WHOLE_SIZE_MAX {
         return vec![ProxyRecord::Lut(lut.clone())];
     }
@@ -133,7 +133,7 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Whether `part` is the only one that its LUT still lacks.
+    /// Whether `part` is the last missing part of its LUT.
     pub(crate) fn completes_lut(&self, part: &LutPart) -> bool {
         let unfinished = self.shelf.luts.unfinished.get(&part.lut);
         let numbers = unfinished.into_iter().flat_map(|lut| lut.parts.keys());
@@ -222,7 +222,7 @@ mod tests {
             let mut catalog = Catalog::at_level(Level::new(2));
             let lut = lut(size, 1);
             let mut parts = lut.parts();
-            // In any order, some of them twice, and with a snapshot in between.
+            // Send the parts out of order, with a duplicate and with a snapshot in between.
             parts.reverse();
             parts.insert(1, parts[0].clone());
             for part in parts {

@@ -1,4 +1,4 @@
-//! Pure: what many videos have in common, by which lists are filtered.
+//! Pure: facets, the video properties by which lists are filtered.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use crate::library::video::Video;
 /// A property that many videos share, used as a list filter.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Facet {
-    /// Folded.
+    /// A tag in folded form.
     Tag(Arc<str>),
     Bin(BinId),
     Card(CardId),
@@ -21,15 +21,15 @@ pub(crate) enum Facet {
     /// The node has a copy of the original.
     Holder(NodeId),
     Project(ProjectId),
-    /// Maker and model.
+    /// Camera make and model.
     Camera(Arc<str>),
     Reel(Arc<str>),
-    /// Scene, take and note of a recording, such as `12A/3 dog barks`; only searched.
+    /// Scene, take and slate note, such as `12A/3 dog barks`. Used only by text search.
     Slate(Arc<str>),
-    /// Day of the recording, such as `2026-12-20`.
+    /// Recording date, such as `2026-12-20`.
     RecordedOn(Arc<str>),
     Hdr(bool),
-    /// Bits of each colour.
+    /// Bit depth.
     Bits(u8),
     /// This revision of the rule was applied.
     Rule(RuleId, u32),
@@ -62,7 +62,7 @@ pub(super) fn facets(video: &Video) -> Vec<Facet> {
     facets
 }
 
-/// What a slate says, and the note on the take; `None` if the file has none of it.
+/// Joins the scene, take and slate note; `None` if the file has none of them.
 fn slate(recording: &Recording) -> Option<String> {
     let slate = match (&recording.scene, &recording.take) {
         (Some(scene), Some(take)) => Some(format!("{scene}/{take}")),

@@ -23,7 +23,7 @@ impl GenerationIndex {
         same.map(|(_, id)| *id)
     }
 
-    /// Those with units that only `node` has.
+    /// Generations with unpublished units that only `node` has.
     pub(crate) fn rendered_on(&self, node: NodeId) -> impl Iterator<Item = GenerationId> {
         let from = self.rendered_on.range((node, GenerationId::LEAST)..);
         let same = from.take_while(move |(other, _)| *other == node);

@@ -1,4 +1,4 @@
-//! Pure: index of the files that stay on a studio's storage, by folder and path.
+//! Pure: index of in-place files by folder and path.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -8,7 +8,7 @@ use protocol::id::VideoId;
 use crate::library::in_place::Loss;
 use crate::library::video::Video;
 
-/// The video of each file. A file that was replaced has no path any more.
+/// Maps each in-place file to its video. Videos whose file was replaced are not indexed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct PlaceIndex(BTreeMap<Box<str>, BTreeMap<Box<str>, VideoId>>);
 
@@ -17,7 +17,7 @@ impl PlaceIndex {
         self.0.get(folder)?.get(path).copied()
     }
 
-    /// The videos of a folder after `path`, in order of their paths.
+    /// The videos in a folder, sorted by path and starting after `path`.
     pub(crate) fn after(&self, folder: &str, path: Option<&str>) -> impl Iterator<Item = VideoId> {
         let from = path.map_or(Bound::Unbounded, Bound::Excluded);
         let files = self.0.get(folder).into_iter();
@@ -25,12 +25,13 @@ impl PlaceIndex {
         files.map(|(_, id)| *id)
     }
 
-    /// The videos below a folder, in order of their paths; all of the storage if `path` is empty.
+    /// The videos under the directory `path`, sorted by path. An empty `path` means the whole
+    /// storage.
     pub(crate) fn below(&self, storage: &str, path: &str) -> impl Iterator<Item = VideoId> {
         let (from, to) = if path.is_empty() {
             (String::new(), Bound::Unbounded)
         } else {
-            // The letter after the slash.
+            // `0` is the character after `/`, so this range covers every path with the prefix.
             (format!("{path}/"), Bound::Excluded(format!("{path}0")))
         };
         let files = self.0.get(storage).into_iter();

@@ -16,15 +16,15 @@ pub(crate) struct JobIndex {
     pub(crate) by_created: BTreeSet<(Timestamp, JobId)>,
     pub(crate) by_video: BTreeMap<VideoId, BTreeSet<(Timestamp, JobId)>>,
     pub(crate) by_phase: BTreeMap<Phase, BTreeSet<(Timestamp, JobId)>>,
-    /// Grouped by class and project, so that neither many heavy jobs hide light ones, nor those of
-    /// one project all others. Urgent jobs come first in each.
+    /// Queued jobs, grouped by class and project so that heavy jobs cannot crowd out light ones,
+    /// and one project cannot crowd out the others. Each group is sorted by priority first.
     pub(crate) waiting: BTreeMap<(Class, ProjectId), BTreeSet<Turn>>,
     pub(crate) running: BTreeMap<NodeId, BTreeSet<JobId>>,
     /// Jobs with a failed attempt, whatever their state is now.
     pub(crate) failed: BTreeSet<(Timestamp, JobId)>,
 }
 
-/// Order in which jobs wait.
+/// Sort key of a queued job.
 pub(crate) type Turn = (Reverse<Priority>, Timestamp, JobId);
 
 fn turn(job: &Job) -> Turn {
@@ -32,7 +32,7 @@ fn turn(job: &Job) -> Turn {
 }
 
 impl JobIndex {
-    /// Updates the index when `old` is replaced by `new`. Their video is in `project`.
+    /// Updates the index when `old` is replaced by `new`. `project` is the project of their video.
     pub(crate) fn updated(&mut self, project: ProjectId, old: Option<&Job>, new: Option<&Job>) {
         if let (Some(old), Some(new)) = (old, new)
             && Place::of(old) == Place::of(new)

@@ -1,4 +1,4 @@
-//! Pure: index of markers by video, and of comments by marker.
+//! Pure: index of comments by video, and of replies by comment.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,21 +9,21 @@ use protocol::time::Timestamp;
 use super::{link, unlink};
 use crate::review::comment::{Comment, Marker};
 
-/// Markers by video, and comments by marker.
+/// Comments (`Marker`) by video, and replies (`Comment`) by comment.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct MarkerIndex {
     /// Sorted by frame.
     pub(crate) by_video: BTreeMap<VideoId, BTreeSet<(FrameRange, MarkerId)>>,
-    /// Unresolved markers.
+    /// Unresolved comments.
     pub(crate) open: BTreeMap<VideoId, BTreeSet<MarkerId>>,
-    /// Total bytes of marker and comment texts; videos without any have no entry.
+    /// Total size of comment and reply texts. Videos without any text have no entry.
     pub(crate) bytes: BTreeMap<VideoId, u64>,
-    /// Comments, oldest first.
+    /// Replies, oldest first.
     pub(crate) by_marker: BTreeMap<MarkerId, BTreeSet<(Timestamp, CommentId)>>,
 }
 
 impl MarkerIndex {
-    /// Updates the index when marker `old` is replaced by `new`.
+    /// Updates the index when comment `old` is replaced by `new`.
     pub(crate) fn updated(&mut self, old: Option<&Marker>, new: Option<&Marker>) {
         if let Some(old) = old {
             unlink(&mut self.by_video, &old.video, &(old.frames, old.id));
@@ -39,7 +39,7 @@ impl MarkerIndex {
         }
     }
 
-    /// Updates the index when comment `old` is replaced by `new`.
+    /// Updates the index when reply `old` is replaced by `new`.
     pub(crate) fn commented(&mut self, old: Option<&Comment>, new: Option<&Comment>) {
         if let Some(old) = old {
             unlink(&mut self.by_marker, &old.marker, &(old.created_at, old.id));

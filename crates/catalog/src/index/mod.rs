@@ -44,7 +44,7 @@ pub(super) struct Index {
     /// Open uploads by file key.
     pub(super) uploads_by_key: BTreeMap<FileKey, UploadId>,
     pub(super) markers: MarkerIndex,
-    /// Originals that stay on a studio's storage.
+    /// In-place originals by folder and path.
     pub(super) places: PlaceIndex,
     pub(super) texts: TextIndex,
     /// Requests with an idempotency key, oldest first.
@@ -53,8 +53,8 @@ pub(super) struct Index {
     pub(super) trash_by_hash: BTreeMap<BlobHash, BTreeSet<VideoId>>,
 }
 
-/// The indexes of one catalogue, which a copy of the records need not copy too: whole copies share
-/// them until one of the two changes.
+/// A copy-on-write handle to the indexes. Clones of a catalogue share them until one clone changes,
+/// and a copy that only needs the records can omit them.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct SharedIndex(Arc<Index>);
 

@@ -1,4 +1,4 @@
-//! Pure: how tags are written, by project.
+//! Pure: index of tag spellings by project.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -60,7 +60,7 @@ impl TagIndex {
         projects.map(BTreeMap::len).sum()
     }
 
-    /// The spellings of `tag` in each project, whatever the case and composition of `tag`.
+    /// The spellings of `tag` in each project, ignoring case and Unicode normalisation.
     pub(crate) fn spellings(&self, tag: &str) -> impl Iterator<Item = (ProjectId, &Spellings)> {
         let projects = self.0.get(&folded(tag)).into_iter().flatten();
         projects.map(|(project, spellings)| (*project, spellings))

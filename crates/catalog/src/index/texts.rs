@@ -1,14 +1,13 @@
-//! Pure: texts beside the names of videos, for the search: subclips, markers, comments, and the paths
-//! of files that stay on a studio's storage.
+//! Pure: searchable texts: subclip names, comments, replies and in-place file paths.
 //!
-//! A search reads all texts, at about ten megabytes in a millisecond.
+//! A search scans all texts, at about ten megabytes per millisecond.
 
 use std::collections::BTreeMap;
 
 use protocol::id::{ClipId, CommentId, MarkerId, VideoId};
 use protocol::name::searched;
 
-/// What a text belongs to.
+/// The record that a text comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum TextSource {
     Clip(ClipId),
@@ -17,7 +16,7 @@ pub(crate) enum TextSource {
     Path,
 }
 
-/// Texts by video, in the form in which they are searched.
+/// Texts by video, normalised for searching.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct TextIndex(BTreeMap<(VideoId, TextSource), Box<str>>);
 
@@ -34,7 +33,7 @@ impl TextIndex {
         self.0.remove(&(video, place));
     }
 
-    /// The videos with a text that contains `word`; some more than once.
+    /// The videos with a text that contains `word`. A video can occur more than once.
     pub(crate) fn find(&self, word: &str) -> impl Iterator<Item = VideoId> {
         let found = self.0.iter().filter(move |(_, text)| text.contains(word));
         found.map(|((video, _), _)| *video)

@@ -25,14 +25,14 @@ pub(crate) struct VideoIndex {
     pub(crate) by_upload: BTreeMap<UploadId, VideoId>,
     /// Files of cards, grouped by card and sorted by path.
     pub(crate) by_slot: BTreeMap<Slot, VideoId>,
-    /// Files with only sound.
+    /// Audio-only files.
     pub(crate) recordings: BTreeSet<VideoId>,
     pub(crate) tags: TagIndex,
     /// Lists and substring search.
     pub(crate) by_text: NameIndex,
 }
 
-/// What is still to be sorted of videos that are loaded together.
+/// Index entries collected during a bulk load and not sorted yet.
 #[derive(Debug, Default)]
 pub(crate) struct Unsorted {
     by_hash: Vec<(BlobHash, VideoId)>,
@@ -40,7 +40,7 @@ pub(crate) struct Unsorted {
 }
 
 impl VideoIndex {
-    /// Adds a new video, all but what [`Self::sort`] adds at the end.
+    /// Adds a video during a bulk load. [`Self::sort`] must be called at the end.
     pub(crate) fn load(&mut self, new: &Video, unsorted: &mut Unsorted) {
         if !new.is_kept {
             let name = folded(&new.filename);
@@ -59,7 +59,7 @@ impl VideoIndex {
         self.update_bytes(None, Some(new));
     }
 
-    /// Completes the index after the first videos were loaded.
+    /// Completes the index after a bulk load.
     pub(crate) fn sort(&mut self, unsorted: Unsorted) {
         self.by_hash = unsorted.by_hash.into_iter().collect();
         self.by_size = unsorted.by_size.into_iter().collect();
@@ -86,7 +86,7 @@ impl VideoIndex {
     }
 
     fn update_bytes(&mut self, old: Option<&Video>, new: Option<&Video>) {
-        // Files on a studio's own storage use no space of the cluster.
+        // In-place media uses none of the cluster's storage.
         let share = |video: &Video| {
             let is_stored = video.in_place.is_none();
             is_stored.then_some((*video.project, video.size_bytes))

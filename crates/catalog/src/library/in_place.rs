@@ -1,7 +1,8 @@
-//! Pure: originals that stay on a studio's own storage: its folders, and the files in them.
+//! Pure: in-place media, whose originals stay in folders on external storage.
 //!
-//! A file is a video as soon as it is found. Until its content has been read and hashed, a number
-//! made from the id of the video stands for the hash, and only nodes at the storage can read it.
+//! A file becomes a video as soon as it is found. Until the file has been read and hashed, the
+//! video has a placeholder hash derived from its id, and only nodes that mount the storage can read
+//! it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,59 +21,59 @@ use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::render::job::{Job, Kind};
 
-/// Maximum number of files in one command. An entry of the log has 64 KiB, so long paths allow
-/// fewer.
+/// Maximum number of files in one command. A Raft log entry holds 64 KiB, so fewer fit if their
+/// paths are long.
 pub const AT_ONCE: usize = 250;
 const FOLDERS_MAX: usize = 1_000;
 const NAME_MAX_CHARS: usize = 200;
 
-/// Where the original of a video lies.
+/// The location of an in-place original.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct InPlace {
     /// Name of the folder.
     pub folder: String,
-    /// Below the folder, separated by `/`.
+    /// Path relative to the folder, separated by `/`.
     pub path: String,
     pub modified_ns: i64,
-    /// Whether the video has the hash of the content, not only a number that stands for it.
+    /// Whether the video has its real content hash rather than the placeholder.
     pub is_hashed: bool,
     pub missing: Option<Missing>,
 }
 
-/// Since when a file is not there, and why.
+/// When and why an in-place file went missing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Missing {
     pub since: Timestamp,
     pub why: Loss,
 }
 
-/// Why a file is not there. Append only.
+/// Why an in-place file is missing. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum Loss {
-    /// No file has its path, and none that was found elsewhere is the same.
+    /// The path no longer exists, and no matching file was found elsewhere.
     Gone = 0,
-    /// Another file has its path.
+    /// A different file now has this path.
     Replaced = 1,
 }
 
-/// What shows that a file has changed.
+/// The size and modification time of a file, used to detect changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 pub struct FileState {
     pub size_bytes: u64,
     pub modified_ns: i64,
 }
 
-/// A folder whose files are videos of the library.
+/// A folder on external storage whose files appear as videos in the library.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Folder {
     /// Unique in the cluster.
     pub name: String,
-    /// Nodes that can read it now.
+    /// Nodes that can currently read the folder.
     pub nodes: BTreeSet<NodeId>,
 }
 
-/// A file whose video was deleted. It is not added again until it changes.
+/// A file whose video was deleted. Scans ignore the file until it changes.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct LeftOut {
     pub folder: String,
@@ -80,26 +81,26 @@ pub struct LeftOut {
     pub state: FileState,
 }
 
-/// Changes to folders and their files, found by the nodes that can read them. Append only.
+/// Changes to in-place media, reported by the nodes that mount its folders. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum InPlaceCommand {
-    /// A node can read a folder, or no longer.
+    /// A node has gained or lost access to a folder.
     Mount(Mount) = 0,
-    /// Files are new, were moved, or came back.
+    /// Files were added, were moved, or have reappeared.
     Found(FoundFiles) = 1,
-    /// Files are gone.
+    /// Files have disappeared.
     Lost {
         folder: String,
         videos: Vec<VideoId>,
     } = 2,
-    /// Begins to analyse and render videos.
+    /// Starts probing and rendering these videos.
     Render { videos: Vec<VideoId> } = 3,
-    /// The content of files was read.
+    /// Files have been read and hashed.
     Hashed { files: Vec<HashedFile> } = 4,
 }
 
-/// A node can read a folder, or no longer.
+/// Reports whether a node can read a folder.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Mount {
     pub folder: String,
@@ -113,7 +114,7 @@ pub struct FoundFiles {
     pub files: Vec<FoundFile>,
 }
 
-/// The original of `video` lies at `path`. The video is created if there is none with this id.
+/// Reports that the original of `video` is at `path`. Creates the video if its id is new.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct FoundFile {
     pub video: VideoId,
@@ -121,7 +122,7 @@ pub struct FoundFile {
     pub state: FileState,
 }
 
-/// The content of a file, which had this state before and after it was read.
+/// The content hash of a file. The file had `state` both before and after it was read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct HashedFile {
     pub video: VideoId,
@@ -137,11 +138,11 @@ pub enum InPlaceRecord {
     LeftOut(LeftOut) = 1,
 }
 
-/// Folders of a studio's storage.
+/// The folders on external storage, and the files in them that scans ignore.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct InPlaceTables {
     folders: BTreeMap<String, Folder>,
-    /// By folder and path.
+    /// Ignored files, keyed by folder and path.
     left_out: BTreeMap<String, BTreeMap<String, FileState>>,
 }
 
@@ -172,7 +173,7 @@ impl InPlaceTables {
         }
     }
 
-    /// After a restore, until the new nodes say what they can read.
+    /// Clears a folder's nodes after a restore. The new nodes report their own mounts.
     pub(crate) fn without_nodes(record: InPlaceRecord) -> InPlaceRecord {
         match record {
             InPlaceRecord::Folder(folder) => InPlaceRecord::Folder(Folder {
@@ -185,7 +186,7 @@ impl InPlaceTables {
 }
 
 impl Video {
-    /// State of the file in which the original lies, if it was there when last looked at.
+    /// The state of the in-place file, if it was present at the last scan.
     pub fn state_in_place(&self) -> Option<FileState> {
         let place = self.in_place.as_deref()?;
         place.missing.is_none().then_some(FileState {
@@ -194,7 +195,7 @@ impl Video {
         })
     }
 
-    /// Whether the original has not been read as a whole, so that its hash is not known.
+    /// Whether the original is an in-place file that has not been hashed yet.
     pub fn is_unread(&self) -> bool {
         let place = self.in_place.as_deref();
         place.is_some_and(|place| !place.is_hashed)
@@ -202,7 +203,7 @@ impl Video {
 }
 
 impl Catalog {
-    /// The folders of a studio's storage.
+    /// The folders on external storage.
     pub fn folders(&self) -> impl Iterator<Item = &Folder> {
         self.in_place.folders.values()
     }
@@ -211,7 +212,7 @@ impl Catalog {
         self.in_place.folders.get(name)
     }
 
-    /// The videos whose originals lie in a folder, after `path` in order of their paths.
+    /// The videos in a folder, sorted by path and starting after `path`.
     pub fn videos_in_folder<'a>(
         &'a self,
         folder: &str,
@@ -221,18 +222,18 @@ impl Catalog {
         found.filter_map(|id| self.video(id).map(AsRef::as_ref))
     }
 
-    /// The video whose original lies at `path` in a folder.
+    /// The video whose original is at `path` in a folder.
     pub fn video_in_folder(&self, folder: &str, path: &str) -> Option<&Video> {
         let id = self.index.places.find(folder, path)?;
         self.video(id).map(AsRef::as_ref)
     }
 
-    /// The state in which the video of a file was deleted.
+    /// If scans ignore this file, returns the state it had when its video was deleted.
     pub fn left_out(&self, folder: &str, path: &str) -> Option<FileState> {
         self.in_place.left_out.get(folder)?.get(path).copied()
     }
 
-    /// The nodes that have the original of a video, or can read it where it lies.
+    /// The nodes that store a copy of the original or can read it from external storage.
     pub fn holders(&self, video: &Video) -> Vec<NodeId> {
         let mut holders = video.copies.clone();
         if let Some(place) = video.in_place.as_deref().filter(|it| it.missing.is_none())
@@ -247,8 +248,8 @@ impl Catalog {
         holders
     }
 
-    /// Number of copies of an original that the cluster stores. A file on a studio's own storage is
-    /// copied only if its project asks for it.
+    /// Number of copies of the original that the cluster should store. In-place media is copied
+    /// only if its project sets a number of copies.
     pub fn copies_wanted(&self, video: &Video) -> u32 {
         if video.in_place.is_none() {
             return self.copies_in(*video.project);
@@ -336,14 +337,14 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// A node that left the cluster reads nothing.
+    /// Removes a node that has left the cluster from all folders.
     pub(crate) fn unmount_all(&mut self, node: NodeId) {
         for folder in self.in_place.folders.values_mut() {
             folder.nodes.remove(&node);
         }
     }
 
-    /// Whether anything changed.
+    /// Records a file that a scan found. Returns whether anything changed.
     fn file_found(&mut self, context: &mut Context, folder: &str, file: FoundFile) -> bool {
         let FoundFile {
             video: id,
@@ -357,7 +358,7 @@ impl Catalog {
         if let Some(there) = there.filter(|there| *there != id) {
             let known = self.video(there).and_then(|video| video.state_in_place());
             if known == Some(state) {
-                // Another node was faster.
+                // Another node has already reported this file.
                 return false;
             }
             self.file_lost(context, folder, there, Loss::Replaced);
@@ -433,7 +434,7 @@ impl Catalog {
         let Some(place) = video.in_place.as_deref_mut() else {
             return false;
         };
-        // A file that was replaced has no path by which it could be found again.
+        // Never change `Replaced` back to `Gone`: the path now belongs to another file.
         let is_told = |missing: Missing| missing.why == why || missing.why == Loss::Replaced;
         if place.folder != folder || place.missing.is_some_and(is_told) {
             return false;
@@ -444,7 +445,7 @@ impl Catalog {
         true
     }
 
-    /// Queues the analysis of a video, behind everything that was uploaded.
+    /// Queues the probe of a video at low priority, so that uploads go first.
     fn begin_render(&mut self, context: &mut Context, id: VideoId) {
         let Some(video) = self.video(id) else { return };
         let is_new = video.in_place.is_some() && video.probe.is_none() && video.failure.is_none();
@@ -464,7 +465,7 @@ impl Catalog {
         let Ok(mut video) = self.video_or_refuse(video) else {
             return false;
         };
-        // The file may be another one by now.
+        // The file may have changed since it was hashed.
         if video.state_in_place() != Some(state) || !video.is_unread() {
             return false;
         }
@@ -476,7 +477,8 @@ impl Catalog {
         true
     }
 
-    /// The file of a video that is deleted stays, and must not become a video again.
+    /// Ignores the file of a deleted video. The file stays on the storage, and the next scan must
+    /// not import it again.
     pub(crate) fn leave_out(&mut self, video: &Video) {
         if let (Some(state), Some(place)) = (video.state_in_place(), video.in_place.as_deref()) {
             let files = self.in_place.left_out.entry(place.folder.clone());
@@ -484,7 +486,7 @@ impl Catalog {
         }
     }
 
-    /// The file of a video that is there is not left out.
+    /// Stops ignoring a file once it has a video again.
     pub(crate) fn take_in(&mut self, video: &Video) {
         let place = video.in_place.as_deref();
         let Some(place) = place.filter(|place| place.missing.is_none()) else {
@@ -499,7 +501,7 @@ impl Catalog {
         }
     }
 
-    /// Another file may have taken the path of a video while that was in the trash.
+    /// Marks a restored video as replaced if another file took its path while it was in the trash.
     pub(crate) fn settle_in_place(&self, video: &mut Video) {
         let Some(place) = video.in_place.as_deref_mut() else {
             return;
@@ -523,7 +525,7 @@ fn check_number(files: usize) -> Result<(), Rejection> {
     limits::at_most("the number of files", count(files), count(AT_ONCE))
 }
 
-/// Stands for the hash of a file that has not been read.
+/// The placeholder hash of a file that has not been read yet.
 fn stand_in(video: VideoId) -> BlobHash {
     BlobHash::of(format!("reelmesh unread original of video {video}").as_bytes())
 }

@@ -15,13 +15,13 @@ const SEARCHES_MAX: usize = 1_000;
 const NAME_MAX_CHARS: usize = 100;
 const QUERY_MAX_CHARS: usize = 2_000;
 
-/// A search that everybody who sees its project can use.
+/// A saved search, available to all users who can see its project.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct SavedSearch {
     pub id: SearchId,
     /// Unique in the project, regardless of case.
     pub name: String,
-    /// Parameters of the library's address, such as `q=night&tag=Take`.
+    /// The query string of the library's URL, such as `q=night&tag=Take`.
     pub query: String,
     pub project: ProjectId,
     pub created_at: Timestamp,

@@ -1,9 +1,9 @@
-//! Pure: tags of videos, and the bins that they are in.
+//! Pure: the tags and bins of videos.
 //!
-//! Tags are case-insensitive; the spelling of the first use applies to the whole project.
+//! Tags are case-insensitive. The first spelling used in a project applies to the whole project.
 //!
-//! At the first level `apply` compares lower-case text, as released programs do. Since queries also
-//! ignore how letters are composed, proposers ask [`Catalog::spellings`] first.
+//! At format level 1, `apply` only compares lower-case text, as the released binaries do. Queries
+//! also ignore Unicode normalisation, so proposers call [`Catalog::spellings`] first.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -63,8 +63,8 @@ impl Catalog {
             .collect()
     }
 
-    /// The most frequent spelling of a tag in the projects of `scope`: others may write it in another
-    /// way, which nobody else learns.
+    /// The most frequent spelling of a tag within `scope`. Spellings in other projects are not
+    /// revealed.
     pub fn spelling_in(&self, tag: &str, scope: &Scope) -> Option<&str> {
         let projects = self.index.videos.tags.spellings(tag);
         let mut counts: BTreeMap<&str, u64> = BTreeMap::new();
@@ -73,19 +73,19 @@ impl Catalog {
                 *counts.entry(spelling).or_default() += count;
             }
         }
-        // The first one of the alphabet, if several are as frequent.
+        // Ties go to the spelling that sorts first.
         let most_used = counts.into_iter().rev().max_by_key(|(_, count)| *count);
         most_used.map(|(spelling, _)| spelling)
     }
 
-    /// The spellings of a tag in use, whatever the case and composition of `tag`.
+    /// The spellings of `tag` in use, ignoring case and Unicode normalisation.
     pub fn spellings(&self, tag: &str) -> BTreeSet<&str> {
         let projects = self.index.videos.tags.spellings(tag);
         let spellings = projects.flat_map(|(_, spellings)| spellings.keys());
         spellings.map(String::as_str).collect()
     }
 
-    /// How a project writes a tag.
+    /// The spelling of `tag` in a project.
     fn spelling(&self, project: ProjectId, tag: &str) -> Option<&str> {
         let mut projects = self.index.videos.tags.spellings(tag);
         let (_, spellings) = projects.find(|(of, _)| *of == project)?;
@@ -95,7 +95,7 @@ impl Catalog {
         same.or_else(|| composed().flatten()).map(String::as_str)
     }
 
-    /// The tags as `project` writes them.
+    /// Converts tags to the spelling that `project` uses.
     pub(crate) fn spelled<'a>(
         &self,
         project: ProjectId,
@@ -127,7 +127,7 @@ impl Catalog {
         let listed = videos.iter().filter_map(|id| self.videos.get(id));
         let mut projects: BTreeSet<ProjectId> = listed.map(|video| *video.project).collect();
         if projects.is_empty() {
-            // The tags are checked all the same.
+            // Validate the tags even if none of the videos exists.
             projects.insert(ProjectId::LIBRARY);
         }
         let add_tags = self.checked_tags(&add_tags, &projects)?;
@@ -191,7 +191,8 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Checks tags that videos of `projects` are to have. Of several spellings the first one is kept.
+    /// Validates tags to be added to videos in `projects`. If a tag is listed in several spellings,
+    /// the first one is kept.
     fn checked_tags(
         &self,
         tags: &[String],

@@ -31,7 +31,8 @@ pub struct Video {
     pub upload: Option<UploadId>,
     /// Hash of the original; `None` until the upload is complete.
     pub blob: Option<BlobHash>,
-    /// Nodes that store a copy of the original. [`Catalog::holders`] has all that can read it.
+    /// Nodes that store a copy of the original. [`Catalog::holders`] lists all nodes that can read
+    /// it.
     pub copies: Vec<NodeId>,
     pub probe: Option<Box<Probe>>,
     /// The published generation, which is played.
@@ -48,14 +49,15 @@ pub struct Video {
     pub slots: BTreeSet<Slot>,
     /// A sidecar file of a card: stored but not processed, and in no list of videos.
     pub is_kept: bool,
-    /// Whether the client has deleted the finished upload, so that its address is gone.
+    /// Whether the client has terminated the finished upload, so that its upload URL no longer
+    /// works.
     pub is_upload_terminated: Since<2, bool>,
     pub project: Since<2, ProjectId>,
     /// The rules that were applied to it, with the revision of each.
     pub rules: Since<2, BTreeMap<RuleId, u32>>,
-    /// Where its original lies, if it stays on a studio's storage.
+    /// The location of the original on external storage, for in-place media.
     pub in_place: Since<2, Option<Box<InPlace>>>,
-    /// The proxy of its camera from which it is rendered, if its own file cannot be decoded.
+    /// The camera proxy that the video is rendered from, if its own file cannot be decoded.
     pub shown_from: Since<2, Option<VideoId>>,
 }
 

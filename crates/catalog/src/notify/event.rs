@@ -1,4 +1,4 @@
-//! Pure: what happened, as people and programs are told it.
+//! Pure: the events that are sent to webhooks.
 
 use bincode::{Decode, Encode};
 use protocol::id::{MarkerId, ProjectId, ShareId, VideoId};
@@ -11,25 +11,25 @@ use crate::context::Context;
 use crate::library::video::Status;
 use crate::limits;
 
-/// Longest text in an event in bytes; the page has the whole one.
+/// Maximum length of a text in an event, in bytes. The web UI shows the full text.
 const TEXT_MAX_BYTES: usize = 500;
-/// Longest name in an event in bytes.
+/// Maximum length of a name in an event, in bytes.
 const NAME_MAX_BYTES: usize = 300;
 
-/// Something that happened. Names are those of that moment.
+/// An event. Its names are copied at the time it happens.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Event {
     pub at: Timestamp,
     pub project: ProjectId,
     pub video: Option<VideoId>,
-    /// File name of the video, or title of the link.
+    /// File name of the video, or title of the review link.
     pub subject: String,
-    /// Name of the person or program behind it; may be empty.
+    /// Name of the user or API token that caused the event; may be empty.
     pub author: String,
     pub what: What,
 }
 
-/// What happened. Append only.
+/// The type and details of an event. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum What {
@@ -72,7 +72,7 @@ impl What {
 }
 
 impl Catalog {
-    /// Tells whoever wants to know it what happened to a video.
+    /// Sends an event about a video to the webhooks that subscribe to it.
     pub(crate) fn tell(&mut self, context: &mut Context, video: VideoId, author: &str, what: What) {
         // Most clusters have no webhooks.
         if !self.has_webhooks() {
@@ -99,12 +99,12 @@ impl Catalog {
         self.tell_webhooks(context, &event);
     }
 
-    /// Tells that a video can be played, or cannot be rendered, if that is new.
+    /// Sends an event if a video has just become ready or has just failed.
     pub(crate) fn tell_status(&mut self, context: &mut Context, id: VideoId, old: Option<Status>) {
         let Some(video) = self.video(id) else {
             return;
         };
-        // One that comes back from the trash has no old status.
+        // A video restored from the trash has no previous status.
         if old.is_none_or(|old| old == video.status) {
             return;
         }
@@ -119,7 +119,7 @@ impl Catalog {
         self.tell(context, id, "", what);
     }
 
-    /// Name of the person or program that asked for a command; empty for a node.
+    /// Name of the user or API token that issued the current command; empty if a node issued it.
     pub(crate) fn name_behind(&self, context: &Context) -> String {
         let account = context
             .by

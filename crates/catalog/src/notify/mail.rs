@@ -1,4 +1,4 @@
-//! Pure: what people are told because it concerns them, and what waits for their next mail.
+//! Pure: notifications for users, and the queue for each user's next email.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,15 +16,15 @@ use crate::context::Context;
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::playback::Secret;
 
-/// Maximum number of notices in one mail; above it, the oldest are dropped.
+/// Maximum number of notifications in one email. Beyond it, the oldest are dropped.
 const NOTICES_MAX: usize = 100;
-/// What happens within this time after the first notice is in the same mail.
+/// Notifications within this time of the first one are batched into the same email.
 const COLLECTED_FOR: Span = Span::from_secs(600);
 const HOUR_MS: i64 = 3_600_000;
 const DAY_MS: i64 = 24 * HOUR_MS;
 
-/// Something that concerns a person. Its texts are looked up when it is told, since they may have
-/// changed or be gone by then.
+/// A notification for one user. Its texts are looked up when it is sent, because they may have been
+/// edited or deleted by then.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Notice {
     pub id: MessageId,
@@ -32,31 +32,31 @@ pub struct Notice {
     pub at: Timestamp,
     pub reason: Concern,
     pub video: VideoId,
-    /// Name of whoever did it; may be empty.
+    /// Name of the user or guest who caused it; may be empty.
     pub author: String,
     pub remark: Remark,
 }
 
-/// What somebody said about a video. Append only.
+/// The subject of a notification. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum Remark {
     Note(MarkerId) = 0,
     Reply(CommentId) = 1,
     Verdict(Decision) = 2,
-    /// No words, but a film that waits for a verdict.
+    /// A request to review the video. It has no text.
     Asked = 3,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct MailTables {
-    /// Whether the cluster can send mail; without it, nothing waits.
+    /// Whether the cluster can send email. If not, nothing is queued.
     pub(super) is_on: bool,
-    /// Signs the links that stop mail. It stays for ever, as do mails.
+    /// Signs unsubscribe links. It never changes, because links in old emails must keep working.
     pub(super) key: Option<Secret>,
-    /// Those who have chosen.
+    /// Email preferences of the users who have set one.
     pub(super) choices: BTreeMap<PersonId, MailChoice>,
-    /// What waits for the next mail of each person, the oldest first.
+    /// The notifications queued for each user's next email, oldest first.
     pub(super) notices: BTreeMap<PersonId, Vec<Arc<Notice>>>,
 }
 
@@ -77,7 +77,7 @@ impl Catalog {
         self.notify.mail.is_on
     }
 
-    /// Signs the links that stop mail; `None` if there has never been mail.
+    /// The key that signs unsubscribe links; `None` if email has never been enabled.
     pub fn mail_key(&self) -> Option<&Secret> {
         self.notify.mail.key.as_ref()
     }
@@ -87,8 +87,8 @@ impl Catalog {
         choice.copied().unwrap_or_default()
     }
 
-    /// What the next mail of each person has, and when it may be sent. Daily mails are sent at `hour`,
-    /// in UTC.
+    /// Each user's next email, with its due time and notifications. Daily digests are due at `hour`
+    /// UTC.
     pub fn mails(&self, hour: u8) -> impl Iterator<Item = (PersonId, Timestamp, &[Arc<Notice>])> {
         let waiting = self.notify.mail.notices.iter();
         waiting.filter_map(move |(person, notices)| {
@@ -102,7 +102,7 @@ impl Catalog {
         })
     }
 
-    /// `key` counts if there is none yet.
+    /// Enables or disables email. `key` is stored only if there is no key yet.
     pub(super) fn set_mail(&mut self, is_on: bool, key: Secret) -> Reply {
         let mail = &mut self.notify.mail;
         if mail.is_on == is_on {
@@ -135,7 +135,7 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Forgets what was in a mail, up to the notice `last`.
+    /// Removes the notifications that have been emailed, up to and including `last`.
     pub(super) fn mailed(&mut self, person: PersonId, last: MessageId) -> Reply {
         let Some(notices) = self.notify.mail.notices.get_mut(&person) else {
             return Reply::Already;
@@ -150,19 +150,20 @@ impl Catalog {
         Reply::Done
     }
 
-    /// Forgets a person who is removed.
+    /// Removes the preference and the queued notifications of a removed user.
     pub(crate) fn forget_mail_of(&mut self, person: PersonId) {
         self.notify.mail.choices.remove(&person);
         self.notify.mail.notices.remove(&person);
     }
 
-    /// Forgets all that waits: the cluster from which it was restored has sent it, or still does.
+    /// Drops all queued notifications after a restore. The original cluster has sent them or still
+    /// will.
     pub(crate) fn drop_notices(&mut self) {
         self.notify.mail.notices.clear();
     }
 
-    /// Tells those whom a remark concerns. Whether they may still see it is asked again when a mail is
-    /// sent.
+    /// Notifies the users affected by a comment, reply or approval. Their permission to see it is
+    /// checked again when the email is sent.
     pub(crate) fn tell_people(
         &mut self,
         context: &mut Context,
@@ -178,7 +179,7 @@ impl Catalog {
         }
     }
 
-    /// Tells people that a film waits for their verdict.
+    /// Notifies users that a video is waiting for their approval.
     pub(crate) fn tell_awaited(
         &mut self,
         context: &mut Context,
@@ -222,7 +223,7 @@ impl Catalog {
         }
     }
 
-    /// Those whom it concerns, with the strongest reason.
+    /// The users to notify, each with the strongest reason that applies.
     fn concerned(
         &self,
         context: &Context,
@@ -259,7 +260,7 @@ impl Catalog {
         told
     }
 
-    /// The marker of a remark; `None` if it is gone or has no words.
+    /// The comment thread that a notification refers to; `None` if it was deleted or there is none.
     pub fn marker_of(&self, remark: Remark) -> Option<MarkerId> {
         match remark {
             Remark::Note(marker) => self.marker(marker).map(|marker| marker.id),
@@ -268,7 +269,7 @@ impl Catalog {
         }
     }
 
-    /// The text of a remark as it is now; `None` if it is gone or has no words.
+    /// The current text of the comment or reply; `None` if it was deleted or there is none.
     pub fn text_of(&self, remark: Remark) -> Option<&str> {
         match remark {
             Remark::Note(marker) => self.marker(marker).map(|marker| marker.text.as_str()),
@@ -278,7 +279,7 @@ impl Catalog {
     }
 }
 
-/// The first time after `at` when it is `hour`, in UTC.
+/// The first time after `at` that is `hour` o'clock UTC.
 fn next_digest(at: Timestamp, hour: u8) -> Timestamp {
     let offset = i64::from(hour) * HOUR_MS;
     let days = (at.as_millis() - offset).div_euclid(DAY_MS) + 1;

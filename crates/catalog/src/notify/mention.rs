@@ -1,6 +1,6 @@
-//! Pure: finds the people whom a text mentions by `@` and their name.
+//! Pure: finds the users that a text mentions with `@name`.
 //!
-//! `web/src/mentions/find.ts` finds them in the same way, to show them.
+//! The web UI uses the same rules to highlight mentions, so the two must stay in sync.
 
 use std::collections::BTreeSet;
 
@@ -10,12 +10,12 @@ use protocol::name::folded;
 use crate::Catalog;
 use crate::access::users::{Act, Person};
 
-/// Each `@` is compared with the names of all people while a command is applied, so a text has to stop
-/// somewhere.
+/// Maximum number of mentions per text. Each `@` is compared with every user's name inside `apply`,
+/// so the work must be bounded.
 const MENTIONS_MAX: usize = 20;
 
 impl Catalog {
-    /// Those who may watch the videos of a project, by name.
+    /// The users who can watch a project's videos, sorted by name.
     pub fn people_in(&self, project: ProjectId) -> Vec<&Person> {
         let mut people: Vec<&Person> = self
             .people()
@@ -29,7 +29,7 @@ impl Catalog {
         self.permits(&self.rights(&person.account()), Act::Watch, project)
     }
 
-    /// The people whom `text` mentions, among those who may watch the project.
+    /// The users that `text` mentions, among those who can watch the project.
     pub(super) fn mentioned(&self, text: &str, project: ProjectId) -> BTreeSet<PersonId> {
         if !text.contains('@') {
             return BTreeSet::new();
@@ -42,14 +42,14 @@ impl Catalog {
     }
 }
 
-/// What may follow an `@`, folded: the full name, the name to sign in with, and of an address the part
-/// before its own `@`.
+/// The folded names that can follow an `@`: the full name, the sign-in name, and its local part if
+/// it is an email address.
 fn names(person: &Person) -> [String; 3] {
     let local = person.name.split('@').next().unwrap_or_default();
     [person.full_name.as_str(), person.name.as_str(), local].map(folded)
 }
 
-/// What follows each `@` that does not belong to an address.
+/// The text after each `@` that is not part of an email address.
 fn places(text: &str) -> impl Iterator<Item = &str> {
     text.match_indices('@').filter_map(|(at, _)| {
         let before = text[..at].chars().next_back();
@@ -58,7 +58,8 @@ fn places(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// The people with the longest name at the start of `text`: `@Ana Maria` does not mention Ana.
+/// The users whose name is the longest match at the start of `text`, so `@Ana Maria` does not
+/// mention Ana.
 fn longest(text: &str, people: &[(PersonId, [String; 3])]) -> Vec<PersonId> {
     let length = |name: &String| {
         let rest = text.strip_prefix(name.as_str())?;
@@ -82,7 +83,7 @@ mod tests {
 
     use super::*;
 
-    /// `expected` are places in the list of people.
+    /// `expected` holds indexes into the list of users.
     #[track_caller]
     fn check(text: &str, expected: &[usize]) {
         let people = [

@@ -1,4 +1,4 @@
-//! Pure: tells other programs and people what happens: webhooks, mail, and what waits for them.
+//! Pure: notifications by webhook and email, and their queues.
 
 pub mod event;
 pub mod mail;
@@ -19,7 +19,7 @@ use crate::playback::Secret;
 use mail::{MailTables, Notice};
 use webhook::{Answered, ChangeWebhook, CreateWebhook, Delivery, Webhook};
 
-/// Changes to webhooks and mail. Append only.
+/// Changes to webhooks and email. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum NotifyCommand {
@@ -28,12 +28,12 @@ pub enum NotifyCommand {
     DeleteWebhook {
         webhook: WebhookId,
     } = 2,
-    /// Signs with a new secret. For a day, messages have a signature with the old one as well.
+    /// Rotates the signing secret. For one day, messages are also signed with the old one.
     ReplaceSecret {
         webhook: WebhookId,
         secret: Secret,
     } = 3,
-    /// Sends a message that says nothing, to see whether it arrives.
+    /// Sends an empty test message.
     Test {
         webhook: WebhookId,
     } = 4,
@@ -41,19 +41,19 @@ pub enum NotifyCommand {
         webhook: WebhookId,
         message: MessageId,
     } = 5,
-    /// What a receiver answered; proposed by the leader, which sends.
+    /// Records a receiver's response. Proposed by the leader, which sends the messages.
     Answered(Box<Answered>) = 6,
-    /// Whether the cluster can send mail; proposed by the leader, which sends.
+    /// Records whether the cluster can send email. Proposed by the leader, which sends it.
     SetMail {
         is_on: bool,
-        /// For the links that stop mail; counts if there is none yet.
+        /// Signs unsubscribe links. Stored only if there is no key yet.
         key: Secret,
     } = 7,
     ChooseMail {
         person: PersonId,
         choice: MailChoice,
     } = 8,
-    /// A mail was sent whose last notice was this one.
+    /// Records that an email was sent with the notifications up to `last`.
     Mailed {
         person: PersonId,
         last: MessageId,
@@ -65,9 +65,9 @@ pub enum NotifyCommand {
 #[repr(u8)]
 pub enum NotifyRecord {
     Webhook(Box<Webhook>) = 0,
-    /// In the order in which they are sent.
+    /// Stored in sending order.
     Delivery(Box<Delivery>) = 1,
-    /// Whether the cluster can send mail, and the key of the links that stop it.
+    /// Whether the cluster can send email, and the key that signs unsubscribe links.
     Mail {
         is_on: bool,
         key: Secret,
@@ -82,7 +82,7 @@ pub enum NotifyRecord {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct NotifyTables {
     webhooks: BTreeMap<WebhookId, Webhook>,
-    /// Messages of each webhook, the first one to send first.
+    /// The messages of each webhook, in sending order.
     deliveries: BTreeMap<WebhookId, VecDeque<Arc<Delivery>>>,
     mail: MailTables,
 }

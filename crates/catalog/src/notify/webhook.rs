@@ -1,7 +1,8 @@
-//! Pure: webhooks: addresses that are told what happens, and the messages for them.
+//! Pure: webhooks and their delivery queues.
 //!
-//! The leader sends the messages of each webhook in order and proposes what the receiver answered, so
-//! the next leader goes on where the last one ended. A message may come twice, with the same id.
+//! The leader sends each webhook's messages in order and proposes the receiver's response, so a new
+//! leader resumes where the previous one stopped. Delivery is at least once, and a repeated message
+//! has the same id.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -21,23 +22,22 @@ use crate::outcome::{Effect, Rejection, Reply};
 use crate::playback::Secret;
 
 const WEBHOOKS_MAX: usize = 50;
-/// Maximum number of messages that wait for one webhook; above it, the oldest are dropped.
+/// Maximum number of queued messages per webhook. Beyond it, the oldest are dropped.
 const WAITING_MAX: usize = 500;
-/// Number of messages of each webhook that are kept after they were sent, to show them.
+/// Number of finished messages kept per webhook for its delivery log.
 const DONE_MAX: usize = 50;
 const URL_MAX_CHARS: usize = 2_000;
 const ERROR_MAX_BYTES: usize = 200;
 /// How long messages are signed with the old secret too.
 const OLD_SECRET_LASTS: Span = Span::from_secs(24 * 3600);
-/// A receiver that fails for this long gets no more messages.
+/// A webhook that keeps failing for this long is disabled.
 const GIVES_UP_AFTER: Span = Span::from_secs(3 * 24 * 3600);
-/// Pauses in seconds after one failure, two, and so on.
+/// Backoff in seconds after the first failure, the second, and so on.
 const PAUSES_SECS: [u64; 6] = [5, 30, 120, 600, 1_800, 3_600];
-/// The answer of a receiver that wants no more messages: 410 Gone.
+/// HTTP 410 Gone, which a receiver returns to stop further messages.
 const GONE: u16 = 410;
 
-/// Where messages are sent. Some receivers have a secret in their address, so `Debug` shows the host
-/// only.
+/// The URL that messages are sent to. Some URLs contain a secret, so `Debug` shows only the host.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 pub struct TargetUrl(pub String);
 
@@ -56,41 +56,41 @@ impl fmt::Debug for TargetUrl {
     }
 }
 
-/// An address that is told what happens.
+/// A URL that subscribes to events.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Webhook {
     pub id: WebhookId,
     pub url: TargetUrl,
     pub kinds: BTreeSet<EventKind>,
-    /// `None`: all projects but sealed ones.
+    /// `None` means all projects except sealed ones.
     pub project: Option<ProjectId>,
     pub format: Format,
     pub secret: Secret,
-    /// The secret before, and until when messages are signed with it too.
+    /// The previous secret, and the time until which messages are also signed with it.
     pub previous: Option<(Secret, Timestamp)>,
     pub created_at: Timestamp,
-    /// Why it gets no messages.
+    /// Why the webhook is disabled; `None` if it is enabled.
     pub off: Option<Off>,
-    /// `None` while messages arrive.
+    /// `None` while deliveries succeed.
     pub failing: Option<Failing>,
-    /// Messages that were never sent, because too many waited or it was turned off.
+    /// Number of messages dropped because the queue was full or the webhook was disabled.
     pub dropped: u64,
 }
 
-/// Why a webhook gets no messages. Append only.
+/// Why a webhook is disabled. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum Off {
     ByHand = 0,
     /// The receiver answered 410 Gone.
     Gone = 1,
-    /// It failed for three days.
+    /// Deliveries failed for three days.
     Failing = 2,
-    /// It comes from a backup, and may have been removed since.
+    /// The webhook was restored from a backup, and may have been deleted after the backup was made.
     Restored = 3,
 }
 
-/// Failed attempts since the last message that arrived.
+/// Failed attempts since the last successful delivery.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Failing {
     pub since: Timestamp,
@@ -106,7 +106,7 @@ pub struct Delivery {
     pub event: Event,
     pub state: DeliveryState,
     pub tries: u32,
-    /// The last answer, and when it came.
+    /// The last response and its time.
     pub answer: Option<(Timestamp, Answer)>,
 }
 
@@ -119,18 +119,19 @@ pub enum DeliveryState {
     Dropped = 2,
 }
 
-/// What came back. Append only.
+/// The result of a delivery attempt. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum Answer {
-    /// Status code of HTTP.
+    /// The HTTP status code.
     Status(u16) = 0,
-    /// There was no answer.
+    /// The request failed without a response.
     Error(String) = 1,
 }
 
 impl Answer {
-    /// Redirections are failures: nobody has checked where they lead.
+    /// Whether the status is 2xx. A redirect counts as a failure, because its target has not been
+    /// checked.
     pub const fn is_success(&self) -> bool {
         matches!(self, Self::Status(200..=299))
     }
@@ -156,7 +157,7 @@ pub struct ChangeWebhook {
     pub is_on: Option<bool>,
 }
 
-/// What a receiver answered to a message.
+/// Records a receiver's response to a message.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Answered {
     pub webhook: WebhookId,
@@ -165,7 +166,7 @@ pub struct Answered {
 }
 
 impl Webhook {
-    /// When the next message may be sent; `None`: at once.
+    /// Earliest time for the next delivery attempt; `None` means immediately.
     pub fn not_before(&self) -> Option<Timestamp> {
         let failing = self.failing?;
         let number = usize::try_from(failing.tries).unwrap_or(usize::MAX);
@@ -200,19 +201,20 @@ impl Catalog {
         !self.notify.webhooks.is_empty()
     }
 
-    /// The messages of a webhook, the first one to send first.
+    /// The messages of a webhook, in sending order.
     pub fn deliveries(&self, id: WebhookId) -> impl DoubleEndedIterator<Item = &Arc<Delivery>> {
         self.notify.deliveries.get(&id).into_iter().flatten()
     }
 
-    /// The message that a webhook gets next.
+    /// The next message to send to a webhook.
     pub fn next_delivery(&self, webhook: &Webhook) -> Option<&Arc<Delivery>> {
         let mut waiting = self.deliveries(webhook.id);
         let next = waiting.find(|one| one.state == DeliveryState::Waiting);
         next.filter(|_| webhook.off.is_none())
     }
 
-    /// Whether an account may see and change the webhooks of a project, or those of all.
+    /// Whether an account can view and change the webhooks of a project, or the cluster-wide ones
+    /// if `project` is `None`.
     pub fn may_manage_webhooks(&self, rights: &Rights, project: Option<ProjectId>) -> bool {
         project.map_or(rights.is_admin, |project| self.manages(rights, project))
     }
@@ -275,7 +277,7 @@ impl Catalog {
         if webhook == old {
             return Ok(Reply::Already);
         }
-        // Somebody has taken care of it, so it is tried again at once.
+        // The change may have fixed the problem, so reset the backoff.
         webhook.failing = None;
         if webhook.off.is_some() {
             self.drop_waiting(&mut webhook);
@@ -371,7 +373,7 @@ impl Catalog {
         let Some(queue) = self.notify.deliveries.get_mut(&id) else {
             return Reply::Already;
         };
-        // An earlier leader may have sent it too.
+        // A previous leader may already have delivered this message.
         let is_it = |one: &&mut Arc<Delivery>| {
             one.message == message && one.state == DeliveryState::Waiting
         };
@@ -409,7 +411,7 @@ impl Catalog {
         Reply::Done
     }
 
-    /// Queues a message for each webhook that wants to know of an event.
+    /// Queues a message for each webhook that subscribes to the event.
     pub(super) fn tell_webhooks(&mut self, context: &mut Context, event: &Event) {
         let project = self.project(event.project);
         let is_sealed = project.is_some_and(|project| project.is_sealed);
@@ -427,7 +429,7 @@ impl Catalog {
         }
     }
 
-    /// Removes the webhooks of a project that is removed.
+    /// Removes the webhooks of a removed project.
     pub(crate) fn forget_webhooks_of(&mut self, project: ProjectId) {
         let tables = &mut self.notify;
         let is_its = |webhook: &Webhook| webhook.project == Some(project);
@@ -436,7 +438,8 @@ impl Catalog {
         tables.deliveries.retain(|id, _| webhooks.contains_key(id));
     }
 
-    /// Turns all webhooks off: one may have been removed since the backup that is being restored.
+    /// Disables all webhooks after a restore, because any of them may have been deleted since the
+    /// backup.
     pub(crate) fn stop_webhooks(&mut self) {
         let all: Vec<Webhook> = self.webhooks().cloned().collect();
         for mut webhook in all {
@@ -460,7 +463,7 @@ impl Catalog {
         self.trim(webhook);
     }
 
-    /// Drops the oldest messages above the limits, so that a receiver that is gone does not fill the
+    /// Drops the oldest messages beyond the limits, so that a dead receiver cannot fill the
     /// catalogue.
     fn trim(&mut self, webhook: &mut Webhook) {
         let Some(queue) = self.notify.deliveries.get_mut(&webhook.id) else {

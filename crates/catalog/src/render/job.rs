@@ -1,4 +1,4 @@
-//! Pure: jobs: queued, assigned under a lease, finished, failed, retried.
+//! Pure: the job life cycle: queued, assigned under a lease, finished, failed, retried.
 
 use crate::command::{AssignJob, RenewLease};
 use bincode::{Decode, Encode};
@@ -22,7 +22,7 @@ pub struct Job {
     pub epoch: u32,
     /// Attempts that failed.
     pub failed_attempts: u32,
-    /// Attempts lost with their node or given back.
+    /// Attempts that were lost with their node, or that the node released.
     pub lost_attempts: u32,
     pub created_at: Timestamp,
     pub started_at: Option<Timestamp>,
@@ -76,9 +76,9 @@ pub enum Phase {
 /// Resource use of a job, lightest first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Class {
-    /// Short, and a user waits for it: probe, stills, a subclip.
+    /// Short work that a user is waiting for: a probe, stills or a subclip.
     Interactive,
-    /// Longer, but uses few cores.
+    /// Audio and subtitles, which take longer but use few cores.
     Sound,
     /// A render, which uses all available resources.
     Bulk,
@@ -98,7 +98,7 @@ pub enum Work {
 }
 
 impl Work {
-    /// As in "barred from pieces".
+    /// The plural noun for messages, as in "barred from pieces".
     pub const fn plural(self) -> &'static str {
         match self {
             Self::Probe => "probes",
@@ -338,7 +338,7 @@ impl Catalog {
             State::Running { .. } => return Ok(Reply::Already),
             State::Waiting if job.not_before <= context.at => return Ok(Reply::Already),
             State::Waiting => {
-                // An explicit retry skips the back-off after a failure.
+                // An explicit retry skips the backoff after a failure.
                 job.not_before = context.at;
                 self.put_job(context, job);
                 return Ok(Reply::Done);

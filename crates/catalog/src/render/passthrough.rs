@@ -48,7 +48,7 @@ pub(crate) fn cuts(
     segments(ladder, probe)
 }
 
-/// Selects segments of about the target length from the frames at which one can begin.
+/// Chooses segments of about the target length, starting only at the source's entry points.
 fn segments(ladder: &Ladder, probe: &Probe) -> Result<Vec<u64>, String> {
     let rate = probe.video.frame_rate;
     let wanted = rate.frames_in_ms(ladder.segment_ms.into());
@@ -83,9 +83,9 @@ fn segments(ladder: &Ladder, probe: &Probe) -> Result<Vec<u64>, String> {
     Ok(cuts)
 }
 
-/// Frames between the first of `cuts` and `end` at which every rendition has a keyframe: the cuts,
-/// and the source's own `entries` between them that are at least `apart` frames away from each
-/// other. There are no others, so that all renditions have their keyframes at the same frames.
+/// The frames from the first of `cuts` up to `end` at which every rendition has a keyframe. These
+/// are the cuts, plus the source's own `entries` between them that are at least `apart` frames from
+/// each other. No other keyframes are allowed, so that keyframes line up across renditions.
 pub(crate) fn keys(entries: &[u32], cuts: &[u64], end: u64, apart: u64) -> Vec<u64> {
     let mut keys = Vec::new();
     let ends = cuts.iter().skip(1).copied().chain([end]);
@@ -125,7 +125,7 @@ mod tests {
         vec![rendition("1080p", 1920, 1080), rendition("720p", 1280, 720)]
     }
 
-    /// Thirty seconds at 30 frames per second.
+    /// The cuts of a 30-second source at 30 frames per second.
     fn kept(entries: &[u32]) -> Result<Vec<u64>, String> {
         let mut probe = probe();
         probe.video.frames = 900;

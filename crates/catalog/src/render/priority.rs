@@ -1,7 +1,6 @@
 //! Pure: job priorities set by users.
 //!
-//! A priority orders waiting jobs only; running jobs are not interrupted. `scheduler::placement`
-//! applies it.
+//! The scheduler uses priorities to order queued jobs. Running jobs are never preempted.
 
 use bincode::{Decode, Encode};
 use protocol::id::JobId;
@@ -20,8 +19,8 @@ pub enum PriorityCommand {
     Set(SetPriority) = 0,
 }
 
-/// Sets the priority of a job and of all waiting jobs of its video, because single pieces of a
-/// render are useless. The job of a subclip or an edit proxy is set alone.
+/// Sets the priority of a job and of its video's other unfinished jobs, because a single piece of a
+/// render is useless alone. A subclip or edit proxy job is changed on its own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct SetPriority {
     pub job: JobId,

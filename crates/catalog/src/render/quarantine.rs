@@ -1,4 +1,4 @@
-//! Pure: quarantine: bars a node for a while from work at which it fails repeatedly.
+//! Pure: quarantine, which temporarily bars a node from work that it keeps failing.
 
 use bincode::{Decode, Encode};
 use protocol::failure::{Failure, FailureClass};
@@ -8,8 +8,8 @@ use protocol::time::{Span, Timestamp};
 use super::job::Work;
 use crate::Catalog;
 
-/// Consecutive failures that bar a node. They must concern several videos, since one file may be at
-/// fault.
+/// Number of consecutive failures that bar a node. They must involve several videos, because a
+/// single bad file could be the cause.
 const IN_A_ROW: u32 = 3;
 pub(crate) const VIDEOS: u32 = 2;
 /// Duration of the first bar; doubles each time until the node succeeds.
@@ -28,7 +28,7 @@ pub struct Strikes {
     /// Message of the last failure.
     pub why: String,
     pub bars: u32,
-    /// The node receives no such work until then.
+    /// The node is barred from this kind of work until this time.
     pub barred_until: Option<Timestamp>,
 }
 
@@ -38,7 +38,8 @@ impl Catalog {
         self.strikes.values()
     }
 
-    /// Counts a failure of `node` at `work`, unless the file is at fault.
+    /// Counts a failure of `node` at `work`, unless it was caused by the input file or a
+    /// cancellation.
     pub(crate) fn count_strike(
         &mut self,
         node: NodeId,

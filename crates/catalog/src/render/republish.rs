@@ -43,7 +43,7 @@ impl Catalog {
             generation: id,
             unit: *unit,
         });
-        // The others were forgotten after they had finished.
+        // Recreate the jobs that were pruned after they finished.
         for kind in kinds.filter(|kind| !kept.contains(kind)) {
             let job = context.job_id();
             self.put_job(context, Job::new(job, video, kind, context.at));

@@ -1,7 +1,7 @@
 //! Pure: the units of a generation and their progress.
 //!
-//! A sorted list takes half the memory of a `BTreeMap`, and a large library has a million of them. Both
-//! have the same encoding.
+//! They are stored as a sorted list, which takes half the memory of a `BTreeMap`. A large library
+//! has a million such lists. Both types have the same encoding.
 
 use std::ops::Index;
 
@@ -12,7 +12,7 @@ use protocol::job::Unit;
 
 use super::generation::UnitState;
 
-/// The state of each unit, in their order.
+/// The state of each unit, sorted by unit.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode)]
 pub struct Units(Vec<(Unit, UnitState)>);
 

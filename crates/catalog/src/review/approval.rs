@@ -1,6 +1,6 @@
-//! Pure: verdicts: what each person thinks of a version.
+//! Pure: approvals, in which each reviewer approves a version or requests changes.
 //!
-//! A verdict stays when the link by which it was given is gone, so it has the link's title.
+//! An approval outlives the review link it was given through, so it stores the link's title.
 
 use std::collections::BTreeMap;
 
@@ -20,20 +20,20 @@ use crate::notify::mail::Remark;
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::review::comment::AUTHOR_MAX_CHARS;
 
-/// Maximum number of verdicts on a video; guests may give half of them.
+/// Maximum number of approvals per video. Guests can use half of the limit.
 const VERDICTS_PER_VIDEO_MAX: usize = 200;
 
-/// Whose verdict it is. Append only.
+/// The identity of a reviewer. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 #[repr(u8)]
 pub enum Reviewer {
     Person(PersonId) = 0,
     Guest(GuestId) = 1,
-    /// Somebody in a cluster without people, by the folded name.
+    /// A reviewer without a user account, identified by their folded name.
     Named(String) = 2,
 }
 
-/// The verdict of one person on one version.
+/// One reviewer's decision on one version.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Verdict {
     pub video: VideoId,
@@ -41,11 +41,11 @@ pub struct Verdict {
     pub name: String,
     pub decision: Decision,
     pub at: Timestamp,
-    /// Title of the link by which a guest gave it.
+    /// Title of the review link, if the reviewer is a guest.
     pub link: Option<String>,
 }
 
-/// Gives, changes or takes back a verdict.
+/// Sets, changes or withdraws a reviewer's decision.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct SetVerdict {
     pub video: VideoId,
@@ -56,7 +56,7 @@ pub struct SetVerdict {
 pub(super) type VerdictTable = BTreeMap<(VideoId, Reviewer), Verdict>;
 
 impl Catalog {
-    /// The verdicts on a version, oldest first.
+    /// The reviewers' decisions on a version, oldest first.
     pub fn verdicts(&self, video: VideoId) -> Vec<&Verdict> {
         let mut found: Vec<&Verdict> = of_video(&self.reviews.verdicts, video).collect();
         found.sort_by_key(|verdict| verdict.at);
@@ -114,7 +114,7 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Forgets the verdicts on a video that is deleted for good.
+    /// Removes the approvals of a permanently deleted video.
     pub(crate) fn forget_verdicts(&mut self, video: VideoId) {
         self.reviews.verdicts.retain(|(of, _), _| *of != video);
     }

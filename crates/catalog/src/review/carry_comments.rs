@@ -1,7 +1,8 @@
-//! Pure: open notes that come along to the next version of a film.
+//! Pure: carries unresolved comments over to the next version of a video.
 //!
-//! A node finds their frames in the new version, which takes a while, and can only begin when both are
-//! rendered. Until then the pair waits here, so that the notes are carried exactly once.
+//! A node matches each comment's frames in the new version. This takes a while, and can only start
+//! once both versions are rendered. The pending pair is stored here so that comments are carried
+//! exactly once.
 
 use std::collections::BTreeMap;
 
@@ -17,21 +18,22 @@ use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::review::comment::{Carried, Comment, MARKERS_PER_VIDEO_MAX, Marker};
 
-/// Replies that come along with the notes of one version; a command cannot derive more ids.
+/// Maximum number of replies carried from one version, limited by the number of ids that one
+/// command can derive.
 const REPLIES_MAX: usize = 4_000;
 
-/// The open notes of a version on their way to the next one.
+/// A pending or completed carry-over of comments from one version to the next.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Carry {
     pub from: VideoId,
     pub to: VideoId,
-    /// `None` while their frames are not found yet.
+    /// `None` until the frames have been matched.
     pub carried_at: Option<Timestamp>,
-    /// Notes whose pictures are not in the new version.
+    /// Comments whose frames are not in the new version.
     pub gone: Vec<MarkerId>,
 }
 
-/// Repeats open notes of one version on the next one.
+/// Copies unresolved comments from one version to the next.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct CarryNotes {
     pub from: VideoId,
@@ -39,27 +41,27 @@ pub struct CarryNotes {
     pub notes: Vec<CarriedNote>,
 }
 
-/// Where a note is in the new version.
+/// The position of a comment in the new version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct CarriedNote {
     pub from: MarkerId,
-    /// Id of the note that repeats it.
+    /// Id for the copy of the comment.
     pub marker: MarkerId,
-    /// `None` if its picture is gone.
+    /// `None` if the comment's frames are not in the new version.
     pub frames: Option<FrameRange>,
     pub is_sure: bool,
 }
 
-/// By the new version.
+/// Keyed by the new version.
 pub(super) type CarryTable = BTreeMap<VideoId, Carry>;
 
 impl Catalog {
-    /// The notes that came to `video` from the version before it, or will come.
+    /// The pending or completed carry-over to `video` from its previous version.
     pub fn carry(&self, video: VideoId) -> Option<&Carry> {
         self.reviews.carries.get(&video)
     }
 
-    /// Versions whose notes are still to be carried, unless one of both is deleted.
+    /// Pending carry-overs for which both versions still exist.
     pub fn waiting_carries(&self) -> impl Iterator<Item = &Carry> {
         let waiting = self.reviews.carries.values();
         waiting.filter(|carry| {
@@ -68,25 +70,25 @@ impl Catalog {
         })
     }
 
-    /// Open notes of the version before that `carry` has to bring.
+    /// The unresolved comments that `carry` still has to copy.
     pub fn notes_to_carry(&self, carry: &Carry) -> impl Iterator<Item = &Marker> {
         let open = self.markers_of_video(carry.from);
         let to = carry.to;
         open.filter(move |note| note.resolved.is_none() && !self.is_repeated(note.id, to))
     }
 
-    /// Whether a note of `video` repeats `marker`, or one that repeats it.
+    /// Whether `video` already has a direct or indirect copy of the comment `marker`.
     fn is_repeated(&self, marker: MarkerId, video: VideoId) -> bool {
         self.markers_of_video(video).any(|note| {
             let origin = |id: &MarkerId| Some(self.marker(*id)?.carried.as_ref()?.from);
             let first = note.carried.map(|carried| carried.from);
-            // Versions may form no circle, but notes outlive them.
+            // Bound the walk: version stacks have no cycles, but comments outlive a stack's order.
             let mut origins = std::iter::successors(first, origin).take(MARKERS_PER_VIDEO_MAX);
             origins.any(|from| from == marker)
         })
     }
 
-    /// Lets the open notes of `from` come along to `to`.
+    /// Schedules the unresolved comments of `from` to be carried over to `to`.
     pub(super) fn begin_carry(&mut self, from: VideoId, to: VideoId) {
         if from == to || self.carry(to).is_some_and(|carry| carry.from == from) {
             return;
@@ -132,7 +134,8 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Repeats `old` with its drawings and replies. `None` if its picture is gone, or there is no room.
+    /// Copies `old` with its drawings and replies. Returns `None` if its frames are not in the new
+    /// version or a limit is reached.
     fn repeat(
         &mut self,
         context: &mut Context,
@@ -180,8 +183,8 @@ impl Catalog {
         Some(())
     }
 
-    /// Takes back what came along because of `video`, which is no version of this film any more.
-    /// `together` are the versions so far. What somebody has worked on since stays.
+    /// Undoes the carry-overs to and from `video`, which has left its version stack. `together`
+    /// lists the stack's versions before that. Comments that users have worked on since are kept.
     pub(super) fn undo_carries(
         &mut self,
         context: &mut Context,
@@ -192,7 +195,8 @@ impl Catalog {
         let next: Vec<VideoId> = (next.filter(|carry| carry.from == video))
             .map(|carry| carry.to)
             .collect();
-        // The notes of the next versions first: they may come from an even older version.
+        // Handle later versions first, because their comments may originate in an even older
+        // version.
         for to in next {
             self.undo_carry(context, to);
             let place = together.iter().position(|id| *id == video);
@@ -229,7 +233,8 @@ impl Catalog {
         }
     }
 
-    /// Whether somebody has changed, resolved or answered a carried note since it came.
+    /// Whether a carried comment has been edited, resolved, replied to or drawn on since it was
+    /// copied.
     fn is_touched(&self, note: &Marker, carried_at: Timestamp) -> bool {
         let is_new = |at: Timestamp| at >= carried_at;
         let origin = note.carried.map_or(note.id, |carried| carried.from);
@@ -240,7 +245,7 @@ impl Catalog {
             || (self.strokes(note.id)).any(|stroke| self.stroke(origin, stroke.id).is_none())
     }
 
-    /// Forgets a video that is deleted for good.
+    /// Removes the carry-overs of a permanently deleted video.
     pub(super) fn forget_carries(&mut self, video: VideoId) {
         let carries = &mut self.reviews.carries;
         carries.retain(|to, carry| *to != video && carry.from != video);

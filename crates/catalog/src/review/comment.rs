@@ -1,4 +1,6 @@
-//! Pure: markers on frames of a video, and their comments.
+//! Pure: comments on the frames of a video, and their replies.
+//!
+//! A top-level comment is stored as a `Marker`, and a reply as a `Comment`.
 
 use bincode::{Decode, Encode};
 use protocol::cluster::format_level::{Level, Since};
@@ -17,26 +19,26 @@ use crate::notify::event::What;
 use crate::notify::mail::Remark;
 use crate::outcome::{Effect, Rejection, Reply};
 
-/// Maximum number of markers per video.
+/// Maximum number of top-level comments per video.
 pub const MARKERS_PER_VIDEO_MAX: usize = 2_000;
-/// Maximum number of comments per marker.
+/// Maximum number of replies per comment.
 pub const COMMENTS_PER_MARKER_MAX: usize = 200;
-/// Maximum total size of texts per video: a request for its markers returns all of them.
+/// Maximum total size of the texts on one video, because one request returns all of them.
 pub const TEXTS_PER_VIDEO_MAX_BYTES: u64 = 4 << 20;
-/// Maximum length of a marker or comment text in characters.
+/// Maximum length of a comment or reply in characters.
 pub const TEXT_MAX_CHARS: usize = 4_000;
 /// Maximum length of an author name in characters.
 pub const AUTHOR_MAX_CHARS: usize = 80;
 
-/// Replaces the text of a comment that its author deleted, while the replies of others stay.
+/// Replaces the text of a comment that its author deleted, when other users' replies remain.
 pub const WITHDRAWN_TEXT: &str = "[deleted]";
 
-/// A note on one frame or a range of frames.
+/// A top-level comment on one frame or a range of frames.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Marker {
     pub id: MarkerId,
     pub video: VideoId,
-    /// Frames of the source; the end is exclusive. A marker on one frame has a range of length one.
+    /// Source frames; the end is exclusive. A comment on one frame has a range of length one.
     pub frames: FrameRange,
     pub colour: Colour,
     /// May be empty or have several lines.
@@ -47,47 +49,47 @@ pub struct Marker {
     /// When the text was last edited.
     pub edited_at: Option<Timestamp>,
     pub resolved: Option<Resolved>,
-    /// Who set it, if they had signed in or have a link.
+    /// The author's identity, if they were signed in or used a review link.
     pub by: Since<2, Option<Writer>>,
-    /// Whether people with a link see it too.
+    /// Whether guests of review links can see the comment.
     pub is_shared: Since<2, bool>,
-    /// The note on an older version that this one repeats.
+    /// Set if this comment was carried over from an older version.
     pub carried: Since<2, Option<Carried>>,
 }
 
-/// Where a note on an older version came from.
+/// The origin of a comment that was carried over from an older version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Carried {
     pub from: MarkerId,
-    /// Whether the frame was found for certain.
+    /// Whether the frame was matched with confidence.
     pub is_sure: bool,
 }
 
-/// Who resolved a marker, and when.
+/// Who resolved a comment, and when.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Resolved {
     pub at: Timestamp,
     pub by: String,
 }
 
-/// A reply to a marker.
+/// A reply to a top-level comment.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Comment {
     pub id: CommentId,
-    /// The video of the marker.
+    /// The video of the parent comment.
     pub video: VideoId,
     pub marker: MarkerId,
     pub text: String,
     pub author: String,
     pub created_at: Timestamp,
     pub edited_at: Option<Timestamp>,
-    /// Who wrote it, if they had signed in or have a link.
+    /// The author's identity, if they were signed in or used a review link.
     pub by: Since<2, Option<Writer>>,
-    /// Whether people with a link see it too, if they see the marker.
+    /// Whether guests of review links can see the reply, provided they can see the parent comment.
     pub is_shared: Since<2, bool>,
 }
 
-/// Puts a marker on a video.
+/// Adds a top-level comment to a video.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct CreateMarker {
     pub marker: MarkerId,
@@ -97,27 +99,27 @@ pub struct CreateMarker {
     pub colour: Colour,
     pub text: String,
     pub author: String,
-    /// Whether people with a link see it too. What they write themselves always is.
+    /// Whether guests of review links can see the comment. Comments by guests are always shared.
     pub is_shared: Since<2, bool>,
     pub carried: Since<2, Option<Carried>>,
 }
 
-/// Changes a marker. Fields that are `None` stay unchanged.
+/// Changes a top-level comment. Fields that are `None` stay unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct ChangeMarker {
     pub marker: MarkerId,
     pub frames: Option<FrameRange>,
     pub colour: Option<Colour>,
     pub text: Option<String>,
-    /// Resolves or reopens the marker, with the name of the user who does so.
+    /// Resolves or reopens the comment. `by` is the name of the user who does so.
     pub resolved: Option<bool>,
     pub by: String,
-    /// The text that is replaced. Refused if somebody else has changed it meanwhile.
+    /// The text being replaced. The command is refused if another user has changed it since.
     pub previous: Since<2, Option<String>>,
     pub is_shared: Since<2, Option<bool>>,
 }
 
-/// Replies to a marker.
+/// Replies to a comment.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct CreateComment {
     pub comment: CommentId,
@@ -127,12 +129,12 @@ pub struct CreateComment {
     pub is_shared: Since<2, bool>,
 }
 
-/// Changes the text of a comment.
+/// Changes the text or visibility of a reply.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct ChangeComment {
     pub comment: CommentId,
     pub text: String,
-    /// As for a marker.
+    /// The text being replaced. The command is refused if another user has changed it since.
     pub previous: Since<2, Option<String>>,
     pub is_shared: Since<3, Option<bool>>,
 }
@@ -154,18 +156,18 @@ impl Catalog {
         self.comments.values().map(AsRef::as_ref)
     }
 
-    /// The markers of one video in frame order.
+    /// The top-level comments of one video in frame order.
     pub fn markers_of_video(&self, video: VideoId) -> impl Iterator<Item = &Marker> {
         let set = self.index.markers.by_video.get(&video);
         (set.into_iter().flatten()).filter_map(|(_, id)| self.marker(*id))
     }
 
-    /// Number of unresolved markers of a video.
+    /// Number of unresolved comments on a video.
     pub fn count_of_open_markers(&self, video: VideoId) -> u64 {
         (self.index.markers.open.get(&video)).map_or(0, |set| count(set.len()))
     }
 
-    /// The comments of one marker, oldest first.
+    /// The replies to one comment, oldest first.
     pub fn comments_of_marker(&self, marker: MarkerId) -> impl Iterator<Item = &Comment> {
         let set = self.index.markers.by_marker.get(&marker);
         (set.into_iter().flatten()).filter_map(|(_, id)| self.comment(*id))
@@ -210,7 +212,7 @@ impl Catalog {
         self.check_room(context, marker.video, &marker.text)?;
         let written = marker.clone();
         self.put_marker(context, marker);
-        // Notes that came along from an older version are no news.
+        // Comments carried over from an older version trigger no notifications.
         if written.carried.is_none() {
             self.tell_remark(context, &written, &written.author, Remark::Note(written.id));
         }
@@ -252,7 +254,7 @@ impl Catalog {
         if let Some(is_shared) = is_shared {
             marker.is_shared = Since(is_shared);
         }
-        // Whoever moves a carried note, or writes in it, has looked at its frame.
+        // A user who moves or edits a carried comment has checked its frame.
         if is_looked_at && let Some(carried) = &mut marker.carried.0 {
             carried.is_sure = true;
         }
@@ -269,7 +271,7 @@ impl Catalog {
         }
         let changed = marker.clone();
         self.put_marker(context, marker);
-        // The page sets a marker first, and its text when it is written.
+        // The web UI creates an empty comment first, so notify when it gets its text.
         if old.text.is_empty() {
             self.tell_remark(context, &changed, &changed.author, Remark::Note(id));
         }
@@ -370,7 +372,7 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Tells people and programs about a new text at a marker.
+    /// Notifies users and webhooks of a new comment or reply.
     fn tell_remark(&mut self, context: &mut Context, at: &Marker, author: &str, remark: Remark) {
         let text = self.text_of(remark).unwrap_or_default().to_owned();
         if text.is_empty() {
@@ -457,14 +459,14 @@ impl Catalog {
             })
     }
 
-    // Inserting and removing records with index updates, as in `tables`.
+    // These functions insert and remove records and keep the indexes up to date.
 
     pub(crate) fn put_marker(&mut self, context: &mut Context, marker: Marker) {
         context.wake(Effect::MarkerChanged(marker.id));
         self.load_marker(marker);
     }
 
-    /// Removes a marker with its comments.
+    /// Removes a comment with its replies and drawings.
     pub(crate) fn remove_marker(&mut self, context: &mut Context, id: MarkerId) {
         let comments: Vec<_> = self
             .comments_of_marker(id)
@@ -519,8 +521,8 @@ impl Catalog {
     }
 }
 
-/// The part of `limit` that the one who asks may use. Guests get half, so that a stranger with a link
-/// cannot leave the team without room.
+/// The part of `limit` that the caller can use. Guests get half, so that anyone with a review link
+/// cannot use up the team's allowance.
 fn room(context: &Context, limit: u64) -> u64 {
     match Catalog::guest_behind(context) {
         Some(_) => limit / 2,
@@ -528,7 +530,7 @@ fn room(context: &Context, limit: u64) -> u64 {
     }
 }
 
-/// Rejects an empty comment.
+/// Rejects a reply that is empty or otherwise invalid.
 fn check_comment(text: &str) -> Result<(), Rejection> {
     if text.trim().is_empty() {
         return Err(Rejection::WrongState {
@@ -539,7 +541,7 @@ fn check_comment(text: &str) -> Result<(), Rejection> {
     limits::check_text("the comment", text, TEXT_MAX_CHARS)
 }
 
-/// Refuses a change to a text that its author has not seen.
+/// Refuses an edit that is based on an outdated text.
 fn check_previous(previous: Option<&str>, current: &str) -> Result<(), Rejection> {
     if previous.is_none_or(|previous| previous == current) {
         return Ok(());

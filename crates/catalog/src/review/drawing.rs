@@ -1,7 +1,8 @@
-//! Pure: drawings on the frames of a marker.
+//! Pure: drawings on the frames of a comment.
 //!
-//! Each line is a record of its own, so that two people who draw at once lose nothing. Places belong
-//! to the displayed frame and not to the player, so a drawing stays in place at every size.
+//! Each stroke is a separate record, so two users can draw at once without losing anything.
+//! Coordinates are relative to the displayed frame, not the player, so a drawing stays in place at
+//! every size.
 
 use std::collections::BTreeMap;
 
@@ -16,10 +17,11 @@ use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 
-/// Maximum number of drawings on one marker, and of points in all of them: together about 32 KiB.
+/// Maximum number of strokes per comment, and of points in all of them: about 32 KiB in total.
 const STROKES_PER_MARKER_MAX: usize = 200;
 const POINTS_PER_MARKER_MAX: usize = 8_000;
-/// A request for the comments of a video returns all of its drawings.
+/// Maximum number of points per video, because a request for its comments returns all of its
+/// drawings.
 pub const POINTS_PER_VIDEO_MAX: usize = 200_000;
 
 /// One line, arrow or box.
@@ -35,7 +37,7 @@ pub struct Stroke {
     pub by: Option<Writer>,
 }
 
-/// Draws on the frames of a marker.
+/// Adds a stroke to a comment.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Draw {
     pub stroke: StrokeId,
@@ -49,7 +51,7 @@ pub struct Draw {
 pub(super) type StrokeTable = BTreeMap<(MarkerId, StrokeId), Stroke>;
 
 impl Catalog {
-    /// The drawings of a marker, in the order in which they were begun.
+    /// The strokes of a comment, in the order in which they were started.
     pub fn strokes(&self, marker: MarkerId) -> impl Iterator<Item = &Stroke> {
         let found = self.reviews.strokes.range((marker, StrokeId::LEAST)..);
         let found = found.take_while(move |((of, _), _)| *of == marker);
@@ -111,7 +113,7 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Refuses a drawing for which its video has no room.
+    /// Refuses a stroke that would exceed its video's limit on points.
     pub(crate) fn check_points(&self, by: Option<By>, draw: &Draw) -> Result<(), Rejection> {
         let is_new = self.stroke(draw.marker, draw.stroke).is_none();
         match self.marker(draw.marker).filter(|_| is_new) {
@@ -120,7 +122,7 @@ impl Catalog {
         }
     }
 
-    /// Guests get half of the room, as for comments.
+    /// Checks that a video can take `more` points. Guests get half of the limit, as for comments.
     pub(crate) fn check_points_of_video(
         &self,
         by: Option<By>,
@@ -157,7 +159,7 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Removes the drawings of a marker, and returns them.
+    /// Removes and returns the strokes of a comment.
     pub(crate) fn take_strokes(&mut self, marker: MarkerId) -> Vec<Stroke> {
         let ids: Vec<StrokeId> = self.strokes(marker).map(|stroke| stroke.id).collect();
         let strokes = &mut self.reviews.strokes;

@@ -1,5 +1,5 @@
-//! Pure: review commands: tags, bins, saved searches, subclip order, markers, comments, drawings,
-//! versions and verdicts.
+//! Pure: review commands for tags, bins, saved searches, subclip order, comments, drawings,
+//! versions and approvals.
 
 pub mod approval;
 pub mod carry_comments;
@@ -32,7 +32,7 @@ use version::AddVersion;
 pub use tables::ReviewRecord;
 pub(crate) use tables::ReviewTables;
 
-/// Changes to what people say about videos, and how they sort them. Append only.
+/// Commands for reviewing and organising videos. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum ReviewCommand {
@@ -40,7 +40,7 @@ pub enum ReviewCommand {
     Label(SetLabels) = 0,
     CreateBin(CreateBin) = 1,
     RenameBin(RenameBin) = 2,
-    /// Deletes a bin and those inside it; their videos stay in the library.
+    /// Deletes a bin and its nested bins. Their videos stay in the library.
     DeleteBin {
         bin: BinId,
     } = 3,
@@ -68,7 +68,7 @@ pub enum ReviewCommand {
         stroke: Only<2, (MarkerId, StrokeId)>,
     } = 15,
     AddVersion(Only<2, AddVersion>) = 16,
-    /// Makes a video a film of its own again.
+    /// Removes a video from its version stack.
     RemoveVersion {
         video: Only<2, VideoId>,
     } = 17,

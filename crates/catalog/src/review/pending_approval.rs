@@ -1,7 +1,7 @@
-//! Pure: whose verdict a film waits for, and what all verdicts on a version come to.
+//! Pure: the pending reviewers of a video, and its overall approval status.
 //!
-//! The newest version of a film waits for people who were asked, for those who judged an earlier
-//! version, and for the guests of links that ask for verdicts.
+//! The newest version is waiting for users who were asked to review it, for reviewers of earlier
+//! versions, and for the guests of review links that ask for approval.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,37 +19,38 @@ use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::review::comment::AUTHOR_MAX_CHARS;
 
-/// Maximum number of people who are asked for a verdict on a video.
+/// Maximum number of requested reviewers per video.
 const ASKED_MAX: usize = 100;
 
-/// Asks somebody for a verdict on a film, or no longer.
+/// Requests a reviewer's approval of a video, or withdraws the request.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct AskForVerdict {
     pub video: VideoId,
-    /// A person, or a name where nobody signs in.
+    /// A user, or just a name if the cluster has no user accounts.
     pub reviewer: Reviewer,
-    /// Used where nobody signs in.
+    /// The display name, used if the cluster has no user accounts.
     pub name: String,
     pub is_asked: bool,
 }
 
 pub(super) type AskedTable = BTreeMap<(VideoId, Reviewer), AskForVerdict>;
 
-/// Somebody whose verdict a film waits for.
+/// A reviewer who has not yet decided on a video.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Awaited {
-    /// The name of the person or guest, or the title of a link whose guests have not judged yet.
+    /// The name of the user or guest, or the title of a review link on which no guest has decided
+    /// yet.
     pub name: String,
     pub person: Option<PersonId>,
-    /// Title of the link of a guest.
+    /// Title of the review link, if the reviewer is a guest.
     pub link: Option<String>,
 }
 
-/// Whose verdicts a list of films waits for.
+/// A list filter that selects the videos waiting for one reviewer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum WaitsFor {
     Person(PersonId),
-    /// A name of a person or guest, or the title of a link.
+    /// The name of a user or guest, or the title of a review link.
     Name(String),
 }
 
@@ -103,7 +104,7 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Whose verdict a version waits for; nobody's if it is not the newest one.
+    /// The pending reviewers of a version. Empty unless it is the newest version.
     pub fn awaited(&self, video: VideoId) -> Vec<Awaited> {
         let versions = self.versions(video);
         let Some(project) = self.video(video).map(|video| *video.project) else {
@@ -140,12 +141,12 @@ impl Catalog {
                 person: None,
                 link: None,
             }),
-            // Guests are expected for as long as their link works.
+            // Guests are added below, and only while their link is active.
             Reviewer::Person(_) | Reviewer::Named(_) | Reviewer::Guest(_) => None,
         };
         let mut awaited: Vec<Awaited> = expected.iter().filter_map(named).collect();
         for share in self.shares_that_ask(video, &versions) {
-            // A visit is noted a while after the verdict.
+            // Also match by title, because a visit is recorded some time after the decision.
             let is_by_link = |verdict: &Verdict| match verdict.reviewer {
                 Reviewer::Guest(guest) => {
                     verdict.link.as_ref() == Some(&share.title)
@@ -175,7 +176,7 @@ impl Catalog {
         awaited
     }
 
-    /// What all verdicts on a version come to: one request for changes counts more than any approval.
+    /// The overall approval status of a version. One request for changes outweighs all approvals.
     pub fn review_state(&self, video: VideoId) -> Option<ReviewState> {
         let verdicts = || of_video(&self.reviews.verdicts, video);
         if verdicts().any(|verdict| verdict.decision == Decision::NeedsChanges) {
@@ -187,7 +188,8 @@ impl Catalog {
         verdicts().next().map(|_| ReviewState::Approved)
     }
 
-    /// The videos in this state that wait for this verdict; `None` matches all.
+    /// The videos with this approval status that are waiting for this reviewer. A filter of `None`
+    /// matches all.
     pub(crate) fn in_review(
         &self,
         state: Option<ReviewState>,
@@ -208,12 +210,12 @@ impl Catalog {
         found
     }
 
-    /// Forgets who was asked for a verdict on a video that is deleted for good.
+    /// Removes the approval requests of a permanently deleted video.
     pub(crate) fn forget_awaited(&mut self, video: VideoId) {
         self.reviews.asked.retain(|(of, _), _| *of != video);
     }
 
-    /// The people who may give verdicts in a project.
+    /// The users who can approve videos in a project.
     pub fn reviewers(&self, project: ProjectId) -> impl Iterator<Item = &Person> {
         let people = self.people();
         people.filter(move |person| self.may_judge(person.id, project))
@@ -225,8 +227,8 @@ impl Catalog {
         })
     }
 
-    /// The links that ask their guests for a verdict on `video`, by name. Those in a shared bin are not
-    /// waited for: a bin has all the takes of a day.
+    /// The review links that list `video` individually and ask guests for approval. Videos in a
+    /// shared bin do not count, because a bin can hold all of a day's takes.
     fn shares_that_ask<'a>(
         &'a self,
         video: VideoId,
@@ -249,7 +251,7 @@ impl Catalog {
     }
 }
 
-/// What a table has about a video.
+/// The entries of a table that belong to one video.
 pub(super) fn of_video<T>(
     table: &BTreeMap<(VideoId, Reviewer), T>,
     video: VideoId,

@@ -1,7 +1,7 @@
-//! Pure: links by which people without an account watch, comment and decide.
+//! Pure: review links, which let guests watch, comment and approve without an account.
 //!
-//! A link belongs to its project, so it works on when the person who made it leaves. Every request of
-//! a guest is checked against the link as it is at that moment: see [`Catalog::open_share`] and
+//! A link belongs to its project, so it keeps working after its creator leaves. Every guest request
+//! is checked against the link's current state; see [`Catalog::open_share`] and
 //! [`Catalog::shares_video`].
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,22 +20,20 @@ use crate::limits::{self, count};
 use crate::notify::event::{Event, What};
 use crate::outcome::{Effect, Rejection, Reply};
 
-/// Maximum number of links, ended ones included.
+/// Maximum number of review links, including expired and disabled ones.
 const SHARES_MAX: usize = 50_000;
-/// Maximum number of items behind one link.
+/// Maximum number of items per link.
 pub const ITEMS_MAX: usize = 100;
-/// Maximum number of videos that a link shows; a bin may have more.
+/// Maximum number of videos that a link shows, even if its bins contain more.
 pub const VIDEOS_MAX: usize = 500;
 const TITLE_MAX_CHARS: usize = 200;
 const WELCOME_MAX_CHARS: usize = 2_000;
 const PASSPHRASE_MAX_BYTES: usize = 300;
-/// Maximum number of guests that are remembered for each link; the first to be forgotten is the one
-/// who was not there for the longest time.
+/// Maximum number of guests recorded per link. The least recently seen guest is dropped first.
 const VISITS_MAX: usize = 500;
 const GUEST_NAME_MAX_CHARS: usize = 80;
 
-/// The part of a link's address that cannot be guessed. Kept in clear, so that the link can be copied
-/// again.
+/// The unguessable part of a link's URL. Stored unhashed, so that users can copy the link again.
 #[derive(Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct ShareSecret(pub [u8; 16]);
 
@@ -45,7 +43,7 @@ impl fmt::Debug for ShareSecret {
     }
 }
 
-/// The hash of a passphrase as a PHC string.
+/// The hash of a link's password as a PHC string.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 pub struct PassphraseHash(pub String);
 
@@ -55,32 +53,32 @@ impl fmt::Debug for PassphraseHash {
     }
 }
 
-/// Something that a link shows. Append only.
+/// An item that a review link shows. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 #[repr(u8)]
 pub enum ShareItem {
     Video(VideoId) = 0,
     Clip(ClipId) = 1,
-    /// All videos in a bin and in those inside it.
+    /// All videos in a bin and its nested bins.
     Bin(BinId) = 2,
-    /// The newest version of this video, whatever it is when somebody looks.
+    /// The newest version of this video at the time of each request.
     NewestOf(VideoId) = 3,
 }
 
-/// A link.
+/// A review link.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Share {
     pub id: ShareId,
     pub secret: ShareSecret,
     pub project: ProjectId,
     pub title: String,
-    /// A few words above the videos; may be empty.
+    /// A message shown above the videos; may be empty.
     pub welcome: String,
     pub items: Vec<ShareItem>,
     pub passphrase: Option<PassphraseHash>,
-    /// `None`: until somebody ends it.
+    /// Expiry time; `None` if the link never expires.
     pub ends_at: Option<Timestamp>,
-    /// When somebody ended it.
+    /// When the link was disabled.
     pub ended_at: Option<Timestamp>,
     pub comments: bool,
     pub verdicts: bool,
@@ -89,12 +87,12 @@ pub struct Share {
     pub created_by: Option<PersonId>,
 }
 
-/// What a guest has watched with a link.
+/// A guest's viewing activity on one link.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Visit {
     pub share: ShareId,
     pub guest: GuestId,
-    /// As the guest wrote it with a comment or a verdict; empty before.
+    /// The name that the guest entered with a comment or approval; empty until then.
     pub name: String,
     pub first_at: Timestamp,
     pub last_at: Timestamp,
@@ -102,11 +100,11 @@ pub struct Visit {
     pub watched: BTreeMap<VideoId, u16>,
 }
 
-/// The frame that everybody with the link sees while they watch together.
+/// The shared playback position while a link's guests watch together.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Leading {
     pub share: ShareId,
-    /// Name of the one who leads.
+    /// Name of the guest who controls playback.
     pub name: String,
     pub guest: GuestId,
     pub video: VideoId,
@@ -116,7 +114,7 @@ pub struct Leading {
     pub at: Timestamp,
 }
 
-/// Changes to links. Append only.
+/// Changes to review links. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum ShareCommand {
@@ -125,14 +123,14 @@ pub enum ShareCommand {
     Delete {
         share: ShareId,
     } = 2,
-    /// What guests have watched since the last time; proposed by the node that they use.
+    /// Guests' viewing activity since the last report. Proposed by the node that serves them.
     Visited {
         visits: Vec<Visit>,
     } = 3,
     Lead(Lead) = 4,
 }
 
-/// Creates a link in the project of the request.
+/// Creates a review link in the request's project.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct CreateShare {
     pub share: ShareId,
@@ -147,24 +145,25 @@ pub struct CreateShare {
     pub downloads: BTreeSet<Download>,
 }
 
-/// Changes a link. Fields that are `None` stay unchanged.
+/// Changes a review link. Fields that are `None` stay unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct ChangeShare {
     pub share: ShareId,
     pub title: Option<String>,
     pub welcome: Option<String>,
     pub items: Option<Vec<ShareItem>>,
-    /// `Some(None)` removes it. Guests have to type the new one.
+    /// `Some(None)` removes the password. After a change, guests must enter the new one.
     pub passphrase: Option<Option<PassphraseHash>>,
     pub ends_at: Option<Option<Timestamp>>,
-    /// `true` ends the link at once, `false` opens it again.
+    /// `true` disables the link immediately, and `false` enables it again.
     pub is_ended: Option<bool>,
     pub comments: Option<bool>,
     pub verdicts: Option<bool>,
     pub downloads: Option<BTreeSet<Download>>,
 }
 
-/// Shows everybody with the link the same frame; `video` is `None` to stop that.
+/// Sets the playback position that the link's other guests follow. A `video` of `None` stops
+/// leading.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Lead {
     pub share: ShareId,
@@ -175,13 +174,13 @@ pub struct Lead {
     pub is_playing: bool,
 }
 
-/// Links, their guests, and who leads.
+/// Review links, their guests, and their shared playback positions.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct ShareTables {
     pub(super) shares: BTreeMap<ShareId, Share>,
     pub(super) visits: BTreeMap<(ShareId, GuestId), Visit>,
     pub(super) leading: BTreeMap<ShareId, Leading>,
-    /// Derived: the links that name a video, or its newest version.
+    /// Derived: for each video, the links that list it directly or as `NewestOf`.
     pub(super) by_video: BTreeMap<VideoId, BTreeSet<ShareId>>,
 }
 
@@ -209,7 +208,7 @@ impl ShareTables {
     }
 }
 
-/// The videos that a link names one by one.
+/// The videos that a link lists individually.
 fn named(share: &Share) -> impl Iterator<Item = VideoId> {
     share.items.iter().filter_map(|item| match item {
         ShareItem::Video(video) | ShareItem::NewestOf(video) => Some(*video),
@@ -218,7 +217,7 @@ fn named(share: &Share) -> impl Iterator<Item = VideoId> {
 }
 
 impl Share {
-    /// Whether the link is there for guests at `now`.
+    /// Whether the link is neither disabled nor expired at `now`.
     pub fn is_open(&self, now: Timestamp) -> bool {
         self.ended_at.is_none() && self.ends_at.is_none_or(|end| now < end)
     }
@@ -233,7 +232,7 @@ impl Catalog {
         self.reviews.shares.shares.values()
     }
 
-    /// Who used a link.
+    /// The guests who have used a link.
     pub fn visits(&self, share: ShareId) -> impl Iterator<Item = &Visit> {
         let all = &self.reviews.shares.visits;
         let of_share = (share, GuestId::LEAST)..;
@@ -249,7 +248,7 @@ impl Catalog {
         self.reviews.shares.leading.get(&share)
     }
 
-    /// The link, if guests may use it at `now`.
+    /// The link, if guests can use it at `now`.
     pub fn open_share(&self, id: ShareId, now: Timestamp) -> Option<&Share> {
         let share = self.share(id).filter(|share| share.is_open(now))?;
         let project = self.project(share.project);
@@ -257,7 +256,7 @@ impl Catalog {
         (!is_closed).then_some(share)
     }
 
-    /// Whether a link shows a video at this moment.
+    /// Whether a link currently shows a video.
     pub fn shares_video(&self, share: &Share, id: VideoId) -> bool {
         let Some(video) = self.video(id) else {
             return false;
@@ -275,7 +274,7 @@ impl Catalog {
             })
     }
 
-    /// What a link shows at this moment: videos, or a subclip of one, in the order of its items.
+    /// The videos and subclips that a link currently shows, in the order of its items.
     pub fn shared(&self, share: &Share) -> Vec<(VideoId, Option<ClipId>)> {
         let mut shown = Vec::new();
         for item in &share.items {
@@ -386,7 +385,7 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Tells the team that films wait for other people than before.
+    /// Reports the link's videos as changed, because their pending reviewers may now differ.
     fn wake_named(&self, context: &mut Context, share: &Share) {
         for video in named(share) {
             context.wake(Effect::VideoChanged(self.newest_version(video)));
@@ -438,7 +437,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// The project of something that a link could show.
+    /// The project that a link item belongs to.
     pub fn project_of_item(&self, item: ShareItem) -> Option<ProjectId> {
         let of_video = |id: VideoId| Some(*self.video(id)?.project);
         match item {
@@ -487,7 +486,7 @@ impl Catalog {
         }
     }
 
-    /// Removes the links of a project that is removed.
+    /// Removes the review links of a removed project.
     pub(crate) fn forget_shares_of(&mut self, project: ProjectId) {
         let of_project = self.shares().filter(|share| share.project == project);
         let ids: Vec<ShareId> = of_project.map(|share| share.id).collect();
@@ -496,7 +495,8 @@ impl Catalog {
         }
     }
 
-    /// Ends all links: somebody may have ended one since the backup that is being restored.
+    /// Disables all links after a restore, because any of them may have been disabled since the
+    /// backup.
     pub(crate) fn end_shares(&mut self) {
         for share in self.reviews.shares.shares.values_mut() {
             share.ended_at = share.ended_at.or(Some(self.at));
@@ -598,8 +598,8 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Refuses what a link does not allow its guests at this moment. Everything that they may change
-    /// belongs to a video.
+    /// Refuses a guest's action unless the link currently allows it. Everything that a guest can
+    /// change belongs to a video.
     pub(crate) fn check_guest(
         &self,
         context_at: Timestamp,
@@ -615,7 +615,7 @@ impl Catalog {
         })
     }
 
-    /// The guest who asked for a command.
+    /// The guest who issued the current command, if any.
     pub(crate) fn guest_behind(context: &Context) -> Option<GuestId> {
         match context.by.map(|by| by.who) {
             Some(Who::Guest { guest, .. }) => Some(guest),

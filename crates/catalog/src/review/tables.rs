@@ -1,4 +1,4 @@
-//! Pure: the records of links, versions, verdicts and drawings.
+//! Pure: the records of review links, versions, approvals and drawings.
 
 use bincode::{Decode, Encode};
 

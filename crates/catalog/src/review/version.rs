@@ -1,7 +1,7 @@
-//! Pure: versions: several videos that are one film, oldest first.
+//! Pure: version stacks, which group the versions of a video from oldest to newest.
 //!
-//! A version is a video like any other. A deleted one leaves its place free for as long as it can be
-//! restored.
+//! Each version is an ordinary video. A deleted version keeps its position in the stack for as long
+//! as it can be restored.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,29 +16,29 @@ use crate::limits::{self, count};
 use crate::notify::event::What;
 use crate::outcome::{Effect, Rejection, Reply};
 
-/// Maximum number of versions of one film.
+/// Maximum number of versions per stack.
 const VERSIONS_MAX: usize = 200;
 
-/// The versions of a film, oldest first.
+/// The versions of a video, oldest first.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Stack {
     pub id: StackId,
     pub videos: Vec<VideoId>,
 }
 
-/// Makes a video, with its own versions, the next version after `onto`.
+/// Inserts a video, along with its own versions, as the next version after `onto`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct AddVersion {
     pub video: VideoId,
     pub onto: VideoId,
-    /// Id of the stack if `onto` has no other versions yet.
+    /// Id for the new stack, if `onto` is not in one yet.
     pub stack: StackId,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct StackTables {
     stacks: BTreeMap<StackId, Stack>,
-    /// Derived.
+    /// Derived: the stack of each video.
     by_video: BTreeMap<VideoId, StackId>,
 }
 
@@ -47,7 +47,7 @@ impl StackTables {
         self.stacks.values()
     }
 
-    /// Stores a stack, or removes it if it has less than two versions.
+    /// Stores a stack, or removes it if it has fewer than two versions.
     pub(super) fn put(&mut self, stack: Stack) {
         if let Some(old) = self.stacks.remove(&stack.id) {
             for video in old.videos {
@@ -76,7 +76,8 @@ impl StackTables {
 }
 
 impl Catalog {
-    /// The versions of the film that a video belongs to, oldest first; at least the video itself.
+    /// The versions in a video's stack, oldest first. A video without a stack is its own only
+    /// version.
     pub fn versions(&self, video: VideoId) -> Vec<VideoId> {
         let Some(stack) = self.reviews.stacks.of(video) else {
             return vec![video];
@@ -85,13 +86,13 @@ impl Catalog {
         videos.filter(|id| self.video(*id).is_some()).collect()
     }
 
-    /// As [`Self::versions`], with those in the trash.
+    /// Like [`Self::versions`], but includes versions in the trash.
     pub(crate) fn versions_with_trashed(&self, video: VideoId) -> Vec<VideoId> {
         let stack = self.reviews.stacks.of(video);
         stack.map_or_else(|| vec![video], |stack| stack.videos.clone())
     }
 
-    /// Whether a film has other versions, deleted ones included.
+    /// Whether a video has other versions, including deleted ones.
     pub(crate) fn has_versions(&self, video: VideoId) -> bool {
         self.reviews.stacks.of(video).is_some()
     }
@@ -101,7 +102,7 @@ impl Catalog {
         self.versions(video).last().copied().unwrap_or(video)
     }
 
-    /// Marks the versions of a film in the index that have a newer one.
+    /// Updates the index of superseded versions for a video's stack.
     pub(crate) fn index_versions(&mut self, of: VideoId) {
         let versions = self.versions(of);
         let newest = versions.last().copied();
@@ -125,8 +126,9 @@ impl Catalog {
         }
     }
 
-    /// The newest versions of films in the same project whose file names differ from that of `video`
-    /// only in their number, such as `cut_v3.mov` beside `cut_v4.mov`; the next lower number first.
+    /// Suggests videos that `video` could be the next version of. Candidates are in the same
+    /// project, are the newest in their stack, and have the same file name with a lower number,
+    /// such as `cut_v3.mov` for `cut_v4.mov`. The closest number comes first.
     pub fn version_candidates(&self, video: VideoId) -> Vec<VideoId> {
         let Some(new) = self.video(video) else {
             return Vec::new();
@@ -237,7 +239,7 @@ impl Catalog {
         }
     }
 
-    /// Forgets a video that is deleted for good.
+    /// Removes a permanently deleted video from its stack.
     pub(crate) fn forget_version(&mut self, video: VideoId) {
         let others = self.versions(video);
         self.reviews.stacks.remove(video);
@@ -263,14 +265,15 @@ impl Catalog {
     }
 }
 
-/// Words before a number that counts recordings or parts of a film instead of versions.
+/// Words that mark the following number as a take, scene, reel or similar, rather than a version.
 const NO_VERSIONS: &[&str] = &[
     "c", "cam", "camera", "card", "clip", "day", "dsc", "episode", "ep", "img", "part", "r",
     "reel", "roll", "sc", "scene", "sh", "shot", "t", "take", "tk",
 ];
 
-/// Splits `Cut_v04.mov` into what all versions have in common, and 4. `None` without a number of a
-/// version: `v` and digits, or digits at the end of the name, but not those of a take.
+/// Splits a name such as `Cut_v04.mov` into the part that all versions share and the version
+/// number, 4. A version number is `v` followed by digits, or digits at the end of the name that do
+/// not number a take. Returns `None` if there is none.
 fn numbered(filename: &str) -> Option<(String, u32)> {
     let name = folded(filename);
     let stem = name.rsplit_once('.').map_or(&*name, |(stem, _)| stem);
@@ -323,7 +326,7 @@ mod tests {
         check("spot v9 final.mov", "spot v10.mov", false);
         check("trailer-2.mov", "trailer-3.mov", true);
         check("v1.mov", "v2.mov", true);
-        // Camera files are no versions of each other.
+        // Camera files are not versions of each other.
         check("A001C0012.mov", "A001C0013.mov", false);
         check("cut.mov", "cut_v2.mov", false);
         // Neither are takes, scenes and clips.

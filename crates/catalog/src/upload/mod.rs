@@ -55,7 +55,7 @@ impl OpenUpload {
     /// The command that opens the upload. `key` identifies the file, so that the upload can be
     /// resumed on another node; `token` is the API token that the file is charged to.
     ///
-    /// The variant in the log depends on which of the two there are.
+    /// The command's variant depends on which of the two are given.
     pub fn into_command(self, key: Option<FileKey>, token: Option<BlobHash>) -> Command {
         match (token, key) {
             (Some(token), key) => Command::Access(AccessCommand::OpenUpload(OpenCharged {
@@ -97,7 +97,7 @@ impl Catalog {
                 what: format!("upload {upload}"),
             });
         }
-        // Also in the trash, from which it could come back.
+        // Videos in the trash count too, because they can be restored.
         if self.original(video).is_some() {
             return Err(Rejection::Exists {
                 what: format!("video {video}"),
@@ -189,8 +189,8 @@ impl Catalog {
         Ok(Reply::UploadCompleted { video: id })
     }
 
-    /// Whether the account that began an upload may still add videos to its project. A video of
-    /// somebody who may not goes into the trash, where a manager finds it.
+    /// Whether the account that started an upload can still add videos to its project. If not, the
+    /// video goes to the trash, where a manager can find it.
     fn may_keep_upload(&self, video: VideoId) -> bool {
         let project = self.video(video).map(|video| *video.project);
         let (Some(project), Some(owner)) = (project, self.owner(video)) else {

@@ -30,11 +30,12 @@ pub enum IngestCommand {
     Adopt(AdoptOriginal) = 3,
     /// The upload no longer needs its donor.
     Gathered(Gathered) = 4,
-    /// The client has deleted a finished upload: its video stays, but its address is gone.
+    /// The client has terminated a finished upload. The video stays, but the upload URL stops
+    /// working.
     Terminate { upload: Only<2, UploadId> } = 5,
 }
 
-/// Opens an upload with a file key, by which any node finds it again.
+/// Opens an upload with a file key, which lets any node find it again.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct OpenWithKey {
     pub open: OpenUpload,
@@ -47,7 +48,7 @@ pub struct MoveUpload {
     pub upload: UploadId,
     pub from: NodeId,
     pub to: NodeId,
-    /// A running node that still has chunks, which `to` will fetch.
+    /// A running node that still has chunks of the upload. Node `to` will fetch them from it.
     pub donor: Option<NodeId>,
 }
 
@@ -68,7 +69,7 @@ pub struct AdoptOriginal {
     pub blob: BlobHash,
 }
 
-/// `node` has fetched all chunks from the donor, which may delete its copies.
+/// Reports that `node` has fetched all chunks from the donor, which can now delete its copies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Gathered {
     pub upload: UploadId,
@@ -183,7 +184,7 @@ impl Catalog {
 
     fn gathered(&mut self, context: &mut Context, command: Gathered) -> Result<Reply, Rejection> {
         let mut open = self.upload_or_refuse(command.upload)?;
-        // The upload may have moved again, and then it has another donor.
+        // The upload may have moved again, in which case it has a different donor.
         if open.node != command.node || open.donor.is_none() {
             return Ok(Reply::Already);
         }
@@ -229,7 +230,7 @@ impl Catalog {
             blob,
         } = command;
         limits::check_filename(&filename, &self.settings)?;
-        // After a restore no node may have a copy, and then the file must be uploaded.
+        // After a restore, it is possible that no node has a copy. The file must then be uploaded.
         let known = || {
             let videos = self.originals_of_blob(&blob);
             videos.filter(|video| !video.copies.is_empty())

@@ -1,4 +1,4 @@
-//! Camera raw and its proxies: what becomes a video, and from which file it is rendered.
+//! Camera raw and camera proxies: which files become videos, and which file is rendered.
 
 use catalog::Command;
 use catalog::cluster::format_level::RaiseLevel;
@@ -54,7 +54,7 @@ impl Card {
         self.0.assert_sound();
     }
 
-    /// A worker cannot read the file that it was given.
+    /// Fails the video's probe, as if the worker could not read the file.
     fn fail_probe(&mut self, number: u64, code: &str) {
         let jobs = self.0.catalog.jobs_of_video(video_id(number));
         let mut waiting = jobs.filter(|job| job.state == State::Waiting);
@@ -101,7 +101,7 @@ fn raw_clips_are_shown_from_the_proxies_of_their_camera() {
     assert_eq!(card.status(1), Status::Kept, "the proxy is not whole");
     complete(&mut card.0, 2);
     assert_eq!(card.status(1), Status::Probing);
-    // Where there is a decoder, it is rendered from its own file.
+    // The raw file is tried first, in case the node has a decoder for it.
     assert_eq!(card.footage(1), 1);
     card.fail_probe(1, "not_media");
     assert_eq!((card.status(1), card.footage(1)), (Status::Probing, 2));
@@ -109,7 +109,7 @@ fn raw_clips_are_shown_from_the_proxies_of_their_camera() {
     assert_eq!(card.status(1), Status::Rendering);
     assert_eq!(card.status(2), Status::Kept);
 
-    // The other way round.
+    // Now the proxy arrives before the raw file.
     card.upload(3, "Proxy/A001_C002.mp4");
     card.upload(4, "A001_C002.braw");
     card.upload(5, "A001_C003.braw");
@@ -125,7 +125,7 @@ fn a_clip_that_cannot_be_decoded_waits_for_its_proxy() {
     assert_eq!(card.status(1), Status::Failed);
     card.upload(2, "XDROOT/Sub/C0001S01.MP4");
     assert_eq!((card.status(1), card.footage(1)), (Status::Probing, 2));
-    // The proxy is broken as well: the clip says so, and does not try it for ever.
+    // The proxy is broken too, so the video fails instead of retrying forever.
     card.fail_probe(1, "undecodable");
     assert_eq!(card.status(1), Status::Failed);
 }

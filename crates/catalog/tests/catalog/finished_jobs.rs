@@ -1,4 +1,4 @@
-//! Finished jobs leave the catalogue, and come back if what they made is lost.
+//! Finished jobs are pruned from the catalogue, and recreated if their output is lost.
 
 use catalog::cluster::format_level::RaiseLevel;
 use catalog::playback::DeliveryCommand;
@@ -11,7 +11,7 @@ use protocol::id::{GenerationId, JobId};
 
 use crate::world::{World, add, at_ms, complete, finish_probe, node, probe, rendered, video_id};
 
-/// Renders a video to the end.
+/// Uploads, renders and publishes a video.
 fn film(world: &mut World, number: u64) -> GenerationId {
     add(world, number, "a.mov", 0);
     complete(world, number);
@@ -49,7 +49,7 @@ fn the_oldest_finished_jobs_go_and_lost_files_get_new_ones() {
     let count = |world: &World, number| world.catalog.jobs_of_video(video_id(number)).count();
     let all = count(&world, 1);
 
-    // Many others follow, that all finished later.
+    // Add many jobs that all finished later.
     let probe = world.catalog.jobs_of_video(video_id(1)).next().cloned();
     let probe = probe.expect("the first job of a video");
     let many = (0..KEPT as u64).map(|number| {

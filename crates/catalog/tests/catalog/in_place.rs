@@ -1,4 +1,4 @@
-//! Originals that stay on a studio's storage: what becomes of their videos when files change.
+//! In-place media: how videos follow changes to their files on external storage.
 
 use catalog::library::in_place::{
     FileState, FoundFile, FoundFiles, HashedFile, InPlaceCommand, Loss, Mount,
@@ -56,7 +56,7 @@ impl Studio {
         }))
     }
 
-    /// A file of `size` bytes, which is also its modification time.
+    /// Reports a file of `size` bytes. `size` is also used as its modification time.
     fn find(&mut self, number: u64, path: &str, size: u64) -> Result<Reply, Rejection> {
         self.change(InPlaceCommand::Found(FoundFiles {
             folder: SAN.to_owned(),
@@ -169,7 +169,7 @@ fn the_file_of_a_deleted_video_is_left_out_until_it_changes() {
         .apply(trash(TrashCommand::Put { video }))
         .expect("known");
     assert_eq!(studio.find(2, "a.mov", 8), Ok(Reply::Done));
-    // Its file is another one by now.
+    // Its file has been replaced in the meantime.
     studio
         .apply(trash(TrashCommand::Restore { video }))
         .expect("in the trash");

@@ -1,4 +1,4 @@
-//! What a node reports fits into one command, however unusual the file.
+//! A probe result fits into one command, however unusual the file is.
 
 use catalog::command::{FinishJob, JobResult};
 use catalog::limits::fit_into_command;
@@ -28,7 +28,7 @@ fn the_facts_of_any_file_fit_into_a_command() {
     // A keyframe every second for more than four hours.
     facts.web.entries = (0..16_384).map(|second| (1 << 23) + second * 25).collect();
     facts.found.key_pictures = Keyframes::of(facts.web.entries.clone(), 1 << 24);
-    // What the first level lacks would be refused with all the rest.
+    // A field that format level 1 lacks would cause the whole command to be refused.
     facts.found.recording = Since(Recording {
         at: Some("2026-12-20".to_owned()),
         ..Recording::default()

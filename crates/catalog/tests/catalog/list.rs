@@ -394,7 +394,7 @@ fn composed_and_decomposed_tags_and_bins_are_found_as_one() {
             parent: Since(None),
         })
     };
-    // Released programs compare them byte by byte, so `apply` does too.
+    // Released binaries compare them byte by byte, so `apply` does too.
     review(label(0, &["Caf\u{e9}"], &[])).expect("valid");
     review(label(1, &["cafe\u{301}", "CAFE\u{301}"], &[])).expect("valid");
     review(label(2, &["CAFE\u{301}"], &["CAF\u{c9}"])).expect("valid");
@@ -544,7 +544,7 @@ fn words_are_found_wherever_they_were_written() {
         }),
         0
     );
-    // Only those that were analysed.
+    // Only probed videos match.
     let hdr = Some(false);
     assert_eq!(
         by(VideoQuery {

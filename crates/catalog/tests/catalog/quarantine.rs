@@ -228,7 +228,7 @@ fn a_broken_node_does_not_use_up_attempts_while_the_other_restarts() {
     assert_eq!(cluster.count(Phase::Failed), 0);
 }
 
-/// The other node is gone for good; a barred node is better than none.
+/// The other node is permanently gone, and a barred node is better than none.
 #[test]
 fn a_barred_node_gets_all_work_if_it_is_the_last_one() {
     let mut cluster = Cluster::new(2);

@@ -1,7 +1,7 @@
-//! Pure: refusals that format level 3 adds to the permissions in `deed`.
+//! Pure: the extra authorisation checks of format level 3.
 //!
-//! Old logs are replayed, so `apply` checks these only from level 3 on. Below it, the proposing node
-//! checks them against its own replica; see `proposal`.
+//! Old logs are replayed, so `apply` runs these checks only from format level 3 on. Below that, the
+//! proposing node runs them against its own replica; see [`Catalog::proposals`].
 
 use protocol::cluster::format_level::Only;
 use protocol::id::{BinId, ProjectId, VideoId};
@@ -60,7 +60,8 @@ impl Catalog {
         }
     }
 
-    /// The permissions of a caller in projects. A guest has none: their link decides instead.
+    /// The project permissions of a caller. A guest has none, because their review link decides
+    /// instead.
     pub(crate) fn rights_of(&self, by: Option<By>) -> Rights {
         match by.map(|by| by.who) {
             None | Some(Who::Machine(_)) => Rights::ALL,
@@ -91,7 +92,7 @@ impl Catalog {
         let replaced = self.file_at(&Slot::of(&file.place));
         let projects = own.into_iter().chain(replaced.and_then(project_of));
         self.require(&rights, Act::Edit, projects)?;
-        // Clients choose the ids of cards, so this one may be another project's.
+        // Clients choose card ids, so this id may belong to a card in another project.
         let mut others = self.files_of_card(file.place.card).peekable();
         if others.peek().is_some() && !others.any(|(_, other)| rights.sees(*other.project)) {
             return Err(denied("you don't have permission to change this card"));
@@ -139,7 +140,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// Other refusals would name a bin that the caller can't see.
+    /// Reports a bin that the caller can't see as not found. Other refusals would reveal its name.
     fn check_bins(
         &self,
         by: Option<By>,

@@ -1,4 +1,4 @@
-//! Pure: the commands that change people, groups and projects.
+//! Pure: the commands that change users, groups and projects.
 
 use std::fmt;
 
@@ -13,13 +13,13 @@ use crate::Catalog;
 use crate::context::Context;
 use crate::outcome::{Rejection, Reply};
 
-/// Changes to people, groups and projects. Append only.
+/// Changes to users, groups and projects. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum PeopleCommand {
     CreatePerson(CreatePerson) = 0,
     ChangePerson(ChangePerson) = 1,
-    /// Removes a person. What they uploaded and wrote stays.
+    /// Removes a user. Their uploads and comments stay.
     RemovePerson {
         person: PersonId,
     } = 2,
@@ -44,15 +44,15 @@ pub enum PeopleCommand {
     } = 11,
     SetMember(SetMember) = 12,
     MoveVideos(MoveVideos) = 13,
-    /// Somebody signs in with the company's directory.
+    /// A user signs in through single sign-on.
     EnterByDirectory(EnterByDirectory) = 14,
-    /// The directory has signed somebody out.
+    /// The identity provider has signed a user out.
     LeaveByDirectory {
         identity: Identity,
     } = 15,
 }
 
-/// Adds a person. With the first one, everybody has to sign in.
+/// Adds a user. Once the first user exists, sign-in is required.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct CreatePerson {
     pub person: PersonId,
@@ -62,35 +62,35 @@ pub struct CreatePerson {
     pub invitation: Option<Invitation>,
 }
 
-/// Changes a person. Fields that are `None` stay unchanged.
+/// Changes a user. Fields that are `None` stay unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct ChangePerson {
     pub person: PersonId,
     pub name: Option<String>,
     pub full_name: Option<String>,
     pub is_admin: Option<bool>,
-    /// A disabled person is signed out everywhere and cannot sign in.
+    /// A disabled user is signed out everywhere and cannot sign in.
     pub is_disabled: Option<bool>,
 }
 
-/// Gives a person a link to choose a password. The previous link ends.
+/// Issues an invitation link for choosing a password, and revokes the user's previous one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Invite {
     pub person: PersonId,
     pub invitation: Invitation,
 }
 
-/// Sets the password of a person.
+/// Sets a user's password.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 pub struct SetPassword {
     pub person: PersonId,
-    /// The hash of the password as a PHC string, made by the node that was asked.
+    /// The password hash as a PHC string, computed by the node that received the request.
     pub password: String,
-    /// Hash of the invitation that allows it; `None` if the person has shown the old password.
+    /// Hash of the invitation that authorises this; `None` if the user gave their old password.
     pub invitation: Option<BlobHash>,
 }
 
-/// Redacted, so that no hash of a password appears in a log.
+/// Redacted, so that password hashes never appear in logs.
 impl fmt::Debug for SetPassword {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("SetPassword")
@@ -107,7 +107,7 @@ pub struct SignIn {
     pub person: PersonId,
     pub label: String,
     pub valid_until: Timestamp,
-    /// Whether the company's directory vouched for it, and can end it.
+    /// Whether the session comes from single sign-on, so that the identity provider can revoke it.
     pub is_by_directory: bool,
     /// Hash of the identity provider's session id, by which a logout token can name it.
     pub sso_session: Since<3, Option<BlobHash>>,
@@ -130,16 +130,16 @@ pub struct ChangeProject {
     pub is_sealed: Option<bool>,
     pub is_closed: Option<bool>,
     pub locked_until: Option<Timestamp>,
-    /// Zero: no limit.
+    /// Zero means no limit.
     pub quota_bytes: Option<u64>,
-    /// Zero: as many as `cluster.copies`.
+    /// Zero means the value of `cluster.copies`.
     pub copies: Option<u32>,
     pub share: Option<u32>,
-    /// Empty: none.
+    /// An empty name clears the preset.
     pub preset: Option<String>,
 }
 
-/// Sets the level of a member of a project, or removes it.
+/// Sets the role of a project member, or removes the member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct SetMember {
     pub project: ProjectId,

@@ -1,8 +1,8 @@
-//! Pure: people, groups and projects, and what each person may do.
+//! Pure: users, groups, projects and permissions.
 //!
-//! Nobody has to sign in until the first administrator exists. From then on, one function decides on
-//! every right: [`Catalog::permits`]. The HTTP API asks it for a good answer, and `apply` asks it
-//! again for a binding one.
+//! Sign-in is not required until the first administrator exists. From then on, one function decides
+//! every permission: [`Catalog::permits`]. The HTTP API calls it to return a helpful error, and
+//! `apply` calls it again as the authoritative check.
 
 mod command;
 mod moves;
@@ -30,17 +30,17 @@ pub use user::{Credential, Group, Invitation, Person, account_of};
 
 use crate::Catalog;
 
-/// Records of people, groups, projects and sign-ins, with their indexes.
+/// Records of users, groups, projects and sessions, with their indexes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct PeopleTables {
     people: BTreeMap<PersonId, Person>,
     groups: BTreeMap<GroupId, Group>,
     projects: BTreeMap<ProjectId, Project>,
-    /// By the hash of their secret.
+    /// Keyed by the hash of their secret.
     credentials: BTreeMap<BlobHash, Credential>,
-    /// Derived: the highest level of each person in each project, directly or by a group.
+    /// Derived: each user's highest role in each project, whether direct or through a group.
     levels: BTreeMap<PersonId, BTreeMap<ProjectId, AccessLevel>>,
-    /// Derived: projects that not every administrator sees.
+    /// Derived: sealed and closed projects, which not every administrator can see.
     restricted: BTreeSet<ProjectId>,
     /// Projects that were removed while sealed.
     were_sealed: BTreeSet<ProjectId>,
@@ -93,7 +93,7 @@ impl PeopleTables {
         }
     }
 
-    /// Stores a project and updates the levels that it gives.
+    /// Stores a project and updates the roles of its members.
     fn put_project(&mut self, project: Project) {
         self.remove_project(project.id);
         for (member, level) in &project.members {
@@ -129,7 +129,7 @@ impl PeopleTables {
         }
     }
 
-    /// Computes the levels again in the projects where `group` is a member.
+    /// Recomputes the roles in all projects that have `group` as a member.
     fn group_changed(&mut self, group: GroupId) {
         let has = |project: &&Project| project.members.contains_key(&Member::Group(group));
         let affected: Vec<Project> = self.projects.values().filter(has).cloned().collect();
@@ -164,12 +164,12 @@ impl Catalog {
         self.people.projects.values()
     }
 
-    /// Whether everybody has to sign in: from the first administrator on.
+    /// Whether any user exists, which makes sign-in required.
     pub fn has_people(&self) -> bool {
         !self.people.people.is_empty()
     }
 
-    /// The sign-ins and personal tokens of a person.
+    /// The sessions and personal tokens of a user.
     pub fn credentials_of(&self, person: PersonId) -> impl Iterator<Item = &Credential> {
         let all = self.people.credentials.values();
         all.filter(move |credential| credential.person == person)

@@ -19,27 +19,27 @@ use crate::outcome::{Effect, Rejection, Reply};
 /// Maximum number of videos that one command can name.
 pub const MOVED_MAX: usize = 200;
 
-/// What a video keeps from the projects that it has left.
+/// State that a moved video keeps from its previous projects.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Moved {
     pub video: VideoId,
     /// The longest deletion lock of those projects.
     pub locked_until: Option<Timestamp>,
-    /// Its bins there, which it rejoins if it moves back.
+    /// Its bins in those projects, which it rejoins if it moves back.
     pub bins: BTreeSet<BinId>,
 }
 
-/// What a move changes.
+/// The effects of a planned move.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MovePlan {
-    /// The named videos with their other versions, except those that are in the project already.
+    /// The requested videos and their other versions, except those already in the target project.
     pub videos: BTreeSet<VideoId>,
-    /// The longest lock that a video takes along because the new project's is shorter.
+    /// The longest deletion lock that a video keeps because the target project's lock is shorter.
     pub locked_until: Option<Timestamp>,
 }
 
 impl Catalog {
-    /// What moving `named` to the project `to` changes.
+    /// Plans moving the videos `named` to project `to`.
     pub fn plan_move(&self, named: &[VideoId], to: ProjectId) -> MovePlan {
         let mut videos = self.with_versions(named, to);
         videos.retain(|id| self.video(*id).is_some());
@@ -52,7 +52,7 @@ impl Catalog {
         }
     }
 
-    /// The bins, and the open review links, that lose a video by a move.
+    /// The bins and active review links that would lose a video in this move.
     pub fn left_by(&self, plan: &MovePlan, now: Timestamp) -> (BTreeSet<BinId>, Vec<ShareId>) {
         let videos = plan.videos.iter().filter_map(|id| self.video(*id));
         let projects: BTreeSet<ProjectId> = videos.clone().map(|video| *video.project).collect();
@@ -65,7 +65,7 @@ impl Catalog {
         (bins.collect(), links.map(|share| share.id).collect())
     }
 
-    /// Until when the original of a video can't be deleted permanently; the time may be past.
+    /// The time until which a video's original can't be permanently deleted. It may be in the past.
     pub fn locked_until(&self, video: &Video) -> Option<Timestamp> {
         let project = self.project(*video.project);
         let own = self
@@ -140,7 +140,8 @@ impl Catalog {
         stacks.collect()
     }
 
-    /// Adds the camera proxies and sidecar files of the videos, which would reveal them in the old project.
+    /// Adds the videos' camera proxies and sidecar files. If these stayed in the old project, they
+    /// would reveal the videos there.
     pub(crate) fn with_card_files(&self, mut videos: BTreeSet<VideoId>) -> BTreeSet<VideoId> {
         let mut files = Vec::new();
         for video in videos.iter().filter_map(|id| self.video(*id)) {

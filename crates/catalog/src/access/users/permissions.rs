@@ -1,4 +1,4 @@
-//! Pure: the one check of what an account may do in a project.
+//! Pure: the single check of an account's permissions in a project.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,42 +7,43 @@ use protocol::role::AccessLevel;
 
 use crate::Catalog;
 
-/// Something that an account may or may not do in a project.
+/// A permission within a project.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Act {
-    /// Find a video, watch it, read its markers and comments.
+    /// Find and watch videos, and read their comments.
     Watch,
     /// Download a subclip or an edit proxy.
     DownloadFile,
-    /// Download an original or its hash list.
+    /// Download an original or its checksum file.
     DownloadOriginal,
-    /// Set markers and comment; change what one wrote.
+    /// Comment and reply, and edit one's own comments.
     Comment,
-    /// Change markers and comments of others.
+    /// Change other users' comments and replies.
     Moderate,
-    /// Upload, rename, tag, cut, render, put into the trash.
+    /// Upload, rename, tag, create subclips, render, and move to the trash.
     Edit,
-    /// Make links for people without an account, and end them.
+    /// Create and revoke review links.
     Share,
-    /// Delete for good, manage members and settings.
+    /// Delete permanently, and manage members and settings.
     Manage,
 }
 
-/// What an account may do: its level in each project.
+/// The permissions of an account: its role in each project.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rights {
     /// `None` for requests that need no account.
     pub account: Option<BlobHash>,
     pub person: Option<PersonId>,
     pub is_admin: bool,
-    /// The level in all projects that are not listed.
+    /// The role in all projects that are not listed in `projects`.
     elsewhere: Option<AccessLevel>,
-    /// `None` for a project that the account does not see.
+    /// Roles by project; `None` for a project that the account cannot see.
     projects: BTreeMap<ProjectId, Option<AccessLevel>>,
 }
 
 impl Rights {
-    /// The rights of everybody while nobody has to sign in, and of commands on the machine itself.
+    /// Full access. Applies while sign-in is not required, and to CLI commands run on the node
+    /// itself.
     pub const ALL: Self = Self {
         account: None,
         person: None,
@@ -51,7 +52,7 @@ impl Rights {
         projects: BTreeMap::new(),
     };
 
-    /// No rights at all.
+    /// No permissions.
     pub const NONE: Self = Self {
         account: None,
         person: None,
@@ -81,7 +82,7 @@ impl Rights {
 }
 
 impl Catalog {
-    /// The rights of an account: that of a person, or an API token.
+    /// The permissions of an account, which belongs to a user or an API token.
     pub fn rights(&self, account: &BlobHash) -> Rights {
         if !self.has_people() {
             return Rights {
@@ -121,8 +122,8 @@ impl Catalog {
         }
     }
 
-    /// A token without a scope is from before there were people, or was made for a program that
-    /// needs everything: it keeps what it had.
+    /// The permissions of an API token. A token without a scope either predates user accounts or
+    /// was made for a client that needs everything, so it keeps its full access.
     fn rights_of_token(&self, token: &crate::access::api_token::ApiToken) -> Rights {
         let scope = token.scope.as_ref();
         let (elsewhere, mut projects) = match scope.and_then(|scope| scope.projects.as_ref()) {
@@ -143,7 +144,7 @@ impl Catalog {
         }
     }
 
-    /// Takes away what is closed, and what is sealed for accounts that are not members.
+    /// Hides closed projects, and sealed projects of which the account is not a member.
     fn restrict(
         &self,
         projects: &mut BTreeMap<ProjectId, Option<AccessLevel>>,
@@ -157,7 +158,7 @@ impl Catalog {
         }
     }
 
-    /// Whether an account with these rights may do `act` in `project`.
+    /// Whether an account with these `rights` has permission for `act` in `project`.
     pub fn permits(&self, rights: &Rights, act: Act, project: ProjectId) -> bool {
         let Some(level) = rights.level(project) else {
             return false;
@@ -183,7 +184,7 @@ impl Catalog {
         level >= least
     }
 
-    /// The projects that an account sees; `None` for all.
+    /// The projects that an account can see; `None` means all.
     pub fn visible(&self, rights: &Rights) -> Option<BTreeSet<ProjectId>> {
         if rights.sees_all() {
             return None;
@@ -192,7 +193,8 @@ impl Catalog {
         Some(ids.filter(|id| rights.sees(*id)).collect())
     }
 
-    /// Whether the person may manage a project: also a closed one, to open it again.
+    /// Whether an account can manage a project. This includes closed projects, so that they can be
+    /// reopened.
     pub fn manages(&self, rights: &Rights, project: ProjectId) -> bool {
         if self.permits(rights, Act::Manage, project) {
             return true;
@@ -206,8 +208,8 @@ impl Catalog {
             || (rights.is_admin && (own.is_some() || !closed.is_sealed))
     }
 
-    /// The project in which an account creates things if it names none: the library, or else the
-    /// first one in which it may.
+    /// The project to use when a request names none. This is the library if the account can edit
+    /// it, and otherwise the first project that it can edit.
     pub fn home(&self, rights: &Rights) -> Option<ProjectId> {
         let may = |id: &ProjectId| self.permits(rights, Act::Edit, *id);
         if may(&ProjectId::LIBRARY) {

@@ -1,4 +1,4 @@
-//! Pure: projects: videos with the people who may use them.
+//! Pure: projects, which group videos and the users who can access them.
 
 use std::collections::BTreeMap;
 
@@ -16,21 +16,21 @@ use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 
-/// Name of the project in which everything is that was not assigned to another one.
+/// Name of the default project, which holds every video that is not in another project.
 pub const LIBRARY_NAME: &str = "Library";
-/// Maximum number of projects, and of members in one.
+/// Maximum number of projects, and of members per project.
 const PROJECTS_MAX: usize = 5_000;
 const MEMBERS_MAX: usize = 500;
 /// Maximum length of a name in characters.
 const NAME_MAX_CHARS: usize = 100;
 
-/// Share of a project in the renders, and its bounds.
+/// Default and maximum scheduling weight of a project.
 pub const SHARE_DEFAULT: u32 = 10;
 const SHARE_MAX: u32 = 1000;
 /// Maximum number of copies of each original.
 const COPIES_MAX: u32 = 16;
 
-/// A project. Every video is in one.
+/// A project. Every video belongs to exactly one.
 #[expect(
     clippy::struct_excessive_bools,
     reason = "each is a setting of its own"
@@ -42,25 +42,26 @@ pub struct Project {
     pub name: String,
     pub created_at: Timestamp,
     pub members: BTreeMap<Member, AccessLevel>,
-    /// Whether viewers and reviewers may download subclips and edit proxies.
+    /// Whether viewers and reviewers can download subclips and edit proxies.
     pub viewers_download: bool,
-    /// Whether editors may download originals.
+    /// Whether editors can download originals.
     pub editors_download_originals: bool,
-    /// Whether editors may make links for people without an account.
+    /// Whether editors can create review links.
     pub editors_share: bool,
     /// Hidden from administrators who are not members.
     pub is_sealed: bool,
-    /// Put away: nobody sees its videos until it is opened again.
+    /// Archived: its videos are hidden from all users until the project is reopened.
     pub is_closed: bool,
-    /// Until then no original can be deleted for good, by nobody.
+    /// Until this time, no user can permanently delete an original in the project.
     pub locked_until: Option<Timestamp>,
-    /// Limit for the originals in it; `None`: no limit.
+    /// Limit on the total size of its originals; `None` means no limit.
     pub quota_bytes: Option<u64>,
-    /// Number of machines that store each original; `None`: as many as `cluster.copies`.
+    /// Number of nodes that store each original; `None` means the value of `cluster.copies`.
     pub copies: Option<u32>,
-    /// While several projects wait for renders, each gets them in proportion to its share.
+    /// Scheduling weight. Projects with queued jobs share the cluster in proportion to their
+    /// weights.
     pub share: u32,
-    /// Preset of edit proxies for which none is named.
+    /// The default preset for edit proxies.
     pub preset: Option<String>,
 }
 
@@ -94,14 +95,14 @@ impl Project {
 }
 
 impl Catalog {
-    /// The project with this name, whatever its case.
+    /// The project with this name, ignoring case.
     pub fn project_called(&self, name: &str) -> Option<&Project> {
         let name = folded(name.trim());
         self.projects()
             .find(|project| folded(&project.name) == name)
     }
 
-    /// Creates the project of everything that was there before the first person.
+    /// Creates the default project, which holds everything added before the first user.
     pub(super) fn open_library(&mut self, context: &Context) {
         if self.project(ProjectId::LIBRARY).is_none() {
             let name = LIBRARY_NAME.to_owned();
@@ -138,7 +139,7 @@ impl Catalog {
             count(PROJECTS_MAX),
         )?;
         let mut project = Project::new(id, name, context.at);
-        // Whoever creates a project manages it.
+        // The creator of a project becomes its manager.
         if let Some(Who::Account(account)) = context.by.map(|by| by.who)
             && let Some(person) = self.api_tokens.get(&account).and_then(|one| *one.person)
         {
@@ -304,12 +305,12 @@ impl Catalog {
         }
     }
 
-    /// Size of the originals in a project, without those in the trash.
+    /// Total size of the originals in a project, excluding those in the trash.
     pub fn bytes_in_project(&self, id: ProjectId) -> u64 {
         (self.index.videos.bytes.get(&id)).copied().unwrap_or(0)
     }
 
-    /// Refuses `more_bytes` that would exceed the quota of a project.
+    /// Refuses if adding `more_bytes` would exceed the project's quota.
     pub(crate) fn check_project_quota(
         &self,
         id: ProjectId,
@@ -331,7 +332,7 @@ impl Catalog {
         }
     }
 
-    /// Number of machines that store each original of a project.
+    /// Number of nodes that store each original of a project.
     pub fn copies_in(&self, id: ProjectId) -> u32 {
         let own = self.project(id).and_then(|project| project.copies);
         own.unwrap_or(self.settings.copies)

@@ -1,4 +1,4 @@
-//! Pure: people who sign in with the directory of their company, by OpenID Connect.
+//! Pure: single sign-on with OpenID Connect.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -14,13 +14,13 @@ use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 
-/// Accounts of directories that one person can have.
+/// Maximum number of single sign-on identities per user.
 const IDENTITIES_MAX: usize = 5;
 /// Maximum length of an issuer or subject in bytes.
 const IDENTITY_MAX_BYTES: usize = 512;
 
-/// An account of a directory. Names and e-mail addresses can pass to somebody else there; issuer and
-/// subject cannot.
+/// An account at an identity provider. It is identified by issuer and subject, because names and
+/// email addresses can be reassigned to another user.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Identity {
     pub issuer: String,
@@ -35,27 +35,28 @@ impl fmt::Debug for Identity {
     }
 }
 
-/// What a directory says about a person who signs in with it.
+/// The identity provider's claims about a user who is signing in.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct EnterByDirectory {
     pub identity: Identity,
-    /// The person to connect with the identity; `None`: the one who has it, or else a new one.
+    /// The user to link to this identity. If `None`, the user who already has it is used, or a new
+    /// user is created.
     pub join: Option<PersonId>,
-    /// Hash of the invitation that allows `join`; `None` if that person is signed in.
+    /// Hash of the invitation that authorises `join`; `None` if that user is signed in.
     pub invitation: Option<BlobHash>,
-    /// Id of the new person.
+    /// The id to use if a new user is created.
     pub new: PersonId,
     pub name: String,
     pub full_name: String,
-    /// The person's groups that the cluster knows; `None` if the directory has not said, and then
-    /// nothing changes.
+    /// The user's groups at the identity provider, limited to those that the cluster maps. `None`
+    /// if the provider sent no groups, which leaves memberships unchanged.
     pub groups: Option<BTreeSet<String>>,
-    /// `None` if the directory does not decide who is an administrator.
+    /// `None` if the identity provider does not control who is an administrator.
     pub is_admin: Option<bool>,
 }
 
 impl Catalog {
-    /// The person who signs in with `identity`.
+    /// The user who signs in with `identity`.
     pub fn person_with(&self, identity: &Identity) -> Option<&Person> {
         self.people()
             .find(|person| person.identities.contains(identity))
@@ -69,7 +70,7 @@ impl Catalog {
         identities.find(|identity| identity.issuer == issuer)
     }
 
-    /// Names of the directory's groups whose members the cluster takes over.
+    /// Names of the identity provider's groups that are mapped to groups in the cluster.
     pub fn directory_groups(&self) -> BTreeSet<&str> {
         self.groups()
             .filter_map(|group| group.directory_name.as_deref())
@@ -159,7 +160,8 @@ impl Catalog {
                 person.is_admin = true;
                 person.is_admin_by_directory = true;
             }
-            // Only what the directory gave, and never the last administrator.
+            // Revoke admin status only if the provider granted it, and never from the last
+            // administrator.
             Some(false) if person.is_admin_by_directory && self.check_other_admin(id).is_ok() => {
                 person.is_admin = false;
                 person.is_admin_by_directory = false;
@@ -174,7 +176,7 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Adds a person to the groups that the directory lists, and removes them from its other groups.
+    /// Adds a user to the mapped groups in `listed`, and removes them from all other mapped groups.
     fn set_directory_groups(&mut self, person: PersonId, listed: &BTreeSet<String>) {
         let is_wrong = |group: &&Group| {
             let name = group.directory_name.as_ref();
@@ -191,7 +193,7 @@ impl Catalog {
         }
     }
 
-    /// Ends the sign-ins that the directory vouched for, since it has signed the person out.
+    /// Revokes a user's single sign-on sessions after the identity provider has signed them out.
     pub(super) fn leave_by_directory(
         &mut self,
         context: &mut Context,

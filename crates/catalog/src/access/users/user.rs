@@ -1,4 +1,4 @@
-//! Pure: people, groups, invitations, sign-ins and personal tokens.
+//! Pure: users, groups, invitations, sessions and personal tokens.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -17,25 +17,25 @@ use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 
-/// Maximum number of people.
+/// Maximum number of users.
 const PEOPLE_MAX: usize = 10_000;
-/// Maximum number of groups, and of people in one.
+/// Maximum number of groups, and of users per group.
 const GROUPS_MAX: usize = 1_000;
 const GROUP_MEMBERS_MAX: usize = 2_000;
 /// Maximum length of a name in characters.
 pub(super) const NAME_MAX_CHARS: usize = 100;
 /// Maximum length of a stored password hash in bytes.
 const PASSWORD_MAX_BYTES: usize = 256;
-/// Maximum number of sign-ins and tokens of one person; above it the oldest end.
+/// Maximum number of sessions and tokens per user. Beyond it, the oldest are revoked.
 const CREDENTIALS_MAX: usize = 50;
-/// Longest life of an invitation.
+/// Maximum lifetime of an invitation.
 const INVITATION_MAX: Span = Span::from_secs(30 * 24 * 3600);
 
-/// A person who signs in.
+/// A user.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Person {
     pub id: PersonId,
-    /// What the person signs in with, such as an e-mail address; unique regardless of case.
+    /// The sign-in name, such as an email address. Unique regardless of case.
     pub name: String,
     /// Shown beside comments and changes; may be empty.
     pub full_name: String,
@@ -45,13 +45,13 @@ pub struct Person {
     pub password: Option<String>,
     pub invitation: Option<Invitation>,
     pub created_at: Timestamp,
-    /// Accounts of the company's directory with which the person signs in.
+    /// The user's single sign-on identities.
     pub identities: Vec<Identity>,
-    /// Whether the directory made the person an administrator, and can end that.
+    /// Whether the identity provider granted admin status, and can therefore revoke it.
     pub is_admin_by_directory: bool,
 }
 
-/// Redacted, so that no hash of a password appears in a log.
+/// Redacted, so that password hashes never appear in logs.
 impl fmt::Debug for Person {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Person")
@@ -61,7 +61,7 @@ impl fmt::Debug for Person {
     }
 }
 
-/// A link with which a person chooses a password, once.
+/// A single-use link that lets a user choose a password.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Invitation {
     /// Hash of its secret.
@@ -69,18 +69,18 @@ pub struct Invitation {
     pub valid_until: Timestamp,
 }
 
-/// A named group of people.
+/// A named group of users.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Group {
     pub id: GroupId,
     /// Unique regardless of case.
     pub name: String,
     pub members: BTreeSet<PersonId>,
-    /// The name of a group in the company's directory whose members are those of this one.
+    /// The identity provider's group from which this group's members are synchronised.
     pub directory_name: Option<String>,
 }
 
-/// A signed-in browser, or a personal token.
+/// A browser session or a personal token.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Credential {
     /// Hash of its secret.
@@ -90,21 +90,21 @@ pub struct Credential {
     pub label: String,
     pub created_at: Timestamp,
     pub valid_until: Timestamp,
-    /// Whether the company's directory vouched for it, and can end it.
+    /// Whether the session comes from single sign-on, so that the identity provider can revoke it.
     pub is_by_directory: bool,
     /// Hash of the identity provider's session id, by which a logout token can name it.
     pub sso_session: Since<3, Option<BlobHash>>,
 }
 
-/// The account of a person: what is uploaded counts for it, as for an API token.
+/// The account key of a user. Uploads are charged to it, as they are to an API token.
 ///
-/// No secret has this hash, since a secret has 32 bytes.
+/// It cannot equal the hash of a secret, because secrets are 32 bytes long and this input is not.
 pub fn account_of(person: PersonId) -> BlobHash {
     BlobHash::of(format!("account of person {person}").as_bytes())
 }
 
 impl Person {
-    /// The name to show to others.
+    /// The display name.
     pub fn shown(&self) -> &str {
         if self.full_name.is_empty() {
             &self.name
@@ -119,13 +119,13 @@ impl Person {
 }
 
 impl Catalog {
-    /// The person who signs in with `name`, whatever its case.
+    /// The user with the sign-in name `name`, ignoring case.
     pub fn person_called(&self, name: &str) -> Option<&Person> {
         let name = folded(name.trim());
         self.people().find(|person| folded(&person.name) == name)
     }
 
-    /// The person whose invitation has this hash, if it is still valid.
+    /// The user whose invitation has this hash, if it is still valid.
     pub fn invited(&self, hash: &BlobHash, now: Timestamp) -> Option<&Person> {
         self.people().find(|person| {
             let invitation = person.invitation.as_ref();
@@ -285,8 +285,8 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Sets a password, by an invitation or by the person's own wish. Everything that was signed in
-    /// before is signed out, as the old password may have been known to others.
+    /// Sets a password, through an invitation or at the user's own request. Revokes all of the
+    /// user's sessions and tokens, because the old password may have been compromised.
     pub(super) fn set_password(
         &mut self,
         context: &mut Context,
@@ -397,7 +397,7 @@ impl Catalog {
         limits::at_most(
             "the group's number of people",
             count(group.members.len()),
-            // A directory may have put more people into it.
+            // Single sign-on may already have grown the group beyond the limit.
             count(GROUP_MEMBERS_MAX.max(before.unwrap_or(0))),
         )?;
         let groups = self.people.groups.len() + usize::from(before.is_none());

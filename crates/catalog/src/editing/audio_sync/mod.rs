@@ -1,7 +1,7 @@
-//! Pure: sound that was recorded apart from the pictures, and the videos that it belongs to.
+//! Pure: audio sync, which pairs separately recorded audio with its videos.
 //!
-//! The leader finds the pairs, by timecode and by listening. People settle doubts, and put right
-//! what is wrong.
+//! The leader finds pairs by timecode and by waveform. Users confirm uncertain matches and correct
+//! wrong ones.
 
 pub mod search;
 pub mod timecode;
@@ -18,12 +18,12 @@ use crate::library::video::Video;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 
-/// Maximum number of videos in one command of the leader.
+/// Maximum number of videos in one command from the leader.
 pub const AT_ONCE: usize = 200;
-/// Maximum number of recordings that are kept for a video.
+/// Maximum number of recordings paired with one video.
 const PER_VIDEO_MAX: usize = 64;
 
-/// A recording that may be the sound of a video.
+/// A confirmed or possible match between an audio recording and a video.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct SyncedSound {
     pub video: VideoId,
@@ -32,51 +32,51 @@ pub struct SyncedSound {
     pub start_ns: i64,
     pub found_by: FoundBy,
     pub state: SoundState,
-    /// Whether the video plays with it. At most one recording of each video is used.
+    /// Whether the video plays with this recording. A video uses at most one.
     pub is_used: bool,
 }
 
-/// How the place of a recording was found. Append only.
+/// How the offset of a recording was determined. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum FoundBy {
     Timecode = 0,
-    /// Camera and recorder heard the same.
+    /// Synced by waveform: the camera's audio matches the recording.
     Listening = 1,
     Person = 2,
 }
 
-/// Whether a recording is the sound of a video. Append only.
+/// Whether a recording belongs to a video. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum SoundState {
-    /// A person has to say so.
+    /// Uncertain, so a user has to confirm it.
     Doubtful = 0,
     Right = 1,
-    /// A person says that it is not.
+    /// A user has rejected the match.
     Wrong = 2,
 }
 
-/// Changes to the sound of videos. Append only.
+/// Changes to audio sync. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum SyncedSoundCommand {
-    /// The leader has looked for the videos of a recording.
+    /// The leader has searched for the videos that match a recording.
     Found(FoundSound) = 0,
-    /// A person has decided.
+    /// A user has confirmed, corrected or rejected a match.
     Settle(SettleSound) = 1,
 }
 
-/// The videos of a recording, as far as they were found.
+/// The matches found so far for a recording.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct FoundSound {
     pub recording: VideoId,
-    /// The last video, in the order of their ids, up to which all were compared.
+    /// All videos up to this id have been compared with the recording.
     pub until: VideoId,
     pub places: Vec<SoundPlace>,
 }
 
-/// Where a recording was found.
+/// A matching video, and the recording's offset in it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct SoundPlace {
     pub video: VideoId,
@@ -85,23 +85,23 @@ pub struct SoundPlace {
     pub is_sure: bool,
 }
 
-/// Says whether a recording is the sound of a video.
+/// Confirms, corrects or rejects the match between a recording and a video.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct SettleSound {
     pub video: VideoId,
     pub recording: VideoId,
-    /// `None`: where it was found.
+    /// `None` keeps the detected offset.
     pub start_ns: Option<i64>,
     pub choice: Choice,
 }
 
-/// What a person says about a recording. Append only.
+/// A user's decision about a match. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum Choice {
-    /// It is right, and the video plays with it.
+    /// The match is correct, and the video plays with the recording.
     Use = 0,
-    /// It is right, and the video plays with the sound of the camera.
+    /// The match is correct, but the video plays with the camera's audio.
     Keep = 1,
     Wrong = 2,
 }
@@ -111,18 +111,18 @@ pub enum Choice {
 #[repr(u8)]
 pub enum SyncedSoundRecord {
     Pair(SyncedSound) = 0,
-    /// The last video with which a recording was compared.
+    /// A recording, and the last video that it was compared with.
     Until(VideoId, VideoId) = 1,
 }
 
-/// Recordings and their videos.
+/// Matches between recordings and videos.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct SyncedSoundTables {
-    /// By video and recording.
+    /// Keyed by video and recording.
     pairs: BTreeMap<(VideoId, VideoId), SyncedSound>,
     /// The same pairs by recording and video.
     by_recording: BTreeSet<(VideoId, VideoId)>,
-    /// By recording, the last video with which it was compared.
+    /// For each recording, the last video that it was compared with.
     until: BTreeMap<VideoId, VideoId>,
 }
 
@@ -163,20 +163,20 @@ impl SyncedSoundTables {
 }
 
 impl Catalog {
-    /// All recordings that are, or may be, the sound of a video, with the newest videos last.
+    /// All confirmed and possible matches, with the newest videos last.
     pub fn synced_sounds(&self) -> impl Iterator<Item = &SyncedSound> {
         let pairs = self.synced_sound.pairs.values();
         pairs.filter(|pair| self.is_offered(pair))
     }
 
-    /// Those in which `id` is the video or the recording.
+    /// The matches in which `id` is the video or the recording.
     pub fn synced_sounds_of(&self, id: VideoId) -> impl Iterator<Item = &SyncedSound> {
         let as_video = self.synced_sound.of_video(id);
         let pairs = as_video.chain(self.synced_sound.of_recording(id));
         pairs.filter(|pair| self.is_offered(pair))
     }
 
-    /// The recording with which a video plays.
+    /// The recording that a video plays with.
     pub fn used_sound(&self, video: VideoId) -> Option<&SyncedSound> {
         let mut pairs = self.synced_sound.of_video(video);
         pairs.find(|pair| pair.is_used && self.is_offered(pair))
@@ -186,7 +186,8 @@ impl Catalog {
         self.synced_sound.pairs.get(&(video, recording))
     }
 
-    /// Deleted videos are in the trash for a while, and their sound is there again when they are.
+    /// Whether a match is visible: it was not rejected, and neither file is in the trash. Restoring
+    /// a file brings its matches back.
     fn is_offered(&self, pair: &SyncedSound) -> bool {
         let is_there = |id| self.video(id).is_some();
         pair.state != SoundState::Wrong && is_there(pair.video) && is_there(pair.recording)
@@ -307,10 +308,10 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// `before` is the recording with which the video played.
+    /// Stores a match. `before` is the recording that the video played with until now.
     fn put_sound(&mut self, context: &mut Context, pair: SyncedSound, before: Option<SyncedSound>) {
         self.synced_sound.put(pair);
-        // It plays from another address.
+        // The video's playback URL changes.
         context.wake(Effect::VideoChanged(pair.video));
         context.wake(Effect::VideoChanged(pair.recording));
         let place = |pair: &SyncedSound| (pair.recording, pair.start_ns);
@@ -319,7 +320,7 @@ impl Catalog {
         }
     }
 
-    /// Refuses a place at which recording and video do not meet.
+    /// Refuses an offset at which the recording and the video do not overlap.
     fn check_place(
         &self,
         video: VideoId,
@@ -366,14 +367,15 @@ impl Catalog {
         }
     }
 
-    /// Lets those who watch the videos of a recording know that it is gone, or back.
+    /// Reports a recording's videos as changed, so that viewers see that it was deleted or
+    /// restored.
     pub(crate) fn wake_videos_of_sound(&self, context: &mut Context, recording: VideoId) {
         for pair in self.synced_sound.of_recording(recording) {
             context.wake(Effect::VideoChanged(pair.video));
         }
     }
 
-    /// Forgets a video that is deleted for good.
+    /// Removes the matches of a permanently deleted video or recording.
     pub(crate) fn forget_synced_sound(&mut self, id: VideoId) {
         let tables = &mut self.synced_sound;
         let pairs = tables.of_video(id).chain(tables.of_recording(id));
@@ -386,7 +388,7 @@ impl Catalog {
     }
 }
 
-/// Length of a video or recording.
+/// Duration of a video or recording.
 fn duration_ns(video: &Video) -> u64 {
     let probe = video.probe.as_deref();
     probe.map_or(0, |probe| probe.video.duration_ns)

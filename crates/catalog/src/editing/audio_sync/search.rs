@@ -1,4 +1,4 @@
-//! Pure: which videos a recording is compared with.
+//! Pure: selects the videos to compare with an audio recording.
 
 use std::collections::BTreeMap;
 
@@ -8,12 +8,11 @@ use protocol::time::{Span, Timestamp};
 use crate::Catalog;
 use crate::library::video::{Status, Video};
 
-/// Longest time between the arrival of a recording and that of its videos, if one of them does not say
-/// when it was made.
+/// Maximum time between adding a recording and adding its videos, if either has no recording date.
 const ARRIVED_APART: Span = Span::from_secs(3 * 86_400);
-/// Longest time between their arrivals in any case.
+/// Maximum time between adding the two, even if their recording dates match.
 const ARRIVED_APART_MAX: Span = Span::from_secs(30 * 86_400);
-/// An upload that takes longer holds nothing up: its video is compared when it is there.
+/// A video that stays unfinished for longer than this no longer holds back the search cursor.
 const UNFINISHED_MAX: Span = Span::from_secs(86_400);
 
 /// A recording, and the videos that it may belong to.
@@ -21,20 +20,20 @@ const UNFINISHED_MAX: Span = Span::from_secs(86_400);
 pub struct Search {
     pub recording: VideoId,
     pub videos: Vec<VideoId>,
-    /// The last video up to which `videos` is complete.
+    /// `videos` contains every candidate up to this video id.
     pub until: VideoId,
 }
 
 impl Catalog {
-    /// The recordings that have not been compared with all videos yet, the newest first. `seen` has the
-    /// last video up to which nothing was left to compare with a recording.
+    /// The recordings that still have videos to be compared with, newest first. For each recording,
+    /// `seen` holds the video id up to which nothing is left to compare.
     pub fn sound_searches(
         &self,
         seen: &BTreeMap<VideoId, VideoId>,
     ) -> impl Iterator<Item = Search> {
         let recordings = self.index.videos.recordings.iter().rev();
         let recordings = recordings.filter_map(|id| self.video(*id));
-        // Nothing that comes now belongs to older ones.
+        // Older recordings cannot match any newly added video.
         let recordings = recordings
             .take_while(|recording| self.at.since(recording.created_at) <= ARRIVED_APART_MAX);
         let recordings = recordings.filter(|recording| recording.published.is_some());
@@ -76,7 +75,8 @@ fn is_on_its_way(video: &Video) -> bool {
     }
 }
 
-/// Whether a video may show what was recorded: of the same project, and shot at about that day.
+/// Whether a video is a candidate for a recording: it is in the same project and was shot on about
+/// the same day.
 fn may_belong(recording: &Video, video: &Video) -> bool {
     let (Some(sound), Some(pictures)) = (recording.probe.as_deref(), video.probe.as_deref()) else {
         return false;
@@ -98,7 +98,7 @@ fn apart(one: Timestamp, other: Timestamp) -> Span {
     one.since(other).max(other.since(one))
 }
 
-/// Number of the day in a date such as `2026-12-20T10:15:00`.
+/// Days since the Unix epoch for a date such as `2026-12-20T10:15:00`.
 fn day(at: &str) -> Option<i64> {
     let day = at.get(..10)?;
     let at: Timestamp = format!("{day}T00:00:00Z").parse().ok()?;

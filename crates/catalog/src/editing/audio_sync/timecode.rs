@@ -1,4 +1,4 @@
-//! Pure: where a recording begins in a video, by the timecode of both.
+//! Pure: syncs an audio recording to a video by timecode.
 
 use protocol::media::probe::Probe;
 use protocol::media::timecode::{Counting, Timecode};
@@ -6,14 +6,14 @@ use protocol::media::timecode::{Counting, Timecode};
 const SECOND_NS: i128 = 1_000_000_000;
 const DAY_NS: i128 = 86_400 * SECOND_NS;
 const HOUR_NS: i128 = 3600 * SECOND_NS;
-/// Shortest time that both have to run together, unless one of them is shorter.
+/// Minimum overlap of the recording and the video, unless one of them is shorter than this.
 const TOGETHER_MIN_NS: i128 = SECOND_NS;
 
-/// Where `recording` begins on the timeline of `video`; `None` if they did not run together, or one of
-/// them has no time of day.
+/// The start of `recording` on the timeline of `video`. Returns `None` if they do not overlap, or
+/// if either has no time-of-day timecode.
 pub fn start(recording: &Probe, video: &Probe) -> Option<i64> {
     let (sound, pictures) = (recorder_clock(recording)?, camera_clock(video)?);
-    // One of them may have run over midnight.
+    // The timecode may have wrapped at midnight.
     let apart = (sound - pictures + DAY_NS / 2).rem_euclid(DAY_NS) - DAY_NS / 2;
     let start = apart * real_second(video)?.0 / real_second(video)?.1;
     let (sound_ns, pictures_ns) = (
@@ -25,10 +25,10 @@ pub fn start(recording: &Probe, video: &Probe) -> Option<i64> {
     (together > 0 && together >= shortest).then(|| i64::try_from(start).ok())?
 }
 
-/// What the clock of a recorder showed at the first sample, in nanoseconds of its timecode.
+/// The recorder's timecode at its first sample, in nanoseconds of timecode.
 ///
-/// At 23.976 frames a second, a second of timecode has 24 frames and lasts a little longer than one on
-/// the wall, so both sides are compared by what their clocks showed.
+/// At 23.976 frames per second, a second of timecode has 24 frames and lasts slightly longer than a
+/// real second. Both sides are therefore compared in timecode rather than real time.
 fn recorder_clock(probe: &Probe) -> Option<i128> {
     let samples = i128::from(probe.found.recording.first_sample?);
     let rate = i128::from(probe.audio.first()?.sample_rate.max(1));
@@ -36,7 +36,7 @@ fn recorder_clock(probe: &Probe) -> Option<i128> {
     Some(samples * SECOND_NS / rate * den / num)
 }
 
-/// The same for the first frame of a camera.
+/// The camera's timecode at its first frame, in nanoseconds of timecode.
 fn camera_clock(probe: &Probe) -> Option<i128> {
     let rate = probe.video.frame_rate;
     let timecode = Timecode::parse(&probe.timecode.as_ref()?.text, rate).ok()?;
@@ -44,7 +44,7 @@ fn camera_clock(probe: &Probe) -> Option<i128> {
     let whole = i128::from((hours * 60 + minutes) * 60 + seconds) * SECOND_NS;
     let clock = whole
         + i128::from(frames) * SECOND_NS / i128::from(timecode.counting().per_second().max(1));
-    // Cameras and programs that have no time of day begin with these.
+    // Cameras and NLEs without time-of-day timecode start at 00:00:00:00 or 01:00:00:00.
     (clock != 0 && clock != HOUR_NS).then_some(clock)
 }
 
@@ -87,7 +87,7 @@ mod tests {
         probe
     }
 
-    /// A recorder that counts at `rate` and began at `samples`.
+    /// A recording with timecode at `rate`, starting `samples` after midnight.
     fn recorder(samples: u64, rate: (u32, u32), seconds: u64) -> Probe {
         let rate = FrameRate::new(rate.0, rate.1).unwrap();
         let mut probe = probe();
@@ -120,7 +120,7 @@ mod tests {
         check("22:00:10:00", None);
     }
 
-    /// Ten hours of timecode at 23.976 last 36 seconds longer, on both sides.
+    /// At 23.976, ten hours of timecode last 36 seconds longer than real time, on both devices.
     #[test]
     fn clocks_are_compared_by_what_they_showed() {
         let ntsc = (24_000, 1001);

@@ -39,7 +39,7 @@ pub struct Proxy {
     pub rendered: Option<GenerationId>,
     /// Why the file could not be rendered; cleared by a retry.
     pub failure: Option<Failure>,
-    /// The rule that had it made.
+    /// The rule that created the proxy, if any.
     pub rule: Since<2, Option<RuleId>>,
 }
 
@@ -96,7 +96,7 @@ pub enum ProxyRecord {
     Proxy(Proxy) = 0,
     Preset(Preset) = 1,
     Lut(Lut) = 2,
-    /// A part of a LUT, with the time of its newest part if some are missing.
+    /// A part of a LUT. If the LUT is incomplete, the timestamp is the arrival of its newest part.
     LutPart(Only<2, (Timestamp, LutPart)>) = 3,
 }
 
@@ -392,8 +392,8 @@ impl Catalog {
         }
     }
 
-    /// Whether `job` renders a subclip or an edit proxy: its failure does not affect the other jobs
-    /// of the video, nor theirs this job.
+    /// Whether `job` renders a subclip or an edit proxy. Such a job fails independently of the
+    /// video's other jobs.
     pub(crate) fn stands_alone(&self, job: &Job) -> bool {
         self.clip_of_job(job).is_some() || self.proxy_of_job(job).is_some()
     }

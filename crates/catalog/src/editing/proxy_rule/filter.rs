@@ -1,4 +1,4 @@
-//! Pure: which videos a rule concerns.
+//! Pure: selects the videos that match a rule.
 
 use std::collections::BTreeMap;
 
@@ -14,13 +14,13 @@ use crate::access::users::Project;
 use crate::index::Facet;
 use crate::library::video::Status;
 
-/// The filters of a rule. Those of the library with the same name mean the same; here they are names,
-/// whatever their case, and `*` stands for any letters.
+/// The filters that a rule can have. They mean the same as the library filters with these names,
+/// but match by name, ignore case, and support `*` as a wildcard.
 pub const FILTERS: [&str; 11] = [
     "bin", "bits", "camera", "card", "folder", "hdr", "q", "rate", "reel", "shot", "tags",
 ];
 
-/// What a rule concerns, or would.
+/// The selection criteria of an existing or proposed rule.
 #[derive(Debug, Clone, Copy)]
 pub struct Concerned<'a> {
     pub project: Option<ProjectId>,
@@ -38,7 +38,7 @@ impl<'a> From<&'a Rule> for Concerned<'a> {
     }
 }
 
-/// Why a filter finds nothing, now or ever. A full sentence.
+/// Why a filter cannot match anything, now or ever. Each message is a full sentence.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum FilterError {
     #[error("Rules have no filter {0:?}; they have {all}.", all = FILTERS.join(", "))]
@@ -54,7 +54,7 @@ pub enum FilterError {
 }
 
 impl Catalog {
-    /// The videos that a rule concerns and that are analysed.
+    /// The videos that match a rule and have been probed.
     pub(super) fn found_by_rule(&self, rule: &Concerned<'_>) -> Result<RoaringBitmap, FilterError> {
         let index = &self.index.videos.by_text;
         let mut found = index.with_status(Some(Status::Ready));
@@ -75,10 +75,10 @@ impl Catalog {
         Ok(found)
     }
 
-    /// Checks a filter, and returns the number of videos that it concerns now.
+    /// Validates a rule's filters, and returns the number of videos that currently match.
     ///
     /// # Errors
-    /// There is no such filter, it cannot have this value, or it names a bin that does not exist.
+    /// A filter is unknown, has an invalid value, or names a bin that does not exist.
     pub fn count_concerned(&self, rule: &Concerned<'_>) -> Result<u64, FilterError> {
         self.found_by_rule(rule).map(|found| found.len())
     }
@@ -169,11 +169,11 @@ impl Catalog {
 }
 
 impl Catalog {
-    /// Videos whose originals lie below a folder of a studio's storage, such as `san/Day 4`.
+    /// The videos whose originals are under a folder on external storage, such as `san/Day 4`.
     fn below_folder(&self, pattern: &str) -> RoaringBitmap {
         let videos = self.folders().flat_map(|storage| {
             let videos = self.videos_in_folder(&storage.name, None);
-            // Files of one folder follow each other.
+            // The files of one folder are adjacent, so cache the result for the last folder.
             let mut last: Option<(&str, bool)> = None;
             videos.filter(move |video| {
                 let path = video.in_place.as_deref().map_or("", |place| &place.path);
@@ -195,7 +195,7 @@ impl Catalog {
     }
 }
 
-/// Whether a name is `pattern`, whatever the case and accents; `*` stands for any letters.
+/// Whether a name matches `pattern`, ignoring case and accents. `*` matches any characters.
 fn is_like(name: &str, pattern: &str) -> bool {
     let (name, pattern) = (searched(name), searched(pattern));
     let Some((first, rest)) = pattern.split_once('*') else {

@@ -1,4 +1,4 @@
-//! Pure: says what a rule would make of the videos that are there already.
+//! Pure: estimates the edit proxies that a rule would create for existing videos.
 
 use protocol::media::probe::Probe;
 use protocol::preset::{EditCodec, Preset};
@@ -6,23 +6,23 @@ use protocol::preset::{EditCodec, Preset};
 use super::{Concerned, FilterError};
 use crate::Catalog;
 
-/// What a rule would make.
+/// The estimated output of a rule.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Forecast {
     /// Number of edit proxies.
     pub proxies: u64,
-    /// Length of all of them.
+    /// Their total duration.
     pub duration_ms: u64,
-    /// Estimated size of all of them.
+    /// Their estimated total size.
     pub size_bytes: u64,
 }
 
 impl Catalog {
-    /// What a rule with `preset` would make of the videos that are there: without those that have the
-    /// same proxy already, or that the preset does not suit.
+    /// Estimates the output of a rule with `preset` for existing videos. Skips videos that already
+    /// have this proxy or that the preset does not suit.
     ///
     /// # Errors
-    /// The filter cannot be read.
+    /// The filter is invalid.
     pub fn forecast(&self, rule: &Concerned<'_>, preset: &Preset) -> Result<Forecast, FilterError> {
         let found = self.found_by_rule(rule)?;
         let mut all = Forecast::default();
@@ -47,7 +47,8 @@ impl Catalog {
 /// Estimated size of an edit proxy; `None` if the preset does not suit the source.
 pub fn size_bytes(preset: &Preset, probe: &Probe) -> Option<u64> {
     let size = preset.size(&probe.video).ok()?;
-    // Hundredths of a bit for each pixel: the median of seven films. H.264 differs most, by what is seen.
+    // Hundredths of a bit per pixel, the median of seven videos. H.264 varies most with the
+    // content.
     let pixel = match preset.codec {
         EditCodec::ProresProxy => 110,
         EditCodec::ProresLt => 265,

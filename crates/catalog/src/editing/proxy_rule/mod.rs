@@ -1,8 +1,8 @@
-//! Pure: rules by which edit proxies are made without being asked for one by one, such as "whatever
-//! comes from this camera gets ProRes Proxy".
+//! Pure: rules that create edit proxies automatically.
 //!
-//! The leader looks up what a rule concerns outside `apply`, and proposes it as [`ApplyRule`]: programs
-//! of two versions may read a filter differently.
+//! An example is "every video from this camera gets ProRes Proxy". The leader finds the matching
+//! videos outside `apply` and proposes them as [`ApplyRule`], because different versions of the
+//! binary may interpret a filter differently.
 
 mod filter;
 mod forecast;
@@ -28,33 +28,34 @@ pub use forecast::{Forecast, size_bytes};
 
 const RULES_MAX: usize = 500;
 const NAME_MAX_CHARS: usize = 100;
-/// Maximum number of filters of a rule, and of characters in one.
+/// Maximum number of filters per rule, and of characters per filter.
 const FILTERS_MAX: usize = 20;
 const FILTER_MAX_CHARS: usize = 500;
 /// Maximum number of videos in one command.
 const AT_ONCE: usize = 100;
-/// While so many jobs wait, rules add none: a rule for a whole library would fill the catalogue.
+/// Rules queue no more jobs while this many are queued. Otherwise a rule that matches the whole
+/// library would fill the catalogue.
 const WAITING_MAX: u64 = 1_000;
 
-/// Makes an edit proxy of each video that it concerns.
+/// A rule, which creates an edit proxy for each matching video.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Rule {
     pub id: RuleId,
     /// Unique regardless of case.
     pub name: String,
-    /// `None`: all projects but sealed ones.
+    /// `None` means all projects except sealed ones.
     pub project: Option<ProjectId>,
-    /// What it concerns, by the names of [`FILTERS`]; all of them have to match.
+    /// Filter values, keyed by the names in [`FILTERS`]. A video must match all of them.
     pub filter: BTreeMap<String, String>,
     /// Name of a preset.
     pub preset: String,
     pub is_on: bool,
-    /// Only videos that were added since then; `None`: all.
+    /// Only videos added since this time match; `None` means all videos.
     pub since: Option<Timestamp>,
     pub created_at: Timestamp,
-    /// Raised when it asks for other files, which are then made again.
+    /// Incremented when the rule's preset changes, which makes it render its proxies again.
     pub revision: u32,
-    /// Of the jobs that it queues.
+    /// Priority of the jobs that the rule queues.
     pub priority: Priority,
 }
 
@@ -63,7 +64,7 @@ pub struct Rule {
 #[repr(u8)]
 pub enum RuleCommand {
     Put(Box<PutRule>) = 0,
-    /// Deletes a rule; what it has made stays.
+    /// Deletes a rule. The proxies it created stay.
     Delete {
         rule: RuleId,
     } = 1,
@@ -80,7 +81,7 @@ pub struct PutRule {
     pub filter: BTreeMap<String, String>,
     pub preset: String,
     pub is_on: bool,
-    /// Whether it concerns videos that were there before it.
+    /// Whether the rule also applies to existing videos.
     pub is_for_past: bool,
     pub priority: Priority,
 }
@@ -93,7 +94,7 @@ pub struct ApplyRule {
     pub videos: Vec<VideoId>,
 }
 
-/// Numbers of edit proxies that a rule has made.
+/// Counts of a rule's edit proxies by status.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Made {
     pub ready: u64,
@@ -110,13 +111,13 @@ impl Catalog {
         self.rules.values()
     }
 
-    /// The rule with this name, whatever its case and composition.
+    /// The rule with this name, ignoring case and Unicode normalisation.
     pub fn rule_called(&self, name: &str) -> Option<&Rule> {
         let name = folded(name);
         self.rules().find(|rule| folded(&rule.name) == name)
     }
 
-    /// What the edit proxies of each rule have come to.
+    /// Counts each rule's edit proxies by status.
     pub fn made_by_rules(&self) -> BTreeMap<RuleId, Made> {
         let mut made: BTreeMap<RuleId, Made> = BTreeMap::new();
         for proxy in self.proxies() {
@@ -133,8 +134,8 @@ impl Catalog {
         made
     }
 
-    /// What the rules still have to do, the oldest videos first, and only as much as the cluster can take
-    /// on now.
+    /// The rule applications that are due, oldest videos first, limited to the free space in the
+    /// job queue.
     pub fn due_by_rules(&self) -> Vec<ApplyRule> {
         let waiting = self.count_of_jobs(Phase::Waiting);
         let mut free = usize::try_from(WAITING_MAX.saturating_sub(waiting)).unwrap_or_default();
@@ -200,7 +201,7 @@ impl Catalog {
             limits::check_line("the name of a filter", name, NAME_MAX_CHARS)?;
             limits::check_line("a filter", value, FILTER_MAX_CHARS)?;
         }
-        // The library has no record until there are others.
+        // The default project has no record until the first user is created.
         if let Some(project) = project.filter(|id| *id != ProjectId::LIBRARY) {
             self.project_or_refuse(project)?;
         }
@@ -278,7 +279,8 @@ impl Catalog {
                 Some((_, false)) => {}
                 None => {
                     let proxy = context.proxy_id();
-                    // Refused if the preset does not suit the source: then there is nothing to make.
+                    // If the preset does not suit the source, this is refused and the video is
+                    // skipped.
                     drop(self.queue_proxy(context, proxy, id, &preset, Some(rule.id)));
                 }
             }
@@ -286,7 +288,7 @@ impl Catalog {
         Ok(reply)
     }
 
-    /// Sets the priority of what a rule has queued.
+    /// Sets the priority of the jobs that a rule has queued.
     fn prioritise_rule(&mut self, context: &mut Context, rule: RuleId, priority: Priority) {
         let its_own = self.proxies().filter(|proxy| *proxy.rule == Some(rule));
         let jobs = its_own.filter_map(|proxy| self.job_of_proxy(proxy.video, proxy.rendering?));
@@ -297,7 +299,8 @@ impl Catalog {
         }
     }
 
-    /// Deletes what a rule had made of a video before it made `newest`, unless another rule wants it.
+    /// Deletes the proxies of a video that a rule created before `newest`, unless another rule
+    /// needs them.
     pub(crate) fn delete_outdated(
         &mut self,
         context: &mut Context,
@@ -314,7 +317,7 @@ impl Catalog {
         }
     }
 
-    /// Whether a rule other than `but` wants exactly this file.
+    /// Whether a rule other than `but` needs exactly this proxy.
     fn is_of_other_rule(&self, proxy: &Proxy, but: RuleId) -> bool {
         let applied = self.video(proxy.video).map(|video| &video.rules);
         let applied = applied.into_iter().flat_map(|rules| rules.keys());
@@ -323,7 +326,7 @@ impl Catalog {
             .any(|rule| self.preset(&rule.preset).as_ref() == Some(&proxy.preset))
     }
 
-    /// Has the files of all rules with this preset made again.
+    /// Makes all rules that use this preset render their proxies again.
     pub(crate) fn preset_changed(&mut self, context: &mut Context, preset: &str) {
         for rule in self.rules.values_mut() {
             if rule.preset == preset {

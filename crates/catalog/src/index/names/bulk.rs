@@ -1,4 +1,4 @@
-//! Pure: indexes all names of a loaded catalogue at once, which is several times as fast as one by one.
+//! Pure: bulk indexing of names, several times faster than inserting them one at a time.
 
 use std::collections::BTreeMap;
 
@@ -7,10 +7,10 @@ use roaring::RoaringBitmap;
 
 use super::{Named, Order, Slot, Sort, index, place};
 
-/// Names whose slots are collected before they are added to their sets.
+/// Batch size: the number of names whose slots are collected before they are added to their sets.
 const PART: usize = if cfg!(test) { 7 } else { 1 << 16 };
 
-/// All slots in the order `sort`.
+/// All slots in `sort` order.
 pub(super) fn order(named: &[Option<Named>], sort: Sort) -> Order {
     let mut all: Vec<_> = filled(named, 0)
         .map(|(slot, named)| (prefix(named, sort), slot))
@@ -22,7 +22,8 @@ pub(super) fn order(named: &[Option<Named>], sort: Sort) -> Order {
     Order::of(all.into_iter().map(|(_, slot)| slot))
 }
 
-/// The first 24 bytes of the sort key as numbers: most comparisons then need no look at the video.
+/// The first 24 bytes of the sort key as integers, so that most comparisons do not have to read the
+/// video.
 fn prefix(named: &Named, sort: Sort) -> [u64; 3] {
     let (high, low) = named.id.as_uuid().as_u64_pair();
     match sort {
@@ -41,7 +42,7 @@ fn prefix(named: &Named, sort: Sort) -> [u64; 3] {
     }
 }
 
-/// The slots of the names with each byte.
+/// For each byte value, the slots of the names that contain it.
 pub(super) fn by_byte(named: &[Option<Named>]) -> BTreeMap<u8, RoaringBitmap> {
     let mut sets = vec![Vec::<u8>::new(); 256];
     for (slot, name) in filled(named, 0) {
@@ -58,9 +59,10 @@ pub(super) fn by_byte(named: &[Option<Named>]) -> BTreeMap<u8, RoaringBitmap> {
         .collect()
 }
 
-/// The slots of the names with each [`place`].
+/// For each positional bigram ([`place`]), the slots of the names that contain it.
 pub(super) fn by_place(named: &[Option<Named>]) -> BTreeMap<u64, RoaringBitmap> {
-    // For each offset and first byte that occur, by the second byte: the position in `sets`, plus one.
+    // Maps offset, first byte and second byte to an index into `sets` plus one. Zero means no set
+    // yet.
     let mut numbers: Vec<[Option<Box<[usize; 256]>>; 256]> = Vec::new();
     let mut sets: Vec<(u64, Vec<Slot>, RoaringBitmap)> = Vec::new();
     for (first, part) in (0..).step_by(PART).zip(named.chunks(PART)) {
@@ -90,7 +92,7 @@ pub(super) fn by_place(named: &[Option<Named>]) -> BTreeMap<u64, RoaringBitmap> 
     sets.map(|(place, _, set)| (place, set)).collect()
 }
 
-/// The videos with their slots, which count from `first`.
+/// The occupied slots with their videos. Slot numbers start at `first`.
 fn filled(named: &[Option<Named>], first: Slot) -> impl Iterator<Item = (Slot, &Named)> {
     let slots = (first..).zip(named);
     slots.filter_map(|(slot, named)| Some((slot, named.as_ref()?)))

@@ -1,24 +1,25 @@
 //! Pure: search index for substrings of file names and for other list filters.
 //!
 //! Each video has a slot, a small number that is reused after the video is deleted. Sets of slots
-//! are compressed bitmaps.
-//! There is one set per *place*: a pair of adjacent bytes and its offset in the name.
-//! A text occurs at some offset of a name exactly when byte pairs that cover the text occur at the
-//! matching places, so set intersections answer a search without reading names, and the size of the
-//! result is the total count. The cost grows with the number of different offsets at which the text
-//! occurs: it is lowest for names that follow one pattern, and highest for a common text anywhere
-//! in names of many lengths.
+//! are Roaring bitmaps.
 //!
-//! A result with few matches is sorted. A larger one is found by scanning all videos in the
-//! requested order, four bytes each, starting at the cursor: with many matches the scan is short,
+//! Names are stored in a positional bigram index, with one set for each pair of adjacent bytes at
+//! each offset. A name contains a text exactly when the bigrams that cover the text occur at
+//! matching offsets. Set intersections therefore answer a search without reading any name, and the
+//! size of the result is the total count. The cost grows with the number of different offsets at
+//! which the text occurs. It is lowest for names that follow one pattern, and highest for a common
+//! text that can be anywhere in names of many lengths.
+//!
+//! A result with few matches is sorted. A larger one is paged by scanning all videos in the
+//! requested order, four bytes each, starting at the cursor. With many matches the scan is short,
 //! and it is bounded even if they are all at the far end.
 //!
-//! Each [`Facet`] has another set of slots.
+//! Each [`Facet`] has its own set of slots.
 //!
-//! Memory for a video: 56 bytes for its name and order, at most 2 bytes for each byte of the name
-//! (one bit where more than every sixteenth video has the pair at that offset), and a share of the
-//! bitmap headers, which is small unless names have nothing in common. Measured: 79 bytes for a
-//! name of 23 bytes. Slots leave no gaps, so no compaction is needed.
+//! Each video takes 56 bytes for its name and sort orders, at most 2 bytes for each byte of the
+//! name (one bit where more than one video in sixteen has that bigram at that offset), and a share
+//! of the bitmap headers. That share is small unless names have nothing in common. A name of 23
+//! bytes was measured at 79 bytes. Slots leave no gaps, so no compaction is needed.
 
 mod bulk;
 mod order;
@@ -40,8 +41,8 @@ type Slot = u32;
 
 /// Results of up to this size are sorted rather than found by a scan.
 const FEW: u64 = if cfg!(test) { 3 } else { 1024 };
-/// Steps of a scan before the bitmap is unpacked, which costs as much as a few thousand lookups in
-/// the compressed one.
+/// Number of scan steps after which the bitmap is decompressed. Decompressing costs about as much
+/// as a few thousand lookups in the compressed bitmap.
 const LOOKUPS_MAX: usize = if cfg!(test) { 5 } else { 8192 };
 
 /// Index of names and facets.
@@ -56,7 +57,7 @@ pub(crate) struct NameIndex {
     all: RoaringBitmap,
     by_status: BTreeMap<Status, RoaringBitmap>,
     by_byte: BTreeMap<u8, RoaringBitmap>,
-    /// Slots by [`place`].
+    /// Slots by positional bigram; see [`place`].
     by_place: BTreeMap<u64, RoaringBitmap>,
     by_facet: BTreeMap<Facet, RoaringBitmap>,
     /// Videos that have a newer version.
@@ -67,7 +68,7 @@ pub(crate) struct NameIndex {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Named {
     pub(crate) created_at: Timestamp,
-    /// Folded.
+    /// The file name in folded form.
     pub(crate) name: Arc<str>,
     pub(crate) id: VideoId,
     /// Duration; zero until it is known.
@@ -124,13 +125,15 @@ impl NameIndex {
         self.named[index(slot)] = Some(named);
     }
 
-    /// Adds a video without its place in the orders and the bytes of its name, for [`Self::sort`].
+    /// Adds a video during a bulk load. Its name and sort orders are indexed later by
+    /// [`Self::sort`].
     pub(crate) fn append(&mut self, named: Named, status: Status, facets: &[Facet]) {
         let slot = self.add(status, facets);
         self.named[index(slot)] = Some(named);
     }
 
-    /// Sorts all videos and indexes their names, which is much faster than one after another.
+    /// Sorts all videos and indexes their names in bulk, which is much faster than inserting them
+    /// one at a time.
     pub(crate) fn sort(&mut self) {
         let orders = [Sort::Created, Sort::Name, Sort::Length];
         [self.by_created, self.by_name, self.by_length] =
@@ -139,7 +142,7 @@ impl NameIndex {
         self.by_place = bulk::by_place(&self.named);
     }
 
-    /// Adds a video without its name.
+    /// Allocates a slot and indexes the status and facets, but not the name.
     fn add(&mut self, status: Status, facets: &[Facet]) -> Slot {
         let slot = self.free.pop().unwrap_or_else(|| {
             self.named.push(None);
@@ -201,7 +204,7 @@ impl NameIndex {
         }
     }
 
-    /// Notes whether the video that was created at this time has a newer version.
+    /// Records whether a video, identified by its creation time and id, has a newer version.
     pub(crate) fn set_replaced(&mut self, created_at: Timestamp, id: VideoId, is_replaced: bool) {
         let found = self.slot_at(Key::Created(created_at, id));
         let slot = found.and_then(|(slot, named)| (named.id == id).then_some(slot));
@@ -222,7 +225,7 @@ impl NameIndex {
         self.by_facet.get(facet)
     }
 
-    /// All videos with `facet`.
+    /// The ids of all videos with `facet`.
     pub(crate) fn ids_with(&self, facet: &Facet) -> Vec<VideoId> {
         (self.by_facet.get(facet).into_iter().flatten())
             .filter_map(|slot| self.named[index(slot)].as_ref())
@@ -230,7 +233,7 @@ impl NameIndex {
             .collect()
     }
 
-    /// The videos in a set.
+    /// The ids of the videos in a set of slots.
     pub(crate) fn ids_in(&self, set: &RoaringBitmap) -> Vec<VideoId> {
         let named = set
             .iter()
@@ -238,7 +241,7 @@ impl NameIndex {
         named.map(|named| named.id).collect()
     }
 
-    /// The set of videos that were created at these times.
+    /// The set of slots for these videos, each identified by its creation time and id.
     pub(crate) fn set_of(
         &self,
         videos: impl Iterator<Item = (Timestamp, VideoId)>,
@@ -285,8 +288,8 @@ impl NameIndex {
         }
     }
 
-    /// The videos whose name contains `text`, which is folded and has no accents; all of them if it is
-    /// empty.
+    /// The videos whose name contains `text`, which must be folded and without accents. An empty
+    /// text matches all videos.
     pub(crate) fn find(&self, text: &str) -> RoaringBitmap {
         match text.as_bytes() {
             [] => self.with_status(None),
@@ -295,7 +298,7 @@ impl NameIndex {
         }
     }
 
-    /// The first `most` of `found` in the order of `sort`, starting after `after`.
+    /// Returns up to `most` videos from `found`, in `sort` order and starting after `after`.
     pub(crate) fn first_of(
         &self,
         found: &RoaringBitmap,
@@ -321,7 +324,7 @@ impl NameIndex {
                     order
                 }
             };
-            // Only one page is wanted, so only that is sorted.
+            // Only one page is needed, so sort only that page.
             if most < few.len() {
                 few.select_nth_unstable_by(most, compare);
                 few.truncate(most);
@@ -416,8 +419,8 @@ impl NameIndex {
         (order, &self.named)
     }
 
-    /// The content that decides search results. Slots depend on the history of the index, so they
-    /// are replaced by the rank in creation order.
+    /// The content that determines search results. Slot numbers depend on the order of past
+    /// changes, so each is replaced by the video's rank in creation order.
     fn content(&self) -> impl Iterator<Item = Content<'_>> {
         let mut ranks = vec![Slot::MAX; self.named.len()];
         for (rank, slot) in (0..).zip(self.by_created.forward_from(|_| false)) {
@@ -474,7 +477,8 @@ impl Eq for NameIndex {}
 /// Largest offset of a pair.
 const AT_MAX: u64 = u32::MAX as u64;
 
-/// Encodes a pair and its offset, pair first, so that all places of a pair are adjacent.
+/// Encodes a bigram and its offset as one key. The bigram comes first, so that all of its offsets
+/// are adjacent.
 fn place(pair: [u8; 2], at: u64) -> u64 {
     u64::from(u16::from_be_bytes(pair)) << 32 | at.min(AT_MAX)
 }

@@ -1,4 +1,5 @@
-//! Pure: a sorted list of slots in blocks: fast to scan, and a change moves only one block.
+//! Pure: a sorted list of slots, split into blocks. Scans are fast, and an update shifts only one
+//! block.
 
 use super::Slot;
 
@@ -12,10 +13,10 @@ pub(super) struct Order {
 }
 
 impl Order {
-    /// All of `slots`, which are sorted.
+    /// Builds the list from `slots`, which must be sorted.
     pub(super) fn of(slots: impl Iterator<Item = Slot>) -> Self {
         let slots: Vec<Slot> = slots.collect();
-        // With room for more.
+        // Fill each block to three quarters, to leave room for inserts.
         let blocks = slots.chunks(BLOCK / 4 * 3);
         Self {
             blocks: blocks.map(<[Slot]>::to_vec).collect(),

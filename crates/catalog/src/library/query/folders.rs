@@ -1,6 +1,6 @@
-//! Pure: the folders of a studio's storage, as places of the library.
+//! Pure: browsing the library by folders on external storage.
 //!
-//! A folder is named by its storage and the path there, such as `san/Day 4`.
+//! A folder's name is the name of its storage followed by its path, such as `san/Day 4`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +10,7 @@ use crate::Catalog;
 use crate::library::video::Video;
 
 impl Catalog {
-    /// The videos whose originals lie below a folder.
+    /// The videos whose originals are in a folder or its subfolders.
     pub fn videos_below<'a>(&'a self, folder: &str) -> impl Iterator<Item = &'a Video> {
         let place = self.split_folder(folder);
         let ids = place.map(|(storage, path)| self.index.places.below(storage, path));
@@ -18,8 +18,8 @@ impl Catalog {
         ids.filter_map(|id| self.video(id).map(AsRef::as_ref))
     }
 
-    /// The folders in a folder, or all storages, with the number of videos below each. Counts only
-    /// those of `projects`, if it is not `None`.
+    /// The subfolders of `folder`, or all storages if it is `None`, with the number of videos under
+    /// each. If `projects` is given, only their videos are counted.
     pub fn folders_in(
         &self,
         folder: Option<&str>,
@@ -44,7 +44,7 @@ impl Catalog {
             let inner = path.get(skipped..).and_then(|rest| rest.split_once('/'));
             let Some((name, _)) = inner else { continue };
             match &mut last {
-                // Files of one folder follow each other.
+                // Videos are sorted by path, so the files of one folder are adjacent.
                 Some((known, videos)) if *known == name => *videos += 1,
                 _ => {
                     let done = last.replace((name, 1));
@@ -56,7 +56,7 @@ impl Catalog {
         found
     }
 
-    /// The storage and the path there.
+    /// Splits a folder name into its storage and the path within that storage.
     fn split_folder<'a>(&self, folder: &'a str) -> Option<(&'a str, &'a str)> {
         let folder = folder.trim_end_matches('/');
         if self.folder(folder).is_some() {

@@ -1,4 +1,4 @@
-//! Pure: lists of jobs, for people and for the scheduler.
+//! Pure: job lists for users and for the scheduler.
 
 use std::collections::BTreeSet;
 use std::ops::Bound;
@@ -110,8 +110,9 @@ impl Catalog {
         set.filter_map(|(_, id)| self.jobs.get(id))
     }
 
-    /// At most `most` waiting jobs of one class, as many of each project, urgent ones and then the
-    /// earliest due time first; at least one of each.
+    /// Queued jobs of one class. The limit `most` is split evenly between projects, but each
+    /// project gets at least one job. Within a project, jobs are sorted by priority and then by due
+    /// time.
     pub fn waiting_jobs(&self, class: Class, most: usize) -> impl Iterator<Item = &Arc<Job>> {
         let waiting = self.index.jobs.waiting.range((class, ProjectId::LEAST)..);
         let sets = waiting.take_while(move |((of, _), _)| *of == class);

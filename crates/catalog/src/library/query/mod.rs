@@ -1,7 +1,7 @@
-//! Pure: paged lists of videos with filter, order and cursor, and what they can be filtered by.
+//! Pure: paged video lists with filters, sort orders and cursors, and facet counts.
 //!
-//! A page starts after the last item of the previous page, so videos added or removed meanwhile cause
-//! neither repeated nor skipped items. Only a jump into the middle of a list starts at an offset.
+//! A page starts after the last item of the previous page, so adding or removing videos between
+//! requests never repeats or skips an item. Only a jump into the middle of a list uses an offset.
 
 mod folders;
 mod jobs;
@@ -26,52 +26,52 @@ pub use jobs::{JobCursor, JobQuery};
 
 /// Maximum page size.
 pub const PAGE_MAX: usize = 1000;
-/// Videos that are compared to find versions of one film.
+/// Maximum number of videos compared when searching for other versions of a video.
 const SIMILAR_MAX: usize = 200;
 
 /// Filter, order and cursor of a list of videos.
 #[derive(Debug, Clone, Default)]
 pub struct VideoQuery {
     pub status: Option<Status>,
-    /// Words, in any order, case and composition, and with or without accents. Each has to be in the
-    /// name of the video, or in something that belongs to it: a tag, bin, card, camera, reel, subclip,
-    /// marker, comment, or the day of the recording.
+    /// Search words, in any order. Case, accents and Unicode normalisation are ignored. Each word
+    /// must occur in the video's name, or in one of its tags, bins, cards, subclips, comments or
+    /// replies, or in its camera, reel or recording date.
     pub text: Option<String>,
-    /// All of these tags, in any case and composition.
+    /// Videos must have all of these tags, ignoring case and Unicode normalisation.
     pub tags: Vec<String>,
-    /// This bin, and those inside it.
+    /// A bin, including its nested bins.
     pub bin: Option<BinId>,
     pub card: Option<CardId>,
-    /// A folder of a studio's storage, such as `san/Day 4`, and those inside it.
+    /// A folder on external storage, such as `san/Day 4`, including its subfolders.
     pub folder: Option<String>,
     /// Frames per second.
     pub rate: Option<FrameRate>,
     /// A site with a copy of the original.
     pub site: Option<String>,
-    /// Maker and model.
+    /// Camera make and model.
     pub camera: Option<String>,
     pub reel: Option<String>,
-    /// Day of the recording, such as `2026-12-20`.
+    /// Recording date, such as `2026-12-20`.
     pub shot: Option<String>,
     pub hdr: Option<bool>,
-    /// Bits of each colour.
+    /// Bit depth.
     pub bits: Option<u8>,
     /// Created at or after this time.
     pub from: Option<Timestamp>,
     /// Created before this time.
     pub to: Option<Timestamp>,
-    /// What the verdicts on it come to.
+    /// Overall approval status.
     pub review: Option<ReviewState>,
-    /// Only films that wait for this verdict.
+    /// Only videos that are waiting for this reviewer.
     pub waits_for: Option<WaitsFor>,
-    /// Without videos that have a newer version.
+    /// Excludes videos that have a newer version.
     pub is_newest: bool,
     /// Only videos of these projects.
     pub projects: Option<BTreeSet<ProjectId>>,
     pub order: VideoOrder,
     /// Cursor from the previous page.
     pub after: Option<VideoCursor>,
-    /// Number of videos that are skipped, counted from the cursor.
+    /// Number of videos to skip, counted from the cursor.
     pub offset: usize,
     /// Page size, 1 to [`PAGE_MAX`].
     pub limit: usize,
@@ -144,7 +144,7 @@ impl<T, C> Page<T, C> {
 }
 
 impl Catalog {
-    /// The first `limit` videos in a bin and in those inside it, by name.
+    /// The first `limit` videos in a bin and its nested bins, sorted by name.
     pub(crate) fn videos_within_bin(&self, bin: BinId, limit: usize) -> Vec<VideoId> {
         let query = VideoQuery {
             bin: Some(bin),
@@ -156,7 +156,7 @@ impl Catalog {
         page.items.iter().map(|video| video.id).collect()
     }
 
-    /// Videos of a project with all `words` in their name, or in something that belongs to them.
+    /// The videos in a project that match a text search for `words`.
     pub(crate) fn videos_like(&self, project: ProjectId, words: &str) -> Vec<Arc<Video>> {
         let query = VideoQuery {
             text: Some(words.to_owned()),
@@ -246,13 +246,13 @@ impl Catalog {
         found
     }
 
-    /// The videos with `word`, which is folded and has no accents, in their name, their tags, bins, card,
-    /// camera or reel, in a subclip, marker or comment, as scene, take or note of the recording, or as
-    /// its day.
+    /// The videos that match `word`, which must be folded and without accents. Searches the name,
+    /// tags, bins, card, camera, reel, subclips, comments, replies, slate (scene, take and note)
+    /// and recording date.
     pub(crate) fn with_word(&self, word: &str) -> RoaringBitmap {
         let index = &self.index.videos.by_text;
         let mut found = index.find(word);
-        // One letter is somewhere in everything that was written.
+        // A single letter would match almost any text, so search only the names.
         if word.chars().count() < 2 {
             return found;
         }
@@ -329,7 +329,8 @@ impl Catalog {
         (self.index.videos.by_text.with(&facet)).map_or(0, RoaringBitmap::len)
     }
 
-    /// What is counted for an account that sees only `projects`; `None` for all.
+    /// The scope of facet counts for an account that can see only `projects`; `None` means all
+    /// projects.
     pub fn scope(&self, projects: Option<&BTreeSet<ProjectId>>) -> Scope {
         Scope(projects.map(|projects| Seen {
             videos: self.in_projects(projects),
@@ -358,7 +359,7 @@ impl Catalog {
         })
     }
 
-    /// Bits of each colour, and the number of videos with so many.
+    /// Bit depths and the number of videos with each.
     pub fn bit_depths(&self, scope: &Scope) -> Vec<(u8, u64)> {
         let facets = self.index.videos.by_text.facets();
         let depths = facets.filter_map(|(facet, set)| match facet {
@@ -383,7 +384,7 @@ impl Catalog {
             .collect()
     }
 
-    /// The page of `places`, which are sorted and after the cursor.
+    /// Builds a page from `places`, which must be sorted and start after the cursor.
     fn page_of<'a>(
         &self,
         query: &VideoQuery,
@@ -414,7 +415,7 @@ impl Catalog {
     }
 }
 
-/// The videos that are counted: all, or those of some projects.
+/// The videos included in counts: either all videos, or those in certain projects.
 #[derive(Debug, Clone, Default)]
 pub struct Scope(Option<Seen>);
 
@@ -446,7 +447,8 @@ struct Place<'a> {
     id: VideoId,
 }
 
-/// A cursor of another order is ignored and yields the first page.
+/// Parses a cursor for creation order. A cursor from another order is ignored, which yields the
+/// first page.
 fn time_key(after: &VideoCursor) -> Option<(Timestamp, VideoId)> {
     let millis = after.key.parse().ok()?;
     Some((Timestamp::from_millis(millis), after.id))

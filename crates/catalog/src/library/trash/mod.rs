@@ -1,8 +1,8 @@
-//! Pure: deleted videos, which can be restored until they are deleted for good.
+//! Pure: the trash, from which videos can be restored until they are permanently deleted.
 //!
-//! A video goes into the trash with everything that belongs to it, and comes back the same way. For
-//! all other parts of the catalogue it does not exist meanwhile. Only its original and its
-//! generations are still referenced, so that no sweep removes them.
+//! A video is moved to the trash with all of its related records, and restored with them. In
+//! between, the rest of the catalogue treats it as nonexistent. Only its original and its
+//! generations stay referenced, so that sweeps do not remove them.
 
 mod purge;
 mod thread;
@@ -41,11 +41,11 @@ pub const KEPT_FOR: Span = Span::from_secs(30 * 24 * 3600);
 pub enum TrashCommand {
     /// Moves a video into the trash. An unfinished upload is deleted at once.
     Put { video: VideoId } = 0,
-    /// Brings a video back with everything that belonged to it.
+    /// Restores a video with all of its related records.
     Restore { video: VideoId } = 1,
-    /// Deletes a video of the trash for good.
+    /// Permanently deletes a video that is in the trash.
     Delete { video: VideoId } = 2,
-    /// Brings a comment back with its replies and drawings.
+    /// Restores a comment with its replies and drawings.
     RestoreThread(Only<3, (VideoId, MarkerId)>) = 3,
     /// Deletes a comment thread in the trash permanently.
     DeleteThread(Only<3, (VideoId, MarkerId)>) = 4,
@@ -57,10 +57,10 @@ pub struct Trashed {
     pub video: Video,
     pub deleted_at: Timestamp,
     pub deleted_by: Option<Who>,
-    /// When it is deleted for good.
+    /// When the video will be permanently deleted.
     pub kept_until: Timestamp,
     charge: Option<Charge>,
-    /// Cards that had no other file.
+    /// Cards that were removed with the video because it was their last file.
     cards: Vec<Card>,
 }
 
@@ -109,7 +109,7 @@ impl Catalog {
         self.trash.get(&video).map(|bundle| &bundle.trashed)
     }
 
-    /// The command that deletes a video: into the trash, from the format level on that has one.
+    /// The command that deletes a video. It uses the trash if the format level has one.
     pub fn deletion(&self, video: VideoId) -> Command {
         if self.level > Level::FIRST {
             Command::Trash(Only(TrashCommand::Put { video }))
@@ -155,7 +155,7 @@ impl Catalog {
 
     /// Moves a file that is stored only for `card` to the trash. Restoring it brings the card back too.
     pub(crate) fn trash_card_file(&mut self, context: &mut Context, id: VideoId, card: &Card) {
-        // Refuses only a video that doesn't exist.
+        // This can only fail if the video doesn't exist.
         drop(self.put_into_trash(context, id));
         if let Some(bundle) = self.trash.get_mut(&id)
             && bundle.trashed.cards.is_empty()
@@ -204,7 +204,7 @@ impl Catalog {
         }
         for generation in self.generation_ids_of_video(id) {
             let found = self.generation(generation);
-            // Retired ones are being swept already.
+            // Retired generations are already being swept.
             let Some(kept) = found.filter(|found| found.stage != Stage::Retired) else {
                 continue;
             };
@@ -249,7 +249,7 @@ impl Catalog {
                 && !self.index.videos.by_slot.contains_key(slot)
         });
         video.labels.bins.retain(|bin| self.bins.contains_key(bin));
-        // The upload may have been begun again meanwhile, and belongs to the newer video then.
+        // The upload may have been restarted since, in which case it belongs to the newer video.
         video.upload = (video.upload).filter(|upload| self.video_of_upload(*upload).is_none());
         self.settle_in_place(&mut video);
         video.labels.tags = self.spelled(*video.project, &video.labels.tags);
@@ -289,7 +289,7 @@ impl Catalog {
         })
     }
 
-    /// Changes the original of a video in the trash, such as its copies.
+    /// Updates the record of a video in the trash, for example its list of copies.
     pub(crate) fn put_trashed(&mut self, context: &mut Context, video: Video) {
         let Some(bundle) = self.trash.get_mut(&video.id) else {
             return;
@@ -331,7 +331,7 @@ impl Catalog {
         })
     }
 
-    /// Brings everything back for `work`, and puts it into the trash again.
+    /// Temporarily restores all videos, runs `work`, and moves them back to the trash.
     pub(crate) fn with_restored_trash(&mut self, work: impl FnOnce(&mut Self)) {
         let stamp = crate::Stamp {
             index: 0,
@@ -353,7 +353,7 @@ impl Catalog {
 }
 
 impl Part {
-    /// Order in which parts are restored: a comment needs its marker.
+    /// Order in which parts are restored. Replies and drawings need their comment to exist.
     const fn rank(&self) -> u8 {
         match self {
             Self::Generation(_) => 0,

@@ -1,5 +1,7 @@
-//! Pure: permanent deletion. [`Catalog::purge`] is the only function that deletes a stored original, a
-//! card file or a comment thread, and it checks the lock and the permission and writes the audit entry.
+//! Pure: permanent deletion.
+//!
+//! [`Catalog::purge`] is the only function that deletes a stored original, a card file or a comment
+//! thread. It checks the lock and the permission, and writes the audit log entry.
 
 use protocol::cluster::format_level::Level;
 use protocol::id::{MarkerId, VideoId};
@@ -14,7 +16,7 @@ use crate::context::Context;
 use crate::library::video::Video;
 use crate::outcome::{Effect, Rejection, Reply};
 
-/// What to delete permanently.
+/// An item to delete permanently.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Item {
     /// A video or a card file, with everything that belongs to it.
@@ -50,7 +52,8 @@ impl Catalog {
         let deed = Deed::on(video, Act::Manage, action);
         match item {
             Item::Video(_) => {
-                // Erased like any other video, which retires its generations.
+                // Restore it first, so that it is erased like any other video and its generations
+                // are retired.
                 self.restore_from_trash(context, id);
                 self.erase_video(context, id);
             }
@@ -65,15 +68,15 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Deletes a video without a stay in the trash.
+    /// Deletes a video immediately, bypassing the trash.
     pub(crate) fn delete_video(
         &mut self,
         context: &mut Context,
         id: VideoId,
     ) -> Result<Reply, Rejection> {
         let video = self.video_or_refuse(id)?;
-        // An unfinished upload has no original yet. Level 1 has neither a trash nor locks, and its
-        // command kept that meaning at level 2.
+        // An unfinished upload has no original yet. Format level 1 has neither a trash nor locks,
+        // and its delete command kept that meaning at format level 2.
         if video.blob.is_none() || self.level() < Level::THIRD {
             self.erase_video(context, id);
             return Ok(Reply::Done);
@@ -81,7 +84,7 @@ impl Catalog {
         self.purge(context, context.by, Item::Video(id))
     }
 
-    /// Refuses while the project of a video is locked, or a project that it was moved from.
+    /// Refuses while the video's project, or a project that it was moved from, has a deletion lock.
     pub(super) fn check_lock(&self, video: &Video, at: Timestamp) -> Result<(), Rejection> {
         let is_locked = |until: Option<Timestamp>| until.is_some_and(|until| at < until);
         let project = self.project(*video.project);

@@ -19,7 +19,7 @@ use crate::review::drawing::Stroke;
 /// Size of the threads in the trash of one video, above which the oldest are purged. Threads that
 /// guests deleted are counted separately, so that a guest can't push out the team's.
 const PER_VIDEO_MAX_BYTES: u64 = 2 * TEXTS_PER_VIDEO_MAX_BYTES;
-/// What a comment, reply or drawing counts beside its text or points.
+/// Overhead counted for each comment, reply or drawing, in addition to its text or points.
 const RECORD_BYTES: usize = 256;
 
 /// A comment in the trash, with its replies and drawings.
@@ -141,7 +141,7 @@ impl Catalog {
             deleted_by: context.by.map(|by| by.who),
             kept_until: context.at + self.settings.trash_kept_for.unwrap_or(KEPT_FOR),
         };
-        // All have one lock, so only the first can be refused.
+        // The same lock covers all of these threads, so only the first purge can be refused.
         for oldest in self.pushed_out_by(&thread) {
             self.purge(context, None, Item::Thread(video, oldest))?;
         }
@@ -150,7 +150,7 @@ impl Catalog {
         Ok(())
     }
 
-    /// The oldest threads, for which there is no room beside `new`.
+    /// The oldest threads that must be purged to make room for `new`.
     fn pushed_out_by(&self, new: &TrashedThread) -> Vec<MarkerId> {
         let mut others: Vec<&TrashedThread> = self.trashed_threads_of(new.marker.video).collect();
         others.retain(|other| other.is_deleted_by_guest() == new.is_deleted_by_guest());

@@ -22,8 +22,8 @@ use pieces::{
 };
 use renditions::{add_av1, add_slower, below, renditions};
 
-/// Plans the generation that renders a source by `ladder`, with all units pending, for `nodes` that
-/// share the work, at the level of the cluster.
+/// Plans the generation that renders a source with `ladder`, with all units pending. `nodes` is the
+/// number of nodes that share the work, and `level` is the cluster's format level.
 ///
 /// # Errors
 /// The failure to report if there is nothing to render.
@@ -74,7 +74,7 @@ fn generation(
         Vec::new()
     } else if cuts.is_empty() {
         let segments = if per_piece == u64::MAX && level < Level::new(2) {
-            // With the programs of level 1, a single piece only plays when all of it is rendered.
+            // At format level 1, a single-piece video only plays once it is fully rendered.
             1
         } else {
             track.frames / u64::from(segment_frames.max(1))
@@ -110,7 +110,8 @@ fn generation(
 }
 
 impl Catalog {
-    /// The generation with which a video with these facts is rendered now, with all units pending.
+    /// Plans the generation for a video with this probe result, using the current settings and
+    /// nodes. All units are pending.
     ///
     /// # Errors
     /// The failure to report if there is nothing to render.
@@ -136,7 +137,7 @@ impl Catalog {
 }
 
 impl Catalog {
-    /// Whether all nodes that render can encode AV1, so that any of them may get a piece.
+    /// Whether all rendering nodes can encode AV1, since any of them can be assigned a piece.
     fn encodes_av1(&self) -> bool {
         let is_able = |node: &Node| {
             let mut encoders = node.encoders.iter();

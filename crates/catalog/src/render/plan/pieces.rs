@@ -14,13 +14,13 @@ const SHORT_PIECES: u64 = 2;
 const PIECES_PER_NODE: u64 = 4;
 /// Maximum number of pieces per video; longer videos get longer pieces.
 const PIECES_MAX: u64 = 1024;
-/// Each audio piece ends this many times later than the previous one; the first ends with the first
-/// segment. Every piece is encoded from the first frame on, so that there is no audible seam, yet
-/// little more than a tenth is encoded twice. Audio is available early and stays ahead of the
-/// video.
+/// Growth factor of audio pieces. The first piece ends with the first segment, and each later one
+/// ends this many times further into the video. Every piece is encoded from the first frame to
+/// avoid audible seams, yet little more than a tenth of the audio is encoded twice. Audio is
+/// available early and stays ahead of the video.
 const SOUND_GROWS: u64 = 8;
 
-/// Frames of a GOP and of a segment; a segment is a whole number of GOPs.
+/// The lengths of a GOP and of a segment, in frames. A segment is a whole number of GOPs.
 pub(super) fn gop_and_segment(ladder: &Ladder, rate: FrameRate) -> (u32, u32) {
     /// Above any realistic frame rate; keeps the product below within 32 bits.
     const GOP_FRAMES_MAX: u64 = 1 << 20;
@@ -103,7 +103,7 @@ pub(super) fn split_first_gop(mut pieces: Vec<FrameRange>, gop_frames: u32) -> V
     pieces
 }
 
-/// As `split_first_gop`, for a copy, which can only be cut at keyframes of the source.
+/// Like `split_first_gop`, but for a copied source, which can only be cut at its own keyframes.
 pub(super) fn add_early_cut(
     mut cuts: Vec<u64>,
     entries: &[u32],
@@ -119,7 +119,7 @@ pub(super) fn add_early_cut(
     cuts
 }
 
-/// As `pieces`, for segments that begin at `cuts`.
+/// Like `pieces`, but for segments that begin at `cuts`.
 pub(super) fn pieces_between(
     cuts: &[u64],
     frames: u64,
@@ -142,7 +142,8 @@ pub(super) fn pieces_between(
         .collect()
 }
 
-/// The audio pieces of a video of `frames` in `segments`; `start` gives the first frame of each.
+/// Plans the audio pieces of a video with `frames` frames and `segments` segments. `start` returns
+/// the first frame of a segment.
 pub(super) fn sound(segments: u64, start: impl Fn(u64) -> u64, frames: u64) -> Vec<FrameRange> {
     let mut pieces = Vec::new();
     let (mut from, mut to) = (0, 1);

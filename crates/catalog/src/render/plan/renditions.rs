@@ -1,4 +1,4 @@
-//! Pure: the sizes and bit rates in which a source is rendered.
+//! Pure: chooses the resolutions and bit rates of a source's renditions.
 
 use std::ops::RangeInclusive;
 
@@ -47,15 +47,17 @@ pub(super) fn renditions(ladder: &Ladder, source: Resolution, rate: FrameRate) -
     }]
 }
 
-/// Most frames per second that televisions and many phones decode: the HLS authoring specification
-/// for Apple devices ends there, and H.264 below level 6 has no more than 172 (ITU-T H.264, A.3.1).
+/// Highest frame rate that televisions and many phones can decode. It is the limit in Apple's HLS
+/// authoring specification, and H.264 below level 6 allows at most 172 (ITU-T H.264, A.3.1).
 const PLAYABLE_FPS: u64 = 60;
-/// Macroblocks of 16x16 pixels in a frame, and in a second, at level 4.2 (ITU-T H.264, table A-1).
+/// Maximum number of 16x16 macroblocks per frame and per second at H.264 level 4.2 (ITU-T H.264,
+/// table A-1).
 const FRAME_BLOCKS: u64 = 8704;
 const SECOND_BLOCKS: u64 = 522_240;
 
-/// Adds a rendition with fewer frames to those of slow-motion video, which no television could play
-/// otherwise. It is the largest that fits level 4.2, and follows the one with the same size.
+/// Adds a rendition with a reduced frame rate to high frame rate video, which televisions could not
+/// play otherwise. It has the largest resolution that fits H.264 level 4.2, and is listed after the
+/// full-rate rendition of that size.
 pub(crate) fn add_slower(renditions: &mut Vec<Rendition>, rate: FrameRate) {
     let (num, den) = (u64::from(rate.num()), u64::from(rate.den()));
     let step = num.div_ceil(den * PLAYABLE_FPS).max(1);
@@ -79,15 +81,15 @@ pub(crate) fn add_slower(renditions: &mut Vec<Rendition>, rate: FrameRate) {
     renditions.insert(index + 1, slower);
 }
 
-/// Sides of a frame that SVT-AV1 encodes.
+/// Range of frame widths and heights that SVT-AV1 supports.
 const AV1_SIDES: RangeInclusive<u32> = 64..=8192;
 
-/// Adds the same renditions in AV1, each behind the one that has its size. Players choose one codec and
-/// stay with it, so they need all sizes.
+/// Adds an AV1 rendition after each existing one, with the same resolution. Players choose one
+/// codec and stay with it, so AV1 needs every resolution.
 pub(super) fn add_av1(renditions: &mut Vec<Rendition>) {
     let is_encoded = |rendition: &Rendition| {
         let size = rendition.resolution;
-        // Of two renditions with the same size, one is for televisions that are unlikely to play AV1.
+        // Skip the reduced frame rate rendition: it is for televisions, which rarely play AV1.
         rendition.step() == 1
             && [size.width, size.height]
                 .iter()
@@ -186,7 +188,7 @@ fn class_of(size: Resolution) -> u32 {
     short.max(narrow(u64::from(long) * 9 / 16))
 }
 
-/// The rung's bit rate, scaled to the part of the box that is used, and half as much again above 30
+/// The rung's bit rate, scaled to the part of the box that is used, and raised by 50% above 30
 /// frames per second.
 fn bit_rate(rung: &Rung, size: Resolution, rate: FrameRate) -> u32 {
     let pixels = u128::from(size.width) * u128::from(size.height);
@@ -233,7 +235,7 @@ mod tests {
         assert_eq!(rates(&rungs), [120, 100, 100]);
     }
 
-    /// At 240 frames a second, no rendition was one that a television plays.
+    /// Regression: at 240 frames per second, televisions could not play any rendition.
     #[test]
     fn slow_motion_gets_a_rendition_with_fewer_frames() {
         let check = |(width, height), (num, den), expected: &str| {

@@ -1,9 +1,9 @@
 //! Pure: decides which nodes to avoid for a kind of work, based on their failures.
 //!
-//! The catalogue bars a node after several consecutive failures ([`crate::quarantine`]), but these
-//! alone do not distinguish a bad file from a broken node. The history of the jobs does: the file
-//! is at fault if its job failed on two nodes, and not at fault if another node finished the job. A
-//! bar only applies if enough videos remain as evidence against the node.
+//! The catalogue bars a node after several consecutive failures ([`crate::quarantine`]), but those
+//! alone cannot distinguish a bad file from a broken node. The job history can: the file is to
+//! blame if its job failed on two nodes, and is not to blame if another node finished the job. A
+//! bar applies only if enough videos remain as evidence against the node.
 
 use std::collections::BTreeSet;
 
@@ -62,7 +62,7 @@ pub fn standing(
     })
 }
 
-/// Failures for which the node may be at fault.
+/// Failures that the node may have caused.
 struct Failures {
     videos: usize,
     /// Latest possible time of the last failure: the start of the job's last attempt, on any node.

@@ -10,15 +10,15 @@ use protocol::media::probe::Probe;
 
 /// Size of a result with a few images or none.
 const SMALL_BYTES: u64 = 16 << 20;
-/// Index of a file, and the parts of chunks around a piece that it does not need.
+/// Allowance for a file's index, and for the unneeded parts of the chunks at both ends of a piece.
 const INDEX_BYTES: u64 = 16 << 20;
 /// Cost of a probe or a few stills, in equivalent megapixels.
 const SMALL_MEGAPIXELS: u64 = 200;
 /// Cost of a second of audio, in equivalent megapixels.
 const SOUND_MEGAPIXELS_PER_S: u64 = 1;
 
-/// Estimated size of the result, rather too high than too low. The node reserves this much, and the
-/// scheduler skips nodes with less free space.
+/// A generous estimate of the result's size. The node reserves this much, and the scheduler skips
+/// nodes with less free space.
 pub fn result_bytes(catalog: &Catalog, job: &Job) -> u64 {
     let Some((generation, unit)) = unit_of(catalog, job) else {
         return SMALL_BYTES;
@@ -53,13 +53,13 @@ pub fn result_bytes(catalog: &Catalog, job: &Job) -> u64 {
         Unit::Proxy => return proxy_bytes(catalog, generation, probe),
         Unit::Stills | Unit::Subtitles => return SMALL_BYTES,
     };
-    // Twice the target of the encoder, since bit rates at high frame rates exceed it.
+    // Twice the encoder's target bit rate, because high frame rates overshoot it.
     clamp(u128::from(kbps) * 125 * 2 * u128::from(ns) / 1_000_000_000)
 }
 
 /// Bytes of the original that a node without a copy has to fetch for `job`, out of `size_bytes`.
 pub(super) fn source_bytes(catalog: &Catalog, job: &Job, size_bytes: u64) -> u64 {
-    // The programs of level 1 fetch the whole file for each piece.
+    // At format level 1, nodes fetch the whole file for each piece.
     let Some((generation, unit @ Unit::Piece(_))) =
         unit_of(catalog, job).filter(|_| catalog.level() >= Level::new(2))
     else {
@@ -75,8 +75,8 @@ pub(super) fn source_bytes(catalog: &Catalog, job: &Job, size_bytes: u64) -> u64
     share.saturating_add(INDEX_BYTES).min(size_bytes)
 }
 
-/// Twice the file, since the parts exist beside the joined file for a moment. Four bits per pixel
-/// is more than any of the codecs needs.
+/// Estimates twice the size of the proxy file, because its parts briefly exist next to the joined
+/// file. Assumes four bits per pixel, which is more than any of the codecs needs.
 fn proxy_bytes(catalog: &Catalog, generation: &Generation, probe: &Probe) -> u64 {
     let size = catalog
         .proxy_of_generation(generation.id)

@@ -8,14 +8,15 @@ use super::view::{RenderedUnit, RunningJob, View};
 /// Interval between lease renewals. A lease is revoked only this long after its end, so that a
 /// renewal in transit can still arrive.
 pub const HEARTBEAT: Span = Span::from_secs(3);
-/// A running node aborts its own idle uploads, since only it knows when the last chunk arrived. The
-/// scheduler does so after this multiple of the expiry time.
+/// A running node aborts its own idle uploads, because only it knows when the last chunk arrived.
+/// The scheduler steps in only after this multiple of the expiry time.
 const EXPIRIES_OF_A_LIVE_NODE: u64 = 4;
 
-/// A node without a report for this long is considered gone, with all data that only it had.
+/// A node that has not reported for this long is presumed lost, along with any data that only it
+/// had.
 pub const GONE_FOR: Span = Span::from_secs(20);
 
-/// Finished results that their node will not publish any more; they are rendered again.
+/// Unpublished results whose node is lost. They must be rendered again.
 pub(super) fn lost_units(view: &View, now: Timestamp) -> impl Iterator<Item = &RenderedUnit> {
     view.rendered.iter().filter(move |unit| {
         view.nodes.get(&unit.node).is_none_or(|node| {

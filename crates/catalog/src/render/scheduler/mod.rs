@@ -1,9 +1,9 @@
-//! Pure: the scheduler: assigns waiting jobs to nodes and revokes expired leases.
+//! Pure: the scheduler, which assigns queued jobs to nodes and revokes expired leases.
 //!
 //! It runs on the leader, outside `apply`. Its decisions are proposed as commands, and `apply`
-//! checks that they are still valid, so two nodes that both believe to be leader do no harm.
-//! The same view gives the same decisions; once they are applied, there is nothing to decide until
-//! something changes.
+//! checks that they are still valid, so it is harmless if two nodes both think they are the leader.
+//! The same view always gives the same decisions. Once they are applied, there is nothing to decide
+//! until something changes.
 
 #![deny(
     clippy::disallowed_methods,
@@ -85,7 +85,8 @@ impl From<Decision> for Command {
     }
 }
 
-/// The decisions for now. A job released here is assigned by the next plan at the earliest.
+/// Returns the decisions to propose now. A job released here is not reassigned before the next
+/// call.
 pub fn plan(view: &View, now: Timestamp) -> Vec<Decision> {
     let released = lease::lapsed(view, now).map(|job| Decision::Release {
         job: job.id,

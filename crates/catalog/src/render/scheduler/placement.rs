@@ -1,18 +1,19 @@
-//! Pure: chooses a node for each waiting job.
+//! Pure: chooses a node for each queued job.
 //!
-//! A job goes to the node that will finish it first: transfer time of the original over the
-//! measured link, plus encoding time with the node's encoders and current load.
+//! A job goes to the node that will finish it first. The estimate is the transfer time of the
+//! original over the measured link, plus the encoding time with the node's encoders and current
+//! load.
 //!
-//! Light jobs may run beside a node's renders: audio may use one slot more than the node has, a
-//! probe or a poster two. So a poster does not wait for an hour-long render, and a node never runs
-//! more than its slots plus two. Audio uses at most half of the slots, because the many audio
-//! pieces of one video would leave no slot for its frames.
+//! Light jobs can run alongside a node's renders: audio can exceed the node's slots by one, and a
+//! probe or poster by two. A poster therefore never waits for an hour-long render, and a node never
+//! runs more than its slots plus two. Audio uses at most half of the slots, because the many audio
+//! pieces of one video would otherwise leave no slot for its frames.
 //!
-//! After a failure that its file may have caused, a video waits behind the others for a while:
-//! broken files do not delay good ones.
+//! After a failure that its file may have caused, a video goes to the back of the queue for a
+//! while, so that broken files do not delay good ones.
 //!
-//! A node that fails repeatedly at a kind of work is the last choice for it: it gets such a job if
-//! no other node can do it, or as an occasional trial if no other node has a free slot.
+//! A node that keeps failing at a kind of work is the last choice for it. It gets such a job only
+//! if no other node can do it, or as an occasional trial if no other node has a free slot.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
@@ -31,12 +32,14 @@ pub const DISK_RESERVE_MIN_BYTES: u64 = 512 << 20;
 /// for it.
 const RETURNS_WITHIN: Span = Span::from_secs(120);
 
-/// A transfer that takes longer is only worth it for a few nodes: each would fetch the whole
-/// original for a few seconds of video.
+/// If transferring the original takes longer than this, only a few nodes should do it. Each would
+/// fetch the whole original to render a few seconds of video.
 const LONG_TRANSFER_MS: u64 = 60_000;
-/// Largest original that is fetched whole for sound or posters while a node with it can make them.
+/// Largest original that is fetched in full for an audio or poster job, if a node that already has
+/// it could run the job.
 const LIGHT_SOURCE_MAX_BYTES: u64 = 1 << 30;
-/// Nodes without a copy that may render a video whose original takes so long.
+/// Maximum number of nodes without a copy that render a video whose transfer exceeds
+/// `LONG_TRANSFER_MS`.
 const FETCHERS_MAX: usize = 2;
 
 /// Why a node cannot take a job now.
@@ -57,7 +60,7 @@ pub(super) enum Obstacle {
     Draining,
     /// The job failed there, and another node may succeed.
     FailedThere,
-    /// The original can only be read at its storage.
+    /// The original is on external storage that the node does not mount.
     NotAtStorage,
     NoSlots,
     Resting(PauseReason),
@@ -67,7 +70,7 @@ pub(super) enum Obstacle {
     },
 }
 
-/// Assigns waiting jobs until jobs or slots run out. `loads` is updated with each assignment.
+/// Assigns queued jobs until jobs or slots run out. `loads` is updated with each assignment.
 pub(super) fn assign<'a>(
     view: &'a View,
     loads: &mut BTreeMap<NodeId, Load>,
@@ -110,8 +113,8 @@ pub(super) fn assign<'a>(
             let position = next.0.1;
             let now_due = turn(&running, position);
             if now_due < next {
-                // Others of its video or project were placed since it was queued. Nothing comes earlier
-                // than it was queued, so the first that has kept its turn is the next.
+                // The heap key is stale: other jobs of its video or project have been assigned
+                // since. Keys only get worse, so the first job whose key is still current is next.
                 queue.push(now_due);
                 continue;
             }
@@ -138,14 +141,14 @@ pub(super) fn assign<'a>(
     assigned
 }
 
-/// Numbers of running jobs, by which the next one is chosen.
+/// Counts of running jobs, used to choose the next job fairly.
 #[derive(Debug, Default)]
 struct Running {
     of_video: BTreeMap<VideoId, u32>,
     of_project: BTreeMap<Project, u32>,
 }
 
-/// Place of a job in the queue; the lowest is next.
+/// Sort key of a queued job. The lowest goes next.
 type Turn = (bool, Reverse<Priority>, bool, u64, u32);
 
 impl Running {
@@ -154,14 +157,14 @@ impl Running {
         *self.of_project.entry(project).or_default() += 1;
     }
 
-    /// The project with the fewest running jobs for its share comes first, within it the video with the
-    /// fewest, then the oldest job: neither a project with many videos nor a long video with many pieces
-    /// delays all later ones.
+    /// The project with the fewest running jobs for its weight goes first. Within it, the video
+    /// with the fewest running jobs goes first, then the oldest job. This way, neither a project
+    /// with many videos nor a long video with many pieces delays all later ones.
     fn turn(&self, view: &View, job: &WaitingJob) -> Turn {
         let of_video = self.of_video.get(&job.video).copied().unwrap_or(0);
         let of_project = self.of_project.get(&job.project).copied().unwrap_or(0);
         (
-            // A user waits for the result; such jobs are few.
+            // Jobs that a viewer is waiting for go first. There are few of them.
             !job.wanted,
             Reverse(job.priority),
             job.suspect,
@@ -171,7 +174,7 @@ impl Running {
     }
 }
 
-/// Whether a node with the original is online; true if nothing is recorded.
+/// Whether a node with the original is online. Also true if no location is recorded.
 pub(super) fn has_source(view: &View, job: &WaitingJob, now: Timestamp) -> bool {
     let mut holders = job.copies.iter();
     (job.copies.is_empty() && job.folder.is_none())
@@ -187,8 +190,8 @@ fn has_place(view: &View, loads: &BTreeMap<NodeId, Load>, class: Class, now: Tim
     })
 }
 
-/// The node that finishes `job` first, if any can take it now. `at_work` are the nodes that render
-/// the same video.
+/// The node that would finish `job` first, if any can take it now. `at_work` holds the nodes that
+/// are rendering the same video.
 fn choose(
     view: &View,
     loads: &BTreeMap<NodeId, Load>,
@@ -198,8 +201,8 @@ fn choose(
 ) -> Option<NodeId> {
     let fetchers = at_work.iter().filter(|node| !job.copies.contains(node));
     let is_fetched_enough = fetchers.take(FETCHERS_MAX).count() == FETCHERS_MAX;
-    // Sound and posters are little work for which the whole file is read: unless the transfer takes
-    // a small part of their time, they wait for a node that has it.
+    // Audio and poster jobs are light, but read the whole file. They wait for a node that has it,
+    // unless the transfer is only a small part of their time.
     let waits_for_holder = job.class != Class::Bulk
         && view.nodes.values().any(|node| {
             job.copies.contains(&node.id) && lasting_obstacle(node, job, now).is_none()
@@ -223,7 +226,8 @@ fn choose(
         .map(|node| node.id)
 }
 
-/// A barred node for a trial: at most one job at a time, and none that has failed before.
+/// Chooses a barred node for a trial job. A node gets one trial at a time, and never a job that has
+/// failed before.
 fn choose_for_trial(
     view: &View,
     loads: &BTreeMap<NodeId, Load>,
@@ -246,14 +250,14 @@ fn choose_for_trial(
     Some(node.id)
 }
 
-/// Estimated time for `job` on `node`: transfer of the original if it has none, and encoding,
-/// slower with a higher load.
+/// Estimated time for `job` on `node`. This is the transfer time if the node lacks the original,
+/// plus the encoding time scaled by the node's load.
 fn cost_ms(node: &NodeView, load: Load, job: &WaitingJob) -> u64 {
     let slowed_ms = encoding_ms(node, job).saturating_mul(1000 + share(node, load)) / 1000;
     moving_ms(node, job).saturating_add(slowed_ms)
 }
 
-/// Time for `job` on `node` without other work.
+/// Encoding time for `job` on an otherwise idle `node`.
 fn encoding_ms(node: &NodeView, job: &WaitingJob) -> u64 {
     let speed = if job.work.gains_from_hardware() {
         node.megapixels_per_s
@@ -320,7 +324,7 @@ fn lasting_obstacle(node: &NodeView, job: &WaitingJob, now: Timestamp) -> Option
     disk_obstacle(node, 0, job)
 }
 
-/// Whether `node` is offline, but only for a short time.
+/// Whether `node` went offline so recently that it may just be restarting.
 fn returns_soon(view: &View, node: &NodeView, now: Timestamp) -> bool {
     let heard = node.seen_at.unwrap_or_default().max(view.looking_since);
     let is_able = !node.draining && node.can_encode && node.slots > 0 && node.rest.is_none();

@@ -5,7 +5,7 @@
 use protocol::failure::FailureClass;
 use protocol::time::Span;
 
-/// Longest back-off after a failure.
+/// Maximum backoff after a failure.
 pub const BACKOFF_MAX: Span = Span::from_secs(3600);
 
 /// Retry or give up.
@@ -15,7 +15,8 @@ pub enum Verdict {
     GiveUp,
 }
 
-/// The verdict after failure number `failed` (starting at one) of at most `max_attempts`.
+/// Decides whether to retry after failure number `failed` (starting at one) out of at most
+/// `max_attempts`.
 pub fn after_failure(
     class: FailureClass,
     failed: u32,
@@ -31,11 +32,12 @@ pub fn after_failure(
     }
 }
 
-/// Longest back-off after a lost attempt.
+/// Maximum backoff after a lost attempt.
 pub const LOST_BACKOFF_MAX: Span = Span::from_secs(300);
 
-/// The verdict after lost attempt number `lost`: the first `free` losses are retried at once, later
-/// ones with a doubling back-off, and after `max_lost` the job itself is suspected.
+/// Decides whether to retry after lost attempt number `lost`. The first `free` losses are retried
+/// immediately, and later ones with exponential backoff. After `max_lost`, the job itself is
+/// presumed to be the cause and is given up.
 pub fn after_loss(lost: u32, free: u32, max_lost: u32, backoff: Span) -> Verdict {
     if lost > max_lost {
         return Verdict::GiveUp;

@@ -1,4 +1,4 @@
-//! Pure: the input of the scheduler as plain data: waiting jobs, running jobs, nodes, uploads.
+//! Pure: the scheduler's input as plain data: queued jobs, running jobs, nodes and uploads.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,14 +16,14 @@ use crate::cluster::node::Node;
 use crate::library::video::Video;
 use crate::render::job::{Class, Job, Phase, State, Work};
 
-/// Maximum number of waiting jobs of each class in one view, urgent ones and earliest due times
-/// first, shared between the projects. The rest follow when these are done.
+/// Maximum number of queued jobs of each class in one view, split between the projects. Jobs are
+/// taken by priority and then due time, and the rest appear in later views.
 const WAITING_MAX: usize = 1000;
 /// A node that reported within this time counts as online; nodes report every few seconds.
 pub const FRESH_FOR: Span = Span::from_secs(15);
 
-/// How long the jobs of a video wait behind those of others after a failure that its file may have
-/// caused. Not for ever, because others may arrive without end.
+/// How long a video's jobs go to the back of the queue after a failure that its file may have
+/// caused. The time is limited so that a steady stream of other jobs cannot starve them.
 const SUSPECT_FOR: Span = Span::from_secs(600);
 
 /// Snapshot of jobs, nodes and uploads for one scheduling decision.
@@ -40,7 +40,7 @@ pub struct View {
     /// Duration of a new lease.
     pub lease: Span,
     pub upload_expiry: Span,
-    /// Projects with another share of the renders than the usual one.
+    /// Scheduling weights of the projects that do not use the default.
     pub shares: BTreeMap<ProjectId, u32>,
 }
 
@@ -66,20 +66,21 @@ pub struct WaitingJob {
     pub failed: Option<(Option<NodeId>, Failure)>,
     /// Whether a job of the video has just failed, and its file may be the cause.
     pub suspect: bool,
-    /// Nodes that hold the original, or can read it where it lies.
+    /// Nodes that store the original or can read it from external storage.
     pub copies: Vec<NodeId>,
-    /// Folder of a studio's storage with the original, if no node stores a copy.
+    /// The external storage folder that holds the original, if no node stores a copy.
     pub folder: Option<String>,
-    /// Whether no other node can fetch the original yet, because its hash is not known.
+    /// Whether the original has not been hashed yet, so that other nodes cannot fetch it.
     pub is_unread: bool,
-    /// Whether a viewer waits for the result.
+    /// Whether a viewer is waiting for the result.
     pub wanted: bool,
     pub priority: Priority,
     pub project: Project,
 }
 
-/// The project for fair sharing of the nodes: that of the video. In the library it is the first bin
-/// of the video, else the token of its upload, else a common default.
+/// The group that a job counts towards for fair scheduling, normally its video's project. In the
+/// default project it is the video's first bin, or else the API token that uploaded it, or else a
+/// common group.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Project {
     #[default]
@@ -196,7 +197,7 @@ impl Load {
     }
 }
 
-/// Assumed for a node that has not fetched an original yet: a link of 400 Mbit/s.
+/// Assumed link speed of a node that has not fetched an original yet: about 400 Mbit/s.
 const LINK_BYTES_PER_S: u64 = 50 << 20;
 /// Encoding rate of one core, measured with the settings of the worker.
 const CORE_MEGAPIXELS_PER_S: u64 = 90;
@@ -317,7 +318,8 @@ impl View {
         }
     }
 
-    /// Running jobs of a project, and the next one, divided by its share. The lowest load is next.
+    /// A project's running jobs plus one, divided by its weight. The project with the lowest value
+    /// goes next.
     pub(super) fn load_per_share(&self, project: Project, running: u32) -> u64 {
         let id = match project {
             Project::Named(id) => id,
@@ -327,7 +329,7 @@ impl View {
         (u64::from(running) + 1) * 1_000_000 / u64::from(share.max(1))
     }
 
-    /// Adds `job`, which may be beyond the limit of waiting jobs in a view.
+    /// Adds `job`, which the limit on queued jobs may have left out of the view.
     #[must_use]
     pub fn with_job(mut self, catalog: &Catalog, job: &Job) -> Self {
         if job.state == State::Waiting {

@@ -1,4 +1,4 @@
-//! Samples of sound that was recorded apart.
+//! Samples for audio sync.
 
 use catalog::Command;
 use catalog::editing::audio_sync::{

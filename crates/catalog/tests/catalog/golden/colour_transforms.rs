@@ -1,4 +1,4 @@
-//! Samples of the looks of log footage.
+//! Samples of colour transforms for log footage.
 
 use catalog::Command;
 use catalog::editing::colour_transform::{Camera, Look, LookOf, SetLook};

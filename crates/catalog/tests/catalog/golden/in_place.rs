@@ -1,4 +1,4 @@
-//! Samples of originals that stay on a studio's storage.
+//! Samples for in-place media.
 
 use catalog::Command;
 use catalog::library::in_place::{

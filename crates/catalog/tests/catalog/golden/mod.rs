@@ -1,4 +1,4 @@
-//! Checks the stored bytes of every command and record at every level. See [`Golden`].
+//! Checks the stored bytes of every command and record at every format level. See [`Golden`].
 
 use catalog::command::{
     AssignJob, ChangeClip, CompleteUpload, CreateClip, FailJob, FinishJob, LoseUnit, PublishUnit,
@@ -81,7 +81,7 @@ mod webhooks;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/catalog/golden");
 
-/// Hashes of the files of released levels, the first level first.
+/// Hashes of the golden files of released format levels, starting with level 1.
 const RELEASED: [&str; 2] = [
     "4194304f3654592b37cc7f47074527b3a6165d48d70377d2259e8961d796e57d",
     "ee48a94cc582bdc01589d8c06ca4f98e14bc7735228233af420410c8c30f3b0e",
@@ -451,8 +451,8 @@ fn people_commands() -> [PeopleCommand; 16] {
     ]
 }
 
-/// Records of a catalogue with a person, a group, a project, a sign-in, an entry in the history,
-/// and a video in the trash.
+/// Records of a catalogue with a user, a group, a project, a session, an audit log entry and a
+/// video in the trash.
 fn people_records() -> Vec<(&'static str, Record)> {
     let mut world = World::default();
     let mut apply = |command: Command| {
@@ -508,7 +508,7 @@ fn people_records() -> Vec<(&'static str, Record)> {
     found.into_iter().collect()
 }
 
-/// A catalogue with the number of its commands.
+/// A catalogue and the number of commands applied to it.
 #[derive(Default)]
 struct World {
     catalog: Catalog,
@@ -618,7 +618,7 @@ fn commands() -> Vec<Command> {
     commands
 }
 
-/// Commands about people, the trash and what was read.
+/// Commands for users, the trash, and auditing read access.
 fn commands_of_people(video: VideoId) -> impl Iterator<Item = Command> {
     let people = people_commands().map(|command| Command::People(Only(command)));
     let trash = [

@@ -1,4 +1,4 @@
-//! Samples of links, versions, verdicts and drawings.
+//! Samples of review links, versions, approvals and drawings.
 
 use std::collections::BTreeMap;
 

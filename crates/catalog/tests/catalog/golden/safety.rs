@@ -1,4 +1,4 @@
-//! Samples of format level 3: the trash of comments, moves, and additions.
+//! Samples for format level 3: comments in the trash, moves, and additions.
 
 use catalog::Command;
 use catalog::access::audit_log::Entry;
