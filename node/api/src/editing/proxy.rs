@@ -1,4 +1,6 @@
-//! Edit proxies and their relink reports: `/api/v1/proxies` and `/api/v1/videos/{id}/proxies`.
+//! Edit proxies and their relink reports.
+//!
+//! Serves `/api/v1/proxies` and `/api/v1/videos/{id}/proxies`.
 
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};

@@ -1,4 +1,6 @@
-//! Tags, bins, search facets and the order of subclips (`/api/v1/labels`, `/bins`, `/facets`).
+//! Tags, bins, search facets and the order of subclips.
+//!
+//! Serves `/api/v1/labels`, `/api/v1/bins` and `/api/v1/facets`.
 
 use axum::extract::State;
 use axum::http::StatusCode;

@@ -1,4 +1,4 @@
-//! Middleware for all requests: logging, host and origin checks, security headers, compression.
+//! Shared middleware: logging, host and origin checks, security headers, compression.
 
 use std::borrow::Cow;
 use std::time::Instant;
