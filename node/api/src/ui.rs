@@ -1,9 +1,9 @@
-//! Serves the web interface from files that are embedded in the program.
+//! Serves the web UI from files embedded in the binary.
 //!
-//! A path with a file name returns that file or 404, never the page: an old tab that requests an
-//! old script must not get HTML in its place. Only the interface's own routes return the page. The
-//! library and the page of a video include their first screen and its data, so that it appears
-//! without further requests.
+//! A path with a file name returns that file or 404, never `index.html`: a stale tab that requests
+//! an old script must not get HTML instead. Only the web UI's own routes return `index.html`. The
+//! library and video pages are prerendered with their data, so their first screen appears without
+//! further requests.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -36,7 +36,7 @@ use crate::review::comment;
 use crate::server::extract::text;
 use crate::server::{immutable, range};
 
-/// Filled by `npm run build` in `web`; the program also builds without it.
+/// The output of `npm run build`. The binary also builds without it.
 #[derive(Debug, RustEmbed)]
 #[folder = "../../web/dist"]
 #[allow_missing = true]
@@ -44,23 +44,23 @@ struct Assets;
 
 const PAGE: &str = "index.html";
 
-/// Lists the additional files of each page; written by the build.
+/// A build manifest that lists the additional files of each page.
 const ROUTES: &str = "routes.json";
 
-/// Placeholder in the page for elements of the `<head>`.
+/// Placeholder in the HTML for additional `<head>` elements.
 const HEAD: &str = "<!--head-->";
 const SCREEN: &str = "<!--first-->";
 const DATA: &str = "<!--data-->";
 
-/// Videos in the embedded data of the library.
+/// Number of videos embedded in the library page.
 const VIDEOS: usize = 24;
 
-/// Jobs in the embedded data of a video: as many as the page requests, so that it need not repeat
-/// the request.
+/// Number of jobs embedded in a video page. Matches the web UI's own request, so it can skip that
+/// request.
 const JOBS: usize = 100;
 
-/// Largest list that is embedded in a page, in bytes before compression. The script requests longer
-/// ones.
+/// Maximum size of a list that is embedded in a page, in bytes before compression. The web UI
+/// fetches longer lists itself.
 const LIST_MAX_BYTES: usize = 16 << 10;
 
 static PRELOADS: LazyLock<BTreeMap<String, Vec<String>>> = LazyLock::new(|| {
@@ -69,29 +69,29 @@ static PRELOADS: LazyLock<BTreeMap<String, Vec<String>>> = LazyLock::new(|| {
         .unwrap_or_default()
 });
 
-/// Shown if the program was built without the web interface.
+/// Shown if the binary was built without the web UI.
 const UNBUILT: &str = "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>Reelmesh</title>\
     <h1>Reelmesh</h1><p>This node runs, but its web interface was not built into it. \
     Run <code>npm ci &amp;&amp; npm run build</code> in the folder <code>web</code>, then build the program again.</p>\
     <p><a href=\"/api/v1/docs\">The HTTP API</a> works.</p></html>";
 
-/// Paths of the interface, besides those of videos.
+/// The web UI's routes, apart from those of videos.
 const PAGES: [&str; 14] = [
     "", "upload", "jobs", "nodes", "people", "projects", "links", "trash", "history", "account",
     "import", "rules", "webhooks", "sound",
 ];
 
-/// How a path is answered.
+/// The kind of response that a path gets.
 #[derive(Debug, PartialEq, Eq)]
 enum Target<'a> {
     File(&'a str),
     Page,
-    /// The page, which says that there is nothing at this address.
+    /// The web UI's "not found" page.
     Missing,
     Nothing,
 }
 
-/// Answers all paths that no other route matches.
+/// Handles all paths that no other route matches.
 pub(super) async fn fallback(State(api): State<Api>, request: Request) -> Response {
     let path = request.uri().path();
     if !matches!(*request.method(), Method::GET | Method::HEAD) {
@@ -138,7 +138,8 @@ fn target<'a>(path: &'a str, accept: Option<&str>) -> Target<'a> {
     }
 }
 
-/// The page with its first screen; `None` if the page has none or the client may not read the data.
+/// Prerenders a page. Returns `None` if the route has no prerendered screen or the client has no
+/// permission to read its data.
 fn drawn(api: &Api, request: &Request) -> Option<Response> {
     let extensions = request.extensions();
     if api.require_token && extensions.get::<Owner>().is_none() {
@@ -191,7 +192,7 @@ fn drawn(api: &Api, request: &Request) -> Option<Response> {
     );
     let mut page = with(PAGE, &head, &screen, &data)?;
     if !screen.is_empty() {
-        // As `web/src/lib/shown.ts` does, for the style sheets.
+        // The style sheets rely on this class, which the web UI's script also sets.
         page = page.replacen("<html ", &format!("<html class=\"has-{shown}\" "), 1);
     }
     Some(fresh(page, request.headers()))
@@ -207,7 +208,7 @@ fn with(name: &str, head: &str, screen: &str, data: &str) -> Option<String> {
     Some([before, head, between, screen, after, data, end].concat())
 }
 
-/// Response with the page `name` and its placeholders filled.
+/// Responds with the page `name`, with its placeholders filled.
 pub(super) fn filled(
     name: &str,
     head: &str,
@@ -221,7 +222,7 @@ pub(super) fn filled(
     )
 }
 
-/// Data of a video's page: the video, and those related lists that are short.
+/// The data embedded in a video page: the video, and its related lists if they are short.
 fn with_video(api: &Api, id: VideoId, video: &Video) -> serde_json::Value {
     let jobs = JobQuery {
         video: Some(id),
@@ -242,10 +243,10 @@ fn short(list: impl Serialize) -> Option<serde_json::Value> {
     (list.to_string().len() <= LIST_MAX_BYTES).then_some(list)
 }
 
-/// Links that preload the files of a page which the main script would request only later.
+/// Preload links for the files of a page that the main script would otherwise request later.
 ///
-/// Scripts get a low priority, since the poster is visible before them. The attributes of a style
-/// sheet must match those of the script's request, or the browser would fetch it twice.
+/// Scripts get a low priority, so that the poster appears first. A style sheet's attributes must
+/// match those of the script's request, or the browser fetches it twice.
 pub(super) fn preloads(route: &str) -> String {
     let files = PRELOADS.get(route).into_iter().flatten();
     let link = |file: &String| {
@@ -261,10 +262,10 @@ pub(super) fn preloads(route: &str) -> String {
     files.map(link).collect()
 }
 
-/// Response with a generated page.
+/// Responds with a generated page, which clients must revalidate.
 fn fresh(page: String, headers: &HeaderMap) -> Response {
     let digits = BlobHash::of(page.as_bytes()).short();
-    // Weak, because the response is compressed later.
+    // A weak ETag, because the response is compressed later.
     let etag = format!("W/\"{digits}\"");
     let mut response = if range::none_match(text(headers, &header::IF_NONE_MATCH), &etag) {
         StatusCode::NOT_MODIFIED.into_response()
@@ -306,7 +307,7 @@ fn answer(
     found: EmbeddedFile,
     headers: &HeaderMap,
 ) -> Response {
-    // Each encoding is a file of its own, with its own hash.
+    // Each encoding is a separate file with its own hash.
     let digits = BlobHash::from_bytes(found.metadata.sha256_hash()).short();
     let etag = format!("\"{digits}\"");
     let mut response = if range::none_match(text(headers, &header::IF_NONE_MATCH), &etag) {

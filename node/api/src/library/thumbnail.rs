@@ -25,7 +25,8 @@ pub(crate) struct Wanted {
     /// `jpeg` or `webp`. By default a versioned URL returns JPEG, and any other redirects to the
     /// format that the `Accept` header prefers.
     format: Option<String>,
-    /// Version from the video's `thumbnails`. Without it, the answer redirects to the newest one.
+    /// The version of the image, from the video's `thumbnails`. If omitted, the response redirects
+    /// to the latest version.
     #[param(value_type = Option<String>)]
     generation: Option<GenerationId>,
 }
@@ -46,7 +47,7 @@ pub(crate) async fn thumbnail(
     send(&api, id, &wanted, &headers, "/api/v1").await
 }
 
-/// The poster; `below` is the path under which the client asked for it.
+/// Serves the poster. `below` is the path prefix that the client used, which redirects keep.
 pub(crate) async fn send(
     api: &Api,
     id: VideoId,
@@ -106,7 +107,7 @@ fn format(format: Option<&str>) -> Result<Option<Format>, Error> {
     }
 }
 
-/// WebP if the client names it explicitly: every client sends `*/*`.
+/// Returns WebP only if the client lists it explicitly, because every client sends `*/*`.
 fn accepted(headers: &HeaderMap) -> Format {
     let named = headers
         .get_all(header::ACCEPT)

@@ -70,7 +70,7 @@ pub(crate) async fn restore(
     video::shown(&api, id).map(axum::Json)
 }
 
-/// Delete a video of the trash for good
+/// Permanently delete a video in the trash
 #[utoipa::path(delete, path = "/api/v1/trash/{id}", tag = "trash",
     params(("id" = VideoId, Path)),
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]

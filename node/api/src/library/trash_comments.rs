@@ -21,7 +21,7 @@ use crate::state::Api;
 
 /// List deleted comments that can be restored, newest first
 ///
-/// Managers see all of their projects' comments, other users their own.
+/// Managers see all deleted comments in their projects. Other users see their own.
 #[utoipa::path(get, path = "/api/v1/trash/comments", tag = "trash",
     responses((status = 200, body = Page<TrashedComment>)))]
 pub(crate) async fn list_comments(
@@ -87,7 +87,8 @@ fn video_of(api: &Api, access: &Access, id: MarkerId) -> Result<VideoId, Error> 
     Ok(found.video_id)
 }
 
-/// `None` unless the account can restore the thread. Those of a deleted video come back with it.
+/// Returns `None` unless the account can restore the thread. The threads of a deleted video are
+/// restored with that video.
 fn shown(catalog: &Catalog, access: &Access, thread: &TrashedThread) -> Option<TrashedComment> {
     let marker = &thread.marker;
     let video = catalog.video(marker.video)?;

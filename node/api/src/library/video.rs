@@ -40,53 +40,54 @@ use crate::view;
 /// Default page size.
 const LIMIT_DEFAULT: usize = 50;
 
-/// Largest page size.
+/// Maximum page size.
 pub(crate) const LIMIT_MAX: usize = 200;
 
-/// Longest search text in characters: that of a file name.
+/// Maximum length of a search query in characters, the same as for a file name.
 const TEXT_MAX: usize = upload::NAME_BYTES_MAX;
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct List {
-    /// Only videos in this state.
+    /// Only videos with this status.
     status: Option<VideoStatus>,
-    /// Words in any order, ignoring case and accents. Each has to be in the file name, or in a tag, bin,
-    /// card, camera, reel, subclip, marker or comment of the video, or be the day of its recording, such
-    /// as `2026-12-20`.
+    /// Search terms in any order, ignoring case and accents. Each term must match the video's file
+    /// name, one of its tags, bins, cards, subclips, markers or comments, its camera or reel, or
+    /// its recording date, such as `2026-12-20`.
     q: Option<String>,
-    /// Tags, separated by commas: only videos that have all of them.
+    /// Only videos that have all of these comma-separated tags.
     tags: Option<String>,
     /// Only videos in this bin.
     #[param(value_type = Option<String>)]
     bin: Option<BinId>,
-    /// Only videos from this card.
+    /// Only videos from this camera card.
     #[param(value_type = Option<String>)]
     card: Option<CardId>,
-    /// Only videos whose originals lie in this folder of a storage, such as `san/Day 4`, or inside it.
+    /// Only videos whose original is in this folder of an external storage, such as `san/Day 4`, or
+    /// in one of its subfolders.
     folder: Option<String>,
-    /// Frame rate: `25`, `30000/1001` or `29.97`.
+    /// Only videos with this frame rate, such as `25`, `30000/1001` or `29.97`.
     rate: Option<String>,
-    /// Only videos with this content: the BLAKE3 hash of the original.
+    /// Only videos whose original has this BLAKE3 hash.
     blake3: Option<String>,
     /// Only videos whose original is stored at this site.
     site: Option<String>,
-    /// Only videos of this camera, by maker and model as in `facets`.
+    /// Only videos from this camera, by make and model as listed in `facets`.
     camera: Option<String>,
-    /// Only videos of this reel.
+    /// Only videos from this reel.
     reel: Option<String>,
     /// Only videos that were recorded on this day, such as `2026-12-20`.
     shot: Option<String>,
-    /// Only HDR videos, or only others.
+    /// `true` for HDR videos only, `false` for SDR videos only.
     hdr: Option<bool>,
-    /// Only videos with so many bits of each colour.
+    /// Only videos with this bit depth.
     bits: Option<u8>,
-    /// Only videos whose verdicts come to this.
+    /// Only videos with this approval status.
     #[param(value_type = Option<String>)]
     review: Option<ReviewState>,
-    /// Only films that wait for the verdict of this person, by id or name, or `me`; for guests also the
-    /// title of their link.
+    /// Only videos awaiting approval from this reviewer: a user's id or name, or `me`. For guests,
+    /// the title of their review link also works.
     waits_for: Option<String>,
     /// `newest` leaves out videos that have a newer version; `all` is the default.
     versions: Option<Versions>,
@@ -96,7 +97,7 @@ pub(crate) struct List {
     /// Only videos that were added before this time (RFC 3339).
     #[param(value_type = Option<String>)]
     to: Option<Timestamp>,
-    /// Only videos of this project.
+    /// Only videos in this project.
     #[param(value_type = Option<String>)]
     project: Option<ProjectId>,
     /// `created_at`, `-created_at` (default), `filename`, `-filename`, `duration` or `-duration`.
@@ -105,11 +106,11 @@ pub(crate) struct List {
     limit: Option<usize>,
     /// `next_cursor` of the previous page.
     cursor: Option<String>,
-    /// Number of videos to skip, to open a list in its middle.
+    /// Number of videos to skip, for jumping into the middle of a list.
     offset: Option<usize>,
 }
 
-/// Which versions of a film are listed.
+/// Which versions of a video to list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "snake_case")]
 enum Versions {
@@ -202,7 +203,7 @@ fn twins(api: &Api, access: &Access, hash: &str) -> Result<Page<Video>, Error> {
     }))
 }
 
-/// The projects whose videos are listed: the wanted one, or all that the account sees.
+/// The projects to list videos from: the requested one, or all that the account can see.
 pub(crate) fn seen(
     catalog: &Catalog,
     access: &Access,
@@ -219,7 +220,7 @@ pub(crate) fn seen(
     }
 }
 
-/// Whose verdict is meant.
+/// Parses the `waits_for` filter into a reviewer.
 fn waits_for(access: &Access, who: &str) -> Result<WaitsFor, Error> {
     if who == "me" {
         let person = access.0.person.ok_or_else(|| {
@@ -231,7 +232,7 @@ fn waits_for(access: &Access, who: &str) -> Result<WaitsFor, Error> {
     Ok(who.parse().map_or_else(|_| named(), WaitsFor::Person))
 }
 
-/// The first page of the library in its default order, with the newest version of each film.
+/// The first page of the library in its default order, with only the latest version of each video.
 pub(crate) fn newest(api: &Api, access: &Access, limit: usize) -> Page<Video> {
     let query = VideoQuery {
         projects: api.catalog.read(|catalog| catalog.visible(&access.0)),
@@ -301,7 +302,7 @@ pub(crate) async fn change(
 
 /// Delete a video and everything made from it
 ///
-/// It can be restored from the trash for some time.
+/// The video moves to the trash, where it can be restored for a limited time.
 #[utoipa::path(delete, path = "/api/v1/videos/{id}", tag = "videos",
     params(("id" = VideoId, Path)),
     responses((status = 204), (status = 404, body = Problem)))]
@@ -371,7 +372,7 @@ fn order(sort: Option<&str>) -> Result<VideoOrder, Error> {
     }
 }
 
-/// Parses the tags of a query, which are separated by commas.
+/// Parses a comma-separated list of tags.
 fn tags(text: Option<&str>) -> Result<Vec<String>, Error> {
     let tags: Vec<String> = (text.unwrap_or_default().split(','))
         .map(|tag| tag.trim().to_owned())
@@ -385,7 +386,8 @@ fn tags(text: Option<&str>) -> Result<Vec<String>, Error> {
     Ok(tags)
 }
 
-/// Parses a frame rate: a fraction, a whole number, or the usual decimals for rates over 1001.
+/// Parses a frame rate: a fraction, an integer, or the usual decimal for an NTSC rate, such as
+/// 29.97.
 fn rate(text: &str) -> Result<FrameRate, Error> {
     FrameRate::parse(text).ok_or_else(|| {
         Error::bad_query("rate must be a frame rate, such as 25, 30000/1001 or 29.97.")

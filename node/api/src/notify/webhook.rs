@@ -1,4 +1,4 @@
-//! Serves `/api/v1/webhooks`: addresses that are told what happens.
+//! Serves `/api/v1/webhooks`: URLs that receive event notifications.
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
@@ -75,7 +75,7 @@ fn delivery(delivery: &Delivery) -> WebhookDelivery {
     }
 }
 
-/// Looks at a webhook that the account may manage. Others are answered as if they did not exist.
+/// Reads a webhook that the account can manage. Any other webhook is reported as not found.
 fn look<T>(
     api: &Api,
     access: &Access,
@@ -97,7 +97,7 @@ async fn propose(api: &Api, caller: Caller, command: NotifyCommand) -> Result<()
     Ok(())
 }
 
-/// Where the tag of a secret begins. The 24 bytes before it are random.
+/// Offset of the tag within a secret. The 24 bytes before it are random.
 const TAG_START: usize = 24;
 
 /// A new secret. Its tag is the same when a request is retried under its idempotency key, so a retry
@@ -109,7 +109,7 @@ fn new_secret() -> Result<Secret, Error> {
     Ok(Secret(secret))
 }
 
-/// List the webhooks that one may change, the oldest first
+/// List the webhooks that you can manage, oldest first
 #[utoipa::path(get, path = "/api/v1/webhooks", tag = "webhooks",
     responses((status = 200, body = Page<Webhook>)))]
 pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<Webhook>> {
@@ -129,7 +129,7 @@ pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<P
 
 /// Create a webhook
 ///
-/// Messages follow Standard Webhooks 1.0. Only this answer has the secret with which they are signed.
+/// Messages follow Standard Webhooks 1.0. The signing secret is returned only in this response.
 #[utoipa::path(post, path = "/api/v1/webhooks", tag = "webhooks", request_body = NewWebhook,
     responses((status = 201, body = WebhookSecret), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn create(
@@ -177,7 +177,7 @@ fn with_secret(
     }))
 }
 
-/// Change a webhook, or turn it on or off
+/// Update, enable or disable a webhook
 #[utoipa::path(patch, path = "/api/v1/webhooks/{id}", tag = "webhooks",
     params(("id" = WebhookId, Path)), request_body = WebhookChange,
     responses((status = 200, body = Webhook), (status = 404, body = Problem), (status = 422, body = Problem)))]
@@ -200,7 +200,7 @@ pub(crate) async fn change(
     look(&api, &access, webhook, shown).map(axum::Json)
 }
 
-/// Delete a webhook with the messages that wait for it
+/// Delete a webhook and its queued messages
 #[utoipa::path(delete, path = "/api/v1/webhooks/{id}", tag = "webhooks",
     params(("id" = WebhookId, Path)),
     responses((status = 204), (status = 404, body = Problem)))]
@@ -215,9 +215,9 @@ pub(crate) async fn remove(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Replace the secret of a webhook
+/// Rotate a webhook's secret
 ///
-/// For a day, messages have a signature with the old one as well.
+/// For one day, messages are also signed with the old secret.
 #[utoipa::path(post, path = "/api/v1/webhooks/{id}/secret", tag = "webhooks",
     params(("id" = WebhookId, Path)),
     responses((status = 200, body = WebhookSecret), (status = 404, body = Problem)))]
@@ -240,7 +240,7 @@ pub(crate) async fn replace_secret(
 
 /// Send a test message
 ///
-/// Messages that wait are sent before it.
+/// Messages that are already queued are sent first.
 #[utoipa::path(post, path = "/api/v1/webhooks/{id}/test", tag = "webhooks",
     params(("id" = WebhookId, Path)),
     responses((status = 202), (status = 404, body = Problem), (status = 409, body = Problem)))]
@@ -255,9 +255,9 @@ pub(crate) async fn test(
     Ok(StatusCode::ACCEPTED)
 }
 
-/// List messages to a webhook, the newest first
+/// List a webhook's messages, newest first
 ///
-/// They are all that wait, and the last 50 others.
+/// Includes all queued messages and the 50 most recent others.
 #[utoipa::path(get, path = "/api/v1/webhooks/{id}/deliveries", tag = "webhooks",
     params(("id" = WebhookId, Path)),
     responses((status = 200, body = Page<WebhookDelivery>), (status = 404, body = Problem)))]
@@ -277,7 +277,7 @@ pub(crate) async fn deliveries(
     }))
 }
 
-/// Send a message again, with the same id
+/// Resend a message with the same id
 #[utoipa::path(post, path = "/api/v1/webhooks/{id}/deliveries/{message}", tag = "webhooks",
     params(("id" = WebhookId, Path), ("message" = MessageId, Path)),
     responses((status = 202), (status = 404, body = Problem), (status = 409, body = Problem)))]

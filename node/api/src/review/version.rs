@@ -1,4 +1,4 @@
-//! Serves versions of a film (`/api/v1/videos/{id}/versions`), and verdicts on them.
+//! Serves the versions of a video (`/api/v1/videos/{id}/versions`) and their approvals.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -27,9 +27,9 @@ use crate::server::idempotency::new_id;
 use crate::state::Api;
 use crate::view;
 
-/// List the versions of a film
+/// List the versions of a video
 ///
-/// `candidates` are the films whose next version this video seems to be, by its name.
+/// `candidates` lists videos that this one appears to be a new version of, based on its name.
 #[utoipa::path(get, path = "/api/v1/videos/{id}/versions", tag = "versions",
     params(("id" = VideoId, Path)),
     responses((status = 200, body = Versions), (status = 404, body = Problem)))]
@@ -40,9 +40,9 @@ pub(crate) async fn list(
     shown(&api, video).map(axum::Json)
 }
 
-/// Make another video the next version after this one
+/// Add another video as the next version of this one
 ///
-/// If it has versions itself, they come along.
+/// If the other video has versions of its own, they are added too.
 #[utoipa::path(post, path = "/api/v1/videos/{id}/versions", tag = "versions",
     params(("id" = VideoId, Path)), request_body = NewVersion,
     responses((status = 200, body = Versions), (status = 404, body = Problem), (status = 409, body = Problem)))]
@@ -69,7 +69,7 @@ pub(crate) async fn add(
     shown(&api, onto).map(axum::Json)
 }
 
-/// Make a video a film of its own again
+/// Remove a video from its version stack
 #[utoipa::path(delete, path = "/api/v1/videos/{id}/versions", tag = "versions",
     params(("id" = VideoId, Path)),
     responses((status = 204), (status = 404, body = Problem)))]
@@ -84,7 +84,7 @@ pub(crate) async fn remove(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// List the verdicts on a version, oldest first
+/// List the approvals and change requests for a version, oldest first
 #[utoipa::path(get, path = "/api/v1/videos/{id}/verdicts", tag = "versions",
     params(("id" = VideoId, Path)),
     responses((status = 200, body = Page<Verdict>), (status = 404, body = Problem)))]
@@ -105,7 +105,7 @@ pub(crate) async fn verdicts(
     }))
 }
 
-/// Approve a version, ask for changes, or take that back
+/// Approve a version, request changes, or withdraw your decision
 #[utoipa::path(put, path = "/api/v1/videos/{id}/verdicts", tag = "versions",
     params(("id" = VideoId, Path)), request_body = NewVerdict,
     responses((status = 200, body = Page<Verdict>), (status = 404, body = Problem), (status = 422, body = Problem)))]
@@ -126,7 +126,7 @@ pub(crate) async fn decide(
     verdicts(State(api), Id(video)).await
 }
 
-/// List the people who can be asked for a verdict on a video, by name
+/// List the users who can be asked to approve a video, sorted by name
 #[utoipa::path(get, path = "/api/v1/videos/{id}/reviewers", tag = "versions",
     params(("id" = VideoId, Path)),
     responses((status = 200, body = Page<Reviewer>), (status = 404, body = Problem)))]
@@ -153,7 +153,7 @@ pub(crate) async fn reviewers(
     }))
 }
 
-/// Ask somebody for a verdict on a film, or no longer
+/// Request approval from a reviewer, or cancel the request
 #[utoipa::path(put, path = "/api/v1/videos/{id}/reviewers", tag = "versions",
     params(("id" = VideoId, Path)), request_body = NewReviewer,
     responses((status = 200, body = Page<Awaited>), (status = 404, body = Problem), (status = 422, body = Problem)))]

@@ -1,5 +1,6 @@
-//! HTTP on a worker without a copy of the catalogue: health checks and metrics. Everything else is at
-//! other nodes.
+//! The HTTP server of a worker node that has no copy of the catalogue.
+//!
+//! It serves only health checks and metrics, and refers all other requests to another node.
 
 use axum::Router;
 use axum::extract::State;
@@ -22,7 +23,8 @@ pub fn router(api: Api) -> Router {
         .layer(from_fn(middleware::observe))
 }
 
-/// Names a node that has a page and an API, and leads browsers there.
+/// Redirects browsers to a node that serves the web UI and the API. Other clients get an error that
+/// names that node.
 async fn elsewhere(State(api): State<Api>, headers: HeaderMap) -> Response {
     let voters: Vec<String> = api.catalog.read(|catalog| {
         let voters = catalog.members().filter(|node| node.role == Role::Voter);

@@ -1,8 +1,8 @@
-//! Collects writes into full TLS records and large system calls.
+//! Coalesces writes into full TLS records and large system calls.
 //!
-//! The HTTP/2 codec writes one frame at a time, of 16 KiB and nine bytes, and flushes after
-//! each. Unbuffered, each frame would cost two records, one of them with nine bytes, and a system
-//! call.
+//! The HTTP/2 codec writes one frame (16 KiB plus a 9-byte header) at a time and flushes after
+//! each. Without buffering, every frame would cost a system call and two records, one of them only
+//! 9 bytes long.
 
 use std::io::{self, IoSlice, Write as _};
 use std::pin::Pin;
@@ -11,18 +11,18 @@ use std::task::{Context, Poll, ready};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_rustls::server::TlsStream;
 
-/// Plaintext of a full record (RFC 8446, 5.1).
+/// Plaintext size of a full record (RFC 8446, 5.1).
 const RECORD_BYTES: usize = 16 << 10;
 
-/// Encrypted bytes per system call, in whole records. More would be slower again: the data should
-/// still be in the CPU cache when the kernel copies it.
+/// Encrypted bytes per system call, in whole records. Larger batches are slower, because the data
+/// has left the CPU cache by the time the kernel copies it.
 const SEND_BYTES: usize = 8 * RECORD_BYTES;
 
-/// Most consecutive flushes that are deferred until the codec has no more frames, so that data is
-/// not held forever by a codec that always has more.
+/// Maximum number of consecutive flushes to defer while the codec has more frames. Without a limit,
+/// a busy codec could hold data back forever.
 const DEFERRALS_MAX: u8 = 16;
 
-/// A TLS stream that buffers writes until there are many, or until the writer has no more.
+/// A TLS stream that buffers writes until it has a full batch or the writer goes idle.
 #[derive(Debug)]
 pub(crate) struct Corked<S> {
     stream: TlsStream<S>,
@@ -37,9 +37,10 @@ pub(crate) struct Corked<S> {
 }
 
 impl<S: AsyncRead + AsyncWrite + Unpin> Corked<S> {
-    /// `frames`: the codec flushes after every frame, and once more when it has no more.
+    /// Set `frames` if the writer flushes after every frame, and once more when it runs out of
+    /// frames.
     pub(crate) fn new(mut stream: TlsStream<S>, frames: bool) -> Self {
-        // The amount of encrypted data is limited here instead.
+        // This type limits the buffered ciphertext itself.
         stream.get_mut().1.set_buffer_limit(None);
         Self {
             stream,
@@ -51,7 +52,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Corked<S> {
         }
     }
 
-    /// Encrypts full records, buffers the rest, and returns how many bytes of `parts` were taken.
+    /// Encrypts full records and buffers the remainder. Returns how many bytes of `parts` were
+    /// consumed.
     fn take(&mut self, parts: &[IoSlice<'_>]) -> io::Result<usize> {
         let given: usize = parts.iter().map(|part| part.len()).sum();
         let held = self.open.len();
@@ -213,7 +215,7 @@ mod tests {
     }
 
     impl Counted {
-        /// Accepts whole records only, and notes the size of each.
+        /// Records the size of each TLS record. Accepts only whole records.
         fn poll_write_parts(
             &mut self,
             cx: &mut Context<'_>,

@@ -251,7 +251,7 @@ async fn http_3_serves_the_same_beside_the_other_protocols() {
     )
     .await;
     assert!(body == large);
-    // A request with a body, and one that is refused.
+    // A request with a body, and a request that fails.
     let clip = request(Method::POST, &format!("/api/v1/videos/{id}/clips"))
         .header("content-type", "application/json")
         .body(())
@@ -275,7 +275,7 @@ async fn http_3_serves_the_same_beside_the_other_protocols() {
     )
     .await;
     assert_eq!(status, StatusCode::NOT_FOUND);
-    // The other protocols only see the certificate of the cluster.
+    // The other protocols are served with the cluster's certificate, not the public one.
     let authority = secured.identity.authority_pem().to_owned();
     assert!(secured.dial(&authority, b"other/1").await.is_ok());
     assert!(secured.dial(&authority, HTTP3).await.is_err());

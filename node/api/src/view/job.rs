@@ -1,4 +1,4 @@
-//! Converts jobs, and explains why they wait.
+//! Converts jobs, and explains why they are queued.
 
 use std::sync::{Arc, OnceLock};
 
@@ -13,7 +13,7 @@ use protocol::time::Timestamp;
 use super::node::node_name;
 use crate::state::Figures;
 
-/// Converts a job; [`Reasons`] adds why it waits for a node.
+/// Converts a job. [`Reasons`] adds why it is still waiting for a node.
 pub(crate) fn job(catalog: &Catalog, figures: &Figures, job: &Job) -> body::job::Job {
     let node = match job.state {
         State::Running { node, .. } => Some(node),
@@ -45,7 +45,7 @@ pub(crate) fn job(catalog: &Catalog, figures: &Figures, job: &Job) -> body::job:
     }
 }
 
-/// Why a finished job is still incomplete: its files are on the node that made them until they are
+/// Explains that a finished job's files are still on the node that rendered them, waiting to be
 /// published to the origin.
 fn unpublished(catalog: &Catalog, job: &Job) -> Option<String> {
     let Kind::Unit { generation, unit } = job.kind else {
@@ -61,12 +61,12 @@ fn unpublished(catalog: &Catalog, job: &Job) -> Option<String> {
     }
 }
 
-/// Explains why jobs wait. The data is collected under the catalogue's lock; the explanation is
-/// computed later, since it takes a dry run of the scheduler.
+/// Explains why jobs are queued. The data is collected under the catalogue's lock. The explanation
+/// is computed later, because it takes a dry run of the scheduler.
 #[derive(Debug)]
 pub(crate) struct Reasons {
     now: Timestamp,
-    /// `None` if no job waits.
+    /// `None` if no job is queued.
     view: Option<View>,
     forecast: OnceLock<Forecast>,
 }

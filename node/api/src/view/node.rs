@@ -1,4 +1,4 @@
-//! Converts nodes, as seen by the node that answers.
+//! Converts nodes, as seen by the node that serves the request.
 
 use catalog::Catalog;
 use catalog::cluster::node::Node;
@@ -17,7 +17,7 @@ use crate::state::Figures;
 /// A node is considered down if it has not reported for this long; it reports every two seconds.
 const AWAY: Span = Span::from_secs(6);
 
-/// The node that answers, and what it knows about the others.
+/// The node that serves the request, and its view of the cluster.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Observer<'a> {
     pub(crate) me: NodeId,

@@ -48,7 +48,7 @@ pub(crate) fn proxy(
     }
 }
 
-/// The file name that edit software looks for: the original's, with the extension of the proxy.
+/// The file name by which NLEs match a proxy: the original's name with the proxy's extension.
 pub(crate) fn proxy_name(filename: &str) -> String {
     let stem = filename.rsplit_once('.');
     let stem = stem.map_or(filename, |(stem, _)| stem);

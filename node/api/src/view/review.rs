@@ -1,4 +1,4 @@
-//! Converts markers, comments and bins.
+//! Converts comment threads, approvals, bins and saved searches.
 
 use catalog::Catalog;
 use catalog::access::caller::Writer;
@@ -12,7 +12,7 @@ use protocol::id::{MarkerId, PersonId, VideoId};
 use protocol::name::folded;
 use protocol::subclip::Clock;
 
-/// Converts a marker with its comments.
+/// Converts a comment with its replies.
 pub(crate) fn marker(catalog: &Catalog, marker: &Marker) -> body::review::Marker {
     let video = catalog.video(marker.video);
     let probe = video.and_then(|video| video.probe.as_deref());
@@ -65,7 +65,7 @@ fn is_guest(by: Option<Writer>) -> bool {
     matches!(by, Some(Writer::Guest(_)))
 }
 
-/// The drawings of a marker.
+/// The drawings attached to a comment.
 pub(crate) fn strokes(
     catalog: &Catalog,
     marker: MarkerId,
@@ -82,7 +82,7 @@ pub(crate) fn strokes(
         .collect()
 }
 
-/// The verdicts on a version, oldest first.
+/// The approvals and change requests for a version, oldest first.
 pub(crate) fn verdicts(
     catalog: &Catalog,
     video: VideoId,
@@ -102,7 +102,7 @@ pub(crate) fn verdicts(
         .collect()
 }
 
-/// Whose verdict a version waits for.
+/// The reviewers who have yet to decide on a version.
 pub(crate) fn awaited(
     catalog: &Catalog,
     video: VideoId,
@@ -117,7 +117,7 @@ pub(crate) fn awaited(
         .collect()
 }
 
-/// Converts a bin with this number of videos.
+/// Converts a bin. `videos` is the number of videos in it.
 pub(crate) fn bin(bin: &Bin, videos: u64) -> body::review::Bin {
     body::review::Bin {
         id: bin.id,
@@ -139,7 +139,7 @@ pub(crate) fn search(search: &SavedSearch) -> body::review::SavedSearch {
     }
 }
 
-/// The saved searches that an account sees, in alphabetical order.
+/// The saved searches that an account can see, in alphabetical order.
 pub(crate) fn searches(catalog: &Catalog, rights: &Rights) -> Vec<body::review::SavedSearch> {
     let seen = catalog
         .searches()

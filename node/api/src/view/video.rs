@@ -25,7 +25,7 @@ use crate::editing::colour_transform;
 use crate::playback::hls_audio_sync::{master_url, peaks_url};
 use crate::state::Figures;
 
-/// Work for the sound and the stills of a generation, in thousandths of the work for its frames.
+/// Cost of rendering a generation's audio and its stills, in thousandths of the cost of its video.
 const AUDIO_SHARE: u64 = 60;
 
 const STILLS_SHARE: u64 = 15;
@@ -134,7 +134,7 @@ pub(crate) fn video(
     }
 }
 
-/// Address of the multivariant playlist, once there is something to play.
+/// URL of the multivariant playlist, once there is something to play.
 fn hls_url(
     catalog: &Catalog,
     figures: &Figures,
@@ -149,13 +149,13 @@ fn hls_url(
             master_url(catalog, video.id, generation)
         ));
     }
-    // Only this node has these.
+    // These generations exist only on this node, so the URL has no CDN prefix.
     let early = early.map(|early| early.generation.id);
     let generation = early.or_else(|| growing(catalog, figures, video))?;
     Some(names::master_url(video.id, generation))
 }
 
-/// What was rendered during the upload, until the catalogue has published as much of the video.
+/// The early render made during the upload, until the published video has caught up with it.
 fn early<'a>(catalog: &Catalog, figures: &'a Figures, video: &Video) -> Option<&'a Early> {
     if is_played_elsewhere(catalog) {
         return None;
@@ -164,15 +164,14 @@ fn early<'a>(catalog: &Catalog, figures: &'a Figures, video: &Video) -> Option<&
     (early.plays() && !early.is_overtaken(catalog)).then_some(early)
 }
 
-/// The generation of which this node renders the beginning, once it has something to play and sound
-/// for it.
+/// The generation whose first piece this node is rendering, once it has playable video and audio.
 fn growing(catalog: &Catalog, figures: &Figures, video: &Video) -> Option<GenerationId> {
     let building = catalog.generation(video.building?)?;
     let plays = figures.so_far.contains_key(&building.id) && sound_so_far(building).1 > 0;
     (plays && !is_played_elsewhere(catalog)).then_some(building.id)
 }
 
-/// Whether grants lead to a CDN, which knows nothing of what only this node has.
+/// Whether playback grants point to a CDN, which cannot serve files that exist only on this node.
 fn is_played_elsewhere(catalog: &Catalog) -> bool {
     catalog.is_playback_private() && !catalog.settings().delivery_base_url.is_empty()
 }
@@ -222,8 +221,8 @@ fn upload(catalog: &Catalog, id: UploadId) -> Option<body::library::video::Video
     })
 }
 
-/// Nodes that work on what the video still needs for playback. Excludes files made from a playable
-/// video.
+/// The nodes that are working on making the video playable. Work on files derived from a playable
+/// video is not included.
 fn at_work(catalog: &Catalog, video: &Video) -> Vec<String> {
     let nodes: BTreeSet<String> = match video.status {
         Status::Kept | Status::Ready | Status::Failed => return Vec::new(),

@@ -1,4 +1,4 @@
-//! Regression tests for handlers that revealed too much, or did half of a request.
+//! Regression tests for handlers that leaked data or applied only part of a request.
 
 use catalog::access::users::{ChangePerson, PeopleCommand};
 use serde_json::{Value, json};

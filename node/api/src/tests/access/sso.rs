@@ -165,7 +165,7 @@ impl Fixture {
         self.node.catalog.read(find)
     }
 
-    /// Whether the user is an administrator, and their numbers of groups and sessions.
+    /// Whether the user is an administrator, their number of groups, and their number of sessions.
     fn access(&self) -> (bool, usize, usize) {
         let user = self.user().unwrap();
         self.node.catalog.read(|catalog| {

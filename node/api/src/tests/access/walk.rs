@@ -1,6 +1,7 @@
-//! A seeded random walk through the HTTP API, by every role. Requests are built from the OpenAPI
-//! document, so a new operation is included by itself. `catalog`'s model test checks the commands; this
-//! one checks the handlers around them.
+//! A seeded random walk through the HTTP API, with requests from every role.
+//!
+//! Requests are built from the OpenAPI document, so new operations are covered automatically. The
+//! catalogue's model test checks the commands; this test checks the handlers around them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,8 +21,8 @@ use crate::tests::*;
 const ROLES: [&str; 8] = [
     "admin", "admin", "manager", "manager", "editor", "reviewer", "viewer", "outsider",
 ];
-/// Streams, a hint that is stored after the response, and operations that would sign the walk's users
-/// out or stop the node.
+/// Routes that the walk skips: streams, a hint that is stored only after the response, and
+/// operations that would sign out the walk's users or stop the node.
 const SKIPPED: [&str; 7] = [
     "/want", "/events", "/session", "/people/", "/nodes/", "/uploads", "/quic",
 ];
@@ -36,7 +37,7 @@ struct Walk {
 }
 
 impl Walk {
-    /// The studio of `people`, with a sealed project whose only member is the manager.
+    /// Creates the studio fixture, plus a sealed project whose only member is the manager.
     async fn new(seed: u64) -> Self {
         let (node, _) = Node::studio().await;
         let project = ProjectId::derived(Timestamp::from_millis(1), 2, 2);
@@ -125,7 +126,7 @@ impl Walk {
         )
     }
 
-    /// A random value of a schema, for the property `name`.
+    /// A random value that matches `schema`, for the property `name`.
     fn value(&mut self, schema: &Value, name: &str) -> Value {
         if let Some(path) = schema["$ref"].as_str() {
             let schema = self.document.pointer(&path[1..]).unwrap().clone();
@@ -145,7 +146,8 @@ impl Walk {
                 let mut object = json!({});
                 let required = schema["required"].as_array().cloned().unwrap_or_default();
                 for (name, property) in schema["properties"].as_object().into_iter().flatten() {
-                    // Hashing a password is slow, and a point is given as a frame.
+                    // Hashing a password is slow, and positions are given as frames instead of
+                    // timecodes.
                     let is_left_out = name.contains("pass") || name.contains("timecode");
                     let is_needed = required.contains(&json!(name)) || name.ends_with("_frame");
                     if is_needed || (!is_left_out && self.below(3) == 0) {
@@ -246,7 +248,7 @@ impl Walk {
         );
         if route.method != Method::GET && before != after {
             assert!(answer.status.is_success(), "refused, but changed: {step}");
-            // A user's choice of email is not audited.
+            // Changes to a user's own email preferences are not audited.
             let is_audited = !path.ends_with("/me");
             assert!(
                 !is_audited || after.history_len() > before.history_len(),

@@ -1,4 +1,4 @@
-//! Tests of recordings that are the sound of videos.
+//! Tests of audio sync: videos that play with a separate audio recording.
 
 use protocol::http::Page;
 use protocol::http::editing::audio_sync::{FoundBy, SyncedSound};
@@ -56,7 +56,8 @@ async fn a_video_plays_with_a_recording_that_somebody_chose() {
     assert!(text.contains("\n../../720p/media.m3u8"), "{text}");
     let media = node.get(&format!("{folder}audio/media.m3u8")).await;
     let media = String::from_utf8(media.body.to_vec()).unwrap();
-    // Frame 24 is the first that begins after half a second; 93 last about as long as the video.
+    // Audio frame 24 is the first that starts after 0.5 s, and 93 frames last about as long as the
+    // video.
     assert!(media.contains("\nat.24.93.m4s\n"), "{media}");
     let init = media.split('"').nth(1).unwrap();
     let init = node.get(&format!("{folder}audio/{init}")).await;
@@ -72,7 +73,7 @@ async fn a_video_plays_with_a_recording_that_somebody_chose() {
     assert_eq!(tracks[0], ("audio", "audio/peaks.dat"));
     assert_eq!(tracks[1].0, "camera/audio");
     assert!(tracks[1].1.starts_with("../../audio/"), "{tracks:?}");
-    // Nobody hears a recording at a place that nobody chose.
+    // Only the chosen offset is served.
     let other = master.replace(".-24000/", ".-24001/");
     assert_eq!(node.get(&other).await.status, StatusCode::NOT_FOUND);
 

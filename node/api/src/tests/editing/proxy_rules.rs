@@ -1,4 +1,4 @@
-//! Tests of rules for edit proxies: who may make them, and what they say.
+//! Tests of proxy rules: who can create them, and what the API returns for them.
 
 use protocol::http::Page;
 use protocol::http::editing::proxy_rule::{ProxyRule, ProxyRuleEstimate};

@@ -1,4 +1,4 @@
-//! Tests of the list of videos, and of changes to a video.
+//! Tests of listing and updating videos.
 
 use protocol::http::Page;
 use protocol::http::library::video::{Video, VideoStatus};

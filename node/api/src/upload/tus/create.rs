@@ -14,7 +14,7 @@ use super::problem::Error;
 use super::transfer::{self, Piece};
 use crate::access::permissions::Access;
 
-/// File name of an upload whose client sends none.
+/// The file name to use if the client sends none.
 const NAMELESS: &str = "upload";
 
 pub(super) async fn create(
@@ -27,7 +27,7 @@ pub(super) async fn create(
     create_in(handle, caller, path, metadata, request).await
 }
 
-/// The caller of the request, in the project that the upload's metadata names.
+/// The request's caller, scoped to the project named in the upload's metadata.
 pub(super) fn caller(
     handle: &Handle,
     metadata: &Metadata,
@@ -39,7 +39,7 @@ pub(super) fn caller(
     Ok(caller.in_project(handle.catalogue().node(), project))
 }
 
-/// The project that the metadata names, by its id or its name.
+/// Resolves the project named in the metadata, by id or name.
 fn project(
     handle: &Handle,
     metadata: &Metadata,
@@ -92,7 +92,7 @@ async fn create_in(
         shape,
         ..begin
     };
-    // All checks come before anything is created.
+    // Validate everything before creating the upload.
     let piece = headers::is_chunk(request.headers())
         .then(|| Piece::read(request.headers(), 0))
         .transpose()?;
@@ -107,7 +107,8 @@ async fn create_in(
     Ok(response)
 }
 
-/// Answers once the file is complete, since the client needs the id of the video.
+/// Concatenates partial uploads. Responds only once the file is complete, because the client needs
+/// the video's id.
 async fn join(
     handle: &Handle,
     caller: Caller,
@@ -124,7 +125,8 @@ async fn join(
     Ok(response)
 }
 
-/// An absolute path without a host: the node does not know the address that the client uses.
+/// Sets `Location` to a path without a host, because the node does not know which address the
+/// client uses.
 fn locate(path: &str, upload: UploadId, answer: &mut HeaderMap) -> Result<(), Error> {
     let location = format!("{}/{upload}", path.trim_end_matches('/'));
     let location = HeaderValue::try_from(location).map_err(|_| Error::NoUpload(path.to_owned()))?;

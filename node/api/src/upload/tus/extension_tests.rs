@@ -1,4 +1,4 @@
-//! The extensions of tus: deferred lengths, concatenation, checksums, and listing uploads.
+//! Tests of the tus extensions: deferred length, concatenation, checksums and listing.
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
@@ -169,7 +169,7 @@ async fn partial_uploads_are_joined_to_one_file() {
     assert_eq!(answer["reelmesh-video-id"], video);
     let (status, _) = f.patch(&path, 0, "x").await;
     assert_eq!(status, StatusCode::FORBIDDEN);
-    // A client that missed the response may repeat the request, also after a restart.
+    // A client that missed the response can repeat the request, even after a restart.
     let f = f.restart();
     let (status, answer) = f.ask("POST ", &headers, "").await;
     assert_eq!(status, StatusCode::CREATED);

@@ -1,4 +1,4 @@
-//! Routes of the tus protocol, and the headers that all of its requests have in common.
+//! The tus request handlers, and the headers that all tus responses share.
 
 use axum::Router;
 use axum::extract::{MatchedPath, Path, Request, State};
@@ -47,8 +47,8 @@ async fn dress(State(handle): State<Handle>, request: Request, next: Next) -> Re
     response
 }
 
-/// Adds CORS headers (WHATWG Fetch, 3.2) for the configured origins only. Otherwise a page of any
-/// site could fill this node's disk.
+/// Adds CORS headers (WHATWG Fetch, 3.2) for the configured origins only. Otherwise any website
+/// could fill this node's disk.
 fn allow_origin(handle: &Handle, origin: Option<HeaderValue>, answer: &mut HeaderMap) {
     answer.insert(
         header::ACCESS_CONTROL_EXPOSE_HEADERS,
@@ -143,14 +143,14 @@ pub(super) async fn chunk(
     }
 }
 
-/// The upload with this id, if it exists for the client.
+/// Parses an upload id and checks that the upload is visible to the client.
 async fn known(
     handle: &Handle,
     upload: String,
     owner: Option<BlobHash>,
 ) -> Result<UploadId, Error> {
     let upload: UploadId = upload.parse().map_err(|_| Error::NoUpload(upload))?;
-    // An upload that belongs to a token does not exist for any other client.
+    // An upload that belongs to a token is hidden from all other clients.
     let is_theirs = handle.owner_of(upload).await? == owner;
     if !is_theirs || terminated::is_given_up(handle.catalogue(), upload) {
         return Err(Error::NoUpload(upload.to_string()));
@@ -163,7 +163,7 @@ pub(super) fn owner(request: &Request) -> Option<BlobHash> {
     request.extensions().get::<Owner>().map(|owner| owner.0)
 }
 
-/// Path of the collection, from the route of a single upload.
+/// Derives the collection's path from the route of a single upload.
 fn base(pattern: &str) -> &str {
     pattern.rsplit_once('/').map_or("", |(base, _)| base)
 }

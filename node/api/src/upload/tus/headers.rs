@@ -35,7 +35,8 @@ pub const CHECKSUMS: [(&str, Algorithm); 7] = [
     ("xxh64", Algorithm::Xxh64),
 ];
 
-/// Longest `Upload-Metadata` in bytes: it is stored with the upload and returned to clients.
+/// Maximum size of `Upload-Metadata` in bytes. It is stored with the upload and returned to
+/// clients.
 pub const METADATA_BYTES_MAX: usize = 8 << 10;
 
 pub const TUS_RESUMABLE: HeaderName = HeaderName::from_static("tus-resumable");
@@ -51,26 +52,26 @@ pub const UPLOAD_OFFSET: HeaderName = HeaderName::from_static("upload-offset");
 pub const UPLOAD_METADATA: HeaderName = HeaderName::from_static("upload-metadata");
 pub const UPLOAD_EXPIRES: HeaderName = HeaderName::from_static("upload-expires");
 pub const METHOD_OVERRIDE: HeaderName = HeaderName::from_static("x-http-method-override");
-/// Id of the video that a complete upload became.
+/// Id of the video created from a complete upload.
 pub const VIDEO_ID: HeaderName = HeaderName::from_static("reelmesh-video-id");
 
 /// Number of nodes that have a copy of each chunk before it is acknowledged.
 pub const COPIES: HeaderName = HeaderName::from_static("reelmesh-copies");
 
-/// Authorises one upload at nodes where its browser is not signed in.
+/// Authorises one upload on nodes where the browser is not signed in.
 pub const TICKET: HeaderName = HeaderName::from_static("reelmesh-upload-ticket");
 
-/// Headers that pages of other origins may send.
+/// Headers that cross-origin requests can send.
 pub const ALLOWED: &str = "Authorization, Content-Type, Reelmesh-Upload-Ticket, Tus-Resumable, Upload-Checksum, \
     Upload-Concat, Upload-Defer-Length, Upload-Length, Upload-Metadata, Upload-Offset, \
     X-HTTP-Method-Override, X-Request-ID, X-Requested-With";
 
-/// Headers that pages of other origins may read.
+/// Response headers that cross-origin scripts can read.
 pub const EXPOSED: &str = "Location, Reelmesh-Copies, Reelmesh-Upload-Ticket, Reelmesh-Video-Id, Tus-Checksum-Algorithm, Tus-Extension, \
     Tus-Max-Size, Tus-Resumable, Tus-Version, Upload-Concat, Upload-Defer-Length, Upload-Expires, \
     Upload-Length, Upload-Metadata, Upload-Offset";
 
-/// Why a header is invalid; each text is a whole sentence.
+/// Why a header is invalid. Each message is a complete sentence.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     #[error("The header {0} is missing.")]
@@ -143,10 +144,10 @@ pub fn offset(headers: &HeaderMap) -> Result<u64, Error> {
     number(headers, &UPLOAD_OFFSET, "Upload-Offset")?.ok_or(Error::Missing("Upload-Offset"))
 }
 
-/// What a `POST` request creates.
+/// The kind of upload that a `POST` request creates.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Creation {
-    /// An upload, or a partial one, of this length; `None` if the length is deferred.
+    /// A regular or partial upload. `length` is `None` if it is deferred.
     Upload { length: Option<u64>, is_part: bool },
     /// A file concatenated from partial uploads.
     Final(Vec<UploadId>),
@@ -155,7 +156,7 @@ pub enum Creation {
 /// Parses `Upload-Length`, `Upload-Defer-Length` and `Upload-Concat`.
 ///
 /// # Errors
-/// They are missing, contradict each other or violate the specification.
+/// The headers are missing, contradict each other or violate the specification.
 pub fn creation(headers: &HeaderMap) -> Result<Creation, Error> {
     let length = length(headers)?;
     let is_deferred = match headers.get(UPLOAD_DEFER_LENGTH) {
@@ -202,7 +203,8 @@ fn concat(headers: &HeaderMap) -> Result<Option<Concat>, Error> {
         if parts.len() == PARTS_MAX {
             return Err(Error::TooManyParts);
         }
-        // Absolute or relative: the node does not know the address that the client uses.
+        // The URL can be absolute or relative. Only its last segment is used, because the node does
+        // not know which address the client uses.
         let id = url.trim_end_matches('/').rsplit('/').next();
         parts.push(id.and_then(|id| id.parse().ok()).ok_or(Error::Concat)?);
     }
@@ -350,8 +352,8 @@ impl Metadata {
         value.filter(|value| !value.is_empty())
     }
 
-    /// Position of the file on a camera card: `card` is a key that all files of the card share,
-    /// `cardName` the card's display name, and `cardPath` the path within its folder.
+    /// The file's location on a camera card. `card` is a key shared by all files of the card,
+    /// `cardName` is the card's display name, and `cardPath` is the path within the card's folder.
     pub fn place(&self) -> Option<Place> {
         let value = |key: &str| self.values.get(key).filter(|value| !value.is_empty());
         let key = value("card")?;

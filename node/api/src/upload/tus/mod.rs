@@ -1,7 +1,7 @@
 //! Uploads over HTTP: tus 1.0.0 with all of its extensions.
 //!
-//! Uses the same sessions as `ingest`: a PATCH resumes where the previous one stopped, even within
-//! a chunk, and the newest request of an upload always replaces older ones.
+//! Shares its sessions with QUIC uploads. A PATCH resumes where the previous one stopped, even
+//! within a chunk, and the newest request for an upload always supersedes older ones.
 
 pub mod headers;
 

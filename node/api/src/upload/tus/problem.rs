@@ -11,18 +11,18 @@ use super::headers::{self, TUS_VERSION, UPLOAD_OFFSET, VERSION};
 
 #[derive(Debug)]
 pub(super) enum Error {
-    /// The header with the protocol version is missing or has another version.
+    /// The `Tus-Resumable` header is missing or names an unsupported version.
     Version,
     Header(headers::Error),
-    /// The content type is not that of upload data.
+    /// The content type is not `application/offset+octet-stream`.
     ContentType,
     Method,
     /// The path has no valid upload id.
     NoUpload(String),
-    /// A file that is joined from partial uploads accepts no data.
+    /// Data was sent to a final upload, which is concatenated from partial uploads.
     Final,
     Upload(upload::Error),
-    /// The project of a new upload.
+    /// The project of a new upload was not found, or the client has no permission to upload to it.
     Project(crate::Error),
 }
 

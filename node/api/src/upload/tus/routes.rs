@@ -1,7 +1,7 @@
-//! Declares and describes the routes of tus.
+//! Declares the tus routes and their OpenAPI descriptions.
 //!
-//! A `POST` can stand for another method, so `handlers` has one handler for each path. The functions
-//! here carry the annotation of each method and call that handler.
+//! A `POST` can override its method, so there is one handler per path. The functions here carry the
+//! annotation for each method and call that handler.
 
 use axum::extract::{Request, State};
 use axum::handler::Handler;

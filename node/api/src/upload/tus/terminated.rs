@@ -1,7 +1,7 @@
-//! Records finished uploads that were terminated: the video stays, but the upload's URL is gone.
+//! Records the termination of finished uploads: the video stays, the upload URL goes.
 //!
-//! At the first level of the cluster, a video has no field for it. There, termination is stored as a
-//! request under an idempotency key that is derived from the upload, which the catalogue keeps for a
+//! At the first format level, a video has no field for this. The termination is then stored as a
+//! request under an idempotency key derived from the upload id, which the catalogue keeps for a
 //! day.
 
 use catalog::Command;
@@ -12,7 +12,7 @@ use coordinator::raft::{Error, Handle as Catalogue, idempotency};
 use protocol::cluster::format_level::{Level, Only};
 use protocol::id::{BlobHash, UploadId};
 
-/// Derives keys that no client request can have.
+/// Key derivation context, so that these keys cannot collide with a client's idempotency key.
 const CONTEXT: &str = "reelmesh 2026 address of a finished upload given up v1";
 
 /// Whether a finished upload was terminated, on any node.
@@ -39,7 +39,7 @@ pub(super) async fn give_up(catalogue: &Catalogue, upload: UploadId) -> Result<b
             .await?;
         return Ok(true);
     }
-    // Completing it again changes nothing, but the catalogue remembers the request.
+    // Completing the upload again changes nothing, but the catalogue records the idempotency key.
     let node = catalogue.node();
     let again = Command::CompleteUpload(CompleteUpload { upload, blob, node });
     let key = key(upload);

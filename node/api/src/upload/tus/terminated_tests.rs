@@ -1,4 +1,4 @@
-//! Terminating a finished upload, at two nodes of one cluster.
+//! Tests of terminating a finished upload, on two nodes of one cluster.
 
 use axum::Router;
 use axum::body::Body;

@@ -1,4 +1,4 @@
-//! The core of tus through the router, with a real spool and store but no socket.
+//! Tests of the core tus protocol, with a real spool and store but no socket.
 
 use axum::Router;
 use axum::body::Body;
@@ -72,7 +72,7 @@ impl Fixture {
             .count()
     }
 
-    /// Restarts the node: disk and catalogue stay, memory is lost.
+    /// Restarts the node: the disk and the catalogue survive, in-memory state is lost.
     pub(super) fn restart(self) -> Self {
         let options = self.handle.options().clone();
         Self::open(self.dir, self.catalogue, options)
@@ -82,7 +82,7 @@ impl Fixture {
         self.router.clone().oneshot(request).await.unwrap()
     }
 
-    /// Sends a request with the version header, given as `"PATCH /id"`, headers and body.
+    /// Sends a request with the `Tus-Resumable` header. `line` has the form `"PATCH /id"`.
     pub(super) async fn ask(
         &self,
         line: &str,
@@ -197,7 +197,7 @@ async fn a_chunk_may_come_ahead_of_its_turn() {
     assert_eq!(put(1, &file[..7]).await, StatusCode::CONFLICT);
     assert_eq!(put(3, &file[..7]).await, StatusCode::BAD_REQUEST);
     assert_eq!(f.offset(&path).await, 0);
-    // The client knows nothing of it, and sends everything in order.
+    // The tus client does not know about that chunk, and sends everything in order.
     let (status, _) = f.patch(&path, 0, file[..chunk].to_vec()).await;
     assert_eq!(status, StatusCode::NO_CONTENT);
     let (status, headers) = f.patch(&path, chunk as u64, file[chunk..].to_vec()).await;
@@ -338,7 +338,7 @@ async fn invalid_requests_get_the_status_that_tus_requires() {
         ("PUT ", &[], 0, 405),
         ("PATCH ", &ok, 1, 405),
         ("DELETE ", &[], 0, 405),
-        // The upload.
+        // Requests to an existing upload.
         (&patch, &[("upload-offset", "0")], 1, 415),
         (&patch, &[("content-type", "text/plain"), ok[1]], 1, 415),
         (&patch, &[ok[0]], 1, 400),
@@ -388,7 +388,7 @@ async fn surplus_data_is_refused_and_the_rest_is_kept() {
     let path = f.create(10).await;
     let (status, _) = f.patch(&path, 0, vec![0; 4]).await;
     assert_eq!(status, StatusCode::NO_CONTENT);
-    // Without a content length, the surplus is only noticed when it arrives.
+    // Without a content length, excess data is only detected when it arrives.
     let stream = futures::stream::iter([Ok::<_, std::io::Error>(Bytes::from(vec![0; 20]))]);
     let (status, _) = f.patch(&path, 4, Body::from_stream(stream)).await;
     assert_eq!(status, StatusCode::PAYLOAD_TOO_LARGE);
@@ -429,7 +429,7 @@ async fn a_newer_request_replaces_one_that_hangs() {
             .await
             .unwrap();
         drop(send.reserve().await.unwrap());
-        // Any part of the data may have been written; the offset from HEAD counts.
+        // Any prefix of the data may have been written; the offset from HEAD is authoritative.
         let reached = f.offset(&path).await;
         let (status, _) = f.patch(&path, reached, vec![1; 10]).await;
         assert_eq!(status, StatusCode::NO_CONTENT);

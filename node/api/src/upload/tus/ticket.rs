@@ -1,7 +1,7 @@
-//! Signed tickets that authorise one unfinished upload at nodes where its browser is not signed in.
+//! Signed tickets that authorise one upload on nodes where the browser is not signed in.
 //!
-//! Browsers send the sign-in cookie only to the address that set it, so a page whose node fails
-//! could not authenticate at the next one. Responses of an upload therefore carry a ticket,
+//! Browsers send the session cookie only to the address that set it, so the web UI could not
+//! authenticate after failing over to another node. Upload responses therefore carry a ticket,
 //! `{expiry}.{signature}`. Its key is derived from the hash of the upload's API token, which every
 //! node has, so revoking the token also invalidates its tickets.
 
@@ -17,11 +17,11 @@ use ring::hmac;
 
 use super::headers::{TICKET, effective_method};
 
-/// Lifetime of a ticket. Every response has a new one, so it must outlast the transfer of one chunk
-/// or an interrupted connection.
+/// Lifetime of a ticket. Every response carries a new ticket, so one only has to outlast the
+/// transfer of a chunk or a connection outage.
 const LIFE: Span = Span::from_secs(3600);
 
-/// Separates these keys from all others that are derived from the token.
+/// Key derivation context, which separates ticket keys from other keys derived from the token.
 const CONTEXT: &str = "reelmesh 2026 ticket of an upload v1";
 
 /// Authenticates a request by its ticket: returns the hash of the API token that the upload belongs

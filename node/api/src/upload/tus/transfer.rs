@@ -26,8 +26,8 @@ use super::headers::{
 use super::problem::Error;
 use super::ticket;
 
-/// A client that requests the offset is about to resume, so this cancels an earlier request that
-/// hangs.
+/// Returns the offset. A client that requests it is about to resume, so any earlier request that is
+/// still hanging is cancelled.
 pub(super) async fn head(handle: &Handle, base: &str, upload: UploadId) -> Result<Response, Error> {
     if let Ok(live) = handle.find(upload)
         && let Shape::Joined { parts } = live.meta().shape
@@ -44,8 +44,7 @@ pub(super) async fn head(handle: &Handle, base: &str, upload: UploadId) -> Resul
     if opened.finished.is_none() && live.session().missing() == 0 {
         match handle.finish(live, None).await {
             Ok(hash) => opened.finished = Some(hash),
-            // Some data was damaged on disk: the offset tells the client from where to send it
-            // again.
+            // Some data was corrupted on disk. The offset tells the client where to resend from.
             Err(upload::Error::Incomplete { .. }) => {}
             Err(error) => return Err(error.into()),
         }
@@ -72,7 +71,7 @@ pub(super) async fn head(handle: &Handle, base: &str, upload: UploadId) -> Resul
     Ok(response)
 }
 
-/// Answers for an upload that was completed on another node.
+/// The `HEAD` response for an upload that was completed on another node.
 fn head_of_known(handle: &Handle, upload: UploadId) -> Option<Response> {
     if let Ok(live) = handle.find(upload)
         && live.meta().stage != Stage::Receiving
@@ -96,7 +95,8 @@ fn head_of_known(handle: &Handle, upload: UploadId) -> Option<Response> {
     Some(response)
 }
 
-/// Has no offset until the parts are joined, as the specification requires.
+/// The `HEAD` response for a final upload. As the specification requires, it has no offset until
+/// the parts are concatenated.
 fn head_of_joined(
     handle: &Handle,
     base: &str,
@@ -119,7 +119,7 @@ fn head_of_joined(
         answer.insert(UPLOAD_OFFSET, HeaderValue::from(meta.size_bytes));
         video(live, answer);
     } else {
-        // The request that started joining may have been cancelled.
+        // The request that started the concatenation may have been cancelled.
         handle.join_behind(live);
     }
     give_metadata(meta.metadata, answer);
@@ -169,8 +169,8 @@ pub(super) async fn patch(
     Ok(response)
 }
 
-/// Receives one chunk ahead of its turn, such as the one with the index of a film. The node compares it
-/// when it comes again in its turn.
+/// Receives one chunk out of order, such as the chunk with the video's index. When the client sends
+/// it again in order, the node compares the two.
 pub(super) async fn put_chunk(
     handle: &Handle,
     upload: UploadId,
@@ -250,8 +250,8 @@ pub(super) async fn receive(
     };
     let body = pieces(request.into_body(), trailers);
     let shared = Arc::clone(live);
-    // In a separate task: this handler is dropped when the connection closes, but data that has
-    // arrived must still become durable.
+    // Write in a separate task: this handler is dropped when the connection closes, but the data
+    // received so far must still become durable.
     let task =
         tokio::spawn(async move { writer::append_with(&shared, &ticket, append, body).await });
     let reached = task

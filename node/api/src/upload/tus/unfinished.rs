@@ -1,7 +1,7 @@
 //! `GET`: lists unfinished uploads, and returns the data that one has received so far.
 //!
-//! An extension of tus. The web interface uses it to find an upload that was started on another
-//! machine, to compare its data with a local file, and to resume it.
+//! This is our own extension of tus. The web UI uses it to find an upload that was started on
+//! another machine, compare its data with a local file, and resume it.
 
 use axum::body::Body;
 use axum::extract::Request;
@@ -22,7 +22,7 @@ use super::handlers;
 use super::problem::Error;
 use crate::server::immutable::{self, Answer, Meta};
 
-/// Most uploads in one list.
+/// Maximum number of uploads in one response.
 const LISTED_MAX: usize = 200;
 
 /// An upload that received data within this time counts as active.
@@ -108,7 +108,7 @@ pub(super) fn list(handle: &Handle, base: &str, request: &Request) -> Response {
     .into_response()
 }
 
-/// The data up to the first gap. For a finished upload, redirects to the original.
+/// Serves the received data up to the first gap. For a finished upload, redirects to the original.
 pub(super) fn bytes(
     handle: &Handle,
     upload: UploadId,
