@@ -1,5 +1,7 @@
-//! Leaves out the files that the cluster itself has delivered into a folder: their proxies and hash
-//! lists would become videos and parts of cards again.
+//! Excludes the files that the cluster itself has delivered into a folder.
+//!
+//! Otherwise its proxies would be imported as videos, and its checksum files as parts of camera
+//! cards.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -12,18 +14,18 @@ use crate::delivery_journal::dir::Dir;
 use crate::delivery_journal::record::File;
 use crate::delivery_journal::{FOLDER, Journals, claims};
 
-/// The journals of delivery folders, which are only read on.
+/// The journals of delivery folders, which are read incrementally.
 #[derive(Debug, Default)]
 pub struct Deliveries {
     journals: BTreeMap<PathBuf, Journals>,
 }
 
 impl Deliveries {
-    /// Removes delivered files from the listing of `root`. `inside` are the delivery folders below it;
-    /// it may also lie in one. Blocks on the disk.
+    /// Removes delivered files from the listing of `root`. `inside` lists the delivery folders
+    /// below `root`, which may itself be inside one. Does blocking disk IO.
     ///
     /// # Errors
-    /// A journal cannot be read: importing nothing is better than importing proxies.
+    /// A journal cannot be read. Importing nothing is better than importing proxies.
     pub(super) fn leave_out(
         &mut self,
         root: &Path,
@@ -39,7 +41,8 @@ impl Deliveries {
         self.journals.retain(|folder, _| folders.contains(folder));
         for folder in folders {
             let own = Dir::open(&folder.join(FOLDER))?;
-            // In this order: a file that is finished in between is in the journal.
+            // Read the claims before the journal: a file that is finished in between is then in the
+            // journal.
             let claims = claims(&own)?;
             let journals = self.journals.entry(folder.clone()).or_default();
             journals.refresh(&own)?;

@@ -1,4 +1,4 @@
-//! Lists the files of a folder, and tells which have stopped changing.
+//! Lists the files of a folder, and detects which have stopped changing.
 
 pub mod deliveries;
 pub mod skipped;
@@ -17,10 +17,10 @@ use deliveries::Deliveries;
 use skipped::{Mode, Reason};
 use stable_files::Look;
 
-/// Most files in one watched folder; with more, the operator gets an error.
+/// Maximum number of files in a watched folder. Exceeding it is an error.
 pub const FILES_MAX: usize = 100_000;
 
-/// Deepest level of subfolders that is read.
+/// Maximum depth of subfolders to read.
 const DEPTH_MAX: usize = 24;
 
 /// Folder for imported files with `after = "move"`; its contents are ignored.
@@ -30,7 +30,7 @@ pub const TAKEN: &str = "taken";
 #[derive(Debug, Default)]
 pub struct Listing {
     pub files: BTreeMap<PathBuf, Look>,
-    /// Subfolders that could not be read, so that nothing is known of their files.
+    /// Subfolders that could not be read, so the state of their files is unknown.
     pub unreadable: Vec<PathBuf>,
     /// Files and folders that are not listed, except for those that operating systems create.
     pub skipped: BTreeMap<PathBuf, Reason>,
@@ -46,10 +46,10 @@ pub fn files(root: &Path, deliveries: &mut Deliveries) -> io::Result<BTreeMap<Pa
     list(root, FILES_MAX, deliveries).map(|listing| listing.files)
 }
 
-/// As [`files`], with at most `files_max` files.
+/// Like [`files`], with a limit of `files_max` files.
 ///
 /// # Errors
-/// The folder cannot be read, or has more files.
+/// The folder cannot be read, or has more files than the limit.
 pub fn list(root: &Path, files_max: usize, deliveries: &mut Deliveries) -> io::Result<Listing> {
     walk(root, files_max, deliveries, Mode::Watched)
 }

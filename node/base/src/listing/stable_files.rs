@@ -1,4 +1,4 @@
-//! Pure: finds the files of a watched folder that have not changed for long enough to be imported.
+//! Pure: finds the files of a watched folder that are stable enough to import.
 
 #![deny(
     clippy::disallowed_methods,
@@ -24,13 +24,14 @@ pub struct Look {
 }
 
 impl Look {
-    /// Whether only the inode may differ, as after a share is mounted again.
+    /// Compares size and modification time but not the inode, which can change when a share is
+    /// remounted.
     pub fn is_like(&self, other: &Self) -> bool {
         (self.size_bytes, self.modified_ns) == (other.size_bytes, other.modified_ns)
     }
 }
 
-/// Tracks since when each file is unchanged.
+/// Tracks how long each file has been unchanged.
 #[derive(Debug, Default)]
 pub struct Steady {
     seen: BTreeMap<PathBuf, (Look, Timestamp)>,
@@ -73,7 +74,7 @@ pub fn card(path: &Path) -> Option<&Path> {
     parts.next().map(|_| Path::new(first))
 }
 
-/// Of the unchanged files, returns those whose whole card is unchanged.
+/// Filters the unchanged files down to those whose whole card is unchanged.
 pub fn whole_cards(
     all: &BTreeMap<PathBuf, Look>,
     steady: Vec<(PathBuf, Look)>,

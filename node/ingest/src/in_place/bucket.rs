@@ -1,4 +1,4 @@
-//! Lists a bucket of a studio, and says what reading it takes.
+//! Lists the in-place media in a bucket, and estimates the cost of reading it.
 
 use std::collections::BTreeMap;
 
@@ -14,28 +14,28 @@ use protocol::upload::card::Clips;
 use super::compare::{Found, Known, Listing};
 use super::{FILES_MAX, is_entry};
 
-/// Objects that one request lists.
+/// Objects per list request.
 const PER_REQUEST: usize = 1000;
 
-/// A bucket, and how much of it may be read.
+/// A bucket and its read budget.
 #[derive(Debug, Clone)]
 pub struct Bucket {
     pub origin: Origin,
-    /// Most bytes that are read, of all files together.
+    /// The read budget: the maximum total size of all files that are read.
     pub read_at_most_bytes: u64,
     pub originals: Fetcher,
 }
 
 impl Bucket {
-    /// Whether it can be listed.
+    /// Checks that the bucket can be listed.
     pub(super) async fn reach(&self) -> Result<(), Error> {
         self.origin.walk("")?.next().await.transpose().map(drop)
     }
 
-    /// The videos that lie there now.
+    /// Lists the videos that are currently in the bucket.
     pub(super) async fn list(&self) -> Result<Listing, Error> {
         let (files, _) = videos(&self.origin).await?;
-        // An object appears when it is complete.
+        // An object only becomes visible once it is complete.
         let found = |(path, state)| {
             let is_steady = true;
             (path, Found { state, is_steady })
@@ -82,7 +82,7 @@ pub(super) struct File {
     pub(super) is_read: bool,
 }
 
-/// Files, and their bytes.
+/// A number of files and their total size.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Amount {
     pub files: u64,
@@ -95,14 +95,14 @@ impl Amount {
         self.size_bytes += size_bytes;
     }
 
-    /// What reading it takes, for a sentence.
+    /// Describes the cost of reading these files, as part of a sentence.
     pub fn price(self) -> String {
         let size = whole(self.size_bytes);
         format!("takes {size} of traffic and one request for each, once")
     }
 }
 
-/// A size in whole GiB, or MiB, as `cluster.toml` has it.
+/// Rounds a size up to whole GiB or MiB, for use in `cluster.toml`.
 fn whole(size_bytes: u64) -> ByteSize {
     let unit: u64 = if size_bytes < 10 << 30 {
         1 << 20
@@ -112,8 +112,8 @@ fn whole(size_bytes: u64) -> ByteSize {
     ByteSize::from_bytes(size_bytes.div_ceil(unit) * unit)
 }
 
-/// The files that are to be read, the newest first, and how much is left out. What was read counts
-/// towards the limit.
+/// Selects the files to read, newest first, and totals those that exceed the budget. Files that
+/// were already read count towards the budget.
 pub(super) fn choose(files: &[File], read_at_most_bytes: u64) -> (Vec<File>, Amount) {
     let read = files.iter().filter(|file| file.is_read);
     let read: u64 = read.map(|file| file.state.size_bytes).sum();
@@ -134,7 +134,7 @@ pub(super) fn choose(files: &[File], read_at_most_bytes: u64) -> (Vec<File>, Amo
     (unread, left_out)
 }
 
-/// What the administrator has to decide, if anything.
+/// A message that asks the administrator to raise the read budget, if any files exceed it.
 pub(super) fn question(bucket: &Bucket, known: &BTreeMap<String, Known>) -> Option<String> {
     let there = known.values().filter(|one| !one.is_missing);
     let files = there.map(|one| File {

@@ -1,7 +1,7 @@
-//! Pure: compares the files of a folder with the videos that the catalogue has of them.
+//! Pure: diffs the files in a folder against their videos in the catalogue.
 //!
-//! A file that was moved is recognised by its size and time, which moving keeps, and one with another
-//! time by its content.
+//! A moved file is recognised by its size and modification time, which a move preserves. If the
+//! time differs, the file is recognised by its content hash.
 
 #![deny(
     clippy::disallowed_methods,
@@ -14,17 +14,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::library::in_place::FileState;
 use protocol::id::{BlobHash, VideoId};
 
-/// A file as the catalogue has it.
+/// A file as recorded in the catalogue.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Known {
     pub(super) video: VideoId,
     pub(super) state: FileState,
-    /// Hash of its content, if that was read.
+    /// The content hash, if the file has been hashed.
     pub(super) hash: Option<BlobHash>,
     pub(super) is_missing: bool,
 }
 
-/// A file as it was found.
+/// A file as listed on the storage.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Found {
     pub(super) state: FileState,
@@ -32,31 +32,31 @@ pub(super) struct Found {
     pub(super) is_steady: bool,
 }
 
-/// The folder as it was found, by path.
+/// The current files of the folder, by path.
 #[derive(Debug, Default)]
 pub(super) struct Listing {
     pub(super) files: BTreeMap<String, Found>,
-    /// Subfolders of whose files nothing is known.
+    /// Subfolders that could not be read, so the state of their files is unknown.
     pub(super) unreadable: Vec<String>,
-    /// Contents that were read because of an earlier comparison.
+    /// Hashes of the files that an earlier comparison could not identify.
     pub(super) read: BTreeMap<String, (FileState, BlobHash)>,
 }
 
-/// What the catalogue does not know yet.
+/// The differences between the folder and the catalogue.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Changes {
-    /// Files that are the original of a known video.
+    /// Files that were identified as the original of an existing video.
     pub(super) moved: Vec<(String, FileState, VideoId)>,
     pub(super) new: Vec<(String, FileState)>,
     pub(super) lost: Vec<VideoId>,
-    /// Files that may be a known one: their content has to be read.
+    /// Files that may belong to an existing video, and must be hashed to find out.
     pub(super) unsure: Vec<(String, FileState)>,
 }
 
-/// Finds what has changed since the catalogue was told.
+/// Finds the changes since the catalogue was last updated.
 pub(super) fn compare(known: &BTreeMap<String, Known>, listing: &Listing) -> Changes {
     let mut changes = Changes::default();
-    // Videos whose path has no file, or another one, by the size of their file.
+    // Videos whose file is gone or was replaced, by file size.
     let mut free: BTreeMap<u64, Vec<(&str, &Known)>> = BTreeMap::new();
     for (path, one) in known {
         match listing.files.get(path) {
@@ -92,7 +92,7 @@ pub(super) fn compare(known: &BTreeMap<String, Known>, listing: &Listing) -> Cha
                 taken.insert(video);
                 changes.moved.push((path.clone(), file.state, video));
             }
-            // A file that was moved is complete, others may still be written.
+            // A moved file is complete, but any other file may still be being written.
             Choice::New | Choice::Unsure if !file.is_steady => {}
             Choice::New => changes.new.push((path.clone(), file.state)),
             Choice::Unsure => changes.unsure.push((path.clone(), file.state)),
@@ -100,7 +100,7 @@ pub(super) fn compare(known: &BTreeMap<String, Known>, listing: &Listing) -> Cha
     }
     let free = free.into_values().flatten();
     let lost = free.filter(|(path, one)| {
-        // If another file has the path, the catalogue sees that when it learns of that file.
+        // If another file now has this path, the catalogue notices when that file is reported.
         !one.is_missing && !taken.contains(&one.video) && !listing.files.contains_key(*path)
     });
     changes.lost = lost.map(|(_, one)| one.video).collect();
@@ -113,7 +113,7 @@ enum Choice {
     Unsure,
 }
 
-/// Which of the videos without a file, all of its size, a file belongs to.
+/// Matches a file against `alike`, the videos of the same size that have lost their file.
 fn choose(
     path: &str,
     state: FileState,
@@ -162,7 +162,7 @@ mod tests {
         }
     }
 
-    /// Files by path, size and time; each is the video of its position, and was read.
+    /// Builds hashed files from path, size and time. Each file's index determines its video id.
     fn known(files: &[(&str, u64, i64)]) -> BTreeMap<String, Known> {
         let known = |(number, (path, size, time)): (u64, &(&str, u64, i64))| {
             let one = Known {

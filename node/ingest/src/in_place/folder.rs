@@ -1,4 +1,4 @@
-//! Lists a folder of this machine.
+//! Lists the in-place media in a locally mounted folder.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -16,14 +16,14 @@ use protocol::upload::card::Clips;
 use super::compare::{Found, Listing};
 use super::{FILES_MAX, is_entry};
 
-/// A new file is taken when it has not changed for this long.
+/// A new file is added once it has been unchanged for this long.
 const STABLE_FOR: Span = Span::from_secs(10);
 
-/// A folder, as this machine has it mounted.
+/// A folder that is mounted on this machine.
 #[derive(Debug)]
 pub struct Folder {
     pub(super) root: PathBuf,
-    /// Most bytes that are read in a second to hash files.
+    /// Maximum read rate for hashing, in bytes per second.
     pub(super) speed_bytes: u64,
     steady: Steady,
     deliveries: Deliveries,
@@ -39,14 +39,14 @@ impl Folder {
         }
     }
 
-    /// Whether anything is in it, as it is in a folder that is mounted.
+    /// Whether the folder has any entries. An unmounted mount point has none.
     pub(super) async fn has_entries(&self) -> io::Result<bool> {
         let root = self.root.clone();
         let first = blocking(move || std::fs::read_dir(root)?.next().transpose());
         Ok(first.await?.is_some())
     }
 
-    /// The videos that lie there now.
+    /// Lists the videos that are currently in the folder.
     pub(super) async fn list(&mut self, now: Timestamp) -> io::Result<Listing> {
         let root = self.root.clone();
         let mut deliveries = std::mem::take(&mut self.deliveries);

@@ -1,5 +1,6 @@
-//! Reads the files of a folder in the background to hash them, slowly enough for the people who work on
-//! the same storage.
+//! Hashes the files of a folder in the background.
+//!
+//! Reads are throttled so that they do not slow down other users of the storage.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -29,16 +30,16 @@ use tracing::debug;
 
 use super::work_sharing::Turn;
 
-/// Bytes read before a pause.
+/// Bytes to read between two pauses.
 const SLICE_BYTES: usize = 8 << 20;
-/// Longest time until the hashes of small files are recorded, many at once.
+/// Hashes of small files are recorded in batches, at least this often.
 const TELL_EVERY: Duration = Duration::from_secs(5);
 /// Pause when there is nothing to read.
 const IDLE: Duration = Duration::from_secs(20);
-/// Videos looked at in one read of the catalogue, which blocks `apply`.
+/// Videos to inspect per read of the catalogue, which blocks `apply`.
 const PER_LOOK: usize = 2_000;
 
-/// Files that may be known ones, and what their content turned out to be.
+/// Files that must be hashed to identify them, and the hashes computed so far.
 #[derive(Debug, Default)]
 pub(super) struct Questions {
     pub(super) open: BTreeMap<String, FileState>,
@@ -46,13 +47,13 @@ pub(super) struct Questions {
 }
 
 impl Questions {
-    /// A file whose content is to be read.
+    /// The next file to hash.
     pub(super) fn next(&self) -> Option<(String, FileState)> {
         let first = self.open.first_key_value();
         first.map(|(path, state)| (path.clone(), *state))
     }
 
-    /// Notes what was read of a file; `None` if that failed.
+    /// Records the hash of a file. `content` is `None` if reading it failed.
     pub(super) fn answer(&mut self, path: String, state: FileState, content: Option<BlobHash>) {
         self.open.remove(&path);
         let answer = content.map(|hash| (path, (state, hash)));
@@ -64,7 +65,7 @@ impl Questions {
 pub(super) struct Hasher {
     pub(super) folder: String,
     pub(super) root: PathBuf,
-    /// Most bytes in a second.
+    /// Maximum read rate in bytes per second.
     pub(super) speed_bytes: u64,
     pub(super) catalog: Handle,
     pub(super) blobs: Store,
@@ -72,7 +73,7 @@ pub(super) struct Hasher {
     pub(super) questions: Arc<Mutex<Questions>>,
 }
 
-/// What was read of a file.
+/// The hashes of a whole file and of its chunks.
 #[derive(Debug)]
 pub(super) struct Content {
     pub(super) hash: BlobHash,
@@ -110,7 +111,8 @@ impl Hasher {
         }
     }
 
-    /// The next file that this node reads. `after` is where the search goes on, `None` at its end.
+    /// Finds the next file for this node to hash. `after` is the scan's cursor, and becomes `None`
+    /// at the end.
     pub(super) fn next(&self, after: &mut Option<String>) -> Option<(VideoId, String, FileState)> {
         let share = self.turn.share(now())?;
         self.catalog.read(|catalog| {
@@ -123,7 +125,8 @@ impl Hasher {
                     let mut jobs = catalog.jobs_of_video(video.id);
                     jobs.any(|job| matches!(job.state.phase(), Phase::Waiting | Phase::Running))
                 };
-                // A job refers to the original by what stands for its hash.
+                // A queued or running job refers to the original by its placeholder hash, which
+                // hashing would replace.
                 if !video.is_unread() || !share.has(video.id) || is_busy(video) {
                     return None;
                 }
@@ -143,7 +146,7 @@ impl Hasher {
         let files = read.iter().map(hashed).collect();
         let command = Command::InPlace(Only(InPlaceCommand::Hashed { files }));
         if let Err(error) = self.catalog.propose(Caller::Node, command).await {
-            // They are read again later.
+            // The files will be hashed again later.
             debug!(%error, "cannot record the hashes of files");
             return;
         }
@@ -156,7 +159,7 @@ impl Hasher {
         blocking(keep).await;
     }
 
-    /// Reads a file as it was in `state`; `None` if it changes or cannot be read.
+    /// Hashes a file. Returns `None` if it cannot be read or no longer matches `expected`.
     pub(super) async fn read(&self, path: &str, expected: FileState) -> Option<Content> {
         let whole = self.root.join(path);
         let open = blocking(move || File::open(whole));

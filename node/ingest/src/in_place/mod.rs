@@ -1,7 +1,7 @@
-//! Makes the files of a studio's storage videos of the library, without copying or changing them.
+//! In-place media: adds files on external storage to the library without copying them.
 //!
-//! Of the nodes that can read a folder, one lists its files and tells the catalogue what has changed.
-//! All of them read the files, to render and to hash them.
+//! The files are never modified. Of the nodes that can read a folder, one lists its files and
+//! reports changes to the catalogue. All of them read the files, to render and to hash them.
 
 mod bucket;
 mod compare;
@@ -46,36 +46,36 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 use work_sharing::Turn;
 
-/// Most files in one folder.
+/// Maximum number of files in one folder.
 const FILES_MAX: usize = 2_000_000;
-/// Time between two steps: videos that wait for their turn are rendered a few at a time.
+/// Interval between steps. Each step queues a few more of the pending videos for rendering.
 const STEP_EVERY: Duration = Duration::from_secs(2);
-/// Time until the next attempt if the folder or the catalogue was away.
+/// Retry delay if the folder or the catalogue is unavailable.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
-/// Time in which a cluster that was just founded is expected to be complete.
+/// How long a new cluster can take to finish forming.
 const SETTLED_WITHIN: Duration = Duration::from_mins(1);
-/// Videos are analysed while fewer jobs than this wait: uploads and rules must not queue behind a whole
-/// archive.
+/// Videos are only queued for probing while the job queue is shorter than this, so that uploads and
+/// rules do not wait behind a whole archive.
 const WAITING_MAX: u64 = 200;
-/// Most bytes of paths in one command: an entry of the log has 64 KiB.
+/// Maximum total size of the paths in one command. A Raft log entry is limited to 64 KiB.
 const PATHS_MAX_BYTES: usize = 40 << 10;
-/// Files read from the catalogue at once: reading it blocks `apply`.
+/// Files to fetch per read of the catalogue, which blocks `apply`.
 const PER_READ: usize = 2_000;
 
-/// Settings of one storage.
+/// Settings of one external storage.
 #[derive(Debug)]
 pub struct Options {
     /// Unique in the cluster.
     pub name: String,
     pub source: Source,
-    /// Name of the project of new videos; the library if there is none.
+    /// Name of the project that new videos are added to. Defaults to the library.
     pub project: Option<String>,
-    /// Whether this machine is expected to have the folder; workers may be elsewhere.
+    /// Whether this machine is expected to have the folder. Worker nodes may be at another site.
     pub is_expected: bool,
 }
 
-/// Why the files of a folder are not up to date in the catalogue. A full sentence with the folder
-/// before it.
+/// Why the catalogue is out of date for a folder. Each message completes a sentence that starts
+/// with the folder's name.
 #[derive(Debug, thiserror::Error)]
 enum Error {
     #[error(
@@ -94,7 +94,7 @@ enum Error {
     Catalog(#[from] raft::Error),
 }
 
-/// Follows one folder.
+/// Keeps the catalogue in sync with one folder or bucket.
 #[derive(Debug)]
 pub struct Service {
     options: Options,
@@ -103,21 +103,21 @@ pub struct Service {
     turn: Turn,
     questions: Arc<Mutex<Questions>>,
     began: Instant,
-    /// What was wrong when the files were last listed.
+    /// The error from the last listing, if any.
     problem: Option<String>,
-    /// What the administrator has to decide about a bucket.
+    /// A request to the administrator to raise a bucket's read budget.
     question: Option<String>,
-    /// When the files are listed next.
+    /// When the next listing is due.
     due: Option<Instant>,
-    /// Videos that were not analysed, the newest file last.
+    /// Videos that have not been probed yet, newest file last.
     waiting: Vec<VideoId>,
-    /// Files with names that no video can have.
+    /// Files whose names are not valid for a video.
     refused: BTreeSet<String>,
     told: watch::Sender<Vec<String>>,
 }
 
 impl Service {
-    /// Also returns the sentences about what is wrong.
+    /// Creates the service, and a receiver for its current warnings.
     pub fn new(
         options: Options,
         catalog: Handle,
@@ -160,7 +160,7 @@ impl Service {
         Box::pin(shutdown.run_until_cancelled(both)).await;
     }
 
-    /// Reads the files, to hash them. Never ends.
+    /// The background task that hashes the files. Never completes.
     fn reading(&self) -> BoxFuture<'static, ()> {
         let folder = self.options.name.clone();
         let (catalog, turn) = (self.catalog.clone(), self.turn.clone());
@@ -186,11 +186,11 @@ impl Service {
         }
     }
 
-    /// Does what is due, and reports what is wrong.
+    /// Does the work that is due and updates the warnings.
     pub async fn step(&mut self, now: Timestamp) {
         let is_listed = self.is_due();
         let result = self.try_step(now).await;
-        // What is wrong with the folder holds until it is listed again.
+        // A warning about the folder stays until the next listing.
         if is_listed || result.is_err() {
             let name = self.options.source.name();
             self.problem = result.err().map(|error| format!("{name} {error}."));
@@ -218,7 +218,7 @@ impl Service {
     }
 
     async fn try_step(&mut self, now: Timestamp) -> Result<(), Error> {
-        // A new cluster reaches the level that this needs within seconds.
+        // A new cluster reaches the required format level within seconds.
         let is_old = self.catalog.read(Catalog::level) < Level::new(2);
         if is_old && self.began.elapsed() < SETTLED_WITHIN {
             return Ok(());
@@ -236,12 +236,13 @@ impl Service {
         }
         match self.options.source {
             Source::Folder(_) => self.render_next().await,
-            // What was read is rendered.
+            // The bucket's reader queues each video for rendering once it has read it.
             Source::Bucket(_) => Ok(()),
         }
     }
 
-    /// Tells the catalogue whether this node can read the folder, and what has changed there.
+    /// Reports to the catalogue whether this node can read the folder, and which files have
+    /// changed.
     async fn list(&mut self, now: Timestamp) -> Result<(), Error> {
         let name = &self.options.name;
         let had_files =
@@ -291,7 +292,8 @@ impl Service {
     }
 
     async fn compare(&mut self, now: Timestamp) -> Result<(), Error> {
-        // A node that has just started may lack the newest videos, and would add them again.
+        // A node that has just started may not have the newest videos yet, and would add them
+        // again.
         self.catalog.linearize().await?;
         let known = self.known().await;
         let listing = self.look(now).await?;
@@ -308,7 +310,7 @@ impl Service {
         let has_new = !changes.new.is_empty();
         self.tell_changes(changes).await?;
         if has_new {
-            // Notes what is to be analysed.
+            // Also refreshes the list of videos to probe.
             known = self.known().await;
         }
         if let Source::Bucket(bucket) = &self.options.source {
@@ -317,7 +319,7 @@ impl Service {
         Ok(())
     }
 
-    /// What the catalogue has of the folder. Also notes what is to be analysed.
+    /// Reads the folder's videos from the catalogue, and refreshes the list of videos to probe.
     async fn known(&mut self) -> BTreeMap<String, Known> {
         let mut known = BTreeMap::new();
         let mut waiting: Vec<(i64, VideoId)> = Vec::new();
@@ -358,7 +360,7 @@ impl Service {
         known
     }
 
-    /// The videos that lie there now, and what was read of them.
+    /// Lists the current files, with the hashes computed to identify them.
     async fn look(&mut self, now: Timestamp) -> Result<Listing, Error> {
         let mut listing = self.options.source.list(now).await?;
         let questions = self.questions.lock().expect("no holder panics");
@@ -372,7 +374,7 @@ impl Service {
         } = changes;
         let folder = self.options.name.clone();
         let count = (moved.len(), new.len(), lost.len());
-        // First what was moved, as its old path may have a new file.
+        // Report moved files first, because a new file may have taken the old path.
         let moved = moved
             .into_iter()
             .map(|(path, state, video)| FoundFile { video, path, state });
@@ -425,7 +427,7 @@ impl Service {
         Ok(())
     }
 
-    /// Without the files whose videos were deleted.
+    /// Filters out files whose videos were deleted, and files with invalid names.
     async fn without_left_out(&self, mut files: Vec<FoundFile>) -> Vec<FoundFile> {
         let mut wanted = Vec::new();
         while !files.is_empty() {
@@ -443,7 +445,7 @@ impl Service {
         wanted
     }
 
-    /// The catalogue skips files with names that no video can have.
+    /// Remembers the files that the catalogue skipped because their names are invalid.
     fn note_refused(&mut self, files: &[FoundFile]) {
         for some in files.chunks(PER_READ) {
             let refused = self.catalog.read(|catalog| {
@@ -469,7 +471,7 @@ impl Service {
         }
     }
 
-    /// Has the next videos analysed if there is little else to do, the newest files first.
+    /// Queues the next videos for probing, newest first, if the job queue is short.
     async fn render_next(&mut self) -> Result<(), Error> {
         let waiting = self.catalog.read(|all| all.count_of_jobs(Phase::Waiting));
         if self.waiting.is_empty() || waiting >= WAITING_MAX {
@@ -483,12 +485,12 @@ impl Service {
     }
 }
 
-/// Whether the file at `path` becomes a video; `clips` are those of the whole storage.
+/// Whether the file at `path` becomes a video. `clips` are the camera clips of the whole storage.
 fn is_entry(clips: &Clips, path: &str) -> bool {
     (is_video(path) || clips.is_own_sound(path)) && check_path(path).is_ok()
 }
 
-/// Tells the catalogue that this node no longer has folders that are not in its configuration.
+/// Unregisters this node from the folders that are no longer in its configuration.
 ///
 /// # Errors
 /// The cluster has no leader.

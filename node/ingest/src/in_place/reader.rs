@@ -1,7 +1,7 @@
-//! Reads the videos of a bucket, each once, to hash and render them.
+//! Downloads each video in a bucket once, to hash and render it.
 //!
-//! A file stays on this node as a copy of the original until it is rendered, so that the other nodes
-//! fetch it from here and not from the bucket.
+//! The file stays on this node as a copy of the original until it is rendered, so that other nodes
+//! fetch it from here instead of from the bucket.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
@@ -25,9 +25,9 @@ use super::hash::Questions;
 use super::work_sharing::Turn;
 use super::{PER_READ, WAITING_MAX};
 
-/// Pause when there is nothing to read, or something is wrong.
+/// Pause when there is nothing to read, or after an error.
 const IDLE: Duration = Duration::from_secs(20);
-/// Most files that are here and not rendered yet: they fill the disk.
+/// Maximum number of downloaded files that are not rendered yet. Limits disk usage.
 const AHEAD_MAX: usize = 8;
 
 #[derive(Debug)]
@@ -41,11 +41,11 @@ pub(super) struct Reader {
     failed: BTreeSet<VideoId>,
 }
 
-/// What there is to do for the videos of the bucket.
+/// The pending work for the bucket's videos.
 #[derive(Debug, Default)]
 struct Work {
     files: Vec<File>,
-    /// They were read, and are not analysed.
+    /// Videos that were downloaded but not probed yet.
     to_render: Vec<VideoId>,
     /// Copies that are no longer needed.
     to_drop: Vec<(VideoId, BlobHash)>,
@@ -85,7 +85,7 @@ impl Reader {
         }
     }
 
-    /// Reads one file. Returns whether there is more to do at once.
+    /// Downloads one file. Returns whether to continue without a pause.
     pub(super) async fn step(&mut self) -> Result<bool, raft::Error> {
         let question = self.questions.lock().expect("no holder panics").next();
         if let Some((path, state)) = question {
@@ -147,7 +147,7 @@ impl Reader {
 
     async fn tell(&self, command: Command) -> Result<(), raft::Error> {
         match self.catalog.propose(Caller::Node, command).await {
-            // The video was deleted or replaced meanwhile.
+            // The video was deleted or replaced in the meantime.
             Err(error @ raft::Error::Rejected(_)) => {
                 debug!(%error, "a video of a bucket has changed");
                 Ok(())
@@ -156,7 +156,7 @@ impl Reader {
         }
     }
 
-    /// Fetches a file to this node; `None` if that fails.
+    /// Downloads a file to this node and returns its hash, or `None` on failure.
     async fn read(&self, path: &str, state: FileState) -> Option<BlobHash> {
         let object = Object {
             bucket: self.bucket.origin.clone(),

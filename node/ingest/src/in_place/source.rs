@@ -1,4 +1,4 @@
-//! Where the files of a storage lie: in a folder of this machine, or in a bucket.
+//! The source of in-place media: a local folder or a bucket.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ pub enum Source {
 }
 
 impl Source {
-    /// What stands before an error.
+    /// The source's name, as the start of an error message.
     pub(super) fn name(&self) -> String {
         match self {
             Self::Folder(folder) => format!("The folder {}", folder.root.display()),
@@ -24,7 +24,7 @@ impl Source {
         }
     }
 
-    /// Shortest time between two listings. Those of a bucket are paid for.
+    /// Minimum interval between listings. Listing a bucket costs money.
     pub(super) const fn list_every(&self) -> Duration {
         match self {
             Self::Folder(_) => Duration::from_secs(30),
@@ -32,7 +32,7 @@ impl Source {
         }
     }
 
-    /// Checks that it can be read. A folder that `had_files` must still have some.
+    /// Checks that the source can be read. A folder that `had_files` must not be empty.
     pub(super) async fn check(&self, had_files: bool) -> Result<(), Error> {
         match self {
             Self::Folder(folder) => {
@@ -44,7 +44,7 @@ impl Source {
         }
     }
 
-    /// The videos that lie there now.
+    /// Lists the videos that are currently in the source.
     pub(super) async fn list(&mut self, now: Timestamp) -> Result<Listing, Error> {
         match self {
             Self::Folder(folder) => Ok(folder.list(now).await?),

@@ -1,4 +1,4 @@
-//! Tests of folders in place, with real files and a catalogue in memory; the time is passed in.
+//! Tests of in-place media, with real files, an in-memory catalogue and a fake clock.
 
 use std::fs;
 use std::path::Path;
@@ -182,7 +182,7 @@ async fn originals_are_read_where_they_lie_and_hashed_later() {
         studio.blobs.readable(&video.blob.unwrap()),
         Some(path.clone())
     );
-    // A job would refer to the original by what stands for its hash.
+    // The probe job still refers to the original by its placeholder hash.
     let hasher = studio.hasher();
     assert_eq!(hasher.next(&mut None), None);
     for job in studio
@@ -245,7 +245,7 @@ async fn a_copy_with_another_time_is_recognised_by_its_content() {
     assert_eq!(studio.at("copy/b.mov"), Some((video.id, None)));
 }
 
-/// A video of a bucket, and the sentences about the bucket.
+/// Lists the bucket, and returns its video and the warnings about it.
 async fn listed(service: &mut Service, told: &watch::Receiver<Vec<String>>) -> (Video, String) {
     service.due = None;
     service.step(Timestamp::from_millis(0)).await;
@@ -311,7 +311,7 @@ async fn a_bucket_is_read_once_and_only_as_far_as_it_may_be() {
     let hash = BlobHash::of(b"footage");
     assert_eq!((video.blob, said.as_str()), (Some(hash), ""));
     assert_eq!(video.copies, [NodeId(1)]);
-    // It waits for its analysis here.
+    // The copy stays on this node while the probe is queued.
     assert!(!reader.step().await.unwrap());
     let job = catalog.read(|all| all.jobs_of_video(video.id).next().map(|job| job.id));
     let job = job.expect("it is to be analysed");
@@ -322,7 +322,7 @@ async fn a_bucket_is_read_once_and_only_as_far_as_it_may_be() {
     reader.step().await.unwrap();
     assert!(listed(&mut service, &told).await.0.copies.is_empty());
 
-    // What was removed here is fetched again for the next job.
+    // A copy that was removed is downloaded again for the next job.
     fs::remove_file(blobs.path(&hash)).unwrap();
     assert_eq!(originals.read(hash, 3, 2).await.unwrap(), "ta");
     originals.ensure(hash).await.unwrap();

@@ -7,7 +7,7 @@ use protocol::id::{NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 use tokio::sync::watch;
 
-/// A node that has not reported for this long is taken for stopped.
+/// A node that has not reported for this long is considered down.
 const FRESH_FOR: Span = Span::from_secs(30);
 
 #[derive(Debug, Clone)]
@@ -17,7 +17,7 @@ pub(super) struct Turn {
     pub(super) fleet: watch::Receiver<Table>,
 }
 
-/// The part of the videos that this node works on.
+/// The shard of the videos that this node works on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Share {
     position: u128,
@@ -29,14 +29,14 @@ impl Share {
         video.as_uuid().as_u128() % self.nodes == self.position
     }
 
-    /// Whether this node lists the files, which one node does for all.
+    /// Whether this node is the one that lists the files.
     pub(super) fn is_first(self) -> bool {
         self.position == 0
     }
 }
 
 impl Turn {
-    /// The share of this node; `None` if it cannot read the folder, or is a worker.
+    /// This node's shard. `None` if it cannot read the folder or is a worker node.
     pub(super) fn share(&self, now: Timestamp) -> Option<Share> {
         let me = self.catalog.node();
         let table = self.fleet.borrow().clone();
