@@ -1,8 +1,10 @@
-//! Carries open notes to the next version of a film: reads what both versions show, and looks for the
-//! frames of the notes.
+//! Carries unresolved comments over to the next version of a video.
 //!
-//! The leader does this, and `CarryNotes` only counts once. A leader that dies in between leaves nothing
-//! behind, and the next one begins again.
+//! Computes frame signatures for both versions, and searches the new version for each comment's
+//! frames.
+//!
+//! This runs on the leader, and `CarryNotes` is idempotent. If the leader fails partway, it leaves
+//! no state behind and the next leader starts over.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -34,27 +36,27 @@ use tracing::{info, warn};
 
 use super::process::{self, Clocks, End, Launcher};
 
-/// Longest and shortest time between two looks at the catalogue.
+/// Maximum and minimum interval between polls of the catalogue.
 const TICK: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_secs(1);
-/// Longest time until a failed attempt is repeated; the first time it is [`TICK`].
+/// Maximum backoff after a failed attempt. The first delay is [`TICK`].
 const RETRY_MAX: Duration = Duration::from_hours(1);
-/// Frames that one worker reads: its answer has 32 bytes for each, and at most 1 MiB.
+/// Frames per worker run. The worker's reply has 32 bytes per frame and is limited to 1 MiB.
 const PART_FRAMES: u64 = 20_000;
-/// Size from which a part is read, so that little of a film is on the disk at once.
+/// A part is decoded once it reaches this size, so that little of a video is on disk at a time.
 const PART_BYTES: usize = 32 << 20;
 
-/// The service that carries notes.
+/// The service that carries comments over to new versions.
 #[derive(Debug)]
 pub struct Service {
     catalog: Handle,
     origin: Origin,
     launcher: Launcher,
-    /// For parts of films.
+    /// Folder for the parts that workers decode.
     scratch: PathBuf,
-    /// Why this node must not render now.
+    /// Why rendering is paused on this node, if it is.
     rest: watch::Receiver<Option<PauseReason>>,
-    /// Failed attempts, by new version, and when the next one begins.
+    /// The number of failed attempts and the time of the next one, by new version.
     failed: BTreeMap<VideoId, (u32, Instant)>,
 }
 
@@ -87,7 +89,7 @@ impl Service {
             catalog,
             origin,
             launcher: Launcher::new(options.process.clone())?,
-            // Workers have another working directory.
+            // Workers run in a different working directory.
             scratch: std::path::absolute(&scratch).unwrap_or(scratch),
             rest: options.rest.clone(),
             failed: BTreeMap::new(),
@@ -111,7 +113,7 @@ impl Service {
         }
     }
 
-    /// Carries the notes of all versions that are ready for it.
+    /// Carries over the comments of all versions that are ready.
     async fn carry_all(&mut self) {
         if !self.catalog.is_leader() || self.rest.borrow().is_some() {
             return;
@@ -223,7 +225,7 @@ impl Service {
         Ok(film)
     }
 
-    /// Lets a worker decode a part of a film.
+    /// Runs a worker to compute the frame signatures of one part of a video.
     async fn signatures(&self, part: Part) -> anyhow::Result<Signatures> {
         let file = self.scratch.join("part.mp4");
         let (folder, path) = (self.scratch.clone(), file.clone());
@@ -252,7 +254,7 @@ impl Service {
     }
 }
 
-/// Segments of a rendition behind their init segment.
+/// An init segment followed by media segments of the same rendition.
 #[derive(Debug, Default)]
 struct Part {
     init: String,
@@ -280,7 +282,7 @@ fn parsed(read: &worker::Signatures) -> Signatures {
     }
 }
 
-/// The smallest rendition in H.264 that has all frames.
+/// The smallest H.264 rendition that has all frames.
 fn lowest(manifest: &Manifest) -> Option<&Track> {
     let all = manifest.tracks.iter().map(Track::frames).max()?;
     let of_h264 = |track: &&Track| track.codec.starts_with("avc");
@@ -292,7 +294,7 @@ fn lowest(manifest: &Manifest) -> Option<&Track> {
     })
 }
 
-/// Pairs of versions that wait for their notes and are both rendered.
+/// The pairs of versions that have comments to carry over and are both rendered.
 fn pairs(catalog: &Catalog) -> Vec<Pair> {
     let version = |id: VideoId| {
         let video = catalog.video(id)?;

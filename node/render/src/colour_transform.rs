@@ -1,4 +1,4 @@
-//! The looks of log curves as LUTs, each computed once.
+//! Caches the LUTs of the built-in log curves, each computed on first use.
 
 use std::sync::OnceLock;
 
@@ -17,7 +17,8 @@ pub fn of_curve(name: &str) -> Option<&'static Lut> {
     Some(lut.get_or_init(|| colour_transforms::lut(curve)))
 }
 
-/// The LUT that shows a video as people have chosen, or as its file says.
+/// The LUT for a video: the one that a user selected, or else the one for the log curve in its
+/// metadata.
 pub fn of_video<'a>(catalog: &'a Catalog, video: &Video) -> Option<&'a Lut> {
     match catalog.look(video)?.0 {
         Look::Off => None,

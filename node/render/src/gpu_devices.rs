@@ -1,9 +1,9 @@
-//! Pure: which of a node's encoders an attempt gets, and what is learned when one fails.
+//! Pure: assigns hardware encoders to attempts, and learns their limits from failures.
 //!
-//! A graphics card takes only so many encodes at once, and says so in many ways, none of them
-//! reliable. So the limit is tried at the start, and lowered whenever an attempt fails beside others.
-//! Whatever fails on a device is done again in software, at once; only if that succeeds was it the
-//! device, and not the file.
+//! A GPU supports only so many concurrent encode sessions, and has no reliable way of reporting
+//! that limit. So the limit is measured at startup, and lowered whenever an attempt fails while
+//! others are running. An attempt that fails on a device is immediately retried in software. The
+//! device is only blamed if that retry succeeds; otherwise the file was the cause.
 
 #![deny(
     clippy::disallowed_methods,
@@ -13,24 +13,24 @@
 
 use protocol::worker::Device;
 
-/// Attempts that may fail with nothing else on the device before it is left alone.
+/// A device is disabled after this many consecutive failures with no other session running on it.
 const FAILURES_MAX: u8 = 2;
 
-/// The devices of one node and what they are doing.
+/// The hardware encoders of one node and their current load.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Devices(Vec<Place>);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Place {
     device: Device,
-    /// Encodes at once, as far as is known.
+    /// The known limit on concurrent sessions.
     limit: u16,
     busy: u16,
-    /// Attempts that failed with nothing beside them, since the last that succeeded.
+    /// Failures with no other session running, since the last success.
     failures: u8,
 }
 
-/// Encodes that run on a device; to be given back with [`Devices::give_back`].
+/// Sessions reserved on a device. Release them with [`Devices::give_back`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Grant {
     pub device: Device,
@@ -38,16 +38,16 @@ pub struct Grant {
     sessions: u16,
 }
 
-/// An attempt that failed on a device, as long as it is not known whether the file was at fault.
+/// A failure on a device that may have been caused by either the device or the file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct UnexplainedFailure {
     place: usize,
-    /// Encodes that ran there at the same time.
+    /// Number of other sessions that were running on the device.
     beside: u16,
 }
 
 impl Devices {
-    /// Those in hardware of all that were `found`.
+    /// Keeps only the hardware devices in `found`.
     pub fn new(found: &[Device]) -> Self {
         let hardware = found.iter().filter(|device| !device.encoder.is_software());
         let place = |device: &Device| Place {
@@ -59,8 +59,8 @@ impl Devices {
         Self(hardware.map(place).collect())
     }
 
-    /// Room for `sessions` encodes on one device: the one with the most room left, the better kind
-    /// if several have as much. None: software has to do it.
+    /// Reserves `sessions` on the device with the most free sessions, preferring the better kind of
+    /// encoder in a tie. `None` means that the attempt must encode in software.
     pub fn take(&mut self, sessions: u16) -> Option<Grant> {
         let free = |place: &Place| place.limit.saturating_sub(place.busy);
         let places = self.0.iter_mut().enumerate();
@@ -78,7 +78,8 @@ impl Devices {
         })
     }
 
-    /// The attempt of `grant` is over. If it failed, what comes back is for [`Devices::note_failure`].
+    /// Releases `grant`. If the attempt failed, the return value can be passed to
+    /// [`Devices::note_failure`].
     pub fn give_back(&mut self, grant: &Grant) -> UnexplainedFailure {
         let mut beside = 0;
         if let Some(place) = self.0.get_mut(grant.place) {
@@ -91,20 +92,21 @@ impl Devices {
         }
     }
 
-    /// The device of `grant` has done what it was asked for.
+    /// Records that the attempt succeeded on the device of `grant`.
     pub fn note_success(&mut self, grant: &Grant) {
         if let Some(place) = self.0.get_mut(grant.place) {
             place.failures = 0;
         }
     }
 
-    /// Software has done what failed on the device, so it was not the file.
+    /// Records a failure of the device: the software retry succeeded, so the file was not the
+    /// cause.
     pub fn note_failure(&mut self, failed: UnexplainedFailure) {
         let Some(place) = self.0.get_mut(failed.place) else {
             return;
         };
         if failed.beside > 0 {
-            // It would have worked alone, for all that is known.
+            // Assume that the attempt exceeded the session limit.
             place.limit = place.limit.min(failed.beside);
         } else {
             place.failures = place.failures.saturating_add(1);
@@ -127,7 +129,7 @@ mod tests {
         }
     }
 
-    /// Two cards of one maker, the second with room for more; a processor with its own; software.
+    /// Two NVIDIA GPUs, the second with a higher limit; an integrated GPU; and x264.
     fn three() -> Devices {
         Devices::new(&[
             device(Encoder::Nv, "nvh264enc", Some(3)),
@@ -156,7 +158,7 @@ mod tests {
         takes(&mut devices, 3, Some("nvh264device1enc"));
         takes(&mut devices, 3, Some("nvh264enc"));
         takes(&mut devices, 3, Some("nvh264device1enc"));
-        // Two are left on each, and a ladder needs three.
+        // Each GPU has two free sessions, and a ladder needs three.
         takes(&mut devices, 3, None);
         devices.give_back(&first);
         takes(&mut devices, 3, Some("nvh264enc"));
@@ -181,14 +183,14 @@ mod tests {
         let grants: Vec<Grant> = (0..3).filter_map(|_| devices.take(3)).collect();
         let failed = devices.give_back(&grants[2]);
         devices.note_failure(failed);
-        // Six were running when the third ladder was refused.
+        // Six sessions were running when the third ladder failed.
         takes(&mut devices, 3, None);
         devices.give_back(&grants[0]);
         takes(&mut devices, 3, Some("nvh264enc"));
     }
 
-    /// Whether the card was there for each attempt; those that are `false` fail there and not in
-    /// software.
+    /// Runs one attempt per outcome, and returns whether each one got the GPU. An outcome of
+    /// `false` fails on the GPU but succeeds in software.
     fn attempts<const N: usize>(outcomes: [bool; N]) -> [bool; N] {
         let mut devices = Devices::new(&[device(Encoder::Va, "vah264enc", None)]);
         outcomes.map(|is_good| {
@@ -211,7 +213,7 @@ mod tests {
         assert_eq!(outcomes, [true, true, true, true, false]);
     }
 
-    /// Two broken films, and the card was not used again until the node was started anew.
+    /// Regression test: two corrupt videos disabled the GPU until the node was restarted.
     #[test]
     fn a_card_is_not_given_up_for_films_that_software_cannot_render_either() {
         let mut devices = Devices::new(&[device(Encoder::Va, "vah264enc", None)]);

@@ -1,7 +1,7 @@
-//! What attempts said, line by line, so that a person can look over a worker's shoulder.
+//! Job logs, which let users follow what a worker is doing.
 //!
-//! Soft state of the node that ran the attempt: a ring of lines for each of the newest jobs, gone
-//! with the node. Any node asks the one that has it, over a connection between peers.
+//! Logs are soft state on the node that ran the attempt: a ring buffer of lines for each recent
+//! job, lost when the node stops. Other nodes request them over a peer connection.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
@@ -23,20 +23,20 @@ use transport::Handler;
 use transport::Pool;
 use transport::stream;
 
-/// Lines kept of one job: a screen or two of them.
+/// Lines kept per job: a screen or two.
 const LINES_MAX: usize = 200;
-/// Bytes of one line; what is longer is cut.
+/// Maximum length of a line in bytes. Longer lines are truncated.
 const LINE_MAX: usize = 400;
-/// Jobs that lines are kept of: 20 MB at the very most.
+/// Number of jobs whose logs are kept, which takes at most 20 MB.
 const JOBS_MAX: usize = 256;
 
 const QUESTION_MAX: usize = 64;
 const ANSWER_MAX: usize = 256 << 10;
 const FRAME_WITHIN: Duration = Duration::from_secs(2);
-/// A person waits for it.
+/// Timeout for fetching a log from another node. Short, because a user is waiting.
 const ASK_WITHIN: Duration = Duration::from_secs(4);
 
-/// The lines of this node. Cheap to clone.
+/// The job logs on this node. Cheap to clone.
 #[derive(Debug, Clone, Default)]
 pub struct Logs {
     kept: Arc<Mutex<Kept>>,
@@ -45,12 +45,12 @@ pub struct Logs {
 #[derive(Debug, Default)]
 struct Kept {
     jobs: BTreeMap<JobId, VecDeque<LogLine>>,
-    /// The job that was heard of longest ago comes first.
+    /// Jobs in the order of their first line, oldest first.
     order: VecDeque<JobId>,
 }
 
 impl Logs {
-    /// Adds what was said, a line each.
+    /// Appends each line of `text` to the log of `job`.
     pub fn say(&self, job: JobId, text: &str) {
         self.say_at(job, text, now());
     }
@@ -78,7 +78,7 @@ impl Logs {
         }
     }
 
-    /// Oldest first.
+    /// The log of `job`, oldest line first.
     pub fn lines(&self, job: JobId) -> Vec<LogLine> {
         let kept = self.kept.lock().expect("no holder panics");
         let lines = kept.jobs.get(&job);
@@ -86,13 +86,13 @@ impl Logs {
     }
 }
 
-/// One line without what could move a terminal's cursor, and not too long.
+/// Strips control characters, which could move a terminal's cursor, and truncates the line.
 fn printable(line: &str) -> String {
     let clean: String = line.chars().filter(|c| !c.is_control()).collect();
     clean[..clean.floor_char_boundary(LINE_MAX)].to_owned()
 }
 
-/// Why the lines of another node cannot be had.
+/// Why a log could not be fetched from another node.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error(transparent)]
@@ -107,20 +107,20 @@ pub enum Error {
     Silent,
 }
 
-/// Reads the lines of any node. Cheap to clone.
+/// Reads job logs from any node. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Reader {
     pub logs: Logs,
     pub catalog: raft::Handle,
-    /// None where there are no other nodes, as in tests.
+    /// `None` if there are no other nodes, as in tests.
     pub peers: Option<(ClusterId, Pool)>,
 }
 
 impl Reader {
-    /// What the attempt of `job` on `node` said, oldest first.
+    /// The log of `job` on `node`, oldest line first.
     ///
     /// # Errors
-    /// `node` is another one and does not answer.
+    /// `node` is a remote node and does not respond.
     pub async fn lines(&self, job: JobId, node: NodeId) -> Result<Vec<LogLine>, Error> {
         if node == self.catalog.node() {
             return Ok(self.logs.lines(job));
@@ -145,7 +145,7 @@ impl Reader {
     }
 }
 
-/// Tells other nodes what attempts on this one said.
+/// Serves this node's job logs to other nodes.
 pub struct Server {
     pub logs: Logs,
     pub admit: Admit,

@@ -1,8 +1,8 @@
-//! Where results lie: `scratch/` while a worker writes, `outbox/` once they are proved and durable.
+//! Result folders: `scratch/` while a worker writes, `outbox/` once verified and durable.
 //!
-//! A folder enters the outbox by rename, after everything in it was synced: what lies there under
-//! its name is whole, until `publish` takes it away. Scratch is worth nothing and is wiped at every
-//! start.
+//! A folder is renamed into the outbox after all of its contents were synced, so a folder in the
+//! outbox is always complete. It stays there until it is published. The scratch folder is
+//! disposable and is wiped at every start.
 
 use std::fs::{self, File};
 use std::io;
@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use protocol::id::{GenerationId, JobId};
 use protocol::job::Unit;
 
-/// The two folders, both within one data folder and so on one file system.
+/// The scratch and outbox folders. Both are in the data folder, and so on the same file system.
 #[derive(Debug, Clone)]
 pub struct Outbox {
     scratch: PathBuf,
@@ -19,7 +19,7 @@ pub struct Outbox {
 }
 
 impl Outbox {
-    /// Makes the folders in `data_dir` and throws away what earlier runs left in scratch.
+    /// Creates the folders in `data_dir`, and deletes scratch files left by earlier runs.
     ///
     /// # Errors
     /// The disk fails.
@@ -38,7 +38,7 @@ impl Outbox {
         Ok(outbox)
     }
 
-    /// A new, empty folder for one attempt.
+    /// Creates an empty scratch folder for one attempt.
     ///
     /// # Errors
     /// The disk fails.
@@ -49,16 +49,16 @@ impl Outbox {
         Ok(folder)
     }
 
-    /// Where the files of a finished unit lie.
+    /// The outbox folder of a finished unit.
     pub fn unit(&self, generation: GenerationId, unit: Unit) -> PathBuf {
         self.generation(generation).join(unit.to_string())
     }
 
-    /// Makes the proved files in `folder` durable and moves them to where the unit belongs, in
-    /// place of what an earlier attempt left there.
+    /// Syncs the verified files in `folder` and moves them to the unit's outbox folder, replacing
+    /// the result of any earlier attempt.
     ///
     /// # Errors
-    /// The disk fails. The folder may then be in either place, whole.
+    /// The disk fails. The folder is then intact, in either location.
     pub fn deliver(
         &self,
         folder: &Path,
@@ -83,7 +83,7 @@ impl Outbox {
         Ok(to)
     }
 
-    /// Room for new files, in bytes.
+    /// Free disk space in bytes.
     ///
     /// # Errors
     /// The disk fails.
@@ -97,7 +97,7 @@ impl Outbox {
     }
 }
 
-/// Removes a folder with all that is in it, if it is there.
+/// Removes a folder recursively, if it exists.
 ///
 /// # Errors
 /// The disk fails.
@@ -108,7 +108,7 @@ pub fn remove(folder: &Path) -> io::Result<()> {
     }
 }
 
-/// Files first, then the folders that name them.
+/// Syncs a tree: the files first, then the folders that contain them.
 fn sync_tree(folder: &Path) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
@@ -121,7 +121,7 @@ fn sync_tree(folder: &Path) -> io::Result<()> {
     sync(folder)
 }
 
-/// Files and folders alike.
+/// Syncs a file or a folder.
 fn sync(path: &Path) -> io::Result<()> {
     File::open(path)?.sync_all()
 }

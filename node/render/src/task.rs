@@ -1,4 +1,4 @@
-//! Pure: from a job in the catalogue to what its worker is asked to do.
+//! Pure: builds a worker's task from a job in the catalogue.
 
 #![deny(
     clippy::disallowed_methods,
@@ -28,41 +28,41 @@ use worker::ladder::pipeline::KeyframeInterval;
 /// Widths of the posters in pixels.
 pub const STILL_WIDTHS: [u32; 3] = [320, 640, 1280];
 
-/// What a node puts into each of its workers.
+/// The encoders and threads that a node gives to a worker.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Resources {
-    /// In software.
+    /// The software encoder.
     pub encoder: Option<Encoder>,
-    /// Where a ladder is encoded, if not in software.
+    /// The hardware encoder for a ladder, if any.
     pub device: Option<Device>,
-    /// Threads that one ladder may use.
+    /// Threads per ladder.
     pub threads: u16,
-    /// Threads of the whole node: for what a person asked for and waits for.
+    /// All of the node's threads, for jobs that a user requested and is waiting for.
     pub whole: u16,
 }
 
-/// One attempt, complete but for its folders.
+/// Everything needed to run one attempt, except for its paths.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AttemptTask {
     pub job: JobId,
     pub video: VideoId,
     pub epoch: u32,
-    /// The unit that is made; none for a probe.
+    /// The unit to render. `None` for a probe.
     pub unit: Option<(GenerationId, Unit)>,
     pub filename: String,
     pub original: BlobHash,
-    /// The recording whose path the task gets once it is on the node.
+    /// The synced audio recording. Its path is added to the task once it is on this node.
     pub recording: Option<BlobHash>,
     pub task: Task,
-    /// Room that the result may take.
+    /// Disk space that the result may need.
     pub needed_bytes: u64,
 }
 
 impl AttemptTask {
-    /// What `job` asks of a node with `means`.
+    /// Builds the attempt for `job` on a node with the resources `means`.
     ///
     /// # Errors
-    /// A record that is not there, media that is not offered, a node without an encoder.
+    /// A catalogue record is missing, the media is not supported, or the node has no encoder.
     pub fn new(catalog: &Catalog, job: &Job, means: &Resources) -> Result<Self, Failure> {
         let video = catalog
             .video(job.video)
@@ -97,7 +97,7 @@ impl AttemptTask {
         })
     }
 
-    /// Whether the worker reads a few frames of a longer video, which it finds by the index.
+    /// Whether the worker reads only part of the video, seeking by the container's index.
     pub fn reads_a_part(&self) -> bool {
         matches!(&self.task, Task::Ladder(task)
             if task.by_index
@@ -105,12 +105,14 @@ impl AttemptTask {
                 && task.frames.len() < task.probe.video.frames)
     }
 
-    /// Whether the worker encodes the first frames of the video, which can be watched before it is done.
+    /// Whether the worker encodes the first frames of the video, which are playable before it
+    /// finishes.
     pub fn is_opening(&self) -> bool {
         matches!(&self.task, Task::Ladder(task) if task.frames.start == 0)
     }
 
-    /// Encodes at once that hardware could take over; none where it could not.
+    /// Number of encode sessions that the task needs on a hardware encoder, or 0 if it cannot use
+    /// one.
     pub fn sessions(&self) -> u16 {
         match &self.task {
             Task::Ladder(task) => {
@@ -207,7 +209,7 @@ fn proxy(
     Ok(Task::Proxy(Box::new(task)))
 }
 
-/// The recording with which a video plays, if a node can read it.
+/// The audio recording that is synced to a video, if any node can read it.
 fn recording(catalog: &Catalog, video: &Video) -> Option<(BlobHash, Recording)> {
     let pair = catalog.used_sound(video.id)?;
     let sound = catalog.video(pair.recording)?;
@@ -222,7 +224,7 @@ fn recording(catalog: &Catalog, video: &Video) -> Option<(BlobHash, Recording)> 
     Some((sound.blob?, recording))
 }
 
-/// Renders one piece of the video.
+/// Builds the task that renders one piece of the video.
 pub(super) fn ladder(
     probe: &Probe,
     generation: &Generation,
@@ -266,7 +268,7 @@ pub(super) fn ladder(
     })
 }
 
-/// Renders one piece of the sound.
+/// Builds the task that renders one piece of the audio.
 pub(super) fn audio(
     probe: &Probe,
     generation: &Generation,
@@ -283,7 +285,7 @@ pub(super) fn audio(
         .collect();
     let segment_ns = rate.frame_to_ns(u64::from(generation.segment_frames));
     let frames_in_all = worker::audio::pipeline::frames(rate.frame_to_ns(probe.video.frames));
-    // Where the worker cuts segments, to the nanosecond.
+    // Must match the worker's segment boundaries to the nanosecond.
     let boundary = |frame: u64| {
         let at_ns = if generation.cuts.is_empty() {
             (frame / u64::from(generation.segment_frames.max(1))).saturating_mul(segment_ns)
@@ -308,7 +310,8 @@ pub(super) fn audio(
     })
 }
 
-/// The catalogue changes this only by deleting the video, and the job goes with it.
+/// The failure for a missing catalogue record. It is an internal error, because these records are
+/// only deleted together with the video and its jobs.
 fn missing(what: &str) -> Failure {
     Failure::new(
         FailureClass::Internal,

@@ -1,5 +1,6 @@
-//! The sound of videos, decoded from their audio renditions so that it can be compared. It is kept on the
-//! disk for a while, because a day has many recordings and videos.
+//! Decodes audio renditions for waveform comparison, and caches the result on disk.
+//!
+//! The cache matters because a shooting day has many recordings and videos to compare.
 
 use std::collections::VecDeque;
 use std::fs::{self, File};
@@ -22,30 +23,30 @@ use tokio_util::sync::CancellationToken;
 
 use crate::process::{self, Clocks, End, Launcher};
 
-/// Bytes of coded sound that one worker decodes: about ten minutes.
+/// Bytes of encoded audio per worker run: about ten minutes.
 const PART_BYTES: usize = 10 << 20;
-/// Bytes of decoded sound that are kept on the disk: 9 hours, of which 130 MB are in memory.
+/// Size of the disk cache of decoded audio: 9 hours, whose band analysis takes 130 MB of memory.
 const KEPT_BYTES: u64 = 1 << 30;
-/// Longest sound that is compared, in bytes: eight hours.
+/// Maximum size of decoded audio to compare: eight hours.
 const LONGEST_BYTES: u64 = 8 * 3600 * BYTES_PER_SECOND;
 const BYTES_PER_SECOND: u64 = audio_sync::RATE as u64 * SAMPLE as u64;
-/// Bytes of a sample.
+/// Bytes per sample.
 const SAMPLE: usize = 2;
 
-// What the worker writes is what is compared.
+// The worker must decode at the sample rate that the comparison expects.
 const _: () = assert!(protocol::worker::SOUND_RATE == audio_sync::RATE);
 
-/// Decodes sound, and keeps what was used last.
+/// Decodes audio, with an LRU cache of the results.
 #[derive(Debug)]
 pub(super) struct Sounds {
     origin: Origin,
     launcher: Launcher,
     folder: PathBuf,
-    /// The newest last. `None` for a video without sound that can be compared.
+    /// Most recently used last. `None` for a video without usable audio.
     known: VecDeque<(GenerationId, Option<Arc<Sound>>)>,
 }
 
-/// The sound of a video.
+/// The decoded audio of a video or a recording.
 #[derive(Debug)]
 pub(super) struct Sound {
     pub(super) bands: Bands,
@@ -53,7 +54,7 @@ pub(super) struct Sound {
 }
 
 impl Sound {
-    /// Some samples, between -1 and 1.
+    /// Reads a range of samples, scaled to between -1 and 1.
     pub(super) fn read(&self, samples: Range<u64>) -> io::Result<Vec<f32>> {
         let mut file = File::open(&self.file)?;
         file.seek(SeekFrom::Start(samples.start * SAMPLE as u64))?;
@@ -77,13 +78,13 @@ impl Sounds {
         Ok(Self {
             origin,
             launcher: Launcher::new(options.process.clone())?,
-            // Workers have another working directory.
+            // Workers run in a different working directory.
             folder: std::path::absolute(&folder).unwrap_or(folder),
             known: VecDeque::new(),
         })
     }
 
-    /// The sound of a generation; `None` if it has none, or too much.
+    /// The decoded audio of a generation. `None` if it has no audio or is too long.
     pub(super) async fn of(
         &mut self,
         generation: &Generation,
@@ -107,7 +108,7 @@ impl Sounds {
         };
         let mut kept: u64 = self.known.iter().map(size).sum();
         while kept > KEPT_BYTES {
-            // Who still compares it keeps the file.
+            // A comparison that is still running keeps the file alive through its `Arc`.
             kept -= self.known.pop_front().as_ref().map_or(kept, size);
         }
     }
@@ -141,7 +142,7 @@ impl Sounds {
         Ok(Some(blocking(move || decoded.finish()).await))
     }
 
-    /// Names of the segments of the first audio rendition, which is what players begin with.
+    /// Segment names of the first audio rendition, which players use by default.
     async fn segments(&self, generation: &Generation) -> anyhow::Result<Vec<String>> {
         let mut manifests = std::collections::BTreeMap::new();
         for unit in generation.units.keys().copied() {
@@ -160,7 +161,7 @@ impl Sounds {
             .collect())
     }
 
-    /// Lets a worker decode some segments.
+    /// Runs a worker to decode some segments.
     async fn decode_part(&self, part: Vec<u8>) -> anyhow::Result<Vec<u8>> {
         let (input, output) = (self.folder.join("part.m4s"), self.folder.join("decoded"));
         let request = Request {
@@ -195,7 +196,7 @@ impl Sounds {
     }
 }
 
-/// A file with decoded sound while it grows.
+/// A file of decoded audio that is still being written.
 struct Decoded {
     path: PathBuf,
     file: File,
@@ -234,7 +235,7 @@ fn read_up_to(path: &Path, most: u64) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Samples of 16 bits as numbers between -1 and 1.
+/// Converts 16-bit samples to floats between -1 and 1.
 fn numbers(bytes: &[u8]) -> Vec<f32> {
     let (samples, _) = bytes.as_chunks::<SAMPLE>();
     let number = |sample: &[u8; SAMPLE]| f32::from(i16::from_le_bytes(*sample)) / 32_768.0;

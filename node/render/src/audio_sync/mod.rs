@@ -1,7 +1,7 @@
-//! Looks for the videos of recordings: by timecode, and by what camera and recorder have heard.
+//! Audio sync: matches audio recordings to videos by timecode and by waveform.
 //!
-//! The leader does this. What it has found, and how far it came, is in the catalogue, so the next leader
-//! goes on from there.
+//! This runs on the leader. Matches and progress are stored in the catalogue, so the next leader
+//! resumes where this one stopped.
 
 mod audio_cache;
 
@@ -30,30 +30,31 @@ use tracing::{info, warn};
 use self::audio_cache::{Sound, Sounds};
 use super::process;
 
-/// Longest and shortest time between two looks at the catalogue.
+/// Maximum and minimum interval between polls of the catalogue.
 const TICK: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_secs(2);
-/// Time until a failed search is repeated.
+/// Delay before a failed search is retried.
 const RETRY: Duration = Duration::from_mins(5);
-/// Clocks that were set together differ by less: a timecode farther from what was heard is a doubt.
+/// Synchronised clocks differ by less than this. A waveform match that is further from the timecode
+/// is marked as uncertain.
 const CLOCKS_APART_NS: u64 = 5_000_000_000;
 
-/// The service that looks for the videos of recordings.
+/// The service that matches recordings to videos.
 #[derive(Debug)]
 pub struct Service {
     catalog: Handle,
     sounds: Sounds,
-    /// Why this node must not render now.
+    /// Why rendering is paused on this node, if it is.
     rest: watch::Receiver<Option<PauseReason>>,
-    /// By recording, the last video up to which nothing was left to compare.
+    /// For each recording, the video id up to which all comparisons are done.
     seen: BTreeMap<VideoId, VideoId>,
-    /// Recordings and videos that were compared while others were still on their way.
+    /// Pairs of recording and video that were compared while earlier videos were not ready yet.
     compared: BTreeSet<(VideoId, VideoId)>,
-    /// Recordings whose search failed, and when it is repeated.
+    /// Recordings whose search failed, and when to retry.
     failed: BTreeMap<VideoId, Instant>,
 }
 
-/// A recording or a video, as far as the comparison needs it.
+/// The data about a recording or a video that the comparison needs.
 #[derive(Debug, Clone)]
 struct Film {
     id: VideoId,
@@ -96,7 +97,7 @@ impl Service {
         }
     }
 
-    /// Whether this node has to search now.
+    /// Whether this node should run searches now.
     fn is_on(&self) -> bool {
         let is_stored = self.catalog.read(Catalog::level) > Level::FIRST;
         is_stored && self.catalog.is_leader() && self.rest.borrow().is_none()
@@ -175,7 +176,8 @@ impl Service {
             let is_last = parts.peek().is_none();
             let found = SyncedSoundCommand::Found(FoundSound {
                 recording,
-                // A leader that dies in between leaves the rest to the next one.
+                // Only the last batch advances the cursor, so if this leader fails partway, the
+                // next one resumes the search.
                 until: if is_last { until } else { VideoId::LEAST },
                 places,
             });
@@ -222,7 +224,7 @@ impl Service {
     }
 }
 
-/// Where the recording begins in the video, by what both have heard.
+/// Finds the offset between a recording and a video by comparing their waveforms.
 async fn listen(
     recording: std::sync::Arc<Sound>,
     video: std::sync::Arc<Sound>,
@@ -250,8 +252,9 @@ async fn listen(
     blocking(compare).await
 }
 
-/// Joins what the timecode says with what was heard. What was heard is exact to the sample, so it decides
-/// about the place; a timecode that contradicts it leaves a doubt.
+/// Combines the timecode match with the waveform match. A confident waveform match is
+/// sample-accurate, so it determines the offset. If the timecode contradicts it, the result is
+/// marked as uncertain.
 fn answer(by_timecode: Option<i64>, heard: Option<&Place>) -> Option<(i64, FoundBy, bool)> {
     let heard = heard.map(|place| (start_ns(place), place.is_sure));
     match (by_timecode, heard) {
@@ -259,7 +262,7 @@ fn answer(by_timecode: Option<i64>, heard: Option<&Place>) -> Option<(i64, Found
             let agrees = clock.abs_diff(start) <= CLOCKS_APART_NS;
             Some((start, FoundBy::Listening, agrees))
         }
-        // The camera may have recorded no sound, or only wind.
+        // The camera may have recorded no audio, or only wind noise.
         (Some(clock), _) => Some((clock, FoundBy::Timecode, true)),
         (None, Some((start, is_sure))) => Some((start, FoundBy::Listening, is_sure)),
         (None, None) => None,

@@ -1,4 +1,4 @@
-//! Tests of how timecode and listening are joined.
+//! Tests of combining timecode and waveform matches.
 
 use super::*;
 

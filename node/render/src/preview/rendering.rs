@@ -1,4 +1,4 @@
-//! What a worker has written of a track before it is done.
+//! Reads the segments that a running worker has written so far.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -12,16 +12,16 @@ use protocol::media::manifest::{Manifest, Track};
 use protocol::worker::SO_FAR;
 use tokio::sync::watch;
 
-/// Largest list of the segments of a track: a day of them takes less.
+/// Maximum size of a track's segment list. Enough for more than a day of segments.
 const LIST_MAX_BYTES: u64 = 32 << 20;
-/// Generations that are remembered.
+/// Maximum number of generations to remember.
 const KNOWN_MAX: usize = 100;
 
-/// Folders with the first files of videos, by generation.
+/// The folders of each video's first piece, by generation.
 pub type Table = Arc<BTreeMap<GenerationId, Folders>>;
 
-/// Where the first piece of a video is before it is in the origin. Readers look in the order in which
-/// it moves, so they find it whenever that happens.
+/// The locations of a video's first piece before it is published. Readers try them in the order in
+/// which the piece moves, so they cannot miss it during the move.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Folders {
     pub scratch: PathBuf,
@@ -29,13 +29,13 @@ pub struct Folders {
 }
 
 impl Folders {
-    /// The manifest of the piece as far as it is written; `None` if it has left this node. Blocks on the
-    /// disk.
+    /// The manifest of the segments written so far, or `None` if the piece is no longer on this
+    /// node. Does blocking disk IO.
     ///
     /// # Errors
     /// The disk fails.
     pub fn manifest(&self) -> io::Result<Option<Manifest>> {
-        // A worker removes its lists after it has written the manifest.
+        // Read the segment lists first: a worker removes them after it has written the manifest.
         let tracks = tracks(&self.scratch)?;
         let mut folders = [&self.scratch, &self.outbox].into_iter();
         let whole = folders.find_map(|folder| media::verify::read_manifest(folder).ok());
@@ -46,15 +46,15 @@ impl Folders {
         Ok(whole.or(listed))
     }
 
-    /// The contents of the file with the valid name `name`. Blocks on the disk.
+    /// Reads the file `name`, which must already be validated. Does blocking disk IO.
     pub fn read(&self, name: &str) -> Option<Vec<u8>> {
         let mut folders = [&self.scratch, &self.outbox].into_iter();
         folders.find_map(|folder| fs::read(folder.join(name)).ok())
     }
 }
 
-/// Videos that play while a worker of this node renders their beginning, or all of them if they cannot
-/// be rendered in pieces. Cheap to clone.
+/// Tracks the videos that are playable while this node renders their first piece. For a video that
+/// cannot be split, that piece is the whole video. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Handle {
     folders: Arc<watch::Sender<Table>>,
@@ -73,18 +73,18 @@ impl Handle {
         Arc::clone(&self.folders.borrow())
     }
 
-    /// Changes when another video can be played, or one no longer.
+    /// Notifies when a video is added or removed.
     pub fn changes(&self) -> watch::Receiver<Table> {
         self.folders.subscribe()
     }
 
-    /// `generation` can be played from `found`.
+    /// Records that `generation` can be played from `found`.
     pub fn note(&self, generation: GenerationId, found: Folders) {
         self.folders.send_modify(|folders| {
             let folders = Arc::make_mut(folders);
             folders.insert(generation, found);
             if folders.len() > KNOWN_MAX {
-                // Identifiers begin with their time.
+                // Ids are ordered by time, so this removes the oldest.
                 folders.pop_first();
             }
         });
@@ -102,12 +102,12 @@ impl Handle {
     }
 }
 
-/// Whether a worker has listed anything in `folder`. Blocks on the disk.
+/// Whether a worker has written a segment list in `folder`. Does blocking disk IO.
 pub(crate) fn has_begun(folder: &Path) -> bool {
     tracks(folder).is_ok_and(|tracks| !tracks.is_empty())
 }
 
-/// The tracks in `folder` as far as they are written. Blocks on the disk.
+/// The tracks in `folder`, with the segments written so far. Does blocking disk IO.
 ///
 /// # Errors
 /// The disk fails.
@@ -128,7 +128,7 @@ pub fn tracks(folder: &Path) -> io::Result<Vec<Track>> {
             list => list?,
         };
         let track: Track = serde_json::from_reader(BufReader::new(list.take(LIST_MAX_BYTES)))?;
-        // What a worker says is not trusted: the names go into playlists.
+        // Worker output is untrusted, and these names end up in playlists.
         let mut names = track.segments.iter().map(|segment| &segment.object.name);
         let is_valid = names::is_valid(&track.name)
             && names::is_valid(&track.init.name)
@@ -137,12 +137,13 @@ pub fn tracks(folder: &Path) -> io::Result<Vec<Track>> {
             tracks.push(track);
         }
     }
-    // Players choose the first sound.
+    // Keep the order stable: players pick the first audio track.
     tracks.sort_by(|one, other| one.name.cmp(&other.name));
     Ok(tracks)
 }
 
-/// Shortens `manifest` to as many segments of each rendition, up to frame `end`; `None` if none is left.
+/// Truncates all renditions in `manifest` to the same number of segments, up to frame `end`.
+/// Returns `None` if no segment remains.
 pub fn until(mut manifest: Manifest, end: u64) -> Option<Manifest> {
     let count = segments_until(&manifest.tracks, end);
     for track in &mut manifest.tracks {
@@ -151,12 +152,12 @@ pub fn until(mut manifest: Manifest, end: u64) -> Option<Manifest> {
     (count > 0).then_some(manifest)
 }
 
-/// Number of segments that all `tracks` have, and that end at frame `end` at the latest.
+/// Number of segments that all `tracks` have and that end at or before frame `end`.
 fn segments_until(tracks: &[Track], end: u64) -> usize {
     let mut frames = 0;
     let count = tracks.iter().map(|track| track.segments.len()).min();
     let ends = (0..count.unwrap_or(0)).map(|number| {
-        // Some renditions leave frames out.
+        // Some renditions have a reduced frame rate.
         let all = tracks.iter().map(|track| track.segments[number].frames);
         frames += u64::from(all.max().unwrap_or(0));
         frames
@@ -225,7 +226,7 @@ mod tests {
         };
         let expected = |count| ["480p", "720p"].map(|name| (name.to_owned(), count));
         assert_eq!(counts(u64::MAX), expected(2));
-        // Each segment has four frames, and there is sound for seven.
+        // Each segment has four frames, and the audio covers seven.
         assert_eq!(counts(7), expected(1));
     }
 }

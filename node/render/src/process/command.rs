@@ -42,8 +42,8 @@ pub(super) fn unconfined(options: &Options) -> Command {
         .env("GST_DEBUG_NO_COLOR", "1")
         // Each arena reserves 64 MiB of address space, and libc creates eight for every core.
         .env("MALLOC_ARENA_MAX", "8")
-        // A frame takes megabytes, and hundreds are allocated and freed. Memory that libc keeps
-        // need not come from the kernel again, which saves 3 % of the time of a render.
+        // Hundreds of multi-megabyte frames are allocated and freed. Letting libc keep that memory
+        // instead of returning it to the kernel saves 3 % of the render time.
         .env("MALLOC_MMAP_THRESHOLD_", "1073741824")
         .env("MALLOC_TRIM_THRESHOLD_", "4294967296")
         .env("MALLOC_TOP_PAD_", "67108864")
@@ -55,8 +55,8 @@ pub(super) fn unconfined(options: &Options) -> Command {
     command
 }
 
-/// A worker that confines itself. It can neither start GStreamer's plug-in scanner nor write the
-/// list of plug-ins. Without a list it loads all plug-ins itself, which is slow but works.
+/// A worker that sandboxes itself. It can neither start GStreamer's plug-in scanner nor write the
+/// plug-in registry. Without a registry it loads all plug-ins itself, which is slow but works.
 pub(super) fn confined(options: &Options) -> Command {
     let mut command = unconfined(options);
     command.env("GST_REGISTRY_FORK", "no");
@@ -66,7 +66,7 @@ pub(super) fn confined(options: &Options) -> Command {
     command
 }
 
-/// The variables with folders of libraries and plug-ins that are set for this node.
+/// The library and plug-in path variables that are set in this node's environment.
 pub(super) fn library_paths() -> impl Iterator<Item = (&'static str, OsString)> {
     inherited(&PATH_VARIABLES)
 }

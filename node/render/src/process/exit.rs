@@ -1,4 +1,4 @@
-//! Pure: what the end of a worker process means, in words.
+//! Pure: turns a worker's exit status into a failure with a readable message.
 
 #![deny(
     clippy::disallowed_methods,
@@ -8,21 +8,21 @@
 
 use protocol::failure::{Failure, FailureClass};
 
-/// How a process ended: one of the two is set.
+/// How a process ended. Exactly one of the fields is set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Exit {
     pub(super) code: Option<i32>,
     pub(super) signal: Option<i32>,
 }
 
-/// Codes of failures that only the parent can tell.
+/// Codes of failures that only the parent can detect.
 pub(super) const CRASHED: &str = "worker_crashed";
 pub(super) const STALLED: &str = "worker_stalled";
 pub(super) const TIMED_OUT: &str = "worker_timed_out";
 pub(super) const NOT_STARTED: &str = "worker_not_started";
 pub(super) const UNCONFINED: &str = "sandbox_unavailable";
 
-/// Signals that end a worker, and what each says.
+/// Signals that terminate a worker, with their likely causes.
 const SIGNALS: [(i32, &str, &str); 10] = [
     (
         libc::SIGSEGV,
@@ -57,7 +57,8 @@ const SIGNALS: [(i32, &str, &str); 10] = [
 ];
 
 impl Exit {
-    /// Why an exit without a result happened. `detail` is what the worker wrote last.
+    /// The failure for a worker that exited without a result. `detail` is the tail of its standard
+    /// error.
     pub(super) fn failure(self, detail: String) -> Failure {
         if self.code == Some(i32::from(super::super::sandbox::EXIT_UNCONFINED)) {
             return Failure::new(
@@ -94,8 +95,8 @@ impl std::fmt::Display for Exit {
     }
 }
 
-/// A failure that a worker reported, as far as it can be believed: the worker has read hostile
-/// bytes, so its texts are cut and cleaned, and it cannot claim that a person cancelled it.
+/// Sanitises a failure that a worker reported. The worker has read untrusted input, so its texts
+/// are truncated and cleaned, and it cannot claim that a user cancelled the job.
 pub(super) fn reported(failure: Failure) -> Failure {
     let class = match failure.class {
         FailureClass::Cancelled => FailureClass::Crashed,
@@ -111,7 +112,7 @@ pub(super) fn reported(failure: Failure) -> Failure {
     Failure::new(class, code, message, printable(&failure.detail))
 }
 
-/// `text` without characters that could steer a terminal.
+/// Strips control characters other than newlines, which could manipulate a terminal.
 pub(super) fn printable(text: &str) -> String {
     text.chars()
         .filter(|&c| c == '\n' || !c.is_control())

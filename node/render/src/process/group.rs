@@ -1,4 +1,4 @@
-//! One child with all its descendants: started, killed and reaped together.
+//! Spawns, kills and reaps a child together with its process group.
 
 use std::io;
 use std::process::ExitStatus;
@@ -10,10 +10,10 @@ use tokio::process::{Child, Command};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
-/// Starts children from one thread that lives as long as this value.
+/// Spawns children from a dedicated thread that lives as long as this value.
 ///
-/// A child asks the kernel to die with its parent, and by that the kernel means the thread that
-/// started it; the threads of a runtime come and go.
+/// Children set `PR_SET_PDEATHSIG` to die with their parent. The kernel sends that signal when the
+/// spawning thread exits, and the async runtime's threads can exit at any time.
 #[derive(Debug)]
 pub(super) struct Spawner {
     orders: mpsc::Sender<SpawnRequest>,
@@ -28,7 +28,8 @@ struct SpawnRequest {
 
 impl Spawner {
     pub(super) fn new() -> io::Result<Self> {
-        // Unbounded, but each sender waits for its answer: as many as there are slots.
+        // The channel is unbounded, but each sender waits for its reply, so it holds at most one
+        // request per slot.
         let (orders, received) = mpsc::channel::<SpawnRequest>();
         std::thread::Builder::new()
             .name("worker-spawner".to_owned())
@@ -40,14 +41,14 @@ impl Spawner {
                 } in received
                 {
                     let _context = runtime.enter();
-                    // Nobody waits any more: the child is killed as it is dropped.
+                    // If the requester is gone, the child is dropped and thereby killed.
                     drop(reply.send(command.spawn()));
                 }
             })?;
         Ok(Self { orders })
     }
 
-    /// Starts `command` as the leader of a process group of its own.
+    /// Spawns `command` as the leader of a new process group.
     pub(super) async fn spawn(&self, mut command: Command) -> io::Result<Group> {
         command.process_group(0).kill_on_drop(true);
         let (reply, answer) = oneshot::channel();
@@ -72,7 +73,7 @@ impl Spawner {
     }
 }
 
-/// A running child and its process group. Dropping it kills all of them.
+/// A running child and its process group. Dropping it kills the whole group.
 #[derive(Debug)]
 pub(super) struct Group {
     pub(super) child: Child,
@@ -84,20 +85,22 @@ pub(super) struct Group {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Ended {
     pub(super) status: ExitStatus,
-    /// Before it was killed.
+    /// Whether the child exited before it was killed.
     pub(super) by_itself: bool,
 }
 
-/// How often an exit is looked for, once it is expected: soon at first, for most are at their end.
+/// Initial and maximum interval for polling an expected exit. Most children exit almost
+/// immediately.
 const POLL: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(16));
-/// How long a killed process may take to vanish; longer only in a broken driver or file system.
+/// Timeout for reaping a killed process. Only a broken driver or file system takes longer.
 const REAP_MAX: Duration = Duration::from_secs(30);
 
 impl Group {
-    /// Gives the child `grace` to end by itself, then kills what is left of the group and reaps.
+    /// Waits up to `grace` for the child to exit, then kills the rest of the group and reaps the
+    /// child.
     ///
-    /// The child is left as a zombie until its group is killed, so that the group's number cannot
-    /// have become somebody else's.
+    /// The child stays a zombie until its group is killed, so that the group id cannot be reused in
+    /// between.
     pub(super) async fn end(mut self, grace: Duration) -> io::Result<Ended> {
         let deadline = Instant::now() + grace;
         let mut by_itself = self.has_exited()?;
@@ -115,10 +118,10 @@ impl Group {
         Ok(Ended { status, by_itself })
     }
 
-    /// Lets the child and all that it started stand still, or go on.
+    /// Suspends or resumes the whole process group.
     pub(super) fn hold(&self, still: bool) {
         let signal = if still { Signal::STOP } else { Signal::CONT };
-        // It may have ended.
+        // The group may have exited already.
         let _ = rustix::process::kill_process_group(self.id, signal);
     }
 
@@ -128,7 +131,7 @@ impl Group {
     }
 
     fn kill(&self) {
-        // The group is empty when all of it has ended: nothing to do.
+        // This fails harmlessly if the whole group has exited.
         let _ = rustix::process::kill_process_group(self.id, Signal::KILL);
     }
 }

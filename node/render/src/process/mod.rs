@@ -1,9 +1,9 @@
-//! Runs worker processes: starts one, sends it a request, enforces its time limits, and kills it
-//! with all processes that it started.
+//! Runs worker processes: spawns one, sends it a request and enforces its time limits.
 //!
-//! The child is this program, started again with the hidden subcommand [`SUBCOMMAND`]. It reads one
-//! request from standard input and writes events to standard output. The end of its standard error
-//! is kept for the log.
+//! The child is this binary, started with the hidden subcommand [`SUBCOMMAND`]. It reads one
+//! request from standard input and writes events to standard output. The tail of its standard error
+//! is kept for the log. Afterwards, its whole process group is killed.
+//!
 //! The child decodes untrusted files, so the parent does not trust it either: all sizes are
 //! limited, two timers run, and an exit without a result or a failure counts as a crash.
 
@@ -42,11 +42,12 @@ pub use self::task_profile::Clocks;
 
 /// The hidden subcommand that a worker is started with.
 pub const SUBCOMMAND: &str = "__worker";
-/// Makes the worker load GStreamer without a sandbox and without any media, so that it writes its
-/// list of plug-ins: a confined worker can neither write the list nor start the plug-in scanner.
+/// Makes the worker load GStreamer without a sandbox and without any media, so that it writes the
+/// plug-in registry. A sandboxed worker can neither write the registry nor start the plug-in
+/// scanner.
 pub const PREPARE_FLAG: &str = "--prepare";
-/// Makes the worker load GStreamer, and then wait for its [`Policy`] on standard input, in a frame
-/// before that of the request.
+/// Makes the worker load GStreamer and then wait for its [`Policy`] on standard input, in a frame
+/// that precedes the request.
 pub const SPARE_FLAG: &str = "--spare";
 
 /// How a node starts its workers.
@@ -54,7 +55,7 @@ pub const SPARE_FLAG: &str = "--spare";
 pub struct Options {
     /// Usually [`std::env::current_exe`].
     pub program: PathBuf,
-    /// GStreamer's list of plug-ins, a file in the node's data folder.
+    /// GStreamer's plug-in registry, a file in the node's data folder.
     pub registry: PathBuf,
     pub enforcement: Enforcement,
     pub limits: Limits,
@@ -87,9 +88,9 @@ pub enum Error {
 
 /// How long a worker may take to exit after its last event.
 const GRACE: Duration = Duration::from_secs(5);
-/// Time limit for writing the list of plug-ins, and for checking the sandbox.
+/// Time limit for writing the plug-in registry, and for checking the sandbox.
 const SETUP_MAX: Duration = Duration::from_mins(2);
-/// Largest output that is read from a worker without a request.
+/// Maximum output to read from a worker that runs without a request.
 const OUTPUT_MAX: u64 = 8 << 10;
 
 /// Starts workers. Dropping it kills those that are still running.
@@ -106,7 +107,7 @@ impl Launcher {
     /// # Errors
     /// The thread that starts workers cannot be created.
     pub fn new(mut options: Options) -> Result<Self, Error> {
-        // Workers have another working directory.
+        // Workers run in a different working directory.
         if let Ok(registry) = std::path::absolute(&options.registry) {
             options.registry = registry;
         }
@@ -128,7 +129,7 @@ impl Launcher {
         });
     }
 
-    /// Makes GStreamer write its list of plug-ins. Fast if the list is up to date.
+    /// Makes GStreamer write its plug-in registry. Fast if the registry is up to date.
     ///
     /// # Errors
     /// The worker could not be started, failed or took too long.
@@ -142,7 +143,7 @@ impl Launcher {
     }
 
     /// Starts spare workers, which have loaded GStreamer by the time they get a task. Call this
-    /// while the processor is idle.
+    /// while the CPU is idle.
     ///
     /// # Errors
     /// A worker could not be started.
@@ -155,10 +156,11 @@ impl Launcher {
         Ok(())
     }
 
-    /// How far workers can be confined on this machine. Starts a worker that only reports it.
+    /// Detects which sandbox features work on this machine, by starting a worker that only reports
+    /// them.
     ///
     /// # Errors
-    /// The worker could not be started, or could not be confined.
+    /// The worker could not be started, or could not sandbox itself.
     pub async fn level(&self) -> Result<Level, Error> {
         let mut policy = self.policy();
         policy.purpose = Purpose::Check;
@@ -182,8 +184,8 @@ impl Launcher {
             .await
     }
 
-    /// Like [`Launcher::run`], with an input of which `parts` may be missing; `on_stderr` gets what
-    /// the worker writes to standard error.
+    /// Like [`Launcher::run`], for an input that may have missing chunks, which `parts` supplies.
+    /// `on_stderr` receives the worker's standard error.
     pub async fn run_with_parts(
         &self,
         request: &Request,
@@ -278,7 +280,7 @@ impl Launcher {
                 }
                 () = &mut wall, if paused_since.is_none() => break Verdict::TimedOut,
                 () = &mut stall, if paused_since.is_none() => break Verdict::Stalled,
-                // A part of the original cannot be brought.
+                // A chunk of the original could not be fetched.
                 () = &mut send => break Verdict::Stopped,
                 () = arrived.notified() => {
                     waiting.ends(wall.as_mut(), stall.as_mut(), clocks.stall);
@@ -346,7 +348,7 @@ impl Launcher {
         self.spawner.spawn(command).await.map_err(failed)
     }
 
-    /// What the worker may do that carries out `request`.
+    /// The sandbox policy for the worker that runs `request`.
     fn policy_for(&self, request: &Request) -> Policy {
         let mut policy = self.policy();
         policy.limits.nice += task_profile::niceness(&request.task);
@@ -379,7 +381,7 @@ impl Launcher {
         text.map_err(|_| Error::Path(self.options.registry.clone()))
     }
 
-    /// The command of a worker that first confines itself according to `policy`.
+    /// The command for a worker that first sandboxes itself according to `policy`.
     fn command_with(&self, policy: &Policy) -> Result<Command, Error> {
         let mut command = command::confined(&self.options);
         command.env(sandbox::POLICY_VAR, self.policy_json(policy)?);
@@ -394,7 +396,7 @@ enum Verdict {
     Failed(Failure),
     /// Standard output ended without a result or a failure.
     Silent,
-    /// Standard output contained something else than events.
+    /// Standard output contained something other than events.
     Invalid(String),
     Stalled,
     TimedOut,

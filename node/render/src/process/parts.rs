@@ -1,4 +1,4 @@
-//! Brings the parts of an original that a worker asks for while it runs.
+//! Supplies the chunks of an original that a running worker requests.
 
 use std::fmt::Debug;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -11,22 +11,22 @@ use tokio::io::{AsyncWrite, AsyncWriteExt as _};
 use tokio::sync::{Notify, mpsc};
 use tokio::time::{Instant, Sleep};
 
-/// Chunks that are brought at once.
+/// Number of chunks that are fetched concurrently.
 const AT_ONCE: usize = 4;
-/// A part that takes longer counts as one that is waited for.
+/// If a fetch takes longer than this, the worker counts as waiting for input rather than stalled.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// An original of which parts may be missing on this node.
+/// An original that may have missing chunks on this node.
 pub trait Parts: Debug + Send + Sync {
-    /// Chunks that are on the disk, and stay there while the worker runs.
+    /// The chunks that are on disk and stay there while the worker runs.
     fn here(&self) -> Here;
 
-    /// Resolves once chunk `index` is on the disk, or to false if it cannot be brought.
+    /// Resolves to true once chunk `index` is on disk, or to false if it cannot be fetched.
     fn bring(&self, index: u32) -> BoxFuture<'_, bool>;
 }
 
-/// Answers what a worker has `asked` for on its standard input. Returns when a chunk cannot be
-/// brought.
+/// Fetches the chunks that a worker has `asked` for, and announces each on its standard input.
+/// Returns when a chunk cannot be fetched.
 pub(super) async fn serve(
     parts: &dyn Parts,
     asked: &mut mpsc::UnboundedReceiver<Vec<u32>>,
@@ -51,7 +51,7 @@ pub(super) async fn serve(
             Ok(Some(chunk)) => chunk,
             Ok(None) => return,
             Err(_) => {
-                // The worker may wait for a slow sender.
+                // The worker may be waiting for a slow sender.
                 if under_way.load(Ordering::Relaxed) > 0 {
                     arrived.notify_one();
                 }
@@ -61,13 +61,13 @@ pub(super) async fn serve(
         let Some(frame) = chunk.and_then(|index| worker::frame(&index).ok()) else {
             return;
         };
-        // The worker may have ended, which its output tells.
+        // If the worker has exited, its output will show that.
         drop(stdin.write_all(&frame).await);
         arrived.notify_one();
     }
 }
 
-/// Time limits that do not count the time in which parts arrive.
+/// Excludes the time spent waiting for chunks from a worker's time limits.
 pub(super) struct Waiting {
     since: Instant,
 }
@@ -79,7 +79,7 @@ impl Waiting {
         }
     }
 
-    /// A part has arrived: moves both deadlines.
+    /// Extends both deadlines after a chunk has arrived.
     pub(super) fn ends(
         &mut self,
         wall: std::pin::Pin<&mut Sleep>,

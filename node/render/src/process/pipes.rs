@@ -56,7 +56,7 @@ impl<R: AsyncRead + Unpin> Events<R> {
     }
 }
 
-/// Reads standard error continuously, so that the worker is never blocked, and keeps the end of it.
+/// Drains standard error continuously, so that the worker never blocks on it, and keeps its tail.
 #[derive(Debug)]
 pub(super) struct StderrTail {
     kept: Arc<Mutex<Vec<u8>>>,
@@ -85,9 +85,9 @@ impl StderrTail {
         Self { kept, task }
     }
 
-    /// The last printable text, shortened to what a [`Failure`] may contain.
+    /// The tail as printable text, truncated to fit into a [`Failure`].
     pub(super) async fn text(mut self) -> String {
-        // All processes that write to the pipe have ended, so its end is read at once.
+        // All writers to the pipe have exited, so EOF arrives immediately.
         drop(tokio::time::timeout(Duration::from_secs(1), &mut self.task).await);
         let kept = self.kept.lock().expect("no holder panics");
         let text = exit::printable(&String::from_utf8_lossy(&kept));

@@ -1,24 +1,23 @@
-//! Workers that are started before there is anything to do: they have loaded GStreamer and wait to
-//! be told what they may touch.
+//! A pool of warm workers, which have loaded GStreamer and wait for their sandbox policy.
 //!
-//! Loading takes longer than many a task, and who waits for the first picture of a video waits for
-//! a probe and for a render.
+//! Loading takes longer than many tasks, and the first frame of a video has to wait for two workers
+//! in a row: a probe and a render.
 
 use std::sync::Mutex;
 
 use super::group::Group;
 
-/// A probe, and the first picture with what begins beside it.
+/// Enough for a probe, the first piece, and one job that starts alongside it.
 const SPARES: usize = 3;
 
 #[derive(Debug, Default)]
 pub(super) struct Spares(Mutex<Vec<Group>>);
 
 impl Spares {
-    /// One that still waits, if there is any.
+    /// Takes a spare worker that is still alive, if there is one.
     pub(super) fn take(&self) -> Option<Group> {
         let mut waiting = self.0.lock().expect("no holder panics");
-        // One that has ended by itself is reaped as it is dropped.
+        // A spare that has exited is reaped when it is dropped.
         std::iter::from_fn(|| waiting.pop())
             .find(|group| group.has_exited().is_ok_and(|gone| !gone))
     }
@@ -27,7 +26,7 @@ impl Spares {
         self.0.lock().expect("no holder panics").push(group);
     }
 
-    /// How many there should be more.
+    /// Number of workers needed to fill the pool.
     pub(super) fn missing(&self) -> usize {
         SPARES.saturating_sub(self.0.lock().expect("no holder panics").len())
     }

@@ -1,4 +1,4 @@
-//! Pure: what a task may use: its time limits, its priority and whether it gets devices.
+//! Pure: the time limits, CPU priority and device access of each kind of task.
 
 #![deny(
     clippy::disallowed_methods,
@@ -13,14 +13,14 @@ use protocol::worker::{Encoder, Task};
 /// Time limits of an attempt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Clocks {
-    /// From start to result.
+    /// Maximum time from start to result.
     pub wall: Duration,
-    /// Without growing progress.
+    /// Maximum time without progress.
     pub stall: Duration,
 }
 
 impl Clocks {
-    /// Twenty times the length of the source, and at least two minutes.
+    /// For most tasks, allows twenty times the source's duration, and at least two minutes.
     pub fn of(task: &Task) -> Self {
         let source_ns = match task {
             Task::Ladder(task) => task.probe.video.frame_rate.frame_to_ns(task.frames.len()),
@@ -28,7 +28,7 @@ impl Clocks {
             Task::Subtitles(task) => task.probe.video.duration_ns,
             // Frames before the in point may have to be decoded too, up to the whole source.
             Task::Clip(task) => task.probe.video.duration_ns,
-            // Encoded, written and read back, and each audio track in a pass of its own.
+            // One pass to encode, one to read the result back, and one for each audio track.
             Task::Proxy(task) => {
                 let recorded = task.recording.as_ref();
                 let recorded = recorded.map_or(0, |recording| recording.probe.audio.len());
@@ -41,12 +41,12 @@ impl Clocks {
                 let wall = Duration::from_secs(30);
                 return Self { wall, stall: wall };
             }
-            // A part of a small rendition, without reports of progress.
+            // These decode part of a small rendition and report no progress.
             Task::Signatures | Task::Sound => {
                 let wall = Duration::from_mins(10);
                 return Self { wall, stall: wall };
             }
-            // Some devices are tried many times.
+            // Some devices need many trial encodes.
             Task::Hardware(_) => {
                 let wall = Duration::from_mins(2);
                 return Self { wall, stall: wall };
@@ -60,13 +60,13 @@ impl Clocks {
     }
 }
 
-/// Niceness in addition to that of all workers.
+/// Niceness to add to the base niceness of all workers.
 ///
-/// What a viewer needs before playback can start gets most of the processor, however much else is
-/// running. The segments that follow come next.
+/// Tasks that playback needs in order to start get most of the CPU, regardless of other load. The
+/// segments that follow come next.
 pub(super) fn niceness(task: &Task) -> i32 {
-    /// Much lower than the others: the kernel divides the processor between threads, and they have
-    /// more of them.
+    /// Much lower than the other values, because the kernel shares the CPU between threads and the
+    /// other tasks have more threads.
     const PLAYBACK_START: i32 = -6;
     const NEXT: i32 = 7;
     const LATER: i32 = 9;
@@ -80,7 +80,7 @@ pub(super) fn niceness(task: &Task) -> i32 {
     }
 }
 
-/// Whether the worker needs access to devices such as a graphics card.
+/// Whether the worker needs access to devices such as a GPU.
 pub(super) fn uses_device(task: &Task) -> bool {
     let is_hardware = |encoder: &Encoder| !encoder.is_software();
     match task {

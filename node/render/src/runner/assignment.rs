@@ -1,4 +1,4 @@
-//! Runs one attempt in a task of its own, and reports its result while the lease is valid.
+//! Runs one attempt in its own task, and reports its result while the lease is valid.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -29,7 +29,7 @@ pub(super) struct Assignment {
     pub(super) catalogue: raft::Handle,
     pub(super) progress: watch::Sender<Running>,
     pub(super) stop: CancellationToken,
-    /// Set once only the result has to be reported.
+    /// Set when the work is over and only the result remains to be reported.
     pub(super) has_ended: Arc<AtomicBool>,
     pub(super) job: JobId,
     pub(super) epoch: u32,
@@ -105,8 +105,8 @@ impl Assignment {
         job
     }
 
-    /// Returns an error if the device failed. The file may be the cause, and an attempt in software
-    /// shows whether it is.
+    /// Runs the task on a hardware encoder, and returns an error if it fails. The software retry
+    /// then shows whether the device or the file was the cause.
     async fn try_device(
         &self,
         task: &AttemptTask,
@@ -132,16 +132,17 @@ impl Assignment {
     }
 }
 
-/// Reports a result to the catalogue, and retries until it is accepted or refused. Reporting it
-/// twice has no effect.
+/// Reports a result to the catalogue, retrying until it is accepted or rejected. Reporting is
+/// idempotent.
 async fn report(catalogue: &raft::Handle, mut command: Command) {
     let mut wait = Duration::from_millis(100);
     loop {
         match catalogue.propose(Caller::Node, command.clone()).await {
             Ok(_) => return,
             Err(raft::Error::Rejected(rejection)) => {
-                // A lost attempt is repeated at once, up to a hundred times, so report this one as
-                // failed. If the job is no longer assigned to this node, that is refused too.
+                // A lost attempt would be retried immediately, up to a hundred times, so report
+                // this one as failed. If the job is no longer assigned to this node, that report is
+                // rejected too.
                 let Command::FinishJob(FinishJob {
                     job, epoch, node, ..
                 }) = command
@@ -202,7 +203,7 @@ mod tests {
             .propose(Caller::Node, assign)
             .await
             .expect("accepted");
-        // The catalogue refuses the result of a render for a probe.
+        // The catalogue rejects a render result for a probe job.
         let totals = UnitTotals {
             objects: 0,
             size_bytes: 0,

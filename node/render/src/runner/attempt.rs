@@ -26,7 +26,7 @@ use crate::preview::uploading;
 use crate::process::{self, Clocks, End, Launcher};
 use crate::task::AttemptTask;
 
-/// What the attempts on a node share.
+/// State shared by all attempts on a node.
 #[derive(Debug)]
 pub(super) struct AttemptContext {
     pub(super) launcher: Launcher,
@@ -34,12 +34,12 @@ pub(super) struct AttemptContext {
     pub(super) originals: blob::Fetcher,
     /// Disk space to leave free.
     pub(super) disk_reserve_bytes: u64,
-    /// Longest time without progress of a render.
+    /// Maximum time that a render can run without progress.
     pub(super) stall: Duration,
     pub(super) keep_location: bool,
     pub(super) early: uploading::Handle,
     pub(super) so_far: rendering::Handle,
-    /// Logs for users.
+    /// The job logs that users see.
     pub(super) logs: Logs,
 }
 
@@ -65,7 +65,7 @@ impl From<Failure> for StopReason {
     }
 }
 
-/// Time between two checks of the free disk space while a worker writes.
+/// Interval for checking the free disk space while a worker writes.
 const DISK_CHECK: Duration = Duration::from_secs(5);
 
 impl AttemptContext {
@@ -133,7 +133,7 @@ impl AttemptContext {
             }
             made
         };
-        // After a success it has been moved to the outbox.
+        // On success, the folder has already been moved to the outbox.
         let left = folder.clone();
         if let Err(failure) = blocking(move || outbox::remove(&left)).await {
             warn!(%job, detail = %failure.detail, "scratch folder not removed");
@@ -141,7 +141,7 @@ impl AttemptContext {
         result
     }
 
-    /// Lets a video play as soon as there is a part of it.
+    /// Wraps `on_progress` to make the video playable as soon as its first segment is written.
     fn showing(
         &self,
         playing: Option<(GenerationId, Unit)>,
@@ -187,7 +187,8 @@ impl AttemptContext {
         produced.await
     }
 
-    /// The original of a task that reads a part of it, if it is not on this node.
+    /// Opens the original for on-demand fetching, if the task reads only part of it and it is not
+    /// on this node.
     async fn parts(
         &self,
         attempt: &AttemptTask,
@@ -322,13 +323,13 @@ impl AttemptContext {
         }
     }
 
-    /// Where an original that is on this node can be read.
+    /// The absolute path of an original that is on this node.
     async fn path_of(&self, original: BlobHash) -> Result<String, StopReason> {
         let store = self.originals.store().clone();
         let path = blocking(move || Ok(store.readable(&original))).await?;
-        // A file on a studio's storage may have been moved or changed a moment ago.
+        // A file on external storage may just have been moved or changed.
         let path = path.ok_or(StopReason::Stopped)?;
-        // Workers have another working directory than the node.
+        // Workers run in a different working directory.
         let path = std::path::absolute(&path).unwrap_or(path);
         Ok(process::path_text(&path).map_err(|error| not_started(&error))?)
     }
@@ -346,7 +347,7 @@ impl AttemptContext {
         Ok(())
     }
 
-    /// Returns once less disk space than the reserve is free.
+    /// Returns once the free disk space drops below the reserve.
     async fn disk_fills_up(&self) -> Failure {
         loop {
             tokio::time::sleep(DISK_CHECK).await;
@@ -371,12 +372,12 @@ impl AttemptContext {
     }
 }
 
-/// What follows when an original, or a part of it, cannot be brought here.
+/// Maps a failure to fetch an original, or part of it, to the reason for ending the attempt.
 fn unavailable(job: JobId, error: &blob::transfer::Error) -> StopReason {
     use blob::transfer::Error;
     match error {
-        // This does not count as a failure of the job: its lease expires, and another node may have
-        // more luck.
+        // This does not count as a failure of the job: its lease expires, and another node may be
+        // able to fetch the original.
         Error::NoHolder(_) | Error::Alone | Error::Unwanted(_) | Error::Unread => {
             warn!(%job, %error, "attempt given up: no original");
             StopReason::Stopped
@@ -397,11 +398,11 @@ fn unavailable(job: JobId, error: &blob::transfer::Error) -> StopReason {
     }
 }
 
-/// Parts of an original, brought while a worker reads them.
+/// Chunks of an original that are fetched while a worker reads them.
 #[derive(Debug)]
 struct FetchedParts {
     parts: blob::Parts,
-    /// Why one of them did not arrive.
+    /// Why a chunk could not be fetched.
     error: Mutex<Option<blob::transfer::Error>>,
 }
 
@@ -415,7 +416,7 @@ impl FetchedParts {
 
     fn path(&self) -> Result<String, StopReason> {
         let path = self.parts.path();
-        // Workers have another working directory than the node.
+        // Workers run in a different working directory.
         let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
         Ok(process::path_text(&path).map_err(|error| not_started(&error))?)
     }
@@ -426,7 +427,7 @@ impl FetchedParts {
 }
 
 impl process::Parts for FetchedParts {
-    /// None for certain: chunks that no render has asked for may be dropped at any time.
+    /// Reports no chunks, because those that no render has requested can be evicted at any time.
     fn here(&self) -> Here {
         Here::new()
     }
@@ -453,7 +454,7 @@ fn totals(manifest: &Manifest) -> UnitTotals {
     }
 }
 
-/// Runs work that blocks on the disk.
+/// Runs blocking disk IO on the blocking thread pool.
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> Result<T, Failure> {
@@ -482,7 +483,7 @@ fn resource(code: &str, message: &str, detail: &str) -> Failure {
     Failure::new(FailureClass::Resource, code, message, detail)
 }
 
-/// What is reported about a recording: its place only if the owner wants that.
+/// Removes the location from the recording metadata, unless `keep_location` is set.
 fn kept(recording: Recording, keep_location: bool) -> Recording {
     Recording {
         place: recording.place.filter(|_| keep_location),

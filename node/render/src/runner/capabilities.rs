@@ -1,4 +1,4 @@
-//! Finds out what this node can do: which encoders work, and how well its workers are confined.
+//! Detects this node's capabilities: its working encoders and sandbox features.
 
 use protocol::worker::{Device, Encoder, Output, Request, Task};
 use tokio_util::sync::CancellationToken;
@@ -6,21 +6,21 @@ use tracing::warn;
 
 use crate::process::{Clocks, End, Error, Launcher};
 
-/// What this node can do.
+/// This node's rendering capabilities.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Abilities {
-    /// Best first. If it is empty, this node renders nothing.
+    /// The working encoders, best first. If there are none, this node does not render.
     pub devices: Vec<Device>,
-    /// How well its workers are confined: `full`, or what is missing.
+    /// The sandbox status: `full`, or a list of missing features.
     pub sandbox: String,
 }
 
 impl Abilities {
-    /// Tests the sandbox and the encoders with workers.
+    /// Runs workers to test the sandbox and the encoders.
     pub(super) async fn detect(launcher: &Launcher, hardware: bool) -> Result<Self, Error> {
         let level = launcher.level().await?;
         if let Err(error) = launcher.prepare().await {
-            // Each worker then looks for the plug-ins itself: slower, but it works.
+            // Each worker then scans the plug-ins itself, which is slower but works.
             warn!(%error, "no list of GStreamer plug-ins");
         }
         let request = Request {

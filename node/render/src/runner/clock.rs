@@ -1,4 +1,4 @@
-//! Pure: the leader's time as a node sees it, between two looks at the catalogue.
+//! Pure: estimates the leader's time between reads of the catalogue.
 
 #![deny(
     clippy::disallowed_methods,
@@ -8,7 +8,7 @@
 
 use protocol::time::{Span, Timestamp};
 
-/// The leader's time, as far as it shows in the catalogue: leases end by it.
+/// The leader's time, extrapolated from the catalogue's timestamp. Leases expire by this clock.
 #[derive(Debug, Default)]
 pub(super) struct LeaderClock {
     at: Timestamp,
@@ -38,7 +38,7 @@ mod tests {
         let mut clock = LeaderClock::default();
         clock.saw(ms(1_000), 10);
         assert_eq!(clock.now(15), ms(1_005));
-        // The catalogue has not moved since: the node's own clock is further.
+        // The catalogue's time has not advanced, so the estimate follows the local clock.
         clock.saw(ms(1_000), 20);
         assert_eq!(clock.now(20), ms(1_010));
         clock.saw(ms(5_000), 30);

@@ -1,4 +1,4 @@
-//! A device that an attempt encodes on, given back when the attempt is over.
+//! Leases a hardware encoder to an attempt, and releases it when the attempt ends.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -10,16 +10,16 @@ use crate::gpu_devices::{Devices, Grant, UnexplainedFailure};
 #[derive(Debug, Clone, Default)]
 pub(super) struct Pool(Arc<Mutex<Devices>>);
 
-/// Goes back to its pool when it is dropped.
+/// A lease on a hardware encoder, which is released on drop.
 #[derive(Debug)]
 pub(super) struct EncoderLease {
     pool: Pool,
-    /// None once it has gone back.
+    /// `None` once released.
     grant: Option<Grant>,
     device: Device,
 }
 
-/// What failed on a device and is now tried in software.
+/// A hardware encode that failed and is being retried in software.
 #[derive(Debug)]
 pub(super) struct DeviceFailure {
     pool: Pool,
@@ -51,14 +51,14 @@ impl EncoderLease {
         &self.device
     }
 
-    /// It did what it was asked for.
+    /// Records that the hardware encode succeeded.
     pub(super) fn succeeded(&self) {
         if let Some(grant) = &self.grant {
             self.pool.lock().note_success(grant);
         }
     }
 
-    /// It did not, and software is asked next.
+    /// Releases the lease after the hardware encode failed. The caller falls back to software.
     pub(super) fn failed(mut self) -> Option<DeviceFailure> {
         let grant = self.grant.take()?;
         let failed = self.pool.lock().give_back(&grant);
@@ -68,7 +68,7 @@ impl EncoderLease {
 }
 
 impl DeviceFailure {
-    /// Software did it: the device failed, and not the file.
+    /// Blames the device, because the software retry succeeded on the same file.
     pub(super) fn was_the_device(self) {
         self.pool.lock().note_failure(self.failed);
     }

@@ -1,9 +1,10 @@
 //! Runs the jobs that the catalogue assigns to this node.
 //!
-//! A loop compares the assignments in the catalogue with the running attempts, and starts, renews
-//! and stops attempts (see `reconcile`). Changes of the catalogue only wake it. An attempt belongs
-//! to one epoch of its lease. If the lease has not been renewed for two thirds of its duration, the
-//! node stops the attempt by itself: it may be disconnected, and another node may get the job.
+//! A reconciliation loop compares the assignments in the catalogue with the running attempts, and
+//! starts, renews and stops attempts. Catalogue changes only wake the loop. An attempt belongs to
+//! one epoch of its lease. If the lease has not been renewed for two thirds of its duration, the
+//! node stops the attempt itself: it may be partitioned from the cluster, and another node may get
+//! the job.
 
 mod assignment;
 mod attempt;
@@ -56,21 +57,21 @@ pub struct Options {
     pub process: process::Options,
     /// Concurrent renders, at least one.
     pub slots: u16,
-    /// Threads that one render may use.
+    /// Threads per render.
     pub threads: u16,
     /// Disk space that renders leave free.
     pub disk_reserve_bytes: u64,
     /// A worker without progress for this long is killed.
     pub stall: Duration,
-    /// Why this node must not render now; `None` if it may.
+    /// Why rendering is paused on this node, if it is.
     pub rest: watch::Receiver<Option<PauseReason>>,
-    /// What happens to running attempts then.
+    /// How to handle running attempts when rendering is paused.
     pub yields: YieldPolicy,
     /// Whether to use hardware encoders.
     pub hardware: bool,
-    /// Whether to keep the place of a recording.
+    /// Whether to keep the location in a video's recording metadata.
     pub keep_location: bool,
-    /// What this node rendered while videos were uploaded.
+    /// The pieces that this node rendered during uploads.
     pub early: uploading::Handle,
     /// Videos that play while this node renders them.
     pub so_far: rendering::Handle,
@@ -93,12 +94,12 @@ impl Handle {
         &self.logs
     }
 
-    /// Current progress. The catalogue only learns it with each renewal of a lease.
+    /// Current progress. The catalogue's copy is only updated when a lease is renewed.
     pub fn progress(&self) -> watch::Receiver<Running> {
         self.progress.clone()
     }
 
-    /// `None` until they are known, some seconds after the start.
+    /// This node's capabilities. `None` until they are detected, a few seconds after startup.
     pub fn abilities(&self) -> watch::Receiver<Option<Abilities>> {
         self.abilities.clone()
     }
@@ -127,7 +128,7 @@ pub struct Service {
     resources: Resources,
     pool: Pool,
     began: Instant,
-    /// Since when the machine has been needed for something else.
+    /// When rendering was paused because the machine is needed for something else.
     paused_since: Option<Instant>,
     clock: LeaderClock,
     running: BTreeMap<JobId, Entry>,
@@ -156,10 +157,10 @@ struct Renewal {
     succeeded: bool,
 }
 
-/// Handles changes together that follow each other closely. Short, because users wait for jobs.
+/// Batches catalogue changes that arrive in quick succession. Short, because users wait for jobs.
 const DEBOUNCE: Duration = Duration::from_millis(2);
 const SETUP_RETRY: Duration = Duration::from_secs(30);
-/// How often encoders are tested until one works.
+/// Maximum number of times to test the encoders if none works.
 const ENCODER_TRIALS: u32 = 3;
 /// Time limit for releasing jobs at shutdown.
 const RELEASE_MAX: Duration = Duration::from_secs(3);
@@ -253,7 +254,7 @@ impl Service {
         self.shut_down().await;
     }
 
-    /// Finds out what this node can do, and retries until that succeeds.
+    /// Detects this node's capabilities, retrying until that succeeds.
     async fn set_up(&mut self) {
         let mut trials_left = ENCODER_TRIALS;
         loop {
@@ -464,7 +465,7 @@ impl Service {
             .collect();
         while self.attempts.join_next().await.is_some() {}
         let released = release::release(self.catalogue.clone(), running, "the node was shut down");
-        // Otherwise the leases expire.
+        // Leases that are not released in time will expire.
         let _elapsed = tokio::time::timeout(RELEASE_MAX, released).await;
     }
 

@@ -1,7 +1,7 @@
-//! Pure: what the catalogue wants of this node against what runs here, and what to do about it.
+//! Pure: compares this node's assignments with its attempts, and decides what to do.
 //!
-//! Times are those of this node's own clock, in milliseconds since the runner started: they are
-//! compared with each other only.
+//! Times are in milliseconds since the runner started, on this node's own clock. They are only
+//! compared with each other.
 
 #![deny(
     clippy::disallowed_methods,
@@ -26,13 +26,13 @@ pub(super) struct Assigned {
 pub(super) struct Attempt {
     pub(super) epoch: u32,
     pub(super) class: Class,
-    /// It was told to stop and has not ended yet.
+    /// Whether the attempt has been cancelled but has not ended yet.
     pub(super) stopping: bool,
-    /// A renewal is under way.
+    /// Whether a lease renewal is in flight.
     pub(super) renewing: bool,
-    /// Just before the last renewal that succeeded was sent.
+    /// When the last successful renewal was sent.
     pub(super) renewed_ms: u64,
-    /// When the last renewal was sent, whatever came of it.
+    /// When the last renewal was sent, successful or not.
     pub(super) tried_ms: u64,
 }
 
@@ -46,21 +46,22 @@ pub(super) enum Action {
 /// Why an attempt is stopped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Why {
-    /// The catalogue gave the job to somebody else, or nobody wants it any more.
+    /// The job was reassigned or is no longer needed.
     Revoked,
-    /// Two thirds of the lease went by without a renewal: soon somebody else may have it.
+    /// Two thirds of the lease have passed without a renewal, so the job may soon be reassigned.
     LeaseLost,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Rules {
     pub(super) lease_ms: u64,
-    /// Renders at once.
+    /// Maximum number of concurrent renders.
     pub(super) slots: usize,
 }
 
 impl Rules {
-    /// The scheduler spreads the work; this only keeps a mistake of its from felling the node.
+    /// Maximum number of concurrent attempts of a class. The scheduler distributes the work; this
+    /// limit only keeps a scheduler bug from overloading the node.
     fn room(self, class: Class) -> usize {
         match class {
             Class::Bulk => self.slots,
@@ -69,8 +70,8 @@ impl Rules {
     }
 }
 
-/// What to do now. `ended` are attempts that are over here while the catalogue still shows them:
-/// the same attempt never starts twice.
+/// Decides the next actions. `ended` lists the attempts that have ended here but are still assigned
+/// in the catalogue, so that no attempt starts twice.
 pub(super) fn decide(
     now_ms: u64,
     rules: Rules,
@@ -265,7 +266,7 @@ mod tests {
             epoch: 1,
         };
         assert_eq!(started, [start(1), start(3), start(4)]);
-        // A worker that is still on its way out holds its slot.
+        // A worker that is still stopping holds its slot.
         let stopping = Attempt {
             stopping: true,
             ..attempt(1, 0)

@@ -1,9 +1,11 @@
-//! Which files a worker may reach: libraries and one original to read, one folder to write.
+//! Restricts a worker's file access with Landlock.
 //!
-//! Nothing may be executed, no device opened but the harmless three and those that the policy names,
-//! no link or socket made. On
-//! kernels from 6.7 TCP is refused too, and from 6.12 signals to and sockets of other processes;
-//! on older ones the system call filter alone stands there.
+//! A worker can read libraries and its input, and write to one folder. It cannot execute anything,
+//! create symbolic links or sockets, or open devices other than `/dev/null`, `/dev/random`,
+//! `/dev/urandom` and those in the policy.
+//!
+//! Landlock also denies TCP from Linux 6.7, and signals to and sockets of other processes from
+//! 6.12. On older kernels, only the seccomp filter denies these.
 
 use std::path::Path;
 
@@ -14,10 +16,10 @@ use landlock::{
 
 use super::{Enforcement, Error, Policy};
 
-/// The newest interface that this module was tested with.
+/// The newest Landlock ABI that this module was tested with.
 const ABI_KNOWN: ABI = ABI::V6;
 
-/// Restricts this process; returns what the kernel lacks.
+/// Restricts this process, and returns the Landlock features that the kernel lacks.
 pub(super) fn restrict(policy: &Policy) -> Result<Vec<String>, Error> {
     let mut rules = ruleset()?;
     let read: BitFlags<AccessFs> = AccessFs::ReadFile | AccessFs::ReadDir;
@@ -54,11 +56,11 @@ pub(super) fn restrict(policy: &Policy) -> Result<Vec<String>, Error> {
     Ok(missing(abi))
 }
 
-/// The first release that has it.
+/// The first Linux release with Landlock.
 const SINCE: (u32, u32) = (5, 13);
 
-/// Why there is none, as far as a refused call tells. A container runtime refuses it with the same
-/// answers as a kernel that does not know it.
+/// Explains why Landlock is unavailable. A container runtime that blocks it returns the same errors
+/// as a kernel without it, so the kernel version decides.
 fn lack(status: &LandlockStatus, release: &str) -> String {
     if *status == LandlockStatus::NotEnabled {
         return "it is switched off on this machine: add landlock to lsm= on the kernel's command line"
@@ -132,7 +134,7 @@ fn refused(error: RulesetError) -> Error {
 mod tests {
     use super::*;
 
-    /// The kernel was blamed, and people looked for a newer one.
+    /// Regression test: the message blamed the kernel, so users tried to upgrade it.
     #[test]
     fn a_container_that_refuses_landlock_is_named() {
         let said = |status, release| lack(&status, release);

@@ -1,7 +1,7 @@
-//! Limits of one worker process, and what it gives up: capabilities, priority, outliving its node.
+//! Sets a worker's resource limits, capabilities, priority and parent-death signal.
 //!
-//! `RLIMIT_NPROC` is not among them: it counts every process of the user, so that a busy machine
-//! would fail; the system call filter forbids new processes instead.
+//! `RLIMIT_NPROC` is not used: it counts all processes of the user, so workers would fail on a busy
+//! machine. The seccomp filter forbids new processes instead.
 
 use rustix::process::{Pid, Resource, Rlimit, Signal};
 use rustix::thread::{CapabilitySet, CapabilitySets};
@@ -9,17 +9,18 @@ use serde::{Deserialize, Serialize};
 
 use super::Error;
 
-/// What a worker may use up.
+/// A worker's resource limits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Limits {
-    /// Address space, which is far more than memory in use: every thread reserves some.
+    /// Virtual address space. This is far more than the memory in use, because every thread
+    /// reserves some.
     pub address_space_bytes: u64,
-    /// Processor time of all threads together.
+    /// Total CPU time of all threads.
     pub cpu_s: u64,
-    /// Largest file that may be written.
+    /// Maximum size of a written file.
     pub file_bytes: u64,
     pub open_files: u64,
-    /// Added to the niceness, so that the node itself always gets its turn.
+    /// Added to the niceness, so that workers never starve the node itself.
     pub nice: i32,
 }
 
@@ -35,7 +36,7 @@ impl Default for Limits {
     }
 }
 
-/// Seconds between SIGXCPU, which says what happened, and SIGKILL, which cannot be caught.
+/// Seconds between SIGXCPU, which identifies the cause, and SIGKILL, which cannot be caught.
 const CPU_GRACE_S: u64 = 5;
 
 pub(super) fn apply(limits: &Limits) -> Result<(), Error> {
@@ -72,7 +73,8 @@ pub(super) fn apply(limits: &Limits) -> Result<(), Error> {
 }
 
 fn set(what: &'static str, resource: Resource, current: u64, maximum: u64) -> Result<(), Error> {
-    // A limit that already stands lower than ours stays: only a privileged process could raise it.
+    // Keep an existing hard limit that is lower than ours: only a privileged process could raise
+    // it.
     let standing = rustix::process::getrlimit(resource).maximum;
     let below = |wanted: u64| Some(standing.map_or(wanted, |standing| standing.min(wanted)));
     let limit = Rlimit {
@@ -82,7 +84,7 @@ fn set(what: &'static str, resource: Resource, current: u64, maximum: u64) -> Re
     system(what, rustix::process::setrlimit(resource, limit))
 }
 
-/// A node that runs as root has workers that are root in name only.
+/// Drops all capabilities, so that workers are unprivileged even if the node runs as root.
 pub(super) fn drop_capabilities() -> Result<(), Error> {
     let none = CapabilitySets {
         effective: CapabilitySet::empty(),
@@ -95,13 +97,13 @@ pub(super) fn drop_capabilities() -> Result<(), Error> {
     )
 }
 
-/// The kernel kills this process when the thread that started it ends.
+/// Makes the kernel kill this process when the thread that spawned it exits.
 pub(super) fn die_with(parent: u32) -> Result<(), Error> {
     system(
         "death with the parent",
         rustix::process::set_parent_process_death_signal(Some(Signal::KILL)),
     )?;
-    // Asked after the line above: a parent that went before it is seen here.
+    // Check this after setting the signal, to catch a parent that had already exited.
     let found = rustix::process::getppid().map(Pid::as_raw_nonzero);
     if found.and_then(|pid| u32::try_from(pid.get()).ok()) == Some(parent) {
         Ok(())

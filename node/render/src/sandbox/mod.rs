@@ -1,9 +1,11 @@
-//! What a worker may do: the child confines itself here before it reads a single byte of media.
+//! The worker sandbox, which the child enters before it reads any media.
 //!
-//! Everything happens in the child, while the process has one thread, and before it opens anything
-//! of anybody's: the parent needs no code between fork and exec, and nothing here needs `unsafe`.
-//! The layers, in order: limits, no capabilities, death with the parent, landlock, seccomp. No layer
-//! can be taken off again, and no grandchild can be made: the filter allows threads but no processes.
+//! The child does all of the setup itself, while it is single-threaded and before it opens any
+//! user's file. So the parent runs no code between fork and exec, and nothing here needs `unsafe`.
+//!
+//! The layers are, in order: resource limits, dropped capabilities, the parent-death signal,
+//! Landlock and seccomp. None of them can be undone. The seccomp filter allows new threads but no
+//! new processes.
 
 mod landlock;
 mod limits;
@@ -19,51 +21,51 @@ pub use self::limits::Limits;
 /// The environment variable that carries the [`Policy`] to the child, as JSON.
 pub const POLICY_VAR: &str = "REELMESH_WORKER_POLICY";
 
-/// Exit status of a worker that could not confine itself, and so did nothing.
+/// Exit status of a worker that could not enter the sandbox, and so did no work.
 pub const EXIT_UNCONFINED: u8 = 78;
 
-/// Everything that a worker may touch and use.
+/// The files, devices and resources that a worker can use.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Policy {
     pub enforcement: Enforcement,
-    /// Files and folders that may be read. One that does not exist is left out.
+    /// Readable files and folders. Paths that do not exist are ignored.
     pub read: Vec<PathBuf>,
-    /// The one folder that may be written to. `None`: nowhere.
+    /// The only writable folder, if any.
     pub write: Option<PathBuf>,
-    /// Device files that may be used, and folders of them. One that does not exist is left out.
+    /// Accessible device files and folders of them. Paths that do not exist are ignored.
     pub devices: Vec<PathBuf>,
     pub limits: Limits,
-    /// Process id of the node. A worker that finds another parent ends.
+    /// Process id of the node. The worker exits if its parent has a different id.
     pub parent: u32,
     pub purpose: Purpose,
 }
 
-/// What a worker is started for.
+/// Why a worker is started.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Purpose {
-    /// To work on a file that nobody trusts.
+    /// To process an untrusted file.
     #[default]
     Work,
-    /// To report the level that was reached, as JSON on standard output, and exit.
+    /// To print the sandbox status as JSON on standard output, and exit.
     Check,
 }
 
-/// What happens when the kernel cannot confine a worker.
+/// How to proceed if the kernel cannot sandbox a worker.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Enforcement {
-    /// Nothing is rendered without landlock and seccomp.
+    /// Refuse to render without Landlock and seccomp.
     #[default]
     Required,
-    /// Render anyway, and say what is missing.
+    /// Render anyway, and report the missing features.
     BestEffort,
 }
 
-/// How far a process is confined.
+/// The sandbox status of a process.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Level {
-    /// Layers that this kernel lacks, in words; empty when confinement is full.
+    /// Names of the features that this kernel lacks. Empty if the sandbox is complete.
     pub missing: Vec<String>,
 }
 
@@ -83,7 +85,7 @@ impl std::fmt::Display for Level {
     }
 }
 
-/// Why a process could not be confined. It must not go on.
+/// Why a process could not be sandboxed. The process must exit.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error("{POLICY_VAR} is not set: a worker is started by a node, not by hand")]
@@ -111,7 +113,7 @@ pub enum Error {
 }
 
 impl Policy {
-    /// What every program needs: libraries, fonts, the facts about processors and memory.
+    /// Paths that every worker needs: libraries, fonts, and CPU and memory information.
     const COMMON: [&str; 14] = [
         "/usr",
         "/lib",
@@ -129,7 +131,7 @@ impl Policy {
         "/dev/random",
     ];
 
-    /// A policy for a child of this process that may read `read` besides the system's libraries.
+    /// A policy for a child of this process that can only read the common system paths.
     pub fn new(enforcement: Enforcement, limits: Limits) -> Self {
         Self {
             enforcement,
@@ -142,7 +144,7 @@ impl Policy {
         }
     }
 
-    /// Encoders and decoders in hardware, and what their drivers read about them.
+    /// Device folders of hardware encoders and decoders, and the paths that their drivers read.
     const HARDWARE: [&str; 3] = ["/dev/dri", "/dev/nvidia-caps", "/dev/dma_heap"];
     const DRIVERS: [&str; 8] = [
         "/sys/bus",
@@ -154,11 +156,12 @@ impl Policy {
         "/proc/modules",
         "/etc/libva.conf",
     ];
-    /// What files of `/dev` begin with that belong to such hardware.
+    /// Name prefixes of such devices in `/dev`.
     const NAMES: [&str; 3] = ["nvidia", "video", "media"];
 
-    /// Lets the child use this machine's graphics cards and the like. Drivers map their whole memory
-    /// into the address space, so that its limit can only be kept where there is none from NVIDIA.
+    /// Lets the child use this machine's GPUs and other video hardware. NVIDIA's driver maps all
+    /// GPU memory into the address space, so the address space limit is lifted if that driver is
+    /// present.
     #[must_use]
     pub fn with_devices(mut self) -> Self {
         self.devices = Self::HARDWARE.iter().map(PathBuf::from).collect();
@@ -189,30 +192,30 @@ impl Policy {
         self
     }
 
-    /// The text for [`POLICY_VAR`].
+    /// Serialises the policy for [`POLICY_VAR`].
     ///
     /// # Errors
-    /// A path that is not UTF-8.
+    /// A path is not UTF-8.
     pub fn to_json(&self) -> Result<String, serde_json::Error> {
         serde_json::to_string(self)
     }
 }
 
-/// Confines this process by the policy that its parent left in the environment.
+/// Sandboxes this process with the policy that its parent put in the environment.
 ///
-/// Call it first thing in `main`, before a runtime, a log writer or a library starts a thread.
-/// When the policy only asks for a check, this prints the level and exits.
+/// Call this first in `main`, before a runtime, a log writer or a library starts a thread. If the
+/// policy only asks for a check, this prints the sandbox status and exits.
 ///
 /// # Errors
-/// Anything that leaves the process less confined than the policy asks for. The caller must exit.
+/// Any part of the policy could not be applied. The caller must exit.
 pub fn enter() -> Result<Level, Error> {
     enter_by(&std::env::var(POLICY_VAR).map_err(|_| Error::NoPolicy)?)
 }
 
-/// As [`enter`], by a policy that came another way.
+/// Like [`enter`], with the policy passed as JSON.
 ///
 /// # Errors
-/// As there.
+/// See [`enter`].
 pub fn enter_by(text: &str) -> Result<Level, Error> {
     let policy: Policy = serde_json::from_str(text)?;
     let level = confine(&policy)?;
@@ -224,10 +227,10 @@ pub fn enter_by(text: &str) -> Result<Level, Error> {
     Ok(level)
 }
 
-/// Confines this process for good.
+/// Sandboxes this process permanently.
 ///
 /// # Errors
-/// As [`enter`].
+/// See [`enter`].
 pub fn confine(policy: &Policy) -> Result<Level, Error> {
     let threads = count_threads()?;
     if threads != 1 {
@@ -276,7 +279,7 @@ mod tests {
 
     #[test]
     fn a_process_with_threads_is_refused() {
-        // The test harness runs every test on a thread of its own.
+        // The test harness runs each test on its own thread.
         let policy = Policy::new(Enforcement::Required, Limits::default());
         assert!(matches!(confine(&policy), Err(Error::Threads(2..))));
     }

@@ -1,9 +1,9 @@
-//! Which system calls a worker may not make.
+//! The seccomp filter, which denies dangerous system calls to a worker.
 //!
-//! A list of refusals, not of permissions: plug-ins differ by machine, and a call that a newer
-//! libc adds must not break rendering. Refused calls fail with EPERM; `clone3` fails with ENOSYS,
-//! because its flags lie behind a pointer that a filter cannot follow, and libc then uses `clone`,
-//! whose flags it can. Threads are allowed, processes are not.
+//! It is a denylist, not an allowlist: plug-ins differ between machines, and a call that a newer
+//! libc starts using must not break rendering. Denied calls fail with EPERM. `clone3` fails with
+//! ENOSYS instead, because a filter cannot follow the pointer to its flags. libc then falls back to
+//! `clone`, whose flags the filter can check. Threads are allowed, processes are not.
 
 use std::collections::BTreeMap;
 
@@ -15,9 +15,9 @@ use seccompiler::{
 
 use super::Error;
 
-/// Refused whatever the arguments.
+/// Calls that are denied regardless of their arguments.
 const REFUSED: &[c_long] = &[
-    // Reaching beyond this machine or this process.
+    // Access to the network or to other processes.
     libc::SYS_socket,
     libc::SYS_ptrace,
     libc::SYS_process_vm_readv,
@@ -34,7 +34,7 @@ const REFUSED: &[c_long] = &[
     libc::SYS_msgget,
     libc::SYS_semget,
     libc::SYS_mq_open,
-    // Leaving the process group, becoming something else.
+    // Leaving the process group, executing programs, or changing identity or namespaces.
     libc::SYS_setsid,
     libc::SYS_setpgid,
     libc::SYS_execve,
@@ -50,7 +50,7 @@ const REFUSED: &[c_long] = &[
     libc::SYS_setresgid,
     libc::SYS_setgroups,
     libc::SYS_capset,
-    // Parts of a file that landlock does not guard.
+    // File system operations that Landlock does not cover.
     libc::SYS_truncate,
     libc::SYS_fchmod,
     libc::SYS_fchmodat,
@@ -76,7 +76,7 @@ const REFUSED: &[c_long] = &[
     libc::SYS_fspick,
     libc::SYS_quotactl,
     libc::SYS_fanotify_init,
-    // Large and often attacked parts of the kernel.
+    // Kernel subsystems with a large attack surface.
     libc::SYS_bpf,
     libc::SYS_perf_event_open,
     libc::SYS_userfaultfd,
@@ -97,7 +97,7 @@ const REFUSED: &[c_long] = &[
     libc::SYS_syslog,
 ];
 
-/// The older twins that only this architecture has.
+/// Legacy calls that exist only on this architecture.
 #[cfg(target_arch = "x86_64")]
 const REFUSED_HERE: &[c_long] = &[
     libc::SYS_fork,
@@ -117,7 +117,8 @@ const REFUSED_HERE: &[c_long] = &[
 #[cfg(not(target_arch = "x86_64"))]
 const REFUSED_HERE: &[c_long] = &[];
 
-/// Since Linux 6.6; the same number on every architecture, not yet named by every libc.
+/// Added in Linux 6.6. It has the same number on every architecture, but not every libc defines it
+/// yet.
 const SYS_FCHMODAT2: c_long = 452;
 
 /// Filters the system calls of this process.
@@ -139,21 +140,22 @@ fn refusals() -> Result<BTreeMap<c_long, Vec<SeccompRule>>, BackendError> {
         .collect();
     let own = u64::from(std::process::id());
     let thread = value(libc::CLONE_THREAD);
-    // A new process rather than a thread.
+    // Deny creating a process, but allow threads.
     rules.insert(libc::SYS_clone, vec![rule(0, Op::MaskedEq(thread), 0)?]);
-    // Signals to anybody else; `abort` and `raise` signal the own process.
+    // Deny signals to other processes. `abort` and `raise` signal this process.
     rules.insert(libc::SYS_kill, vec![rule(0, Op::Ne, own)?]);
     rules.insert(libc::SYS_tgkill, vec![rule(0, Op::Ne, own)?]);
-    // Outliving the node.
+    // Deny clearing the parent-death signal, so that the worker cannot outlive the node.
     let death = value(libc::PR_SET_PDEATHSIG);
     rules.insert(libc::SYS_prctl, vec![rule(0, Op::Eq, death)?]);
-    // Typing into a terminal that was left open.
+    // Deny injecting input into an inherited terminal.
     let type_in = libc::TIOCSTI;
     rules.insert(libc::SYS_ioctl, vec![rule(1, Op::Eq, type_in)?]);
     Ok(rules)
 }
 
-/// Matches on the lower half of argument `index`: all that the kernel looks at for these calls.
+/// Matches the lower 32 bits of argument `index`, which is all that the kernel uses for these
+/// calls.
 fn rule(index: u8, op: Op, value: u64) -> Result<SeccompRule, BackendError> {
     let condition = Condition::new(index, ArgLen::Dword, op, value)?;
     SeccompRule::new(vec![condition])

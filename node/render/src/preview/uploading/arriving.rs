@@ -1,4 +1,4 @@
-//! An upload that is under way, as a file of which parts are missing.
+//! Presents an upload in progress as a file with missing chunks.
 
 use std::fmt::Debug;
 use std::fs::File;
@@ -17,18 +17,18 @@ use protocol::worker::Here;
 use super::Received;
 use crate::process::Parts;
 
-/// Time between two looks at what has arrived.
+/// Interval for polling the received chunks.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
-/// An upload of which some chunks are on this node.
+/// An upload that has some of its chunks on this node.
 pub trait Upload: Debug + Send + Sync {
     fn id(&self) -> UploadId;
     fn video(&self) -> VideoId;
     fn filename(&self) -> String;
     fn size_bytes(&self) -> u64;
-    /// Where its data lies while it is open.
+    /// Path of the data file while the upload is open.
     fn path(&self) -> PathBuf;
-    /// Chunks that are on the disk, in order.
+    /// The chunks that are on disk, in ascending order.
     fn chunks(&self) -> Vec<u32>;
     fn has(&self, chunk: u32) -> bool;
     fn state(&self) -> State;
@@ -41,11 +41,11 @@ pub enum State {
     GivenUp,
 }
 
-/// An upload as the input of workers.
+/// An upload in progress, as input for workers.
 #[derive(Debug)]
 pub(super) struct Arriving {
     pub(super) upload: Arc<dyn Upload>,
-    /// A name of its own for the data, which moves when the upload is complete.
+    /// A hard link to the data file, which itself is moved when the upload completes.
     pub(super) path: PathBuf,
     pub(super) received: Received,
 }
@@ -75,13 +75,13 @@ impl Arriving {
         Some(bytes)
     }
 
-    /// Waits for the index, and for the first frames. Returns false if the file has no index, or if
-    /// the upload ends first.
+    /// Waits for the container's index and the first frames. Returns false if the file has no index
+    /// or the upload ends first.
     pub(super) async fn can_be_read(&self) -> bool {
         let size_bytes = self.upload.size_bytes();
         let head = 0..size_bytes.min(2 * u64::from(CHUNK_SIZE));
         let mut looked_at = None;
-        // Thousands of uploads may be open, so not each chunk wakes all of them.
+        // Poll instead of waking on every chunk, because thousands of uploads may be open.
         while self.is_open() {
             let received = self.received.borrow().get(&self.upload.id()).copied();
             if received != looked_at {
@@ -190,7 +190,7 @@ mod tests {
         _dir: tempfile::TempDir,
     }
 
-    /// Its index begins in the last chunk.
+    /// Creates an upload whose index starts in the last chunk.
     fn world(chunks: &[u32]) -> World {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("data");

@@ -1,8 +1,8 @@
-//! Renders videos while their upload is under way, so that they can be watched before it has ended.
+//! Early rendering: makes videos playable while they are still being uploaded.
 //!
-//! The node that receives the upload does this by itself while it has nothing else to do; nothing of
-//! it is in the catalogue. A complete upload is probed and planned like any other, and where the
-//! catalogue then asks for a piece that was rendered early, its files are taken over.
+//! The node that receives the upload does this on its own when it has a free slot, without
+//! recording anything in the catalogue. The completed upload is probed and planned like any other.
+//! If the catalogue then asks for a piece that was rendered early, the existing files are reused.
 
 mod arriving;
 mod table;
@@ -43,37 +43,37 @@ use crate::process::{self, Clocks, End, Launcher};
 use crate::runner::Running;
 use crate::task::{self, Resources};
 
-/// Bytes on this disk of each open upload; changes with each chunk.
+/// Bytes received on this node for each open upload. Changes with every chunk.
 pub type Received = watch::Receiver<Arc<BTreeMap<UploadId, u64>>>;
-/// Finds an upload that is under way here.
+/// Looks up an upload in progress on this node.
 pub type Find = Arc<dyn Fn(UploadId) -> Option<Arc<dyn Upload>> + Send + Sync>;
 
-/// An upload that takes less time is not worth it.
+/// Uploads that finish within this time are not worth rendering early.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// Uploads whose videos are rendered at the same time. Each takes two workers, which mostly wait.
+/// Maximum number of uploads that are rendered concurrently. Each takes two workers, which mostly
+/// wait for data.
 const AT_ONCE: usize = 3;
-/// Time between two looks at whether this node has nothing else to do, or the sound has come far
-/// enough.
+/// Interval for polling whether a slot is free, or whether enough audio has been encoded.
 const LOOK_EVERY: Duration = Duration::from_millis(200);
-/// How long the files stay once the video plays from the origin: players may still ask for them.
+/// How long to keep the files once the video plays from the origin. Players may still request them.
 const KEPT_FOR: Duration = Duration::from_mins(2);
-/// The same for a video that never does.
+/// How long to keep the files of a video that never plays from the origin.
 const KEPT_MAX: Duration = Duration::from_mins(15);
 
-/// What was rendered early on this node. Cheap to clone.
+/// Handle to this node's early renders. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Handle {
     videos: watch::Receiver<Table>,
 }
 
-/// Between the service and those who use what it renders.
+/// Creates the channel from the service to the users of its renders.
 pub fn channel() -> (watch::Sender<Table>, Handle) {
     let (sender, videos) = watch::channel(Table::default());
     (sender, Handle { videos })
 }
 
 impl Handle {
-    /// Nothing.
+    /// A handle that never has any renders.
     pub fn none() -> Self {
         channel().1
     }
@@ -82,8 +82,8 @@ impl Handle {
         Arc::clone(&self.videos.borrow())
     }
 
-    /// Puts the files of `task` into `folder` if this node rendered them while `video` was uploaded;
-    /// waits if it is about to have them.
+    /// Links the output of `task` into `folder` if this node rendered it during the upload of
+    /// `video`. Waits if that render is still running.
     pub async fn take(&self, video: VideoId, task: &Task, folder: &Path) -> bool {
         let Task::Ladder(task) = task else {
             return false;
@@ -107,7 +107,7 @@ impl Handle {
     }
 }
 
-/// The service that renders early.
+/// The early rendering service.
 #[derive(Debug)]
 pub struct Service {
     context: Arc<Context>,
@@ -139,7 +139,7 @@ struct Context {
 }
 
 impl Service {
-    /// Removes what an earlier process left.
+    /// Creates the service, and removes files left by an earlier process.
     ///
     /// # Errors
     /// The data folder cannot be used, or no thread can be started.
@@ -161,7 +161,7 @@ impl Service {
         let context = Context {
             catalog,
             launcher: Launcher::new(options.process.clone())?,
-            // Workers have another working directory.
+            // Workers run in a different working directory.
             folder: folder.canonicalize().map_err(failed)?,
             slots: usize::from(options.slots.max(1)),
             resources: Resources {
@@ -190,7 +190,7 @@ impl Service {
             let open = Arc::clone(&self.received.borrow_and_update());
             followed.retain(|upload| open.contains_key(upload));
             for upload in open.keys() {
-                // Not found at once if it was opened this very moment.
+                // An upload that was just opened may not be found yet.
                 if !followed.contains(upload)
                     && let Some(upload) = (self.find.0)(*upload)
                 {
@@ -207,7 +207,7 @@ impl Service {
                 },
             }
         }
-        // Workers end with the tasks.
+        // Aborting the tasks also kills their workers.
         tasks.shutdown().await;
     }
 }
@@ -282,7 +282,7 @@ impl Context {
             .send_modify(|videos| change(Arc::make_mut(videos), file.upload.video()));
     }
 
-    /// Changes what is known of a video that is still listed.
+    /// Updates the video's entry, if it is still in the table.
     fn note(&self, file: &Arriving, change: impl FnOnce(&mut Early)) {
         self.change(file, |videos, video| {
             if let Some(early) = videos.get_mut(&video) {
@@ -311,14 +311,14 @@ impl Context {
             bail!("the worker gave another answer");
         };
         verify::facts(&probe)?;
-        // Whether it is kept is decided when the whole file is probed.
+        // Whether to keep the recording location is decided when the complete file is probed.
         probe.found.recording.place = None;
         let level = self.catalog.read(Catalog::level);
         fit_into_command(&mut probe, level);
         Ok(*probe)
     }
 
-    /// The pieces as the catalogue would plan them, with the sound in one.
+    /// Plans the pieces as the catalogue would, but with all audio in a single piece.
     fn plan(&self, file: &Arriving, probe: &Probe) -> anyhow::Result<Generation> {
         let id = GenerationId::from_uuid(uuid::Uuid::now_v7());
         let video = file.upload.video();
@@ -386,7 +386,8 @@ impl Context {
         })
     }
 
-    /// Waits until the sound is encoded up to `frame`, so that a playlist never ends without sound.
+    /// Waits until the audio is encoded up to `frame`, so that a playlist never has video without
+    /// audio.
     async fn sound_reaches(&self, file: &Arriving, early: &Early, frame: u64) {
         let wanted_ns = early.probe.video.frame_rate.frame_to_ns(frame);
         while file.is_open() && !early.generation.sound.is_empty() {
@@ -402,7 +403,7 @@ impl Context {
         }
     }
 
-    /// Encodes the sound in one go; playlists have what was written so far.
+    /// Encodes all audio in one run. Playlists list the segments written so far.
     async fn sound(&self, file: &Arriving, early: &Early) -> anyhow::Result<()> {
         if early.generation.sound.is_empty() {
             return Ok(());
@@ -440,7 +441,7 @@ impl Context {
         }
     }
 
-    /// Returns once nobody needs the files any more.
+    /// Waits until the files are no longer needed.
     async fn stay(&self, file: &Arriving) {
         while file.is_open() {
             tokio::time::sleep(LOOK_EVERY).await;

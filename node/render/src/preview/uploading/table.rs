@@ -1,4 +1,4 @@
-//! What can be watched of videos whose upload is under way, and the pieces that were rendered for it.
+//! The early renders on this node: their finished pieces and their playlists.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,15 +17,15 @@ use protocol::worker::{LadderTask, SO_FAR};
 
 use crate::preview::rendering;
 
-/// By video.
+/// Early renders by video.
 pub type Table = Arc<BTreeMap<VideoId, Arc<Early>>>;
 
-/// A video of which the first pieces are rendered before its upload is complete.
+/// A video whose first pieces are rendered before its upload is complete.
 #[derive(Debug, Clone)]
 pub struct Early {
-    /// What the parts that had arrived told.
+    /// The result of probing the partial file.
     pub probe: Arc<Probe>,
-    /// As the catalogue would plan it.
+    /// The generation as the catalogue would plan it.
     pub generation: Arc<Generation>,
     pub(super) folder: PathBuf,
     /// Finished pieces in order, without gaps.
@@ -34,7 +34,7 @@ pub struct Early {
     pub(super) next: Option<Arc<LadderTask>>,
 }
 
-/// A finished piece, whose files lie in a folder of their own.
+/// A finished piece, with its files in a separate folder.
 #[derive(Debug)]
 pub(super) struct Piece {
     pub(super) task: LadderTask,
@@ -51,18 +51,18 @@ pub(super) enum Found {
 }
 
 impl Early {
-    /// Whether there is something to watch.
+    /// Whether any piece is playable.
     pub fn plays(&self) -> bool {
         !self.pieces.is_empty()
     }
 
-    /// Frames that can be watched.
+    /// Number of playable frames.
     fn frames(&self) -> u64 {
         let last = self.pieces.last();
         last.map_or(0, |piece| piece.task.frames.end)
     }
 
-    /// Whether what the catalogue has published of the video is as long.
+    /// Whether the published part of the video is at least as long as this render.
     pub fn is_overtaken(&self, catalog: &Catalog) -> bool {
         let video = catalog.video(self.generation.video);
         let playing = video.and_then(|video| video.published.or(video.building));
@@ -88,10 +88,10 @@ impl Early {
         }
     }
 
-    /// The playlists by name. Blocks on the disk.
+    /// The playlists by name. Does blocking disk IO.
     ///
     /// # Errors
-    /// The files are gone, or contradict each other.
+    /// The files are missing or inconsistent.
     pub fn playlists(&self) -> io::Result<BTreeMap<String, String>> {
         let pieces = (0..).zip(&self.pieces);
         let pieces = pieces.map(|(number, piece)| (Unit::Piece(number), piece.manifest.clone()));
@@ -111,7 +111,7 @@ impl Early {
         Ok(texts.map_err(io::Error::other)?.into_iter().collect())
     }
 
-    /// Where a file of a piece or of the sound lies. `name` has been checked.
+    /// Path of a video or audio file. `name` must already be validated.
     pub fn file(&self, name: &str) -> Option<PathBuf> {
         let is_there = |folder: &Path| Some(folder.join(name)).filter(|path| path.is_file());
         let mut pieces = self.pieces.iter();
@@ -128,8 +128,8 @@ impl Early {
     }
 }
 
-/// Whether both tasks make the same pictures, whatever encodes them. The probe of the whole file may
-/// know more about it than that of the first parts.
+/// Whether both tasks produce the same frames, regardless of the encoder. Other metadata is
+/// ignored, because the complete file can reveal more of it than the partial file.
 fn is_same(one: &LadderTask, other: &LadderTask) -> bool {
     let bare = |task: &LadderTask| LadderTask {
         probe: Probe {
@@ -145,7 +145,7 @@ fn is_same(one: &LadderTask, other: &LadderTask) -> bool {
     bare(one) == bare(other)
 }
 
-/// Puts the files of a finished piece into `to` as well. Blocks on the disk.
+/// Hard-links the files of a finished piece into `to`. Does blocking disk IO.
 pub(super) fn link_files(from: &Path, to: &Path) -> io::Result<()> {
     for entry in fs::read_dir(from)? {
         let entry = entry?;
