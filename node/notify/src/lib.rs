@@ -1,7 +1,7 @@
-//! Tells other programs and people what happens: the leader sends the messages of webhooks, and mail.
+//! Notifications: the leader sends webhook messages and email.
 //!
-//! What is to be sent, and what was answered, is in the catalogue. So another leader goes on where this
-//! one ends, and at worst sends one message of each webhook twice.
+//! Queued messages and their responses are stored in the catalogue. A new leader therefore resumes
+//! where the old one stopped, and at worst sends one message per webhook twice.
 
 pub mod mail;
 mod mail_template;
@@ -34,13 +34,13 @@ use tracing::warn;
 pub use webhook_payload::secret_text;
 pub use webhook_sender::Sender;
 
-/// Longest time between two looks at the catalogue: this node may have become the leader.
+/// Maximum interval between polls of the catalogue, to notice when this node becomes the leader.
 const TICK: Duration = Duration::from_secs(5);
-/// Pause before an answer is proposed again, and the number of attempts.
+/// Retry delay and number of attempts for recording a response in the catalogue.
 const REPORT_PAUSE: Duration = Duration::from_secs(2);
 const REPORT_TRIES: u32 = 30;
 
-/// A message on its way.
+/// A message that is about to be sent.
 #[derive(Debug)]
 struct Outgoing {
     webhook: Webhook,
@@ -48,7 +48,7 @@ struct Outgoing {
     event: Event,
 }
 
-/// Sends while this node is the leader. `page` is the address of the cluster's page.
+/// Sends webhook messages while this node is the leader. `page` is the URL of the web UI.
 pub async fn run(
     catalog: Handle,
     sender: Sender,
@@ -57,7 +57,7 @@ pub async fn run(
 ) {
     let mut effects = catalog.effects();
     let mut sending = FuturesUnordered::new();
-    // One message of each webhook at a time keeps their order.
+    // Send one message per webhook at a time, to keep them in order.
     let mut busy: BTreeSet<WebhookId> = BTreeSet::new();
     loop {
         let mut pause = TICK;
@@ -84,7 +84,7 @@ pub async fn run(
     }
 }
 
-/// The next message of each webhook that has one, and when it may be sent.
+/// The next message of each idle webhook, with the earliest time to send it.
 fn next(catalog: &Catalog, busy: &BTreeSet<WebhookId>) -> Vec<(Outgoing, Option<Timestamp>)> {
     let idle = catalog
         .webhooks()
@@ -112,7 +112,7 @@ async fn changed(effects: &mut broadcast::Receiver<Effect>) {
     }
 }
 
-/// Sends one message and records the answer.
+/// Sends one message and records the response.
 async fn deliver(
     catalog: &Handle,
     sender: &Sender,
@@ -138,7 +138,7 @@ async fn deliver(
         message,
         answer,
     }));
-    // Otherwise it would be sent again at once.
+    // Retry, because a message without a recorded response would be resent immediately.
     for _ in 0..REPORT_TRIES {
         let command = Command::Notify(Only(answered.clone()));
         match catalog.propose(Caller::Node, command).await {

@@ -1,7 +1,7 @@
-//! Tells people by mail what concerns them. The leader sends.
+//! Sends notification emails to users. Runs on the leader.
 //!
-//! What is to be sent is in the catalogue until it is, so the next leader goes on where this one ends. At
-//! worst, a mail comes twice.
+//! A notification stays in the catalogue until it is sent, so the next leader resumes where this
+//! one stopped. At worst, an email is sent twice.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -22,38 +22,38 @@ use tracing::warn;
 use super::mail_template;
 use super::mailer::{Error, Letter, Mailer};
 
-/// Time between two looks at what waits.
+/// Interval for polling the queued notifications.
 const TICK: Duration = Duration::from_secs(5);
-/// Pause after no mail could be sent.
+/// Retry delay when the mail server is unavailable.
 const UNAVAILABLE_PAUSE: Duration = Duration::from_mins(2);
-/// Pause after the server did not accept a mail to a person.
+/// Retry delay after the server rejects an email to one user.
 const REFUSED_PAUSE: Span = Span::from_secs(15 * 60);
-/// Longest time that an invitation waits for the server.
+/// Timeout for sending an invitation.
 const INVITED_WITHIN: Duration = Duration::from_secs(10);
-/// A mail that is refused for so long is given up, as by mail servers.
+/// An email that is still rejected after this long is dropped, as mail servers do.
 const GIVEN_UP_AFTER: Span = Span::from_secs(3 * 86_400);
 
-/// The next mail for a person.
+/// The next email for a user.
 #[derive(Debug)]
 struct Outgoing {
     person: PersonId,
     due: Timestamp,
     last: MessageId,
-    /// `None` if nothing is left to tell.
+    /// `None` if there is nothing left to send.
     letter: Option<Letter>,
 }
 
-/// Sends what waits for people; see [`Self::run`].
+/// Sends the queued notification emails; see [`Self::run`].
 #[derive(Debug)]
 pub struct Service {
     catalog: Handle,
     mailer: Option<Mailer>,
-    /// People whose mail was refused, and when it is sent again.
+    /// Users whose email was rejected, and when to retry.
     refused: BTreeMap<PersonId, Timestamp>,
 }
 
 impl Service {
-    /// Without a mailer, the cluster collects nothing for mails.
+    /// Creates the service. Without a mailer, the cluster queues no notifications.
     pub fn new(catalog: Handle, mailer: Option<Mailer>) -> Self {
         Self {
             catalog,
@@ -81,7 +81,7 @@ impl Service {
         }
     }
 
-    /// Sends all mails whose time has come.
+    /// Sends all emails that are due.
     pub async fn send_due(&mut self, now: Timestamp) -> anyhow::Result<()> {
         let is_on = self.mailer.is_some();
         if self.catalog.read(Catalog::has_mail) != is_on {
@@ -143,13 +143,13 @@ fn due(catalog: &Handle, mailer: &Mailer, now: Timestamp) -> Vec<Outgoing> {
     })
 }
 
-/// Whether somebody who signs in with `name` can get mail.
+/// Whether the user name `name` is an email address.
 pub fn reaches(name: &str) -> bool {
     name.parse::<Address>().is_ok()
 }
 
-/// Sends somebody the link with which they choose a password. `false` if that is not possible: whoever
-/// invites them has the link too.
+/// Emails a user the link for choosing a password. Returns `false` on failure, which is not fatal
+/// because the inviter also gets the link.
 pub async fn invite(mailer: &Mailer, to: &str, path: &str) -> bool {
     let Ok(to) = to.parse::<Address>() else {
         return false;

@@ -1,4 +1,4 @@
-//! Pure: writes the mails that people get, as plain text and as HTML.
+//! Pure: formats notification emails as plain text and as HTML.
 
 #![deny(
     clippy::disallowed_methods,
@@ -20,18 +20,19 @@ use super::mailer::Letter;
 use super::unsubscribe;
 use super::webhook_payload::escaped;
 
-/// Longest text of a comment in characters; the page has the whole one.
+/// Comments are truncated to this many characters. The web UI shows the full text.
 const TEXT_MAX_CHARS: usize = 500;
 
-/// One notice as the person reads it.
+/// One notification in an email.
 struct Item {
     headline: String,
     text: String,
     url: String,
 }
 
-/// The mail about `notices`, with what the person may see at this moment. `None` if nothing is left to
-/// tell, or the person has no address. `page` is the address of the cluster's page.
+/// Builds the email for `notices`, including only those that the user currently has permission to
+/// see. Returns `None` if none remain or the user has no email address. `page` is the URL of the
+/// web UI.
 pub(super) fn about(
     catalog: &Catalog,
     person: PersonId,
@@ -74,7 +75,7 @@ pub(super) fn about(
     })
 }
 
-/// The mail with the link `path`, with which somebody chooses a password.
+/// Builds an invitation email. `path` is the link for choosing a password.
 pub(super) fn invitation(to: Address, id: String, path: &str, page: &str) -> Letter {
     Letter {
         to,
@@ -94,7 +95,7 @@ fn html(body: &str) -> String {
     format!("<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><body>{body}</body></html>\n")
 }
 
-/// `None` if the text was deleted meanwhile.
+/// Returns `None` if the comment has since been deleted.
 fn item(catalog: &Catalog, notice: &Notice, filename: &str, page: &str) -> Option<Item> {
     let (place, text) = match notice.remark {
         Remark::Verdict(_) | Remark::Asked => (String::new(), ""),

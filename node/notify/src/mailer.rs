@@ -1,4 +1,4 @@
-//! Sends mail through the server in `cluster.toml`.
+//! Sends email through the SMTP server configured in `cluster.toml`.
 
 use std::fmt;
 use std::sync::Arc;
@@ -16,18 +16,18 @@ use lettre::{Address, AsyncSmtpTransport, AsyncTransport as _, Message, Tokio1Ex
 use node_base::config::{Mail, MailTls, WebOrigin};
 use node_base::runtime;
 
-/// Time limit for each answer of the server.
+/// Timeout for each response from the server.
 const ANSWER_WITHIN: Duration = Duration::from_secs(20);
 
 type Server = AsyncSmtpTransport<Tokio1Executor>;
 
-/// Sends mail; cheap to clone.
+/// Sends email. Cheap to clone.
 #[derive(Clone)]
 pub struct Mailer {
     settings: Arc<Mail>,
     /// The password, if it is not in a file.
     password: Option<Arc<str>>,
-    /// Address of the cluster's page, to which all links lead.
+    /// URL of the web UI, which is the base of all links.
     page: WebOrigin,
 }
 
@@ -39,32 +39,33 @@ impl fmt::Debug for Mailer {
     }
 }
 
-/// A mail to one person.
+/// An email to one user.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Letter {
     pub to: Address,
-    /// The same for the same content, so that mail programs show a mail that comes twice only once.
+    /// The `Message-ID`. It is the same for the same content, so that mail clients can hide
+    /// duplicates.
     pub id: String,
     pub subject: String,
     pub text: String,
     pub html: String,
-    /// Address that stops such mail when a mail program sends a POST to it (RFC 8058).
+    /// The one-click unsubscribe URL (RFC 8058).
     pub stop: Option<String>,
 }
 
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// Others may be accepted.
+    /// The server rejected this email, but may accept others.
     #[error("the mail server does not accept a mail: {0:#}")]
     Refused(#[source] smtp::Error),
-    /// No mail can be sent.
+    /// No email can be sent at the moment.
     #[error("cannot send mail: {0:#}")]
     Unavailable(#[from] anyhow::Error),
 }
 
 impl Mailer {
-    /// `None` without a server, or without a public address for the links. `password` counts if the
-    /// settings name no file.
+    /// Returns `None` if there is no server, or no public URL for the links. `password` is used if
+    /// the settings name no password file.
     pub fn new(
         settings: &Mail,
         password: Option<String>,
@@ -82,7 +83,7 @@ impl Mailer {
         self.settings.digest_hour
     }
 
-    /// Address of the cluster's page.
+    /// URL of the web UI.
     pub fn page(&self) -> &str {
         self.page.as_str()
     }
@@ -100,10 +101,10 @@ impl Mailer {
         })
     }
 
-    /// Signs in to the server, without sending anything.
+    /// Connects and authenticates to the server without sending anything.
     ///
     /// # Errors
-    /// The server cannot be reached, or does not let the cluster in.
+    /// The server is unreachable or rejects the cluster.
     pub async fn check(&self) -> anyhow::Result<()> {
         let server = self.server().await?;
         let is_ready = server.test_connection().await.map_err(plain)?;
@@ -113,7 +114,7 @@ impl Mailer {
 
     async fn server(&self) -> anyhow::Result<Server> {
         let mailer = self.clone();
-        // The certificates of the system and the password are in files.
+        // This blocks while it reads the system's certificates and the password file.
         runtime::blocking(move || mailer.open()).await
     }
 
@@ -150,7 +151,7 @@ impl Mailer {
         Ok(password.trim_end_matches(['\r', '\n']).to_owned())
     }
 
-    /// Name of the cluster's page, without a port.
+    /// The web UI's host name, without the port.
     fn domain(&self) -> &str {
         let authority = self.page.authority();
         authority
@@ -167,7 +168,7 @@ impl Mailer {
             html,
             stop,
         } = letter;
-        // Names of files and people are in it, and a line feed would begin another header.
+        // The subject contains file and user names, in which a newline could inject a header.
         let subject = subject.replace(char::is_control, " ");
         let mut message = Message::builder()
             .from(self.settings.from.parse::<Mailbox>()?)
@@ -181,7 +182,7 @@ impl Mailer {
                 .headers_mut()
                 .insert_raw(HeaderValue::new(name, value));
         };
-        // Keeps programs that answer for people on holiday from answering (RFC 3834).
+        // Suppresses out-of-office replies (RFC 3834).
         add("Auto-Submitted", "auto-generated".to_owned());
         if let Some(stop) = stop {
             add("List-Unsubscribe", format!("<{stop}>"));
@@ -194,7 +195,7 @@ impl Mailer {
     }
 }
 
-/// The innermost reason, such as a refused connection.
+/// Reduces an error to its root cause, such as a refused connection.
 fn plain(error: smtp::Error) -> anyhow::Error {
     let error = anyhow::Error::from(error);
     anyhow::anyhow!("{}", error.root_cause())

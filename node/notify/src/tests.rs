@@ -1,5 +1,7 @@
-//! Sends to servers on loopback that the tests start. Names of the tests lead there, and the check of
-//! addresses is replaced where something has to arrive.
+//! Tests of webhook delivery, against receivers on loopback.
+//!
+//! A fake resolver maps the test names to loopback. Tests in which a message must arrive also
+//! replace the address check.
 
 use std::collections::VecDeque;
 use std::io;
@@ -22,13 +24,13 @@ use tokio::sync::mpsc;
 use super::webhook_target::{self, Refused};
 use super::*;
 
-/// A request that a receiver got.
+/// A request that arrived at a receiver.
 struct Got {
     headers: HeaderMap,
     body: String,
 }
 
-/// Answers of a receiver, in order; then 204.
+/// A receiver's responses, in order. After these it responds with 204.
 type Answers = Arc<Mutex<VecDeque<(StatusCode, String)>>>;
 
 struct Receiver {
@@ -68,7 +70,7 @@ impl Receiver {
     }
 }
 
-/// Leads every name to `address`.
+/// A sender that resolves every name to `address`.
 fn sender(
     address: &'static str,
     check: impl Fn(IpAddr, &[IpAddr]) -> Result<(), Refused> + Send + Sync + 'static,
@@ -88,7 +90,7 @@ async fn propose(catalog: &Handle, command: NotifyCommand) {
     catalog.propose(Caller::Node, command).await.unwrap();
 }
 
-/// A catalogue with a webhook at `url`, and a message that waits for it.
+/// A catalogue with a webhook at `url` and one queued message.
 async fn told(url: String) -> Handle {
     let catalog = Handle::in_memory(NodeId(1));
     let webhook = webhook_id();
@@ -105,7 +107,7 @@ async fn told(url: String) -> Handle {
     catalog
 }
 
-/// Sends until the message has an answer.
+/// Runs the service until the message has a response.
 async fn answer(catalog: &Handle, sender: Sender) -> Answer {
     let stop = CancellationToken::new();
     let service = run(catalog.clone(), sender, None, stop.clone());
@@ -190,11 +192,11 @@ async fn a_redirection_is_a_failure() {
     assert!(is_failing);
 }
 
-/// The name is looked up once for each connection, and that very address is checked.
+/// DNS rebinding: the name is resolved once per connection, and that same address is checked.
 #[tokio::test]
 async fn a_name_that_changes_is_checked_again() {
     let mut inside = Receiver::start("127.0.0.1", &[]).await;
-    // Nobody else uses this address, so the port is free there too.
+    // Nothing else uses this address, so the port is free there too.
     let listener = TcpListener::bind(("127.0.0.2", inside.port)).await;
     let mut outside = Receiver::serve(listener.unwrap(), inside.port, &[]);
     let catalog = told(format!("http://hooks.test:{}/", outside.port)).await;

@@ -1,4 +1,4 @@
-//! Pure: the links with which people stop their mail without signing in.
+//! Pure: signed unsubscribe links, which work without signing in.
 
 #![deny(
     clippy::disallowed_methods,
@@ -13,17 +13,17 @@ use catalog::playback::Secret;
 use protocol::id::PersonId;
 use ring::hmac;
 
-/// Where such a link leads, below the address of the page.
+/// Path of an unsubscribe link, relative to the web UI's URL.
 const PATH: &str = "/api/v1/mail/stop?code=";
 
-/// The path of a person's link.
+/// The path of a user's unsubscribe link.
 pub(super) fn path(key: &Secret, person: PersonId) -> String {
     let signature = hmac::sign(&hmac_key(key), text(person).as_bytes());
     let signature = URL_SAFE_NO_PAD.encode(signature);
     format!("{PATH}{person}.{signature}")
 }
 
-/// The person whose link has this code.
+/// Verifies the code of an unsubscribe link, and returns its user.
 pub fn person(catalog: &Catalog, code: &str) -> Option<PersonId> {
     let (person, signature) = code.split_once('.')?;
     let person: PersonId = person.parse().ok()?;
@@ -37,7 +37,7 @@ fn hmac_key(Secret(key): &Secret) -> hmac::Key {
     hmac::Key::new(hmac::HMAC_SHA256, key)
 }
 
-/// The key may sign other things one day.
+/// The text to sign. It names its purpose, in case the key is later used for other signatures.
 fn text(person: PersonId) -> String {
     format!("stop mail to {person}")
 }

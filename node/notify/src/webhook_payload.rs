@@ -1,6 +1,7 @@
-//! Pure: writes and signs the messages of webhooks.
+//! Pure: formats and signs webhook messages.
 //!
-//! Headers and signature follow Standard Webhooks 1.0, so that receivers can use its libraries.
+//! The headers and the signature follow Standard Webhooks 1.0, so that receivers can use its
+//! libraries.
 
 #![deny(
     clippy::disallowed_methods,
@@ -29,7 +30,7 @@ struct Body<'a> {
     data: Data<'a>,
 }
 
-/// What a receiver needs to decide what to do.
+/// The details of the event.
 #[derive(Debug, Default, Serialize)]
 struct Data<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -40,17 +41,17 @@ struct Data<'a> {
     /// Names of the bins that the video is in.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     bins: Vec<&'a str>,
-    /// Counts the versions of a film from one.
+    /// The video's version number, starting at 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     version: Option<usize>,
-    /// Address of the page, if `http.public_url` is set.
+    /// Link to the web UI, if `http.public_url` is set.
     #[serde(skip_serializing_if = "Option::is_none")]
     url: Option<String>,
     #[serde(skip_serializing_if = "str::is_empty")]
     author: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
     marker: Option<MarkerId>,
-    /// First frame of the note.
+    /// First frame of the comment.
     #[serde(skip_serializing_if = "Option::is_none")]
     frame: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -59,7 +60,7 @@ struct Data<'a> {
     verdict: Option<Decision>,
     #[serde(skip_serializing_if = "Option::is_none")]
     share: Option<ShareId>,
-    /// Title of the link.
+    /// Title of the review link.
     #[serde(skip_serializing_if = "Option::is_none")]
     title: Option<&'a str>,
 }
@@ -70,7 +71,7 @@ struct Project<'a> {
     name: &'a str,
 }
 
-/// The body of a message. `page` is the address of the cluster's page.
+/// Builds the body of a message. `page` is the URL of the web UI.
 pub(super) fn body(
     catalog: &Catalog,
     event: &Event,
@@ -92,7 +93,7 @@ pub(super) fn body(
 
 fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<'a> {
     let project = catalog.project(event.project);
-    // Another project may have it by now, whose bins are not for this receiver.
+    // The video may have moved to another project, whose bins this receiver must not see.
     let video = event.video.and_then(|id| catalog.video(id));
     let video = video.filter(|video| *video.project == event.project);
     let bins = video.into_iter().flat_map(|video| &video.labels.bins);
@@ -136,7 +137,8 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
     data
 }
 
-/// One line for a channel. Texts of people cannot call anybody or pretend to be a link.
+/// Formats a one-line Slack message. User input is escaped, so that it cannot create mentions or
+/// links.
 fn slack_text(event: &Event, data: &Data<'_>) -> String {
     let subject = escaped(&event.subject);
     let subject = match &data.url {
@@ -169,7 +171,7 @@ fn slack_text(event: &Event, data: &Data<'_>) -> String {
     }
 }
 
-/// Text that Slack and HTML show as it is: without this, `<!channel>` calls everybody.
+/// Escapes text for Slack and HTML. Otherwise `<!channel>` would notify the whole channel.
 pub(super) fn escaped(text: &str) -> String {
     text.replace('&', "&amp;")
         .replace('<', "&lt;")
@@ -193,7 +195,7 @@ pub(super) fn signatures<'a>(
     all.join(" ")
 }
 
-/// A secret as receivers enter it.
+/// Formats a secret as receivers expect it: `whsec_` followed by base64.
 pub fn secret_text(Secret(secret): &Secret) -> String {
     format!("whsec_{}", STANDARD.encode(secret))
 }
@@ -249,7 +251,7 @@ mod tests {
         assert!(text.contains("&lt;!channel&gt;"), "{text}");
     }
 
-    /// Made with Python's `hmac` and `base64`.
+    /// The expected values were computed with Python's `hmac` and `base64`.
     #[test]
     fn signatures_are_those_of_standard_webhooks() {
         let secrets = [Secret([7; 32]), Secret([8; 32])];

@@ -1,4 +1,4 @@
-//! Sends one message over HTTP, to addresses that [`target`] allows.
+//! Sends a webhook message over HTTP, only to addresses that [`target`] allows.
 
 use std::fmt;
 use std::io;
@@ -20,11 +20,11 @@ use tokio::sync::OnceCell;
 use super::webhook_payload;
 use super::webhook_target::{self, Refused};
 
-/// Time limit for an answer.
+/// Timeout for the response.
 const ANSWER_WITHIN: Duration = Duration::from_secs(15);
 
 type Lookup = Arc<dyn Fn(String) -> BoxFuture<'static, io::Result<Vec<IpAddr>>> + Send + Sync>;
-/// Host and port of the cluster's own machines.
+/// Returns the `host:port` addresses of the cluster's own machines.
 type Own = Arc<dyn Fn() -> Vec<String> + Send + Sync>;
 type Check = Arc<dyn Fn(IpAddr, &[IpAddr]) -> Result<(), Refused> + Send + Sync>;
 
@@ -41,7 +41,7 @@ impl fmt::Debug for Sender {
     }
 }
 
-/// Looks up names, and refuses what they lead to.
+/// A DNS resolver that rejects names which resolve to a forbidden address.
 #[derive(Clone)]
 struct Names {
     lookup: Lookup,
@@ -50,8 +50,8 @@ struct Names {
 }
 
 impl Sender {
-    /// `configured` are host and port of the machines in the configuration, `private` the private
-    /// networks that may get messages.
+    /// `configured` lists the `host:port` addresses of the machines in the configuration. `private`
+    /// lists the private networks that are allowed as targets.
     pub fn new(catalog: Handle, configured: Vec<String>, private: Vec<IpNet>) -> Self {
         let own: Own = Arc::new(move || {
             let announced = catalog.read(|catalog| {
@@ -96,7 +96,7 @@ impl Sender {
         now: Timestamp,
     ) -> anyhow::Result<Answer> {
         let url = Url::parse(&webhook.url.0)?;
-        // Names are checked when they are looked up, which does not happen for these.
+        // IP literals bypass the resolver and its check, so check them here.
         let host = url.host_str().unwrap_or_default();
         if let Ok(address) = host.trim_matches(['[', ']']).parse() {
             (self.names.check)(address, &self.names.own().await)?;
@@ -118,7 +118,8 @@ impl Sender {
         Ok(Answer::Status(response.status().as_u16()))
     }
 
-    /// Made at the first use, since it loads all certificates of the system.
+    /// The HTTP client. It is created on first use, because it loads all of the system's
+    /// certificates.
     async fn client(&self) -> anyhow::Result<&Client> {
         let names = self.names.clone();
         let make = move || {
@@ -126,8 +127,8 @@ impl Sender {
             let client = Client::builder()
                 .user_agent(concat!("reelmesh/", env!("CARGO_PKG_VERSION")))
                 .redirect(reqwest::redirect::Policy::none())
-                // A proxy would look up names itself, and a connection that is kept would be used
-                // after its name has changed.
+                // A proxy would resolve names itself, and a pooled connection would still be used
+                // after its DNS record has changed.
                 .no_proxy()
                 .pool_max_idle_per_host(0)
                 .dns_resolver(names)
@@ -141,7 +142,7 @@ impl Sender {
     }
 }
 
-/// The innermost reason, such as a refused address, without the address of the receiver.
+/// Reduces an error to its root cause, such as a forbidden address, without the receiver's URL.
 fn root_cause(error: reqwest::Error) -> anyhow::Error {
     if error.is_timeout() {
         return anyhow::anyhow!("no answer within {} s", ANSWER_WITHIN.as_secs());
@@ -163,14 +164,14 @@ impl Names {
             let host = host.trim_matches(['[', ']']);
             match host.parse() {
                 Ok(address) => vec![address],
-                // A machine that has no address cannot get a message either.
+                // A machine whose name does not resolve has no address to block.
                 Err(_) => (self.lookup)(host.to_owned()).await.unwrap_or_default(),
             }
         });
         join_all(found).await.into_iter().flatten().collect()
     }
 
-    /// The addresses behind a name, if all of them may get messages.
+    /// Resolves `host`. Fails unless all of its addresses are allowed.
     async fn find(self, host: String) -> anyhow::Result<Vec<SocketAddr>> {
         let own = self.own().await;
         let found = (self.lookup)(host).await?;

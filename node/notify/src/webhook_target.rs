@@ -1,8 +1,8 @@
-//! Pure: decides to which addresses messages may be sent.
+//! Pure: decides which IP addresses webhooks can be sent to, to prevent SSRF.
 //!
-//! Whoever manages a project can enter an address, and the cluster connects to it from inside the
-//! company's network. So addresses are checked when a connection is made, not when a name is entered,
-//! which may lead somewhere else later.
+//! Any project manager can enter a URL, and the cluster connects to it from inside the company's
+//! network. A name can resolve to a different address later (DNS rebinding), so addresses are
+//! checked on every connection, not when the URL is entered.
 
 #![deny(
     clippy::disallowed_methods,
@@ -14,8 +14,8 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use ipnet::{IpNet, Ipv4Net, Ipv6Net};
 
-/// Addresses at which clouds tell a machine its credentials, or manage it. Those of IPv4 that are
-/// link-local need no entry.
+/// Cloud metadata and management endpoints, which can expose credentials. Link-local IPv4 addresses
+/// are already blocked and are not listed.
 const METADATA: [IpAddr; 5] = [
     // Azure.
     IpAddr::V4(Ipv4Addr::new(168, 63, 129, 16)),
@@ -29,15 +29,15 @@ const METADATA: [IpAddr; 5] = [
     IpAddr::V6(Ipv6Addr::new(0xfd20, 0xce, 0, 0, 0, 0, 0, 0x254)),
 ];
 
-/// Networks of IPv4 to which nothing is ever sent.
+/// IPv4 networks that are always blocked.
 const NEVER_V4: [Ipv4Net; 6] = [
     // This network.
     Ipv4Net::new_assert(Ipv4Addr::UNSPECIFIED, 8),
     // Loopback.
     Ipv4Net::new_assert(Ipv4Addr::new(127, 0, 0, 0), 8),
-    // Link-local, with the metadata of most clouds.
+    // Link-local, which includes the metadata service of most clouds.
     Ipv4Net::new_assert(Ipv4Addr::new(169, 254, 0, 0), 16),
-    // Reserved for protocols.
+    // IETF protocol assignments.
     Ipv4Net::new_assert(Ipv4Addr::new(192, 0, 0, 0), 24),
     // Multicast.
     Ipv4Net::new_assert(Ipv4Addr::new(224, 0, 0, 0), 4),
@@ -45,29 +45,29 @@ const NEVER_V4: [Ipv4Net; 6] = [
     Ipv4Net::new_assert(Ipv4Addr::new(240, 0, 0, 0), 4),
 ];
 
-/// Networks of IPv4 that are not part of the internet.
+/// Private IPv4 networks.
 const PRIVATE_V4: [Ipv4Net; 5] = [
     Ipv4Net::new_assert(Ipv4Addr::new(10, 0, 0, 0), 8),
-    // Shared by customers of a provider, and used by VPNs.
+    // Carrier-grade NAT, also used by VPNs.
     Ipv4Net::new_assert(Ipv4Addr::new(100, 64, 0, 0), 10),
     Ipv4Net::new_assert(Ipv4Addr::new(172, 16, 0, 0), 12),
     Ipv4Net::new_assert(Ipv4Addr::new(192, 168, 0, 0), 16),
-    // For measurements.
+    // Benchmarking.
     Ipv4Net::new_assert(Ipv4Addr::new(198, 18, 0, 0), 15),
 ];
 
-/// Networks of IPv6 that are part of the internet.
+/// The global unicast range of IPv6.
 const PUBLIC_V6: Ipv6Net = Ipv6Net::new_assert(Ipv6Addr::new(0x2000, 0, 0, 0, 0, 0, 0, 0), 3);
 const UNIQUE_LOCAL_V6: Ipv6Net = Ipv6Net::new_assert(Ipv6Addr::new(0xfc00, 0, 0, 0, 0, 0, 0, 0), 7);
 
-/// Prefix of mapped addresses, such as `::ffff:127.0.0.1`.
+/// Prefix of IPv4-mapped addresses, such as `::ffff:127.0.0.1`.
 const MAPPED: [u8; 12] = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff];
 /// Prefix of addresses that NAT64 translates (RFC 6052).
 const NAT64: [u8; 12] = [0, 0x64, 0xff, 0x9b, 0, 0, 0, 0, 0, 0, 0, 0];
 /// Prefix of 6to4 (RFC 3056).
 const SIX_TO_FOUR: [u8; 2] = [0x20, 0x02];
 
-/// Why nothing is sent to an address.
+/// Why an address is blocked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Refused {
     #[error("{0} is an address of this machine, of the cluster or of a cloud's metadata")]
@@ -78,8 +78,8 @@ pub(super) enum Refused {
     Private(IpAddr),
 }
 
-/// Checks `address`; `own` are the addresses of the cluster, `allowed` private networks with
-/// receivers.
+/// Checks `address`. `own` lists the cluster's addresses, and `allowed` the private networks that
+/// are allowed as targets.
 pub(super) fn check(address: IpAddr, own: &[IpAddr], allowed: &[IpNet]) -> Result<(), Refused> {
     let inner = embedded(address);
     let is_own = own.iter().any(|one| embedded(*one) == inner);
@@ -99,12 +99,12 @@ pub(super) fn check(address: IpAddr, own: &[IpAddr], allowed: &[IpNet]) -> Resul
 fn is_never(address: IpAddr) -> bool {
     match address {
         IpAddr::V4(v4) => NEVER_V4.iter().any(|network| network.contains(&v4)),
-        // Loopback, link-local, multicast and everything that has no use yet.
+        // Loopback, link-local, multicast and all unassigned ranges.
         IpAddr::V6(v6) => !PUBLIC_V6.contains(&v6) && !UNIQUE_LOCAL_V6.contains(&v6),
     }
 }
 
-/// The IPv4 address to which an IPv6 address leads, if it contains one.
+/// The IPv4 address embedded in an IPv6 address, or else the address itself.
 fn embedded(address: IpAddr) -> IpAddr {
     let IpAddr::V6(v6) = address else {
         return address;

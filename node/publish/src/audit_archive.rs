@@ -1,5 +1,6 @@
-//! Keeps the history beyond what fits into the catalogue: its oldest entries move into files in the
-//! origin, one line for each entry.
+//! Archives the oldest audit log entries from the catalogue to files in the origin.
+//!
+//! Each file has one JSON line per entry.
 
 use std::time::Duration;
 
@@ -22,25 +23,26 @@ use tracing::{info, warn};
 
 use super::mounted;
 
-/// Longest time between two checks.
+/// Maximum interval between checks.
 const EVERY: Duration = Duration::from_mins(1);
-/// Entries that stay in the catalogue, and entries in one file. The catalogue drops the oldest ones
-/// above 50 000, so there is time while the origin is unavailable.
+/// Entries to keep in the catalogue, and entries per file. The catalogue only starts dropping
+/// entries above 50 000, which leaves headroom while the origin is unavailable.
 const SIZES: (usize, usize) = (30_000, 10_000);
 /// Folder of the files in the origin.
 const FOLDER: &str = "trail";
-/// Largest file in bytes: each entry has a few hundred.
+/// Maximum file size. Each entry takes a few hundred bytes.
 const FILE_MAX_BYTES: u64 = 64 << 20;
 
-/// An entry as it is written.
+/// An entry as it is stored in a file.
 #[derive(Debug, Serialize, Deserialize)]
 struct Line {
     number: u64,
     at: Timestamp,
-    /// The account that made the change, or `None` for a command on a machine.
+    /// The account that made the change. `None` for a guest, or for a CLI command on a node's
+    /// machine.
     account: Option<BlobHash>,
     node: Option<NodeId>,
-    /// The link and the guest, for somebody without an account.
+    /// The review link and the guest, if a guest made the change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     guest: Option<(ShareId, GuestId)>,
     action: String,
@@ -94,7 +96,7 @@ impl From<Line> for Entry {
     }
 }
 
-/// A file of entries; its name says what is in it.
+/// An archive file. Its name encodes the range of entries in it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Archived {
     key: String,
@@ -106,7 +108,7 @@ struct Archived {
 
 impl Archived {
     fn new(first: &Entry, last: &Entry) -> Self {
-        // The seal makes the name one that nobody can guess.
+        // The entry's chain hash makes the name unguessable.
         let name = format!(
             "{:012}-{:012}-{}-{}.jsonl",
             first.number,
@@ -155,7 +157,7 @@ async fn read(origin: &Origin, file: &Archived) -> Result<Vec<Entry>, origin::Er
     Ok(blocking(parse).await)
 }
 
-/// The archived entries right before `number`, newest first: those of one file.
+/// Up to one file's worth of the archived entries just before `number`, newest first.
 ///
 /// # Errors
 /// The origin cannot be read.
@@ -165,7 +167,7 @@ pub async fn before(origin: &Origin, number: u64) -> Result<Vec<Entry>, origin::
         let mut entries = read(origin, file).await?;
         entries.retain(|entry| entry.number < number);
         entries.reverse();
-        // One that is damaged hides no others.
+        // Skip a corrupt file, so that it does not hide older ones.
         if !entries.is_empty() {
             return Ok(entries);
         }
@@ -173,7 +175,7 @@ pub async fn before(origin: &Origin, number: u64) -> Result<Vec<Entry>, origin::
     Ok(Vec::new())
 }
 
-/// The archived entries right after `number`, oldest first: those of one file.
+/// Up to one file's worth of the archived entries just after `number`, oldest first.
 ///
 /// # Errors
 /// The origin cannot be read.
@@ -189,7 +191,7 @@ pub async fn after(origin: &Origin, number: u64) -> Result<Vec<Entry>, origin::E
     Ok(Vec::new())
 }
 
-/// Task of the leader: archives the oldest entries, and deletes those that are older than `kept_for`.
+/// On the leader, archives the oldest entries and deletes those older than `kept_for`.
 pub async fn run(
     catalog: Handle,
     origin: Origin,
@@ -198,14 +200,14 @@ pub async fn run(
 ) {
     let mut effects = catalog.effects();
     loop {
-        // What is left now waits for the origin or for another leader.
+        // If the catalogue is still full, the origin is unavailable or another node is the leader.
         let is_stuck = catalog.read(|catalog| is_full(catalog, SIZES));
         let full = full(&catalog, &mut effects);
         let pause = async {
             if is_stuck {
                 tokio::time::sleep(EVERY).await;
             } else {
-                // Either way it is time for a check.
+                // Check after a timeout too.
                 let _ = tokio::time::timeout(EVERY, full).await;
             }
         };
@@ -222,7 +224,7 @@ pub async fn run(
     }
 }
 
-/// Whether the catalogue has a file of entries more than it keeps.
+/// Whether the catalogue has enough excess entries to fill a file.
 fn is_full(catalog: &Catalog, (kept, in_one_file): (usize, usize)) -> bool {
     catalog.history_len() >= kept + in_one_file
 }
@@ -242,7 +244,7 @@ async fn full(catalog: &Handle, effects: &mut broadcast::Receiver<Effect>) {
     }
 }
 
-/// Deletes what is too old, and archives until the catalogue has no more than it keeps.
+/// Deletes expired entries, then archives until too few excess entries remain to fill a file.
 pub async fn tidy(
     catalog: &Handle,
     origin: &Origin,
@@ -279,7 +281,8 @@ async fn delete_old(catalog: &Handle, origin: &Origin, kept_for: Span) -> anyhow
     Ok(())
 }
 
-/// Moves the oldest entries into a file. `false` if there are too few, or the origin is not there.
+/// Moves the oldest entries into a file. Returns `false` if there are too few or the origin is not
+/// mounted.
 async fn archive(
     catalog: &Handle,
     origin: &Origin,
@@ -359,7 +362,8 @@ mod tests {
     async fn old_entries_move_into_files_and_are_found_there() {
         let (catalog, origin) = (history(13).await, Origin::in_memory());
         let first = catalog.read(|catalog| (**catalog.history_after(0).next().unwrap()).clone());
-        // All at once: new ones may come faster than one file a minute.
+        // One call archives all excess entries, because they can arrive faster than one file per
+        // minute.
         tidy(&catalog, &origin, None, (4, 4)).await.unwrap();
         assert_eq!(catalog.read(Catalog::history_len), 5);
         assert_eq!(numbers(&before(&origin, 9).await.unwrap()), [8, 7, 6, 5]);
@@ -368,7 +372,7 @@ mod tests {
         assert_eq!(numbers(&after(&origin, 6).await.unwrap()), [7, 8]);
         assert_eq!(after(&origin, 8).await.unwrap(), []);
         assert_eq!(after(&origin, 0).await.unwrap()[0], first);
-        // The chain goes on over all of them.
+        // The hash chain is unbroken across files.
         let mut all = after(&origin, 0).await.unwrap();
         all.extend(after(&origin, 4).await.unwrap());
         assert!(

@@ -1,4 +1,4 @@
-//! Publishes a local file by hard link, where the origin is a folder on the same file system.
+//! Publishes a file by hard link, if the origin is a folder on the same file system.
 //!
 //! Nothing is copied or written twice.
 
@@ -6,7 +6,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// Temporary names that are tried for a link. Each one that is taken was left by a crash.
+/// Number of temporary names to try for a link. Names that are in use were left by crashes.
 const DRAFTS_MAX: u32 = 64;
 
 /// Links `source` as the object at `parts` below `folder`. The file must already be synced and
@@ -21,7 +21,7 @@ pub(super) fn adopt<'a>(
 ) -> io::Result<()> {
     let mut target = folder.to_owned();
     for part in parts {
-        // `object_store` encodes all other names.
+        // `object_store` would percent-encode any other name.
         let plain = part
             .bytes()
             .all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-'));
@@ -47,7 +47,7 @@ pub(super) fn adopt<'a>(
     sync(within)
 }
 
-/// Links to a temporary name as `object_store` uses it, which its listings leave out.
+/// Links `source` to a temporary name of the form that `object_store` uses and omits from listings.
 fn link(source: &Path, target: &Path) -> io::Result<PathBuf> {
     for number in 1..=DRAFTS_MAX {
         let mut name = target.as_os_str().to_owned();

@@ -32,7 +32,7 @@ pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Smaller bodies, such as playlists, are not queued behind larger ones.
 const LARGE_BYTES: usize = 256 << 10;
 
-/// Lowest throughput, per second, that is assumed for data in the kernel's send buffer.
+/// Minimum throughput, in bytes per second, that is assumed for data in the kernel's send buffer.
 const SLOWEST_BYTES: usize = 16 << 10;
 
 /// The kernel closes a connection on which no data was acknowledged for this long.
@@ -42,7 +42,7 @@ const DEAD_AFTER: Duration = Duration::from_secs(30);
 #[derive(Debug, Clone)]
 pub(super) struct Connector {
     certificates: Vec<reqwest::Certificate>,
-    /// Longest time without progress.
+    /// Maximum time without progress.
     still: Duration,
     flow: Arc<Flow>,
 }
@@ -208,7 +208,7 @@ impl Client {
             if size < LARGE_BYTES || waited > patience {
                 return None;
             }
-            // Without credentials: a refusal also shows that the store answers.
+            // Probe without credentials: even a rejection shows that the store is responding.
             let asked = self.http.head(url.clone()).timeout(self.still).send();
             tokio::select! {
                 answer = call.as_mut() => return Some(answer),
@@ -267,7 +267,7 @@ impl Body for TimedBody {
     }
 }
 
-/// Classifies the error, since `object_store` retries by its kind.
+/// Classifies the error, because `object_store` decides by its kind whether to retry.
 fn told(error: reqwest::Error) -> HttpError {
     // The URL may contain a signature.
     let error = error.without_url();

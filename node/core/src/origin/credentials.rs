@@ -1,6 +1,6 @@
 //! Reads S3 credentials from `~/.aws/credentials` and `~/.aws/config`.
 //!
-//! Also reports settings in these files and Google's that a node does not support. All other
+//! Also reports unsupported settings in these files and in Google's credentials file. All other
 //! sources (environment, web identity, container and instance metadata) are handled by
 //! `object_store`.
 
@@ -17,7 +17,7 @@ use serde::Deserialize;
 use super::Error;
 use super::open::Environment;
 
-/// Largest file that is read.
+/// Maximum size of a credentials file.
 const BYTES_MAX: u64 = 1 << 20;
 
 /// The file is read again after this long, since other tools renew the credentials in it.
@@ -36,7 +36,8 @@ const OTHER_WAYS: [&str; 5] = [
 #[derive(Debug)]
 pub(super) enum Profile {
     Keys(SharedFile),
-    /// The unsupported setting that it uses instead of keys, as part of a sentence.
+    /// The profile uses an unsupported setting instead of keys. Holds the explanation, as part of a
+    /// sentence.
     Unsupported(String),
     Nothing,
 }
@@ -144,8 +145,7 @@ impl CredentialProvider for SharedFile {
             // The lock cannot be poisoned: nothing below panics.
             let mut standing = self.read.lock().unwrap_or_else(PoisonError::into_inner);
             if standing.0.elapsed() > FRESH {
-                // If the file is just being written, the previous credentials are the better
-                // choice.
+                // If the file is being rewritten right now, keep the previous credentials.
                 let keys = read(&self.path, &self.profile).map(Arc::new);
                 let keys = keys.unwrap_or_else(|| Arc::clone(&standing.1));
                 *standing = (Instant::now(), keys);

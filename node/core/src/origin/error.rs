@@ -53,7 +53,7 @@ impl Error {
         matches!(self, Self::NotFound { .. })
     }
 
-    /// What the store said, for messages that name the object themselves.
+    /// The store's error without the object's key, for messages that already name the object.
     pub fn reason(&self) -> String {
         match self {
             Self::Store { said, mend, .. } => format!("{said}{}", hint(*mend)),

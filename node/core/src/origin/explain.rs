@@ -8,13 +8,13 @@
     clippy::iter_over_hash_type
 )]
 
-/// Longest text of the store that is shown.
+/// Maximum length of the store's message that is shown.
 const SAID_MAX: usize = 300;
 
 /// An explained error.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Explanation {
-    /// What the store answered, or how the request failed.
+    /// The store's error message, or how the request failed.
     pub(super) said: String,
     /// The remedy, if known.
     pub(super) mend: Option<&'static str>,
@@ -37,7 +37,7 @@ pub enum Class {
 /// Remedy if no credentials are configured and the machine's metadata service has none.
 pub(super) const NO_CREDENTIALS: &str = "no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY or GOOGLE_APPLICATION_CREDENTIALS in the environment of the node";
 
-/// Known error codes and texts with their remedies; the first match counts.
+/// Known error codes and texts with their remedies. The first match wins.
 const KNOWN: [(&[&str], Class, &str); 17] = [
     (
         &[
@@ -58,7 +58,7 @@ const KNOWN: [(&[&str], Class, &str); 17] = [
             "169.254.169.254",
             "169.254.170.2",
             "metadata.google.internal",
-            // If `AWS_METADATA_ENDPOINT` has another address.
+            // These paths also match if `AWS_METADATA_ENDPOINT` changes the address.
             "/latest/api/token",
             "/latest/meta-data/",
         ],
@@ -171,7 +171,7 @@ const KNOWN: [(&[&str], Class, &str); 17] = [
     ),
 ];
 
-/// Explains the texts of an error and its sources, outermost first.
+/// Explains an error, given its message and those of its sources, outermost first.
 pub(super) fn explain(chain: &[String]) -> Explanation {
     let whole = chain.join(": ");
     let root = chain.last().map_or("", String::as_str);
@@ -220,7 +220,7 @@ fn metadata(text: &str) -> &str {
         .unwrap_or("")
 }
 
-/// `... status code: 403 Forbidden: ...`
+/// Extracts the HTTP status from a text such as `... status code: 403 Forbidden: ...`.
 fn status(text: &str) -> Option<u16> {
     let (_, rest) = text.split_once("status code: ")?;
     rest.get(..3)?.parse().ok()

@@ -1,4 +1,4 @@
-//! An in-memory S3 server for tests, which can imitate the faults of other stores.
+//! An in-memory S3 server for tests, which can simulate the quirks of other stores.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -65,7 +65,7 @@ impl FakeStore {
         store
     }
 
-    /// The same over TLS, with a certificate of an authority of its own; returns that in PEM form.
+    /// Starts a store with TLS and a self-signed certificate, which is returned as PEM.
     pub fn start_with_tls() -> (Self, String) {
         drop(rustls::crypto::ring::default_provider().install_default());
         let made = rcgen::generate_simple_self_signed(vec!["127.0.0.1".to_owned()]).unwrap();
@@ -90,7 +90,7 @@ impl FakeStore {
         (store, made.cert.pem())
     }
 
-    /// An `[origin]` section for it, with the bucket `films`.
+    /// An `[origin]` section for this store, with the bucket `films`.
     pub fn section(&self) -> config::Origin {
         config::Origin {
             url: "s3://films".to_owned(),

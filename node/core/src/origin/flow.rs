@@ -1,7 +1,8 @@
 //! Adapts the number of concurrent uploads to a store, and detects stalled ones.
 //!
 //! A slow connection gains nothing from concurrent uploads: each object takes longer, and all of
-//! them are lost when the connection fails. So few run there, and as many as allowed on a fast one.
+//! them are lost if the connection fails. So concurrency drops on a slow connection, and rises to
+//! the configured maximum on a fast one.
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
@@ -24,13 +25,13 @@ const LOOKS: u32 = 4;
 /// Concurrent uploads before the speed of the connection is known.
 const FIRST: u32 = 4;
 
-/// Two, so that the connection stays in use while one of them waits for its response.
+/// Minimum concurrency: two uploads keep the connection busy while one waits for its response.
 const LEAST: usize = 2;
 
-/// An upload that takes longer reduces the limit.
+/// An upload that takes longer than this lowers the limit.
 const SLOW: Duration = Duration::from_secs(10);
 
-/// An upload that takes less time raises the limit.
+/// An upload that takes less than this raises the limit.
 const QUICK: Duration = Duration::from_secs(2);
 
 /// Limits concurrent uploads.
@@ -155,8 +156,8 @@ impl Body for CountedBody {
     }
 }
 
-/// A chunk that counts as sent when it is dropped: the connection does so once the kernel has all
-/// of it.
+/// A chunk that counts as sent when it is dropped. The connection drops it once the kernel has
+/// accepted all of it.
 struct Part {
     bytes: Bytes,
     moved: SentCounter,

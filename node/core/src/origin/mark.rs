@@ -1,8 +1,8 @@
-//! Marks the cluster's origin, to detect one that is not mounted or not the same.
+//! Writes a mark into the cluster's origin, to detect an unmounted or different origin.
 //!
-//! An unmounted folder looks like an empty origin, and another bucket like a new one. Marks
-//! increase over time: an older mark than this node has seen means that a folder below the mount
-//! point was written to by mistake.
+//! An unmounted folder looks like an empty origin, and a different bucket like a new one. Marks
+//! increase over time. A mark older than the last one this node saw means that the folder hidden
+//! under the mount point was written to by mistake.
 
 use std::io;
 use std::path::PathBuf;
@@ -17,7 +17,7 @@ use uuid::Uuid;
 
 use super::{Error, Headers, Origin};
 
-/// Largest object that is read as a mark.
+/// Maximum size of a mark object.
 const BYTES_MAX: u64 = 4096;
 
 /// First line of the mark in an origin that was accepted although objects may be missing.
@@ -45,8 +45,8 @@ struct Seen {
 }
 
 impl Memory {
-    /// An unreadable file counts as missing: the mark is then judged by the other objects in the
-    /// origin.
+    /// Loads the last mark from `file`. An unreadable file counts as missing, and the origin is
+    /// then judged by its other objects.
     pub(super) fn open(file: PathBuf) -> Self {
         let text = std::fs::read(&file).ok();
         let seen = text.and_then(|text| serde_json::from_slice(&text).ok());
@@ -105,7 +105,7 @@ impl Origin {
         here.then_some(seen.mark)
     }
 
-    /// Remembers that this is the origin of `cluster`, and has that mark.
+    /// Remembers that this is the origin of `cluster`, with the given `mark`.
     pub fn remember(&self, cluster: ClusterId, mark: Uuid) {
         self.inner.memory.keep(Seen {
             cluster: cluster.to_string(),
@@ -160,12 +160,12 @@ impl Origin {
         }
     }
 
-    /// Creates a mark that is newer than all that this node has seen.
+    /// Creates a mark that is newer than any that this node has seen.
     fn newer_mark(&self, cluster: ClusterId) -> Uuid {
         let after = self
             .remembered(cluster)
             .map_or(0, |mark| mark.as_u128() + 1);
-        // A clock that was ahead once would otherwise cause older marks for a long time.
+        // Keep marks increasing even if an earlier one came from a clock that was ahead.
         Uuid::from_u128(Uuid::now_v7().as_u128().max(after))
     }
 
@@ -177,8 +177,8 @@ impl Origin {
             .map(drop)
     }
 
-    /// Why this may not be the cluster's origin, as whole sentences without the last full stop.
-    /// While this is set, nothing is published to it or deleted from it.
+    /// Why this may not be the cluster's origin, as complete sentences without the final full stop.
+    /// While this is set, nothing is published to the origin or deleted from it.
     pub fn doubt(&self) -> Option<String> {
         self.inner.memory.doubt.borrow().clone()
     }

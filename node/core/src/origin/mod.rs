@@ -86,7 +86,7 @@ impl std::fmt::Debug for Inner {
 }
 
 impl Origin {
-    /// Opens the store at `url` with default settings, for a folder.
+    /// Opens the store at `url` with default settings. Intended for folders.
     ///
     /// # Errors
     /// The scheme is unknown, or the folder cannot be created.
@@ -211,7 +211,7 @@ impl Origin {
         self.record("write", began, done)
     }
 
-    /// Like [`Self::write_request`], for one that only reads.
+    /// Like [`Self::write_request`], for a read-only request.
     async fn read_request<T, F>(
         &self,
         action: &'static str,

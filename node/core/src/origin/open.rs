@@ -1,4 +1,4 @@
-//! Creates the client of a store from its configuration and the credentials in the environment.
+//! Creates a store's client from its configuration and the environment's credentials.
 
 use std::path::{Path as FilePath, PathBuf};
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use super::client::{CONNECT_TIMEOUT, Connector};
 use super::credentials;
 use super::credentials::Profile;
 
-/// Delays between retries are random, up to a limit that doubles each time.
+/// Initial and maximum delay of the exponential backoff, which has random jitter.
 const BACKOFF_INIT: Duration = Duration::from_millis(100);
 const BACKOFF_MAX: Duration = Duration::from_secs(5);
 
@@ -339,7 +339,7 @@ fn client_options(endpoint: Option<&str>) -> Result<ClientOptions, Error> {
         .with_connect_timeout(CONNECT_TIMEOUT))
 }
 
-/// Retries requests; no other layer does.
+/// The retry settings. No other layer retries requests.
 fn retries(section: &config::Origin) -> RetryConfig {
     let timeout: Duration = section.request_timeout.into();
     RetryConfig {

@@ -37,7 +37,7 @@ pub struct Stored {
 }
 
 impl Stored {
-    /// Whether this is the object that the put wrote, as far as the store's metadata tells.
+    /// Whether this is the object that a put wrote, judging by its entity tag.
     pub fn is(&self, written: &Written) -> bool {
         match (&self.version.e_tag, &written.version.e_tag) {
             (Some(found), Some(put)) => opaque_tag(found) == opaque_tag(put),
@@ -134,7 +134,7 @@ impl Origin {
         }
     }
 
-    /// Keys and sizes of all objects below `prefix`, a whole folder name.
+    /// Keys and sizes of all objects below `prefix`, which must be a complete folder name.
     ///
     /// # Errors
     /// The store fails.
@@ -150,7 +150,8 @@ impl Origin {
         listed.await
     }
 
-    /// Streams all objects below `prefix`, a whole folder name, in no particular order.
+    /// Streams all objects below `prefix`, in no particular order. `prefix` must be a complete
+    /// folder name.
     ///
     /// # Errors
     /// The prefix is invalid. Failures of the store are items of the stream.

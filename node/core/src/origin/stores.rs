@@ -1,4 +1,4 @@
-//! Tests against stores that are slow, incomplete or different from AWS, imitated on this machine.
+//! Tests against simulated stores that are slow, incomplete or different from AWS.
 
 use std::time::{Duration, Instant};
 
@@ -151,7 +151,7 @@ async fn the_check_reports_a_bucket_with_versions() {
     }
 }
 
-/// The metadata service is at another address, and the environment contains nothing else.
+/// The metadata service has a custom address, and the environment contains no credentials.
 #[tokio::test]
 async fn the_environment_sets_the_address_of_the_metadata_service() {
     let store = FakeStore::start(Behaviour::default());

@@ -13,14 +13,14 @@ use super::{Class, Error, Origin, SIGNED_FOR};
 /// Page size, the largest that S3 allows.
 const LIST_MAX: usize = 1000;
 
-/// Most pages per call. The next call finds the rest, since the uploads on these pages are aborted
-/// by then.
+/// Maximum number of pages per call. The next call finds the rest, because the uploads on these
+/// pages are aborted by then.
 const PAGES_MAX: usize = 100;
 
 /// Time limit for one page.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Largest response that is read.
+/// Maximum size of a response.
 const BODY_MAX: usize = 4 << 20;
 
 /// An unfinished multipart upload.
@@ -37,7 +37,7 @@ pub struct Unfinished {
 #[derive(Debug)]
 pub enum UnfinishedList {
     Found(Vec<Unfinished>),
-    /// The store removes them by itself; says how.
+    /// The store cleans them up itself. The text explains how.
     ByTheStore(&'static str),
 }
 
@@ -139,8 +139,8 @@ fn query(prefix: &str, after: Option<(String, String)>) -> Vec<(String, String)>
 }
 
 impl Origin {
-    /// Sends a request to the bucket that `object_store` does not support. The error is the store's
-    /// answer without the URL, which contains a signature.
+    /// Sends a bucket request that `object_store` does not support. Errors omit the URL, which
+    /// contains a signature.
     pub(super) async fn ask_bucket(&self, query: Vec<(String, String)>) -> Result<String, String> {
         let reach = self.inner.signer.as_ref().zip(self.inner.client.as_ref());
         let (signer, client) = reach.ok_or("this store has no URL")?;
@@ -207,7 +207,7 @@ fn parse(xml: &str) -> (Vec<Unfinished>, Option<(String, String)>) {
     (found.collect(), next)
 }
 
-/// Interrupted puts into a folder leave files named `NAME#NUMBER`, which are not objects.
+/// Finds the temporary files, named `NAME#NUMBER`, that interrupted puts leave in a folder.
 fn beside(folder: &std::path::Path) -> Vec<Unfinished> {
     let mut found = Vec::new();
     let mut folders = vec![folder.to_owned()];

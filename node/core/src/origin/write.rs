@@ -23,10 +23,10 @@ use tracing::info;
 
 use super::{Error, Origin, Stored, adopt};
 
-/// Concurrent parts of one large object.
+/// Number of parts of one object that are uploaded concurrently.
 const PARTS_AT_ONCE: usize = 4;
 
-/// Most parts of an object: slightly below the limit of the stores.
+/// Maximum number of parts per object, slightly below the stores' limit.
 const PARTS_MAX: u64 = 9_000;
 
 /// HTTP headers of an object, for clients that read the store directly.
@@ -67,8 +67,9 @@ impl Origin {
             .await
     }
 
-    /// Replaces the object only if it is still `standing`, or missing if that is `None`; returns
-    /// whether it was. A store without conditional puts always writes.
+    /// Writes the object only if its current version is `standing`, or if it does not exist and
+    /// `standing` is `None`. Returns whether it was written. A store without conditional puts
+    /// always writes.
     ///
     /// # Errors
     /// The store fails.
@@ -188,7 +189,8 @@ impl Origin {
             }
         };
         if let Err(error) = written {
-            // The partial upload is useless, and the first error says more than one from this call.
+            // The partial upload is useless. Ignore a failure to abort it, because the first error
+            // is more informative.
             drop(writer.abort().await);
             return self.record("write", began, Err(error));
         }
@@ -228,7 +230,8 @@ impl Origin {
                     },
                 })
             }),
-            // Another file system or a failing disk: the normal upload reports which.
+            // The file is on another file system or the disk is failing. Fall back to a normal
+            // upload, which reports any disk error.
             Ok(Err(_)) | Err(_) => Ok(None),
         }
     }

@@ -44,13 +44,14 @@ pub fn playable(generation: &Generation) -> Vec<Unit> {
     pieces.into_iter().chain(audio).chain(subtitles).collect()
 }
 
-/// The sound that is published from the first frame on, and the frame at which it ends.
+/// The audio units that are published without a gap from the first frame, and the frame at which
+/// they end.
 pub fn sound_so_far(generation: &Generation) -> (Vec<Unit>, u64) {
     let pieces = (0..).zip(&generation.sound);
     let pieces = pieces.map(|(number, range)| (Unit::Audio(number), range.end));
     let pieces = pieces.take_while(|(unit, _)| is_published(generation, *unit));
     let (units, ends): (Vec<Unit>, Vec<u64>) = pieces.unzip();
-    // Without audio the video alone decides.
+    // Without audio, only the video limits playback.
     let silent = if generation.sound.is_empty() {
         u64::MAX
     } else {
@@ -89,10 +90,10 @@ pub fn whole(
     write(generation, manifests, None)
 }
 
-/// What is known of a video before it is fully rendered.
+/// The information about a video that is available before it is fully rendered.
 #[derive(Debug, Clone, Copy)]
 pub struct Building {
-    /// Average bit rate of the source video, and so of its copy.
+    /// Average bit rate of the source video, and so of its passthrough rendition.
     pub source_kbps: u32,
 }
 
@@ -105,7 +106,8 @@ impl Building {
         }
     }
 
-    /// `begun`: renditions with a segment, with frames at `rate`.
+    /// The planned bit rates, and the renditions still to come. `begun` lists the renditions that
+    /// have a segment, and `rate` is the frame rate.
     fn planned(self, generation: &Generation, begun: &[Rendition<'_>], rate: FrameRate) -> Planned {
         let rungs = || generation.renditions.iter();
         let kbps = |(index, rung): (usize, &Rung)| match index {
@@ -127,7 +129,7 @@ impl Building {
     }
 }
 
-/// As [`whole`], from the manifests of the units in [`playable`]: playlists that keep growing.
+/// Like [`whole`], but writes growing playlists from the manifests of the units in [`playable`].
 ///
 /// # Errors
 /// The units are inconsistent.
@@ -212,8 +214,8 @@ fn write(
         target_s: longest.chain(planned_s).max().unwrap_or(1),
         ending: match building {
             None => Ending::Grown,
-            // Audio is ahead of the video, but players treat a playlist with an end tag as
-            // complete.
+            // Keep the audio playlist open even if it is ahead of the video, because players treat
+            // a playlist with an end tag as complete.
             Some(_) => Ending::Open { listed_ns },
         },
     };

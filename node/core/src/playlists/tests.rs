@@ -208,7 +208,7 @@ fn players_begin_with_the_rendition_that_has_a_segment() {
     assert_eq!(entries, ["360p/media.m3u8", "720p/media.m3u8"]);
     let expected = "CODECS=\"avc1.64001f\",RESOLUTION=1280x720,FRAME-RATE=30.000";
     assert!(master.contains(expected), "{master}");
-    // A complete video has all of them.
+    // A complete video must have all renditions.
     assert!(whole(&generation, &manifests).is_err());
 }
 

@@ -1,4 +1,4 @@
-//! Checks the store over signed URLs, as browsers and CDNs would access it, and compares clocks.
+//! Checks the store through signed URLs, as a browser or CDN would, and compares clocks.
 
 use std::time::{Duration, SystemTime};
 
@@ -14,7 +14,7 @@ use super::{Check, HEADERS};
 /// Time limit of a request.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Clock difference that causes a warning. Stores reject signatures after a quarter of an hour.
+/// Maximum clock skew that passes the check. Stores reject signatures at 15 minutes of skew.
 const SKEW_MAX_S: u64 = 60;
 
 impl Check {
@@ -95,7 +95,7 @@ impl Check {
         })
     }
 
-    /// Sends the CORS preflight of a range request from the player's page.
+    /// Sends the CORS preflight for a range request from the web UI.
     pub(super) async fn cors_preflight(&self) -> CheckResult {
         let request = match self.request(Method::OPTIONS, false).await {
             Ok(request) => request,
@@ -181,7 +181,7 @@ impl Check {
         Ok(client.request(method, url).timeout(TIMEOUT))
     }
 
-    /// Requests the test object as a script of the page would.
+    /// Requests the test object as a script in the web UI would.
     async fn request_as_browser(&self, method: Method) -> Result<Answer, String> {
         let request = self.request(method, true).await?;
         let request = request.header("Origin", &self.web_origin);
@@ -212,7 +212,7 @@ fn text(headers: &HeaderMap, name: &str) -> String {
     value.unwrap_or_default().to_owned()
 }
 
-/// `Tue, 24 Nov 2026 10:00:00 GMT`
+/// Parses an HTTP date, such as `Tue, 24 Nov 2026 10:00:00 GMT`.
 fn date(text: &str) -> Option<SystemTime> {
     let civil = jiff::fmt::rfc2822::parse(text).ok()?;
     let seconds = u64::try_from(civil.timestamp().as_second()).ok()?;

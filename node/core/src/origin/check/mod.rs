@@ -1,7 +1,7 @@
-//! Checks that the store supports all operations that nodes need, with a remedy for each failure.
+//! Checks that the store supports all operations that nodes need, and suggests fixes.
 //!
-//! Writes to a folder of its own below `check/`, and deletes everything afterwards. A sweep removes
-//! what an interrupted check left behind.
+//! Each run writes to its own folder below `check/` and deletes it afterwards. The sweep removes
+//! objects left by an interrupted run.
 
 mod browser;
 mod operations;
@@ -26,7 +26,8 @@ const HEADERS: Headers = Headers {
     cache_control: "public, max-age=31536000, immutable",
 };
 
-/// Checks the store that `section` describes. `web_origin` is the page whose scripts would read it.
+/// Checks the store that `section` describes. `web_origin` is the web UI's origin, for the CORS
+/// checks.
 pub async fn run(
     section: &config::Origin,
     data_dir: &Path,
@@ -90,7 +91,7 @@ pub async fn run(
         delete_missing,
         versions
     );
-    // Objects that failed checks left behind.
+    // Delete any objects that failed checks left behind.
     if let Ok(left) = check.origin.list(&check.folder).await {
         drop(check.origin.delete_all(left.into_keys()).await);
     }
@@ -124,12 +125,12 @@ fn settings(section: &config::Origin, origin: &Origin) -> String {
     }
 }
 
-/// What the checks share.
+/// State shared by all checks.
 struct Check {
     /// Prefix of the test objects.
     folder: String,
     origin: Origin,
-    /// The page whose scripts would read the store.
+    /// The web UI's origin, for the CORS checks.
     web_origin: String,
 }
 

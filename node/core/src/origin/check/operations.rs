@@ -41,7 +41,7 @@ impl Check {
         }
     }
 
-    /// Whether the bucket is found with the other addressing style.
+    /// Tries the other S3 addressing style, and returns a suggested fix if that works.
     pub(super) async fn other_style(
         &self,
         section: &config::Origin,
@@ -243,7 +243,7 @@ impl Check {
         })
     }
 
-    /// Whether multipart uploads of killed nodes can be found.
+    /// Checks that multipart uploads abandoned by killed nodes can be listed.
     pub(super) async fn unfinished(&self) -> CheckResult {
         Ok(match self.origin.unfinished().await {
             Ok(UnfinishedList::Found(found)) => {

@@ -11,7 +11,7 @@ use crate::origin::{Class, Error};
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
     Ok,
-    /// Nodes work without it.
+    /// The check failed, but nodes can still work.
     Warning,
     Failed,
     /// Does not apply to this kind of store.
@@ -23,7 +23,7 @@ pub enum Outcome {
 pub struct Step {
     pub name: &'static str,
     pub outcome: Outcome,
-    /// What was found, as text.
+    /// A description of the finding.
     pub seen: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mend: Option<String>,
@@ -35,7 +35,7 @@ pub struct Step {
 pub struct Report {
     pub url: String,
     pub steps: Vec<Step>,
-    /// Kind of the first failure, which tells whether the whole store is affected.
+    /// Class of the first failure, which shows whether the whole store is affected.
     #[serde(skip)]
     pub class: Option<Class>,
 }
