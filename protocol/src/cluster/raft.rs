@@ -42,7 +42,7 @@ pub enum Kind {
     RestartNode = 13,
     /// The leader asks this node to restart with the installed binary.
     Restart = 14,
-    /// A worker node without a catalogue replica requests the records for its own jobs.
+    /// A worker node without a catalogue replica requests the records that its jobs need.
     OwnWork = 15,
 }
 

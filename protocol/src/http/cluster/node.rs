@@ -74,7 +74,8 @@ pub struct Node {
     /// node.
     #[serde(default)]
     pub damaged_originals: Vec<String>,
-    /// Maximum number of concurrent jobs that can use its hardware encoder; `null` if it has none.
+    /// Number of its running jobs that can use the hardware encoder; `null` if it has no hardware
+    /// encoder.
     pub gpu_sessions: Option<u16>,
     /// Disk space used by cached segments.
     pub cache_bytes: Option<u64>,

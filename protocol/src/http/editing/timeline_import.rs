@@ -113,7 +113,7 @@ pub struct ImportCuts {
     /// How the files are rendered. A subclip that already has a file keeps it.
     #[serde(default)]
     pub mode: Mode,
-    /// Title of the new timeline.
+    /// Title of the timeline, used only when exporting these events as a new timeline file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
 }
