@@ -18,7 +18,7 @@ const FINEST_SAMPLES: u32 = 256;
 const BUCKETS_MAX: u64 = 1 << 17;
 /// Factor between two zoom levels.
 const ZOOM_FACTOR: u32 = 8;
-/// A level with fewer buckets than a narrow screen has columns is of no use.
+/// Minimum number of buckets in a zoom level: about the width of a narrow screen in pixels.
 const BUCKETS_MIN: usize = 256;
 
 /// Lowest and highest sample of one channel in one bucket.

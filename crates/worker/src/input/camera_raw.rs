@@ -1,7 +1,6 @@
-//! Clips in the raw format of a camera, read by an element of GStreamer that an administrator has
-//! installed.
+//! Reads camera raw video through a GStreamer element installed by an administrator.
 //!
-//! docs/rendering.md describes what the element has to do.
+//! The manual's page on rendering specifies the element's interface.
 
 use gst::prelude::*;
 use protocol::failure::Failure;
@@ -10,10 +9,10 @@ use protocol::media::probe::Probe;
 
 use crate::pipeline::{Pipeline, Running, internal};
 
-/// Raw formats, by the ending of their files.
+/// File extensions of the raw formats.
 const FORMATS: [&str; 4] = ["braw", "crm", "nev", "r3d"];
 
-/// Track number of the pictures; those of audio tracks follow.
+/// Track number of the video. Audio tracks have the following numbers.
 pub(crate) const PICTURES: u32 = 0;
 
 /// The raw format of a file with this name, if there is an element for it.
@@ -24,7 +23,7 @@ pub(crate) fn format_of(filename: &str) -> Option<&'static str> {
     gst::ElementFactory::find(&element_name(format)).map(|_| format)
 }
 
-/// Whether this is the name of a raw format, instead of a container.
+/// Whether `container` names a camera raw format.
 pub(crate) fn is_raw(container: &str) -> bool {
     FORMATS.contains(&container)
 }
@@ -43,7 +42,7 @@ pub(crate) fn element(format: &str, path: &str, track: u32) -> Result<gst::Eleme
         .map_err(|error| internal(&error.to_string()))
 }
 
-/// Runs `description` with `frames` of a clip, or with all.
+/// Runs `description` on the given `frames` of a video, or on all frames.
 pub(crate) fn open_video(
     description: &Pipeline,
     path: &str,
@@ -60,7 +59,7 @@ pub(crate) fn open_video(
     Running::with_source(description, &source, Pipeline::ENTRY)
 }
 
-/// Runs `description` with the audio tracks at these positions, each with an entry of its own.
+/// Runs `description` on the audio tracks at these positions, each with its own entry element.
 pub(crate) fn open_audio(
     description: &Pipeline,
     path: &str,

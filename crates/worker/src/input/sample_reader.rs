@@ -22,10 +22,10 @@ use crate::video::raw_rows;
 /// Largest coded frame. An uncompressed frame of 8192×4320 with 16 bits takes about half of this.
 const FRAME_MAX_BYTES: u32 = 512 << 20;
 
-/// Samples that decode to a range of frames; located, but not read yet.
+/// The samples needed to decode a range of frames, located but not read yet.
 ///
-/// The decoder gets them with times by which they are found again: each picture of the track,
-/// hidden or not, has a place of its own.
+/// Each frame of the track, hidden or not, gets a unique synthetic timestamp that identifies it
+/// after decoding.
 #[derive(Debug)]
 pub(crate) struct SampleFeed {
     file: Original,
@@ -35,7 +35,7 @@ pub(crate) struct SampleFeed {
     shown: ShownFrames,
 }
 
-/// From the time that a picture had for the decoder to the time at which it is shown.
+/// Maps the synthetic timestamps given to the decoder to presentation times.
 #[derive(Debug, Clone)]
 struct ShownFrames {
     runs: Runs,
@@ -80,7 +80,7 @@ impl SampleFeed {
         let video = movie
             .video()
             .ok_or_else(|| internal("the file has no video track"))?;
-        // The demuxer announces each change of the codec's parameters.
+        // Leave this case to the demuxer, which signals each change of codec parameters.
         if video.entries() > 1 {
             return Ok(None);
         }
@@ -103,7 +103,7 @@ impl SampleFeed {
         }))
     }
 
-    /// The same by tables that were read already, with times of a constant `rate`.
+    /// Like [`Self::of`], but uses already parsed sample tables and a constant `rate`.
     pub(crate) fn located(
         path: &str,
         access: &Access,
@@ -146,9 +146,9 @@ impl SampleFeed {
         Ok(feed)
     }
 
-    /// Whether the first sample is an IDR picture, or the codec has no such distinction. At any
-    /// other keyframe, an H.264 decoder finds a gap in the frame numbers and may output garbage
-    /// until the next keyframe.
+    /// Whether the first sample is an IDR frame, or the codec has no such distinction. At any other
+    /// keyframe, an H.264 decoder finds a gap in the frame numbers and can output garbage until the
+    /// next keyframe.
     fn starts_with_idr(&self) -> Result<bool, Failure> {
         let structure = self.caps.structure(0);
         if structure.is_none_or(|structure| structure.name() != "video/x-h264") {
@@ -162,8 +162,8 @@ impl SampleFeed {
         Ok(has_idr(&data, length_bytes.unwrap_or(4)))
     }
 
-    /// Drops hidden frames behind the decoder, and gives the others the times at which they are
-    /// shown, counted from the first frame of the video.
+    /// Drops hidden frames after the decoder, and gives the others their presentation times,
+    /// relative to the first frame of the video.
     pub(crate) fn keep_shown_frames(&self, running: &Running) -> Result<(), Failure> {
         let pad = running.element(Pipeline::DECODED)?.static_pad("src");
         let pad = pad.ok_or_else(|| internal("the decoder has no source pad"))?;
@@ -194,7 +194,7 @@ impl SampleFeed {
         self.start_with(source, running.fault())
     }
 
-    /// The same for `source`; a failure to read is stored in `fault`.
+    /// Like [`Self::start`], but feeds `source`. A read error is stored in `fault`.
     pub(crate) fn start_with(self, source: gst_app::AppSrc, fault: Fault) -> Result<(), Failure> {
         source.set_caps(Some(&self.caps));
         std::thread::Builder::new()
@@ -218,8 +218,7 @@ impl SampleFeed {
                 return;
             }
         }
-        // Also after a fault: the end of the stream stops the pipeline, which then reports the
-        // fault.
+        // Send EOS after an error too: it stops the pipeline, which then reports the error.
         let _ended = source.end_of_stream();
     }
 
@@ -237,8 +236,8 @@ impl SampleFeed {
         Ok(data)
     }
 
-    /// Number of rows and their distance in bytes that GStreamer expects in an uncompressed frame; `None`
-    /// if it is compressed, or its colours are in planes.
+    /// Returns the row count and stride that GStreamer expects in an uncompressed frame; `None` for
+    /// compressed or planar formats.
     fn raw_rows(&self) -> Option<(usize, usize)> {
         let info = gst_video::VideoInfo::from_caps(&self.caps).ok()?;
         let stride = usize::try_from(*info.stride().first()?).ok()?;
@@ -284,8 +283,8 @@ pub(crate) fn nal_length_bytes(caps: &gst::CapsRef) -> Option<usize> {
     Some(usize::from(byte & 3) + 1)
 }
 
-/// Whether a sample contains a slice of an IDR picture (ITU-T H.264, 7.4.1). Each NAL unit follows
-/// its length, which takes `length_bytes` bytes.
+/// Whether a sample contains an IDR slice (ITU-T H.264, 7.4.1). Each NAL unit has a length prefix
+/// of `length_bytes` bytes.
 pub(crate) fn has_idr(mut sample: &[u8], length_bytes: usize) -> bool {
     while let Some((length, rest)) = sample.split_at_checked(length_bytes) {
         let length = length

@@ -1,15 +1,15 @@
-//! Tells sound tracks that are too short for their decoder from damaged ones.
+//! Distinguishes audio tracks that are too short to decode from damaged ones.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use gst::prelude::*;
 
-/// Frames that may decode to nothing: Vorbis outputs what two neighbours have in common, so a track
-/// with a single frame is empty.
+/// Number of coded frames that can decode to nothing. Vorbis outputs the overlap of two adjacent
+/// frames, so a track with a single frame is empty.
 const SILENT_FRAMES_MAX: usize = 1;
 
-/// The audio decoders of a pipeline, each with the number of coded frames that it has got.
+/// The audio decoders of a pipeline, each with the number of coded frames it has received.
 #[derive(Debug, Default)]
 pub(crate) struct SoundDecoders(Vec<(gst::Element, Arc<AtomicUsize>)>);
 
@@ -24,8 +24,8 @@ impl SoundDecoders {
         Self(counted.collect())
     }
 
-    /// Whether `error` only says that a decoder has found no sound in a track that has next to none.
-    /// The decoder ends its stream as usual, so the track is silent.
+    /// Whether `error` only means that a decoder produced no audio from a nearly empty track. The
+    /// decoder ends its stream as usual, so the track is silent.
     pub(crate) fn is_end_of_short_track(&self, error: &gst::message::Error) -> bool {
         let is_source = |decoder: &gst::Element| error.src() == Some(decoder.upcast_ref());
         let frames = self.0.iter().find(|(decoder, _)| is_source(decoder));
@@ -34,8 +34,8 @@ impl SoundDecoders {
     }
 }
 
-/// Counts the frames that arrive at `decoder`. Headers, which parsers and matroskademux output as
-/// buffers, have no time.
+/// Counts the frames that arrive at `decoder`. Header buffers from parsers and matroskademux have
+/// no timestamp and are not counted.
 fn count(decoder: &gst::Element) -> Arc<AtomicUsize> {
     let frames = Arc::new(AtomicUsize::new(0));
     let counted = Arc::clone(&frames);

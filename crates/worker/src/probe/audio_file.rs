@@ -1,7 +1,7 @@
-//! Probes files that have only sound: those of recorders, and music.
+//! Probes audio-only files, such as field recordings and music.
 //!
-//! They get a plain picture, whose frames are those of the recorder's timecode. So everything that
-//! counts in frames works for them too: playlists, subclips, markers, exports.
+//! They get a placeholder video track at the frame rate of the recorder's timecode, so frame-based
+//! features work for them too: playlists, subclips, markers and exports.
 
 use std::path::Path;
 
@@ -21,10 +21,10 @@ use crate::container::recorder::Notes;
 use crate::elements::is_audio_decodable;
 use crate::input::check::{MAX_TRACKS, Refusal, check_time};
 
-/// Frame rate of the plain picture if the file names none.
+/// Frame rate of the placeholder video if the file specifies none.
 const RATE: (u32, u32) = (25, 1);
 
-/// What is known of such a file.
+/// Metadata of an audio-only file.
 struct Facts {
     container: String,
     audio: Vec<AudioTrack>,
@@ -56,7 +56,7 @@ pub(super) fn of_pcm(file: &PcmFile, remarks: Vec<String>) -> Result<Probe, Fail
     if audio.len() > MAX_TRACKS {
         return Err(Refusal::TooManyTracks { video: false }.into());
     }
-    // Others cannot be written as timecode.
+    // Ignore frame rates that timecode cannot represent.
     let is_counted = |rate: &FrameRate| Counting::new(*rate, false).is_some();
     let rate = notes.counting.map(|(rate, _)| rate).filter(is_counted);
     let facts = Facts {
@@ -71,18 +71,18 @@ pub(super) fn of_pcm(file: &PcmFile, remarks: Vec<String>) -> Result<Probe, Fail
     facts.probe(remarks)
 }
 
-/// Whether the file has no video, but sound.
+/// Whether the file has audio but no video.
 pub(super) fn is_only_sound(scan: &Scan, headers: &Headers) -> bool {
     if let Some(index) = &headers.index {
         return index.only_sound.is_some();
     }
-    // `mxfdemux` may end the process at MXF files with a single track.
+    // `mxfdemux` can abort the process on MXF files with a single track.
     headers.container.name != "mxf"
         && scan.of_kind(Kind::Video).next().is_none()
         && scan.of_kind(Kind::Audio).next().is_some()
 }
 
-/// Probes any other file, of which a demuxer and parsers tell the rest.
+/// Probes any other audio-only file, using the results of the demuxer and parsers.
 pub(super) fn of_streams(
     path: &Path,
     headers: Headers,
@@ -96,7 +96,7 @@ pub(super) fn of_streams(
         let name = name.unwrap_or_default();
         return Err(Refusal::UnsupportedSound { name }.with_detail(path.display().to_string()));
     }
-    // `wavparse` tells wrong times for blocks of compressed samples.
+    // `wavparse` reports wrong timestamps for blocks of compressed samples.
     let compressed = audio.iter().find(|track| track.codec.starts_with("adpcm"));
     if let Some(track) = compressed.filter(|_| headers.container.name == "wav") {
         let name = track.codec.clone();
@@ -107,7 +107,7 @@ pub(super) fn of_streams(
     }
     let rate = index.and_then(|index| index.only_sound.as_ref()?.rate);
     let container = match (headers.container.demuxer, audio.first()) {
-        // Only the parser knows what follows the tags.
+        // Only the parser can identify the format that follows the tags.
         ("parsebin", Some(track)) if track.codec != "mp2" && track.codec != "mp1" => {
             track.codec.clone()
         }

@@ -1,5 +1,6 @@
-//! Reads the index of an MP4 or MOV file: whether the file is complete, and facts about video,
-//! audio and timecode.
+//! Reads the index (`moov` box) of an MP4 or MOV file.
+//!
+//! Checks that the file is complete, and extracts video, audio and timecode metadata.
 
 use std::io::{Read, Seek, SeekFrom};
 
@@ -22,13 +23,13 @@ use crate::input::check::{Refusal, check_dimensions, check_tracks};
 use crate::input::original::Original;
 use crate::probe::web;
 
-/// Facts from the index about the rendered video track, and the tracks that belong to it.
+/// Metadata from the index about the rendered video track and its associated tracks.
 #[derive(Debug)]
 pub(super) struct Index {
     /// `mov` or `mp4`.
     pub(super) container: &'static str,
-    /// What a demuxer must see to output all samples; none if they are in fragments, or if the index
-    /// is compressed.
+    /// Patches that make the demuxer output all samples. Empty if the samples are in fragments or
+    /// the index is compressed.
     pub(super) patches: Vec<Patch>,
     /// Id of the rendered track, and its sample entry type.
     pub(super) video: u32,
@@ -39,7 +40,7 @@ pub(super) struct Index {
     pub(super) turn: Turn,
     /// Displayed frames and their timing; `None` if the samples are in fragments after the index.
     pub(super) timing: Option<(u64, Timing)>,
-    /// Longest distance of two keyframes in frames; `None` if parts of the track cannot be decoded
+    /// Longest keyframe interval in frames; `None` if parts of the track cannot be decoded
     /// separately.
     pub(super) longest_gop: Option<u64>,
     /// Whether the video can be published without encoding; `None` if its samples are in fragments.
@@ -50,18 +51,18 @@ pub(super) struct Index {
     pub(super) timecode: Option<SourceTimecode>,
     /// Reel name, and the field that contains it.
     pub(super) reel: Option<(String, &'static str)>,
-    /// Frames at which decoding can start.
+    /// Keyframes at which decoding can start.
     pub(super) keys: Vec<u32>,
     /// From the sample entry.
     pub(super) colour: Option<Colour>,
     pub(super) field_order: Option<&'static str>,
     pub(super) pixel_aspect: Option<(u32, u32)>,
     pub(super) recording: Recording,
-    /// Set if the file has only sound; there are no facts about a video then.
+    /// Set for an audio-only file, in which case the video fields are empty.
     pub(super) only_sound: Option<OnlySound>,
 }
 
-/// Facts about a file without a video track.
+/// Metadata of an audio-only file.
 #[derive(Debug)]
 pub(super) struct OnlySound {
     /// Frame rate of its timecode.
@@ -83,7 +84,7 @@ pub(super) struct Sound {
 }
 
 impl Index {
-    /// Reads and checks the index of `file`, and adds its peculiarities to `remarks`.
+    /// Reads and validates the index of `file`, and adds warnings about it to `remarks`.
     pub(super) fn read(
         file: &mut Original,
         size_bytes: u64,
@@ -255,7 +256,7 @@ fn container(layout: &Layout) -> &'static str {
     }
 }
 
-/// Whether `video` is the cover of an album.
+/// Whether `video` is cover art, such as an album cover.
 fn is_cover(video: &Track<'_>, movie: &Movie<'_>) -> bool {
     let is_image = matches!(
         &video.codec,
@@ -280,8 +281,8 @@ fn remark_on_tracks(movie: &Movie<'_>, video: &Track<'_>, remarks: &mut Vec<Stri
     }
 }
 
-/// Frames at which decoding can start. At a variable rate, these are the output frames that show
-/// the keyframes first.
+/// Keyframes at which decoding can start. At a variable frame rate, each keyframe is mapped to the
+/// first output frame that shows it.
 fn keys(access: &Access, starts: &[i64], timing: &Timing, timescale: u32) -> Vec<u32> {
     let keys = access.keys();
     if !timing.variable {
@@ -339,7 +340,7 @@ fn camera_timecode(
         .ok()?;
     file.read_exact(&mut bytes).ok()?;
     let [hour, minute, second, drop_frame, frame] = bytes;
-    // Cameras set to NTSC count drop-frame, although many leave the flag at 0.
+    // NTSC cameras use drop-frame timecode, although many leave the flag at 0.
     let is_ntsc = rate.den() == 1001 && Counting::can_drop(rate);
     let mark = if drop_frame == 0 && !is_ntsc {
         ':'
@@ -347,7 +348,7 @@ fn camera_timecode(
         ';'
     };
     let text = format!("{hour:02}:{minute:02}:{second:02}{mark}{frame:02}");
-    // Cameras without a timecode have other bytes there.
+    // Cameras without timecode store other data at this offset.
     let timecode = Timecode::parse(&text, rate).ok()?;
     Some(SourceTimecode {
         text: timecode.to_string(),
@@ -356,13 +357,13 @@ fn camera_timecode(
     })
 }
 
-/// Samples of telemetry, one a second, in which a position is looked for: a camera that was just
-/// switched on has none yet.
+/// Number of telemetry samples (one per second) to search for a GPS position. A camera that was
+/// just switched on has no fix yet.
 const TELEMETRY_SAMPLES: usize = 120;
-/// Longest of these samples.
+/// Maximum size of a telemetry sample.
 const TELEMETRY_MAX_BYTES: u32 = 1 << 20;
 
-/// Place of the recording from the telemetry track of a `GoPro`.
+/// Reads the recording location from a `GoPro` telemetry track.
 fn telemetry_place(movie: &Movie<'_>, file: &mut Original) -> Option<String> {
     let track = movie
         .of_kind(Kind::Other)
@@ -370,7 +371,7 @@ fn telemetry_place(movie: &Movie<'_>, file: &mut Original) -> Option<String> {
     let samples = track.samples.iter().take(TELEMETRY_SAMPLES);
     let mut samples = samples.filter(|sample| sample.size <= TELEMETRY_MAX_BYTES);
     samples.find_map(|sample| {
-        // While a file arrives, the place is found later.
+        // Skip samples that have not been uploaded yet; a later probe finds the location.
         if !file.has(sample.offset..sample.offset.saturating_add(sample.size.into())) {
             return None;
         }
@@ -437,7 +438,7 @@ fn timing(
     Ok((shown.starts, timing))
 }
 
-/// Duration that the edit list plays, or else that of the whole track.
+/// Duration according to the edit list, or of the whole track if there are no edits.
 fn sound_duration(track: &Track<'_>, movie: &Movie<'_>) -> u64 {
     let edits = track.edits.iter().filter(|edit| edit.media_time.is_some());
     let edited: u64 = edits.map(|edit| edit.duration).fold(0, u64::saturating_add);
@@ -459,7 +460,7 @@ fn timecode(
     let entry = track.timecode?;
     let mut sample = [0; 4];
     let offset = track.samples.first_offset()?;
-    // While a file arrives, its timecode is found later.
+    // If the sample has not been uploaded yet, a later probe finds the timecode.
     if !file.has(offset..offset.saturating_add(4)) {
         return None;
     }
@@ -479,8 +480,8 @@ fn timecode(
     })
 }
 
-/// Frame numbers in a second of the track's timecode. Cameras may count at a part of their frame
-/// rate; others write a rate such as 29.97 rounded down, or nothing.
+/// Frames per timecode second. Cameras can count at a fraction of their frame rate. Other writers
+/// round a rate such as 29.97 down, or leave the field at 0.
 fn per_second(entry: TimecodeEntry, own: FrameRate) -> u32 {
     let nominal = own.num().div_ceil(own.den());
     match u32::from(entry.per_second) {

@@ -1,5 +1,6 @@
-//! Finds frames whose data is lost: where a copy was interrupted or a card failed, a file has zeros
-//! or the data of other files.
+//! Detects frames whose data is lost.
+//!
+//! After an interrupted copy or a card failure, a file contains zeros or data from other files.
 
 use std::path::Path;
 
@@ -9,17 +10,17 @@ use crate::container::mp4::samples::Sample;
 use crate::input::original::Original;
 use crate::input::sample_reader::nal_length_bytes;
 
-/// Maximum number of frames to look at, spread over the video: each may be a seek on the disk.
+/// Maximum number of frames to check, spread over the video. Each can cost a disk seek.
 const FRAMES_MAX: usize = 4096;
-/// First bytes of a frame to look at.
+/// Number of bytes to check at the start of a frame.
 const HEAD_BYTES: usize = 16;
-/// Codecs of which no frame begins with so many zeros.
+/// Codecs in which a valid frame never starts with `HEAD_BYTES` zeros.
 const CODECS: [&str; 11] = [
     "av1", "dnxhd", "h264", "hevc", "mjpeg", "mpeg1", "mpeg2", "mpeg4", "prores", "vp8", "vp9",
 ];
 
-/// A frame of the video at `path` whose data cannot be that of a frame; `None` if there is none
-/// among those looked at. `caps` are those of the container.
+/// Returns the first checked frame of the video at `path` whose data is invalid, if any. `caps` are
+/// the container's caps.
 pub(super) fn lost_frame(
     path: &Path,
     access: &Access,
@@ -33,7 +34,7 @@ pub(super) fn lost_frame(
     let length_bytes = nal_length_bytes(caps);
     let is_lost = |sample: &Sample| {
         let mut head = [0; HEAD_BYTES];
-        // Smaller samples repeat a frame, or say that nothing has changed.
+        // Smaller samples are repeat or skip frames.
         let size = u64::from(sample.size);
         size >= HEAD_BYTES as u64
             && file.has(sample.offset..sample.offset.saturating_add(size))
@@ -43,7 +44,8 @@ pub(super) fn lost_frame(
     let count = usize::try_from(access.runs().frames()).unwrap_or(usize::MAX);
     let step = count.div_ceil(FRAMES_MAX).max(1);
     let mut frames = access.frames().step_by(step).peekable();
-    // The first frame can be decoded, so if it looks lost, the file is of a kind unknown here.
+    // The first frame is known to decode. If it fails the check, the check does not apply to this
+    // file.
     if frames.peek().is_none_or(|(_, sample)| is_lost(sample)) {
         return None;
     }

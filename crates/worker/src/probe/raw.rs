@@ -1,5 +1,6 @@
-//! Raw probe report: what GStreamer and our own MP4 reader say about a file, for users who doubt
-//! the facts.
+//! Builds the raw probe report, which lets users check the probed metadata.
+//!
+//! It contains the output of GStreamer and of our own MP4 reader.
 
 use std::path::Path;
 
@@ -22,12 +23,12 @@ use crate::pipeline::read_index;
 const FORMAT: u32 = 1;
 /// Maximum length of a tag or of caps; some contain images.
 const TEXT_MAX: usize = 4096;
-/// Maximum length of a recorder's document.
+/// Maximum length of an iXML document.
 const DOCUMENT_MAX: usize = 64 << 10;
 /// Maximum number of edits and keyframes that are listed for a track.
 const LISTED_MAX: usize = 100_000;
 
-/// The report on the file at `path`; `facts` are the results of its probe.
+/// Builds the report for the file at `path`; `facts` is its probe result.
 pub(crate) fn of(path: &Path, facts: &Probe) -> Result<Value, Failure> {
     let unreadable = |error: std::io::Error| Refusal::Unreadable.with_detail(error.to_string());
     let mut file = Original::open(path).map_err(unreadable)?;
@@ -35,7 +36,7 @@ pub(crate) fn of(path: &Path, facts: &Probe) -> Result<Value, Failure> {
     let (major, minor, micro, _) = gst::version();
     let gstreamer = format!("GStreamer {major}.{minor}.{micro}");
     if camera_raw::is_raw(&facts.container) {
-        // Only the element of its camera reads it, and what that said is in the facts.
+        // Only the camera's own element can read the file, and its output is already in `facts`.
         return Ok(json!({
             "format": FORMAT,
             "size_bytes": size_bytes,
@@ -71,7 +72,7 @@ pub(crate) fn of(path: &Path, facts: &Probe) -> Result<Value, Failure> {
     }))
 }
 
-/// A WAV or AIFF file as our own reader finds it, with what its recorder wrote.
+/// Describes a WAV or AIFF file as parsed by our own reader, including the recorder's metadata.
 fn samples(file: &PcmFile) -> Value {
     let [description, document] = recorder::texts(&file.bext, &file.ixml);
     json!({
@@ -92,7 +93,7 @@ fn short(text: &str) -> String {
     text.chars().take(TEXT_MAX).collect()
 }
 
-/// All tags, without the place of the recording unless it is kept with the `facts`.
+/// Formats all tags. Location tags are omitted unless `facts` includes the location.
 fn texts(tags: &[gst::TagList], facts: &Probe) -> Vec<String> {
     let keeps_place = facts.found.recording.place.is_some();
     let text = |tags: &gst::TagList| {

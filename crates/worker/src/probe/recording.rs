@@ -1,4 +1,4 @@
-//! Where a file comes from: timecode, reel, date and camera of its recording.
+//! Extracts recording metadata: timecode, reel, date and camera.
 
 use std::io::{Read as _, Seek as _};
 
@@ -58,7 +58,7 @@ pub(super) fn mxf_facts(file: &mut Original) -> mxf::Facts {
     let read = file
         .rewind()
         .and_then(|()| file.take(mxf::HEAD_BYTES).read_to_end(&mut head));
-    // Whoever reads the file next reports an error.
+    // Ignore read errors here; the next read of the file reports them.
     read.ok()
         .and_then(|_| mxf::facts(&head))
         .unwrap_or_default()
@@ -75,7 +75,7 @@ pub(super) fn mxf_timecode(mxf: &mxf::Facts, rate: FrameRate) -> Option<SourceTi
     })
 }
 
-/// Where the name of the reel was found.
+/// The metadata field that the reel name came from.
 pub(super) fn reel_source(index: Option<&Index>, mxf: &mxf::Facts) -> Option<String> {
     let source = match index {
         Some(index) => index.reel.as_ref().map(|(_, source)| *source),
@@ -84,7 +84,7 @@ pub(super) fn reel_source(index: Option<&Index>, mxf: &mxf::Facts) -> Option<Str
     source.map(str::to_owned)
 }
 
-/// The recording as the index or the tags of the file describe it.
+/// Recording metadata from the index, or from the tags if there is no index.
 pub(super) fn recording(index: Option<&Index>, stream: &Stream, scan: &Scan) -> Recording {
     if let Some(index) = index {
         return index.recording.clone();

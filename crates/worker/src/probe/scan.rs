@@ -1,5 +1,6 @@
-//! Scans a file with a demuxer and parsers, without decoding: finds its streams, their headers, and
-//! the timestamp of every frame.
+//! Scans a file with a demuxer and parsers, without decoding.
+//!
+//! Finds its streams, their headers and the timestamp of every frame.
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -56,7 +57,7 @@ pub(super) struct Stream {
     pub(super) tags: Vec<gst::TagList>,
     /// Start of each displayed frame in nanoseconds, in decoding order.
     pub(super) starts: Vec<u64>,
-    /// The same for keyframes only.
+    /// Like `starts`, for keyframes only.
     pub(super) key_starts: Vec<u64>,
     /// Number of displayed frames, with or without a timestamp.
     pub(super) shown: u64,
@@ -64,7 +65,8 @@ pub(super) struct Stream {
     pub(super) frame_ns: Option<u64>,
     /// First start and last end of all buffers, in nanoseconds.
     pub(super) span: Option<(u64, u64)>,
-    /// Length of the last buffer if the container does not tell it: the distance from the one before.
+    /// Estimated duration of the last buffer if the container gives none: its distance from the
+    /// previous buffer.
     pub(super) untold_ns: u64,
     /// Frame size from the header of the first frame.
     pub(super) coded: Option<(u32, u32)>,
@@ -87,7 +89,8 @@ pub(super) enum Kind {
 }
 
 impl Scan {
-    /// For a file whose only stream, a video with these caps, is read without a demuxer.
+    /// A scan result for a file that is read without a demuxer and has one video stream with these
+    /// caps.
     pub(super) fn of_video(caps: &str) -> Self {
         let caps: gst::Caps = caps.parse().expect("caps of our own");
         let codec = VideoCodec::of(&caps);
@@ -210,7 +213,7 @@ pub(super) fn scan(
     drop(pipeline);
     let mut scan = std::mem::take(&mut *lock(&shared));
     if container.demuxer == "mxfdemux" {
-        // It exposes the tracks in reverse.
+        // `mxfdemux` exposes the tracks in reverse order.
         scan.streams.sort_by_key(|stream| stream.number);
     }
     Ok(scan)
@@ -246,7 +249,7 @@ pub(super) fn make(element: &str) -> Result<gst::Element, Failure> {
     gst::ElementFactory::make(element).build().map_err(internal)
 }
 
-/// A fault of our code or of the installation, not of the file.
+/// An error in our code or the installation, rather than in the file.
 pub(super) fn internal(error: impl std::fmt::Display) -> Failure {
     Failure::new(
         protocol::failure::FailureClass::Internal,
@@ -303,7 +306,7 @@ fn attach(
         });
         scan.streams.len() - 1
     };
-    // The scan ends at its next check, so thousands of sinks would be created in vain.
+    // The scan fails at its next track count check, so avoid creating thousands of sinks.
     if index > MAX_TRACKS {
         return;
     }
@@ -486,7 +489,7 @@ impl Stream {
         }
     }
 
-    /// Frames at which decoding can start; empty if frames have no timestamps.
+    /// Keyframes at which decoding can start; empty if frames have no timestamps.
     pub(super) fn keys(&self, timing: &Timing) -> Vec<u32> {
         let mut starts = self.starts.clone();
         starts.sort_unstable();

@@ -1,4 +1,4 @@
-//! Number of frames and frame rate of files without an index, from the timestamps of all frames.
+//! Derives the frame count and frame rate from timestamps, for files without an index.
 
 use protocol::failure::Failure;
 
@@ -8,10 +8,11 @@ use super::video_format::field_fraction;
 use crate::container::timing::{Timing, unrounded};
 use crate::input::check::Refusal;
 
-/// A file that lasts so many frames longer than its rate allows has another rate.
+/// The declared frame rate is considered wrong if the file runs more than this many frames longer
+/// than the rate implies.
 const SLOWER_FRAMES: u64 = 3;
 
-/// Number of frames, and timing from the timestamps of a pass through the whole file.
+/// Returns the frame count and timing from the timestamps of a full scan.
 pub(super) fn timing(
     stream: &Stream,
     scan: &Scan,
@@ -35,9 +36,9 @@ pub(super) fn timing(
         .map(|start| i64::try_from(*start).unwrap_or(i64::MAX))
         .collect();
     starts.sort_unstable();
-    // AVI and MXF have a constant rate instead of timestamps. Timestamps are not used either if
-    // some are missing, or if two frames have the same: qtdemux 1.22 outputs that if fragments
-    // differ in their composition offset.
+    // AVI and MXF have a constant rate instead of timestamps. Timestamps are also ignored if some
+    // are missing or duplicated. qtdemux 1.22 outputs duplicates when fragments differ in their
+    // composition offset.
     let has_grid = matches!(container.name, "avi" | "mxf");
     let declared = declared.map(unrounded);
     let repeated = starts.windows(2).any(|pair| pair[0] == pair[1]);
@@ -46,7 +47,7 @@ pub(super) fn timing(
         .unwrap_or(0)
         .saturating_sub(first.unwrap_or(0))
         .unsigned_abs();
-    // Some cameras declare a rate that they do not reach, and time every other frame.
+    // Some cameras declare a rate that they do not reach, and timestamp only every other frame.
     if let Some(frame_rate) = declared.filter(|_| !has_grid && stamped < frames && stamped > 1) {
         let declared_ns = frame_rate.frame_to_ns(frames - 1);
         let frame_ns = frame_rate.frame_to_ns(1);
@@ -84,8 +85,8 @@ pub(super) fn timing(
     Ok((frames, timing))
 }
 
-/// Number of displayed frames, and their duration in nanoseconds. At a variable rate, they are
-/// those of the constant rate that the video is converted to.
+/// Returns the number of displayed frames and their total duration in nanoseconds. For a variable
+/// frame rate, both refer to the video after conversion to a constant rate.
 pub(super) fn displayed(pictures: u64, timing: &Timing) -> (u64, u64) {
     if !timing.variable {
         return (pictures, timing.duration_ns);

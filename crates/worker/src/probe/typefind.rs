@@ -1,4 +1,4 @@
-//! Detects the type of a file by GStreamer's typefind and by our own check, which must agree.
+//! Detects a file's type with GStreamer's typefind and its magic bytes, which must agree.
 
 use std::io::Read;
 use std::path::Path;
@@ -27,7 +27,7 @@ pub(super) fn container(path: &Path, file: &mut Original) -> Result<Container, F
         return Err(Refusal::Playlist.into());
     }
     if magic == Some(Magic::Pcm) {
-        // The worker reads them itself.
+        // The worker has its own reader for these formats.
         let name = if head.starts_with(b"FORM") {
             "aiff"
         } else {
@@ -39,7 +39,7 @@ pub(super) fn container(path: &Path, file: &mut Original) -> Result<Container, F
         });
     }
     if magic == Some(Magic::Mp4) && !is_whole {
-        // GStreamer also looks at the end of the file, which may arrive much later.
+        // Skip typefind: it also reads the end of the file, which may be uploaded much later.
         return Ok(Container {
             name: "mp4",
             demuxer: "qtdemux",
@@ -70,8 +70,8 @@ pub(super) fn container(path: &Path, file: &mut Original) -> Result<Container, F
     if magic == Some(expected) {
         return Ok(container);
     }
-    // A program stream may start with junk from a tape or a cut, and MPEG audio as well; other types
-    // may not.
+    // A program stream or MPEG audio can start with junk left by a tape capture or a cut. Other
+    // types must start with their magic bytes.
     if matches!(container.name, "ps" | "mp3" | "aac") && magic.is_none() {
         return Ok(container);
     }
@@ -117,7 +117,7 @@ fn refusal(name: &str, magic: Option<Magic>) -> Refusal {
     Refusal::NotMedia
 }
 
-/// Runs GStreamer's type finders, and nothing after them.
+/// Runs only GStreamer's type finders, without a demuxer.
 fn typefind(path: &Path) -> Result<Option<gst::Caps>, Failure> {
     let pipeline = gst::Pipeline::new();
     let source = make("filesrc")?;

@@ -1,4 +1,4 @@
-//! How the frames of a video look: colours, fields, shape and orientation.
+//! Determines a video's colour description, field order, aspect ratio and orientation.
 
 use protocol::media::probe::Colour;
 use protocol::media::{FrameRate, Resolution};
@@ -18,8 +18,8 @@ pub(super) fn is_hdr(colour: Colour) -> bool {
     matches!(colour.transfer, PQ | HLG)
 }
 
-/// Colour description from the index, else from the caps, else by the decoder. Each part may come
-/// from another of them: a `colr` box cannot say that samples have the full range.
+/// Colour description from the index, falling back to the caps and then the decoder. Each field is
+/// resolved separately, because a `colr` box cannot signal full range.
 pub(super) fn colour(
     index: Option<&Index>,
     caps: [&gst::Caps; 2],
@@ -58,7 +58,7 @@ pub(super) fn colour_of_caps(caps: &gst::CapsRef) -> Option<Colour> {
     Some(colour_of(&text.parse().ok()?))
 }
 
-/// Colour description by the code points of ITU-T H.273.
+/// Converts a colorimetry to ITU-T H.273 code points.
 fn colour_of(colour: &gst_video::VideoColorimetry) -> Colour {
     let number = |iso: u32| match u16::try_from(iso) {
         // 2 means unspecified.
@@ -73,7 +73,7 @@ fn colour_of(colour: &gst_video::VideoColorimetry) -> Colour {
     }
 }
 
-/// GStreamer's name for a colour description; empty if it says nothing.
+/// GStreamer's name for a colour description; empty if it is unspecified.
 pub(super) fn colorimetry_name(colour: Colour) -> String {
     if colour == Colour::default() {
         return String::new();
@@ -139,7 +139,8 @@ pub(super) fn pixel_aspect(
     plausible.then_some((num, den))
 }
 
-/// Size with square pixels and upright: lines are kept, columns are stretched.
+/// Display size after rotation, with square pixels. The coded height is kept and the width is
+/// scaled.
 pub(super) fn display(coded: Resolution, (num, den): (u32, u32), rotation: u16) -> Resolution {
     let width = u64::from(coded.width) * u64::from(num) + u64::from(den) / 2;
     let width = u32::try_from(width / u64::from(den.max(1))).unwrap_or(coded.width);

@@ -1,4 +1,4 @@
-//! Checks whether browsers can play the video of a file without encoding, and where it can be cut.
+//! Checks whether browsers can play a video without re-encoding, and where it can be cut.
 
 use protocol::media::Resolution;
 use protocol::media::probe::{VideoTrack, Web};
@@ -15,9 +15,9 @@ const ENTRIES_MAX: usize = 16_384;
 const NAL_LENGTH_BYTES: u8 = 4;
 /// Maximum number of NAL units before the first slice: parameter sets and SEI.
 const NAL_UNITS_MAX: usize = 24;
-/// Minimum distance of possible segment starts; closer ones are of no use.
+/// Minimum distance between candidate segment starts; closer ones are not useful.
 const MIN_DISTANCE_MS: u64 = 400;
-/// Level 5.1: what browsers decode.
+/// Level 5.1, the highest H.264 level that browsers decode.
 const LEVEL_MAX: u8 = 51;
 
 /// Checks the index and the keyframes of `track`.
@@ -25,7 +25,7 @@ pub(super) fn inspect(track: &Track<'_>, access: Option<&Access>, file: &Origina
     match entries(track, access, file) {
         Ok((entries, bytes)) => Web {
             entries,
-            // Size in kilobytes, until the duration of the track is known.
+            // Holds the size in kilobytes until `evaluate` converts it to a bit rate.
             kbps: u32::try_from(bytes / 1000).unwrap_or(u32::MAX),
             refused: None,
         },
@@ -87,7 +87,8 @@ fn entries(
 
 /// Reads only the headers of the NAL units up to the first slice.
 fn starts_with_idr(file: &Original, picture: &Picture) -> bool {
-    // While a file arrives, the index is believed. The file is probed again once it is whole.
+    // Trust the index for frames that have not been uploaded yet. The file is probed again once it
+    // is complete.
     if !file.has(picture.range()) {
         return true;
     }
@@ -101,7 +102,7 @@ fn starts_with_idr(file: &Original, picture: &Picture) -> bool {
         let [a, b, c, d, unit] = head;
         match unit & 0x1f {
             5 => return true,
-            // Slices and data partitions of pictures that are not IDR.
+            // Non-IDR slices and data partitions.
             1..=4 => return false,
             _ => {}
         }
@@ -110,7 +111,7 @@ fn starts_with_idr(file: &Original, picture: &Picture) -> bool {
     false
 }
 
-/// Completes `web` with what the decoder and the container say about the video.
+/// Completes `web` with the video properties from the decoder and the container.
 pub(super) fn evaluate(web: Option<Web>, video: &VideoTrack) -> Web {
     let Some(mut web) = web.filter(|_| video.codec == "h264") else {
         return Web::default();

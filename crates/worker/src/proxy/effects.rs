@@ -29,7 +29,7 @@ pub(super) fn apply_lut(lut: &Lut, frame: &mut gst_video::VideoFrameRef<&mut gst
     }
 }
 
-/// The colour of `rgb` in `lut`, interpolated between the eight points around it.
+/// Looks up `rgb` in `lut`, interpolating between the eight surrounding grid points.
 fn interpolate(lut: &Lut, rgb: [u16; 3]) -> [u16; 3] {
     let last = u32::from(lut.size) - 1;
     // The point below, and the distance towards the next one in units of 1/65536.

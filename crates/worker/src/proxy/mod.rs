@@ -92,8 +92,7 @@ pub(super) fn run(
     })
 }
 
-/// Overall progress in frames of the source. Each step counts roughly as much as the time that it
-/// takes.
+/// Tracks overall progress in source frames. Each step is weighted roughly by the time it takes.
 struct Steps<'a> {
     before: u64,
     total: u64,
@@ -207,7 +206,7 @@ fn write(
     writer.finish("proxy", "mov")
 }
 
-/// Chunks of half a second; `map` says which source frame each frame shows.
+/// Groups frames into half-second chunks. `map` gives the source frame for each output frame.
 fn video_chunks(
     encoded: &EncodedVideo,
     map: Option<&[u32]>,
@@ -257,8 +256,8 @@ fn probe_proxy(output: &Output, object: &Object, filename: &str) -> Result<Probe
     })
 }
 
-/// Checks that the proxy has every frame in its place, and everything else that edit software
-/// needs.
+/// Checks that every frame of the proxy is at the right position, and that the metadata an NLE
+/// needs matches the original.
 fn check_facts(
     task: &Plan,
     facts: &Probe,

@@ -1,8 +1,7 @@
-//! Pure: the pipelines that create an edit proxy, and the one that decodes it again for
-//! verification.
+//! Pure: builds the pipelines that encode an edit proxy and decode it for verification.
 //!
-//! Edit codecs are intra-only, so several encoders can take turns with the frames of one decoder.
-//! That uses all cores, whatever the source, and nothing has to be joined.
+//! Edit codecs are intra-only, so frames from one decoder are distributed round-robin to several
+//! encoders. This uses all cores for any source, and no parts have to be joined afterwards.
 
 #![deny(
     clippy::disallowed_methods,
@@ -23,7 +22,7 @@ use crate::elements::{
 use crate::pipeline::Pipeline;
 use crate::video::colour;
 
-/// Maximum number of encoders; more would wait for the one decoder.
+/// Maximum number of encoders. With more, the single decoder is the bottleneck.
 const LANES_MAX: u16 = 16;
 
 /// A task, and the pipelines for it.
@@ -34,15 +33,15 @@ pub(crate) struct Plan {
     pub(crate) lut: Option<Lut>,
     /// Stored frame size of the proxy.
     pub(crate) size: Resolution,
-    /// Number of encoders, which take turns: frame `n` goes to encoder `n % lanes`.
+    /// Number of encoders, used round-robin: frame `n` goes to encoder `n % lanes`.
     pub(crate) lanes: u16,
     /// Outputs encoded frames to one sink for each encoder. The encoders are linked to their
     /// [`Pipeline::encoder_input`] at run time.
     pub(crate) video: Pipeline,
-    /// One for each audio track, in their order, with samples in sink 0.
+    /// One pipeline per audio track, in track order. Each outputs samples to sink 0.
     pub(crate) sound: Vec<SoundTrack>,
     pub(crate) recording: Option<Box<Recording>>,
-    /// The tracks of the recording.
+    /// The tracks of the synced external audio recording.
     pub(crate) recorded: Vec<SoundTrack>,
     /// Decodes encoded frames from an `appsrc` named [`Pipeline::SOURCE`] to sink 0.
     pub(crate) readback: Pipeline,
@@ -205,7 +204,7 @@ fn conversion(video: &VideoTrack, preset: &Preset, size: Resolution) -> String {
     text
 }
 
-/// Our own scaler for progressive 8-bit 4:2:0, because `videoscale` is slower; see `worker::scale`.
+/// Uses our own scaler for progressive 8-bit 4:2:0, because `videoscale` is slower.
 fn scaler(video: &VideoTrack) -> &'static str {
     let is_supported = (video.bit_depth, video.chroma.as_str()) == (8, "4:2:0");
     if is_supported && video.field_order == "progressive" {
@@ -215,10 +214,10 @@ fn scaler(video: &VideoTrack) -> &'static str {
     }
 }
 
-/// The colours of the source, in limited range.
+/// Caps field with the source's colorimetry, in limited range.
 fn colours(video: &VideoTrack, codec: EditCodec) -> String {
     let mut codes = colour::limited(video);
-    // DNxHR has no room for the matrix of SD, and decoders take BT.709.
+    // DNxHR cannot signal the SD matrix, so decoders assume BT.709.
     if codec == EditCodec::DnxhrLb && codes.matrix != 9 {
         codes.matrix = 1;
     }
@@ -229,7 +228,7 @@ fn colours(video: &VideoTrack, codec: EditCodec) -> String {
 fn encoder(lane: usize, video: &VideoTrack, preset: &Preset, threads: u16) -> String {
     let name = Pipeline::encoder(lane);
     match preset.codec {
-        // Frames leave the pipeline as they are, for `Prores`.
+        // Raw frames leave the pipeline and are encoded by `Prores`.
         EditCodec::ProresProxy | EditCodec::ProresLt => format!("identity name={name} silent=true"),
         // This profile has no interlaced mode: both fields are coded as one frame.
         EditCodec::DnxhrLb => format!("avenc_dnxhd name={name} profile=dnxhr_lb"),
@@ -241,10 +240,11 @@ fn encoder(lane: usize, video: &VideoTrack, preset: &Preset, threads: u16) -> St
     }
 }
 
-/// The audio tracks that can be decoded. Others, such as the spatial track of a phone beside its
-/// stereo one, are left out.
+/// Returns the audio tracks that can be decoded. Others are omitted, such as the spatial audio
+/// track that a phone records alongside stereo.
 ///
 /// # Errors
+///
 /// An unsupported container.
 pub(crate) fn sound_tracks(probe: &Probe) -> Result<Vec<SoundTrack>, Error> {
     let tracks = (0..).zip(&probe.audio);
@@ -254,7 +254,7 @@ pub(crate) fn sound_tracks(probe: &Probe) -> Result<Vec<SoundTrack>, Error> {
         .collect()
 }
 
-/// Decodes an audio track with its own channels and sample rate, and with no fewer bits.
+/// Decodes an audio track, preserving its channels, sample rate and bit depth.
 fn sound(probe: &Probe, number: u16, track: &AudioTrack) -> Result<SoundTrack, Error> {
     let sample_bits = if track.sample_bits > 16 { 24 } else { 16 };
     let format = if sample_bits == 24 { "S24BE" } else { "S16LE" };

@@ -1,4 +1,4 @@
-//! Encodes frames that left the pipeline as ProRes. The encoder of libav takes ten times as long.
+//! Encodes raw frames from the pipeline as ProRes, ten times as fast as libav's encoder.
 
 use gst_video::prelude::*;
 use protocol::failure::Failure;
@@ -12,7 +12,7 @@ use crate::pipeline::internal;
 pub(super) struct Prores {
     profile: prores::Profile,
     scan: prores::Scan,
-    /// Exists from the first frame on, which has the frame size.
+    /// Created on the first frame, which determines the frame size.
     encoder: Option<prores::Encoder>,
 }
 
@@ -81,7 +81,7 @@ impl Prores {
         info: &gst_video::VideoInfo,
         colour: Colour,
     ) -> Result<prores::Format, Failure> {
-        /// "Unspecified" of ITU-T H.273.
+        /// The ITU-T H.273 code point for "unspecified".
         const UNKNOWN: u8 = 2;
         let [Ok(width), Ok(height)] = [info.width(), info.height()].map(u16::try_from) else {
             return Err(internal("ProRes has no frames of this size"));

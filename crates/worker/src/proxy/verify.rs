@@ -19,7 +19,7 @@ use crate::verify::fingerprint::Fingerprint;
 pub(super) struct Comparison {
     pub(super) encoded: u64,
     pub(super) decoded: u64,
-    /// Frames that match the one that was encoded at their position.
+    /// Number of decoded frames that match the encoder's input at the same position.
     pub(super) alike: u64,
     pub(super) first_mismatch: Option<u64>,
 }
@@ -114,8 +114,7 @@ fn feed(
                     return;
                 }
             }
-            // Also after a fault: the end of the stream stops the pipeline, which then reports the
-            // fault.
+            // Send EOS after an error too: it stops the pipeline, which then reports the error.
             let _ended = source.end_of_stream();
         })
         .map_err(|error| internal(&error.to_string()))

@@ -1,5 +1,6 @@
-//! Encodes the video of an edit proxy: decoded once, scaled once, and encoded by several encoders
-//! in turn.
+//! Encodes the video of an edit proxy.
+//!
+//! Frames are decoded and scaled once, then distributed round-robin to several encoders.
 
 use std::fs::File;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -52,7 +53,7 @@ pub(super) struct EncodedFrame {
     pub(super) size: u32,
 }
 
-/// What arrived at the sinks of the encoders.
+/// Output collected from the encoders' sinks.
 struct Received {
     stream: Option<Stream>,
     bytes: u64,
@@ -109,7 +110,7 @@ pub(super) fn run(
         let callbacks = gst_app::AppSinkCallbacks::builder()
             .new_sample(move |sink| {
                 let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
-                // Lanes encode at the same time, and wait for each other only to write.
+                // Lanes encode in parallel and only synchronise to write.
                 let encoded = match &mut prores {
                     Some(prores) => {
                         let colour = lock(&colour).unwrap_or_default();
@@ -133,7 +134,7 @@ pub(super) fn run(
     drop(running);
     let mut received = lock(&received);
     let fingerprints = std::mem::take(&mut *lock(&fingerprints));
-    // A LUT may make frames as dark as it likes.
+    // A LUT can legitimately turn frames black.
     if task.preset.lut.is_none() {
         check_not_black(&frame_check.fingerprints(), &fingerprints)?;
     }
@@ -143,7 +144,7 @@ pub(super) fn run(
 
 /// Checks that no frame turned black on its way to the encoder.
 fn check_not_black(source: &[Fingerprint], encoded: &[Fingerprint]) -> Result<(), Failure> {
-    // There are no fingerprints at all for formats that are not supported.
+    // Unsupported pixel formats have no fingerprints, so nothing is compared.
     let mut pairs = source.iter().zip(encoded);
     let Some(frame) = pairs.position(|(source, encoded)| source.is_black_in(encoded)) else {
         return Ok(());
@@ -234,8 +235,8 @@ fn install_timecode(
     Ok(())
 }
 
-/// Colour description by the code points of ITU-T H.273. Where nothing is specified, those that the
-/// frame height suggests.
+/// Converts the colorimetry to ITU-T H.273 code points. Unspecified values get a default based on
+/// the frame height.
 fn colour_of(info: &gst_video::VideoInfo) -> Colour {
     let colorimetry = info.colorimetry();
     let default = if info.height() > 576 { 1 } else { 6 };
@@ -251,7 +252,7 @@ fn colour_of(info: &gst_video::VideoInfo) -> Colour {
     }
 }
 
-/// What an encoder of the pipeline made, and the caps for its decoder.
+/// Returns the output of a GStreamer encoder, and the caps for its decoder.
 fn encoded(sample: &gst::Sample) -> Result<(Vec<u8>, gst::Caps), Failure> {
     let (Some(buffer), Some(caps)) = (sample.buffer(), sample.caps_owned()) else {
         return Err(internal("an encoded frame has no data or no format"));
@@ -263,7 +264,7 @@ fn encoded(sample: &gst::Sample) -> Result<(Vec<u8>, gst::Caps), Failure> {
 }
 
 impl Received {
-    /// Takes an encoded frame, and the caps for its decoder. `sample` has its time.
+    /// Stores an encoded frame and the caps for its decoder. `sample` provides the timestamp.
     fn take(
         &mut self,
         sample: &gst::Sample,

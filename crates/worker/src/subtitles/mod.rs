@@ -1,6 +1,6 @@
 //! Extracts text subtitles from a file as WebVTT.
 //!
-//! A damaged track yields fewer cues but never fails the video: whatever can be read is shown.
+//! A damaged track yields fewer cues but never fails the video. All readable cues are shown.
 
 pub(crate) mod captions;
 pub mod pipeline;
@@ -26,7 +26,7 @@ use super::{audio, log};
 use crate::container::mp4::movie::Movie;
 use crate::container::mp4::timed_text;
 
-/// Maximum number of cues in a track; a feature film has about two thousand.
+/// Maximum number of cues in a track; a feature-length movie has about two thousand.
 const CUES_MAX: usize = 100_000;
 
 /// Maximum size of the text of all tracks. For MP4, the size of the samples counts.
@@ -35,10 +35,10 @@ const TEXT_MAX_BYTES: u64 = 32 << 20;
 /// The probe's codec name for the text tracks of MP4 and MOV, which are read without a demuxer.
 pub(super) const TIMED_TEXT: &str = "tx3g";
 
-/// How much of such a sample is read: its text, and as much again for its styles.
+/// Maximum bytes read from a `tx3g` sample: its text, and as much again for its styles.
 const SAMPLE_MAX_BYTES: u32 = 128 << 10;
 
-/// What was read from a track so far.
+/// The cues and tags read from a track so far.
 #[derive(Debug, Default)]
 struct TrackCues {
     /// Start in milliseconds, duration in milliseconds, and text.
@@ -276,7 +276,7 @@ fn link(bin: &gst::Bin, pad: &gst::Pad, sink: &gst_app::AppSink) -> Result<(), S
     Ok(())
 }
 
-/// Writes segments of equal length, also where there is no cue: players take a gap for an error.
+/// Writes segments of equal length, including empty ones, because players treat a gap as an error.
 fn write(
     name: &str,
     cues: &[Cue],

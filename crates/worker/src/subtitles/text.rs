@@ -151,7 +151,7 @@ fn convert_markup(text: &str) -> String {
     out
 }
 
-/// Entities of Pango markup, and the same in WebVTT.
+/// Pango markup entities and their WebVTT equivalents.
 const ENTITIES: [(&str, &str); 9] = [
     ("&amp;", "&amp;"),
     ("&lt;", "&lt;"),

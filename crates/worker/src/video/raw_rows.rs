@@ -1,5 +1,7 @@
-//! Pure: rows of uncompressed frames. MOV files store them one after another, or with an even
-//! number of bytes; GStreamer expects each to begin at a multiple of four.
+//! Pure: realigns the rows of uncompressed frames.
+//!
+//! MOV files store rows unpadded or padded to an even number of bytes. GStreamer expects each row
+//! to start at a multiple of four.
 
 #![deny(
     clippy::disallowed_methods,
@@ -9,7 +11,7 @@
 
 use std::borrow::Cow;
 
-/// `frame` with `rows` rows of `stride` bytes each, whatever length they have in it.
+/// Returns `frame` with each of its `rows` rows padded to `stride` bytes.
 pub(crate) fn with_stride(frame: &[u8], rows: usize, stride: usize) -> Cow<'_, [u8]> {
     let length = frame.len() / rows.max(1);
     if length == stride || length == 0 || frame.len() > stride.saturating_mul(rows) {
@@ -32,7 +34,7 @@ mod tests {
         let frame = [1, 1, 1, 2, 2, 2];
         assert_eq!(*with_stride(&frame, 2, 4), [1, 1, 1, 0, 2, 2, 2, 0]);
         assert_eq!(*with_stride(&frame, 2, 3), frame);
-        // A few bytes behind the last row belong to none.
+        // Trailing bytes after the last row are dropped.
         assert_eq!(*with_stride(&frame[..5], 2, 4), [1, 1, 0, 0, 1, 2, 0, 0]);
         assert!(with_stride(&[], 0, 4).is_empty());
     }

@@ -129,7 +129,7 @@ impl VideoFilterImpl for Filter {
     }
 }
 
-/// Shape of a plane. In planar formats each component is a plane.
+/// Width, height and stride of a plane. In planar formats each component is a plane.
 fn shape<T>(frame: &gst_video::VideoFrameRef<T>, plane: u32) -> Option<Shape>
 where
     gst_video::VideoFrameRef<T>: VideoFrameExt,

@@ -16,7 +16,7 @@ use crate::verify::frame_check::{decode_each, parameter_sets};
 /// Reads the file `input`, which contains an init segment and segments.
 pub(crate) fn run(input: &str) -> Result<Signatures, Failure> {
     let bytes = std::fs::read(input).map_err(|error| internal(&error.to_string()))?;
-    // Times only order the frames.
+    // The timestamps are only used to order the frames.
     let samples = fragments::samples(&bytes).map_err(|error| internal(&error.to_string()))?;
     let samples: Vec<_> = (samples.into_iter())
         .map(|(data, ticks)| (data, ticks.saturating_mul(1000)))

@@ -1,5 +1,7 @@
-//! Checks the acceptance set: frame `n` of each proxy shows `n`, a subclip from `a` to `b` shows
-//! exactly `a` to `b - 1`, and timecodes, tracks and interlacing are right.
+//! Checks the acceptance set for frame accuracy.
+//!
+//! Frame `n` of each proxy must show `n`, and a subclip from `a` to `b` exactly `a` to `b - 1`.
+//! Timecodes, tracks and interlacing must be correct.
 
 use std::path::{Path, PathBuf};
 
@@ -61,7 +63,7 @@ fn facts(case: &Numbered, path: &Path) -> Result<Probe, String> {
     Ok(found)
 }
 
-/// Makes an edit proxy by `preset`. The file exists as long as the returned folder.
+/// Renders an edit proxy with `preset`. The file exists as long as the returned folder.
 pub(crate) fn proxy(
     source: &Path,
     facts: &Probe,
@@ -86,10 +88,10 @@ pub(crate) fn proxy(
     Ok((folder, path, proxy))
 }
 
-/// What an independent reader must find in a file.
+/// The values that an independent reader must find in a file.
 struct Wanted<'a> {
     frames: u64,
-    /// The facts that our own probe has found.
+    /// The result of our own probe.
     facts: &'a Probe,
 }
 
@@ -171,7 +173,7 @@ fn presets() -> Vec<Preset> {
     Preset::built_in()
 }
 
-/// Checks everything that edit software compares.
+/// Checks all properties that an NLE compares between proxy and original.
 fn check_proxy(case: &Numbered, path: &Path, source: &Probe, preset: &Preset) -> Checked {
     let (_folder, file, made) = proxy(path, source, preset)?;
     let frames = made.facts.video.frames;
@@ -489,7 +491,7 @@ fn check(case: &Numbered, presets: &[Preset]) -> Vec<String> {
     complaints
 }
 
-/// The core of the set, each file with one of the presets in turn.
+/// Checks the core of the set, rotating through the presets with one per file.
 #[test]
 fn every_frame_of_proxies_renditions_and_subclips_shows_its_number() {
     gst::init().expect("GStreamer is installed");

@@ -1,5 +1,7 @@
-//! Renditions in AV1. Where SVT-AV1 is not installed, libaom takes its place: what is tested is what the
-//! worker makes of the output of an encoder.
+//! Tests AV1 renditions.
+//!
+//! If SVT-AV1 is not installed, libaom stands in for it, since these tests cover how the worker
+//! handles the encoder's output.
 
 use std::sync::LazyLock;
 
@@ -29,8 +31,8 @@ glib::wrapper! {
     struct StandIn(ObjectSubclass<Libaom>) @extends gst::Bin, gst::Element, gst::Object;
 }
 
-/// Has the properties of SVT-AV1. It does not follow requests for keyframes, so it makes one wherever the
-/// worker asks for them in these tests: four times as often as it must.
+/// Wraps libaom with the properties of SVT-AV1. It ignores keyframe requests, so it uses a quarter
+/// of the maximum interval, which puts a keyframe wherever the worker requests one in these tests.
 #[derive(Debug, Default)]
 struct Libaom;
 

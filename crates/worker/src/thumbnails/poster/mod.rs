@@ -16,11 +16,11 @@ use crate::input::Input;
 use crate::output::Output;
 use crate::pipeline::{Pipeline, Running, internal};
 
-/// Positions where a poster frame is searched, in thousandths of the duration. The first frame that
+/// Candidate positions for the poster frame, in thousandths of the duration. The first frame that
 /// is not blank is used.
 const POSITIONS_PERMILLE: [u64; 6] = [100, 200, 350, 500, 700, 50];
-/// Frames that are decoded in a row if all keyframes are blank or the file cannot be seeked: ten
-/// seconds.
+/// Number of consecutive frames (ten seconds) to decode if all keyframes are blank or the file is
+/// not seekable.
 const SEARCH_FRAMES: usize = 250;
 /// Frames with less contrast are blank.
 const CONTRAST_MIN: u64 = 10;
@@ -118,7 +118,7 @@ fn choose_frame(task: &StillsTask, input: &str) -> Result<gst::Sample, Failure> 
     }
 }
 
-/// Looks at single keyframes, then at the first frames in a row.
+/// Tries individual keyframes, then consecutive frames from the start.
 fn choose_by_index(
     input: Input<'_>,
     description: &Pipeline,
@@ -151,7 +151,7 @@ fn choose_by_index(
     if let Some((_, sample)) = best.take_if(|(contrast, _)| *contrast >= CONTRAST_MIN) {
         return Ok(sample);
     }
-    // The keyframes of a short clip may all be blank: decode the frames after the first.
+    // The keyframes of a short video can all be blank, so try the frames after the first.
     let running = input.open_video(description, None)?;
     let sink = running.sink(0)?;
     running.play()?;
@@ -220,7 +220,7 @@ fn choose_by_seeking(input: Input<'_>, description: &Pipeline) -> Result<gst::Sa
             break;
         }
     }
-    // The only keyframe of a short clip may be blank: decode the frames after it.
+    // The only keyframe of a short video can be blank, so try the frames after it.
     if !found && (!seekable || best.is_some()) {
         running.play()?;
         for _ in 0..SEARCH_FRAMES {

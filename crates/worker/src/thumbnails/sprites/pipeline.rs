@@ -1,8 +1,7 @@
-//! Pure: size and distance of the thumbnails for scrubbing, and the branch of a ladder that makes
-//! them.
+//! Pure: plans the scrubbing thumbnails and builds the ladder branch that produces them.
 //!
-//! They are taken from the lowest rendition while it is encoded. That costs next to nothing, and
-//! its frames are already upright and deinterlaced, with square pixels.
+//! Thumbnails are taken from the lowest rendition while it is encoded. This is almost free, and its
+//! frames are already upright and deinterlaced, with square pixels.
 
 #![deny(
     clippy::disallowed_methods,
@@ -19,7 +18,7 @@ use crate::pipeline::Pipeline;
 
 /// Longer side of a thumbnail in pixels.
 const LONG_SIDE: u32 = 192;
-/// One thumbnail per second is as fine as a pointer on the seek bar can select.
+/// Thumbnail interval. A pointer on the seek bar is no more precise than one second.
 const EVERY_MS: u64 = 1000;
 /// Maximum number of thumbnails of a video; in longer videos they are further apart.
 const CELLS_MAX: u64 = 1800;
@@ -60,7 +59,7 @@ pub(crate) fn branch(renditions: usize, cells: &Cells) -> String {
     branch_with(renditions, cells, "")
 }
 
-/// The same for a ladder whose frames stay on the device of `encoder`.
+/// Like [`branch`], for a ladder whose frames stay in the GPU memory of `encoder`.
 pub(crate) fn branch_on_device(renditions: usize, cells: &Cells, encoder: Encoder) -> String {
     let download = encoder::download(encoder);
     branch_with(renditions, cells, &format!("{download} ! video/x-raw ! "))

@@ -150,7 +150,7 @@ impl VideoFilterImpl for Filter {
     }
 }
 
-/// Properties of the source by its caps, with defaults where they say nothing.
+/// Reads the source's properties from its caps, with defaults for unspecified values.
 fn source(caps: &gst::Caps, info: &gst_video::VideoInfo) -> Source {
     use gst_video::{
         VideoColorMatrix, VideoColorPrimaries, VideoColorRange, VideoTransferFunction,
@@ -190,7 +190,7 @@ fn peak(caps: &gst::Caps) -> f32 {
         .map_or(tone_mapping::DEFAULT_PEAK, f32::from)
 }
 
-/// The lines of a plane, by their number; each starts at its first sample.
+/// Returns a function that maps a line number to the plane's data from that line on.
 fn lines<'a>(
     frame: &'a gst_video::VideoFrameRef<&gst::BufferRef>,
     plane: u32,

@@ -37,7 +37,7 @@ pub enum Matrix {
     Bt601,
 }
 
-/// Colours of red, green and blue.
+/// Colour primaries of the source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Primaries {
     Bt2020,
@@ -107,7 +107,7 @@ const BT2020_TO_BT709: [Rgb; 3] = [
     [-0.1246, 1.1329, -0.0083],
     [-0.0182, -0.1006, 1.1187],
 ];
-/// From P3 with the white of D65 (SMPTE EG 432-1).
+/// Converts P3 with a D65 white point (SMPTE EG 432-1) to BT.709 primaries.
 const P3_TO_BT709: [Rgb; 3] = [
     [1.2249, -0.2249, 0.0],
     [-0.0421, 1.0421, 0.0],
@@ -194,7 +194,7 @@ impl Source {
             1.0
         };
         let bt2020 = light.map(|light| light * share);
-        // Colours outside the BT.709 gamut become its most saturated ones.
+        // Clip colours outside the BT.709 gamut to its boundary.
         let mut sdr = self
             .primaries
             .to_bt709()

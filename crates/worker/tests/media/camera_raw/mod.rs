@@ -1,5 +1,4 @@
-//! Camera raw: a stand-in for the element of a camera's maker is probed and rendered like any other
-//! source.
+//! Tests probing and rendering of camera raw, with a stand-in for the vendor's element.
 
 mod stand_in;
 

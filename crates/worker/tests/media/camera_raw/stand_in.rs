@@ -1,5 +1,6 @@
-//! An element as docs/rendering.md describes it. Its frames differ in brightness, and its sound is
-//! a tone.
+//! A stand-in camera raw element with the interface that the manual specifies.
+//!
+//! Its frames differ in brightness, and its audio is a tone.
 
 use std::sync::{LazyLock, Mutex};
 
@@ -14,7 +15,7 @@ use gst_video::gst_base::{BaseSrc, PushSrc};
 pub(super) const FRAMES: u64 = 75;
 const FRAME_NS: u64 = 40_000_000;
 const SIDES: (usize, usize) = (320, 180);
-/// Of audio in the time of a frame.
+/// Audio samples per video frame.
 const SAMPLES: u64 = 1920;
 
 /// Brightness of a frame.
@@ -170,7 +171,7 @@ impl PushSrcImpl for Source {
 fn picture(frame: u64) -> Vec<u8> {
     let (width, height) = SIDES;
     let mut bytes = vec![level(frame); width * height];
-    // Without colour.
+    // Neutral chroma.
     bytes.resize(width * height * 3 / 2, 128);
     bytes
 }

@@ -1,7 +1,7 @@
-//! Small generated videos of many kinds, and the facts about each.
+//! Generates small test videos of many kinds, each with its expected probe result.
 //!
-//! They are in cargo's folder for test files, under a name derived from their recipe, so that each
-//! is created once, and again only if its recipe changes.
+//! Files are cached in cargo's temporary test folder under a hash of their recipe, so they are only
+//! regenerated when the recipe changes.
 
 mod table;
 
@@ -18,7 +18,7 @@ pub(crate) use self::table::cases;
 /// One test file.
 #[derive(Clone)]
 pub(crate) struct Case {
-    /// With the extension that users see.
+    /// File name, including the extension.
     pub name: &'static str,
     pub recipe: Recipe,
     pub expect: Expect,
@@ -51,13 +51,13 @@ pub(crate) enum Recipe {
 
 #[derive(Clone, Copy, Hash)]
 pub(crate) enum Change {
-    /// Keeps only so many thousandths from the start.
+    /// Truncates the file to this many thousandths of its size.
     Cut(usize),
     /// Removes the `moov` box, as in a recording that was never finalised.
     NoIndex,
     /// Replaces every occurrence of a four-character code.
     Replace([u8; 4], [u8; 4]),
-    /// Track 1 displays `duration` ticks of the movie, starting at tick `from` of its own.
+    /// Track 1 displays `duration` ticks of the movie timescale, starting at media time `from`.
     EditList { from: u32, duration: u32 },
     /// Transformation matrix of track 1.
     Matrix([i32; 4]),
@@ -70,7 +70,7 @@ pub(crate) enum Expect {
     Refused(&'static str),
 }
 
-/// What the probe must find.
+/// The expected probe result.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Facts {
     pub container: &'static str,
@@ -122,7 +122,7 @@ impl Case {
         if path.is_file() {
             return Ok(path);
         }
-        // The source comes first, because its creation takes the lock as well.
+        // Create the source before locking, because its creation takes the same lock.
         let source = match &self.recipe {
             Recipe::Derived { from, .. } => Some(case(from).file()),
             _ => None,
@@ -132,7 +132,7 @@ impl Case {
             return Ok(path);
         }
         fs::create_dir_all(&folder).expect("the folder for test files can be made");
-        // Another test program may be creating the same file.
+        // Another test process may be creating the same file.
         let number = NUMBER.fetch_add(1, Ordering::Relaxed);
         let draft = folder.join(format!("draft-{}-{number}", std::process::id()));
         match &self.recipe {
@@ -293,7 +293,7 @@ fn with_edit(mut bytes: Vec<u8>, from: u32, duration: u32) -> Vec<u8> {
     bytes
 }
 
-/// Calls `complaint` for every case, on all cores, and fails with all complaints.
+/// Runs the check `complaint` on every case in parallel, and fails with all errors that it returns.
 pub(crate) fn for_each(complaint: impl Fn(&Case) -> Option<String> + Sync) {
     let cases = cases();
     let next = AtomicUsize::new(0);

@@ -1,4 +1,4 @@
-//! The table of test files: how each is created, and what the probe must find.
+//! The table of test files, with the recipe and expected probe result of each.
 
 use super::{Case, Change, Expect, Facts, Recipe};
 
@@ -38,8 +38,7 @@ fn codings() -> Vec<Case> {
             muxed(&raw_video(50, PAL, ""), H264, "mp4mux faststart=true"),
             facts("mp4", "h264", PAL, 50),
         ),
-        // Open GOPs: keyframes that are not IDR pictures, and frames that are displayed before
-        // them.
+        // Open GOPs: non-IDR keyframes, with leading frames that are displayed before them.
         good(
             "h264-open-gop.mp4",
             muxed(&raw_video(100, PAL, ""), OPEN_GOP, "mp4mux"),
@@ -120,7 +119,7 @@ fn codings() -> Vec<Case> {
     ]
 }
 
-/// Codecs of the web, of broadcasting and editing, and old ones.
+/// Web, broadcast, editing and legacy codecs.
 #[allow(clippy::too_many_lines)]
 fn other_codings() -> Vec<Case> {
     vec![
@@ -396,7 +395,7 @@ fn sounds() -> Vec<Case> {
     ]
 }
 
-/// Timecode, as `QuickTime` carries it.
+/// Files with a `QuickTime` timecode track.
 fn timecodes() -> Vec<Case> {
     let mut cases = Vec::new();
     for (name, rate, drop, set, text) in [
@@ -432,7 +431,7 @@ fn timecodes() -> Vec<Case> {
     cases
 }
 
-/// Of every ten frames at 30 per second, five are missing, unevenly.
+/// Variable frame rate: 30 fps with five of every ten frames dropped unevenly.
 fn variable_rates() -> Vec<Case> {
     let mut cases = Vec::new();
     // The MP4 muxer's edit list ends before the last two frames.
@@ -616,7 +615,7 @@ fn refused() -> Vec<Case> {
     cases
 }
 
-/// Frames above the size limit, in headers of the container and in their own.
+/// Frames above the size limit, declared in the container or in the frame header.
 fn huge() -> Vec<Case> {
     let mut cases = Vec::new();
     for (name, caps, muxer) in [
@@ -701,7 +700,7 @@ fn muxed(video: &str, encoder: &str, muxer: &str) -> String {
     format!("{video} ! {encoder} ! queue ! mux. {muxer} name=mux")
 }
 
-/// The usual facts; the cases name only what differs.
+/// The default probe result; each case overrides the fields that differ.
 fn facts(container: &'static str, codec: &'static str, rate: (u32, u32), frames: u64) -> Facts {
     Facts {
         container,
@@ -720,7 +719,7 @@ fn facts(container: &'static str, codec: &'static str, rate: (u32, u32), frames:
     }
 }
 
-/// Raw video that moves.
+/// Pipeline fragment for raw video with motion.
 fn raw_video(frames: u64, rate: (u32, u32), caps: &str) -> String {
     let (num, den) = rate;
     let size = if caps.contains("width") {
