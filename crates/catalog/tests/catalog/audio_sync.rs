@@ -1,5 +1,6 @@
-//! Sound that was recorded apart: which videos it is compared with, and which sound a video plays
-//! with.
+//! Tests audio sync for separately recorded audio.
+//!
+//! Covers which videos a recording is compared with, and which recording a video plays with.
 
 use std::collections::BTreeMap;
 
@@ -53,13 +54,13 @@ impl Library {
         finish_probe(&mut self.world, number, found);
     }
 
-    /// A video of a minute.
+    /// Adds and renders a one-minute video.
     fn shoot(&mut self, number: u64) {
         self.add(number, video());
         self.render(number);
     }
 
-    /// A recording of a minute.
+    /// Adds and renders a one-minute audio recording.
     fn record(&mut self, number: u64) {
         self.add(number, recording());
         self.render(number);
@@ -154,7 +155,7 @@ fn a_recording_is_compared_once_with_each_video_of_its_day() {
     library.record(2);
     library.shoot(3);
     library.record(4);
-    // Still on its way: later ones are compared now, and asked for again.
+    // Video 5 is not rendered yet. Later videos are compared now, and again once it is ready.
     library.add(5, video());
     library.shoot(6);
     let searches = library.searches();
@@ -205,7 +206,7 @@ fn a_video_plays_with_the_first_recording_that_is_sure() {
     library.find(3, 1, true);
     library.find(4, 1, true);
     assert_eq!(library.used(1), Some(video_id(3)));
-    // One click settles the doubt.
+    // A user confirms the uncertain match.
     let done = library.settle(1, 2, None, Choice::Use);
     assert_eq!(done, Ok(Reply::Done));
     assert_eq!(library.used(1), Some(video_id(2)));
@@ -229,7 +230,7 @@ fn what_a_person_said_is_not_found_again() {
         (library.used(1), offered(&library.world.catalog)),
         (None, 0)
     );
-    // Somebody changes their mind, and moves the sound.
+    // A user selects the recording after all, with a different offset.
     let done = library.settle(1, 2, Some(SECOND), Choice::Use);
     assert_eq!(done, Ok(Reply::Done));
     library.find(2, 1, true);
@@ -268,7 +269,7 @@ fn edit_proxies_with_the_recording_are_made_again_when_it_changes() {
     assert_eq!(waiting(&library), "", "nobody has said that it is right");
     library.settle(1, 2, None, Choice::Use).expect("found");
     assert_eq!(waiting(&library), "synced");
-    // Moved before the file was ready: only the last place counts.
+    // The offset changes before the proxy is rendered. Only the last offset is used.
     library.settle(1, 2, Some(0), Choice::Use).expect("found");
     library.render(1);
     assert_eq!(waiting(&library), "");

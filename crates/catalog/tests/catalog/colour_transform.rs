@@ -1,4 +1,4 @@
-//! Looks of log footage: which choice counts for a video.
+//! Tests which LUT or colour transform applies to a video shot in log.
 
 use catalog::editing::colour_transform::{Look, LookOf, SetLook};
 use catalog::{Command, Rejection, Reply};
@@ -68,7 +68,8 @@ fn the_choice_for_one_clip_counts_before_those_for_its_camera_and_project() {
     let all = [logc3.clone(), logc3.clone(), logc3.clone(), None];
     assert_eq!(looks(&library), all);
 
-    // Clips without a named curve are others than those with one.
+    // Videos without a log curve in their metadata get a different camera setting than videos with
+    // one.
     let video = library.0.catalog.video(video_id(2)).expect("there");
     let camera = LookOf::camera(video).expect("named");
     library

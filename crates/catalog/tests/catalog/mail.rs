@@ -1,4 +1,4 @@
-//! What people are told by mail, and when.
+//! Tests which email notifications users get, and when.
 
 use catalog::access::users::{ChangePerson, PeopleCommand};
 use catalog::notify::NotifyCommand;
@@ -22,7 +22,7 @@ use crate::world::{bytes_of, comment_id, marker_id, video_id};
 const VIEWER: u64 = 1;
 const REVIEWER: u64 = 2;
 const EDITOR: u64 = 3;
-/// Somebody who is not in the project.
+/// A user who is not a member of the project.
 const OUTSIDER: u64 = 5;
 
 fn reply(number: u64, to: u64, text: &str) -> Command {
@@ -40,7 +40,7 @@ fn notify(command: NotifyCommand) -> Command {
 }
 
 impl World {
-    /// The usual cinema with mail, and somebody who is in no project.
+    /// The `cinema` fixture with email enabled, plus a user who is in no project.
     fn with_mail() -> Self {
         let mut world = Self::cinema();
         world.people(crate::users::create(OUTSIDER, false));
@@ -60,7 +60,7 @@ impl World {
         assert_eq!(self.apply(None, choose), Ok(Reply::Done));
     }
 
-    /// What waits for each person, and why.
+    /// Asserts which notifications are queued for each user, by reason.
     #[track_caller]
     fn check(&self, expected: &[(u64, &[Concern])]) {
         let mails = self.catalog.mails(6);
@@ -110,7 +110,7 @@ fn people_are_told_that_a_film_waits_for_their_verdict() {
     world.check(&[(REVIEWER, &[Concern::Asked])]);
     let yes = verdict(1, Some(Decision::Approved));
     world.by(REVIEWER, yes).expect("decided");
-    // And again for the next version.
+    // The reviewer is notified again for the next version.
     world.by(EDITOR, stacked(3, 1)).expect("stacked");
     world.check(&[(REVIEWER, &[Concern::Asked, Concern::Asked])]);
 }

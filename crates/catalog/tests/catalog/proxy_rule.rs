@@ -1,4 +1,4 @@
-//! Rules: which edit proxies they make, when they make them again, and what they leave alone.
+//! Tests which edit proxies rules create, re-render or leave alone.
 
 use std::collections::BTreeMap;
 
@@ -65,7 +65,7 @@ impl Library {
         put.expect("a sound rule");
     }
 
-    /// A video of a camera, uploaded and analysed now.
+    /// Uploads and probes a video from `camera` at the current time.
     fn shoot(&mut self, number: u64, camera: &str) {
         self.now += 1000;
         add(&mut self.world, number, "a.mov", self.now);
@@ -75,7 +75,7 @@ impl Library {
         finish_probe(&mut self.world, number, found);
     }
 
-    /// What the leader does until there is nothing left to do. Returns the number of commands.
+    /// Applies the rules, as the leader does, until none is due. Returns the number of commands.
     fn settle(&mut self) -> usize {
         let mut commands = 0;
         loop {
@@ -102,7 +102,7 @@ impl Library {
         proxies.iter().map(|one| one.preset.name.as_str()).collect()
     }
 
-    /// Jobs of edit proxies that wait.
+    /// The queued jobs of edit proxies.
     fn waiting(&self) -> Vec<Job> {
         let jobs = self.world.catalog.jobs();
         let is_proxy = |job: &&Job| {
@@ -115,7 +115,7 @@ impl Library {
             .collect()
     }
 
-    /// Renders the edit proxies that wait.
+    /// Renders the queued edit proxies.
     fn render(&mut self) {
         for job in self.waiting() {
             let Kind::Unit { generation, .. } = job.kind else {
@@ -139,7 +139,7 @@ fn a_rule_makes_a_proxy_of_each_matching_video_once() {
     library.shoot(2, "ARRI ALEXA Mini");
     library.shoot(3, "Sony FX6");
     assert_eq!(library.settle(), 1);
-    // The first video was there before the rule.
+    // The first video was added before the rule, so it gets no proxy.
     let made = [1, 2, 3].map(|video| library.presets(video).len());
     assert_eq!(made, [0, 1, 0]);
     let proxy = library.proxies(2)[0].id;
@@ -155,7 +155,7 @@ fn a_rule_makes_a_proxy_of_each_matching_video_once() {
         })
         .unwrap();
     assert_eq!(job.priority, Priority::Low);
-    // One that somebody deletes is not made again.
+    // A proxy that a user deletes is not created again.
     let delete = Command::Proxy(ProxyCommand::Delete { proxy });
     library.apply(delete).unwrap();
     assert_eq!(library.settle(), 0);
@@ -177,7 +177,7 @@ fn a_rule_for_the_past_says_first_what_it_makes() {
     let told = library.world.catalog.forecast(&all, &lt).unwrap();
     assert_eq!((told.proxies, told.duration_ms), (250, 250 * 60_000));
     library.put(rule(1, &[], "prores-lt", true));
-    // At most a hundred in one command.
+    // One command covers at most a hundred videos.
     assert_eq!(library.settle(), 3);
     let told = library.world.catalog.forecast(&all, &lt).unwrap();
     assert_eq!(told.proxies, 0);
@@ -203,7 +203,7 @@ fn another_preset_makes_everything_again_and_deletes_the_old_files_at_last() {
     library.settle();
     library.render();
     assert_eq!(library.presets(2), ["prores-proxy"]);
-    // A new name or filter makes nothing again.
+    // Changing the name or the filter re-renders nothing.
     library.put(PutRule {
         name: "Dailies".to_owned(),
         ..rule(1, &[("camera", "sony*")], "prores-proxy", true)
@@ -214,7 +214,7 @@ fn another_preset_makes_everything_again_and_deletes_the_old_files_at_last() {
     assert_eq!(library.presets(1), ["prores-proxy", "dnxhr-lb"]);
     library.render();
     assert_eq!(library.presets(1), ["dnxhr-lb"]);
-    // The other rule still wants this one.
+    // The other rule still needs the old proxy of this video.
     assert_eq!(library.presets(2), ["prores-proxy", "dnxhr-lb"]);
     for proxy in library.proxies(2) {
         assert_eq!(library.world.catalog.status_of_proxy(proxy), Status::Ready);
@@ -314,7 +314,7 @@ fn a_filter_that_cannot_be_read_finds_nothing_and_says_why() {
         count("bin", "Day 1"),
         Err(FilterError::NoBin("Day 1".to_owned()))
     );
-    // A program of another version may have written it.
+    // A rule with an unknown filter field can come from another version of Reelmesh.
     library.put(rule(1, &[("lens", "50 mm")], "prores-proxy", true));
     assert_eq!(library.settle(), 0);
 }

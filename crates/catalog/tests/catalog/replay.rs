@@ -22,7 +22,7 @@ fn play(steps: &[Step], after_each: impl Fn(&World)) -> World {
     let mut world = World::default();
     let mut ms = 0_i64;
     for &(verb, pick, twist, pause_ms) in steps {
-        // Sometimes backwards, since the clock of a new leader may be behind.
+        // Time sometimes goes backwards, because the clock of a new leader may be behind.
         ms += i64::from(pause_ms);
         let at = at_ms(ms);
         let command = some_command(&world.catalog, at, verb, pick, twist);
@@ -42,7 +42,7 @@ fn replay(mut catalog: Catalog, log: &[(Stamp, Command)]) -> Catalog {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 96, failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// The invariants include that a rebuilt index equals the incrementally updated one.
+    /// One of the invariants is that a rebuilt index equals the incrementally updated one.
     #[test]
     fn no_command_panics_or_breaks_an_invariant_or_an_index(steps in steps()) {
         play(&steps, World::assert_sound);
@@ -152,7 +152,7 @@ proptest! {
     }
 }
 
-/// Shows that the invariants can fail at all.
+/// Shows that the invariant check can fail.
 #[test]
 fn a_broken_catalogue_is_noticed() {
     let mut world = World::default();
@@ -174,7 +174,8 @@ fn next_byte(next: &mut impl FnMut() -> u16) -> u8 {
     next().to_be_bytes()[1]
 }
 
-/// Random logs that never publish a generation would test little.
+/// Checks the coverage of the random logs: they would test little if they never published a
+/// generation.
 #[test]
 fn random_logs_reach_every_stage() {
     use catalog::editing::subclip::Status as ClipStatus;
@@ -184,8 +185,7 @@ fn random_logs_reach_every_stage() {
     use std::collections::BTreeSet;
 
     let mut seen = BTreeSet::new();
-    // A fixed linear congruential generator instead of random numbers, so that the result never
-    // varies.
+    // A linear congruential generator with a fixed seed keeps the result deterministic.
     let mut state = 1_u64;
     let mut next = || {
         state = state

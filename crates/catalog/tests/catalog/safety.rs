@@ -1,4 +1,4 @@
-//! Regression tests for data loss and too much access, at each format level that has the fix.
+//! Regression tests for data loss and excess access, at each format level that has the fix.
 
 use catalog::access::api_token::{AccessCommand, CreateApiToken, ReplaceSecret, Scope};
 use catalog::access::audit_log::Note;
@@ -53,7 +53,7 @@ impl Studio {
         self.apply(Some(user(number, OPEN)), command)
     }
 
-    /// The entries that a user sees, oldest first.
+    /// The audit log entries that a user can see, oldest first.
     fn log(&self, number: u64) -> Vec<String> {
         let rights = self.catalog.rights(&account_of(person(number)));
         let entries = self
@@ -74,7 +74,7 @@ impl Studio {
             .action
     }
 
-    /// A guest of a new link to `video`.
+    /// Creates a review link to `video` and returns a guest of it.
     fn guest(&mut self, video: VideoId) -> By {
         let new = new_share(1, vec![ShareItem::NewestOf(video)], [].into());
         let who = Who::Guest {

@@ -1,4 +1,6 @@
-//! Tests the scheduler: no node is overloaded, no job is forgotten, equal views give equal plans.
+//! Tests the scheduler.
+//!
+//! No node is overloaded, no job is forgotten, and equal views give equal plans.
 
 use catalog::command::{CompleteUpload, FailJob, FinishJob, PublishUnit};
 use std::collections::{BTreeMap, BTreeSet};
@@ -193,7 +195,7 @@ fn views() -> impl Strategy<Value = View> {
                 epoch: 1,
                 lease_until: at_ms(lease * 1000),
             };
-            // Only jobs that fit, as earlier plans would have assigned them.
+            // Add only jobs that fit, because earlier plans would have assigned no others.
             if let Some(node) = view.nodes.get_mut(&node) {
                 let mut load = node.load;
                 count(&mut load, class, 1);
@@ -261,12 +263,12 @@ proptest! {
         let decisions = plan(&view, now);
         let view = carried_out(view, &decisions, now);
         for job in view.waiting.values().filter(|job| job.due <= now) {
-            // It was running until its lease expired.
+            // Skip a job that was just released because its lease expired.
             if decisions.iter().any(|d| matches!(d, Decision::Release { job: id, .. } if *id == job.id)) {
                 continue;
             }
             for node in view.nodes.values() {
-                // It waits for another node.
+                // The job failed on this node, so it is waiting for another one.
                 if matches!(&job.failed, Some((Some(failed), _)) if *failed == node.id) {
                     continue;
                 }
@@ -351,7 +353,7 @@ fn a_video_that_has_failed_does_not_hold_up_others() {
     let jobs = std::iter::once(broken.clone()).chain(others).collect();
     let full = view(vec![node_view(1, 2)], jobs);
     assert_eq!(assigned(&full, at_ms(0)), [(2, 1), (3, 1)]);
-    // It waits for the others only.
+    // The suspect job still runs when no other job is queued.
     let idle = view(vec![node_view(1, 2)], vec![broken.clone()]);
     assert_eq!(assigned(&idle, at_ms(0)), [(1, 1)]);
     broken.priority = Priority::High;
@@ -412,7 +414,8 @@ fn a_failed_job_goes_to_another_node_if_there_is_one() {
     assert_eq!(assigned(&both, at_ms(0)), [(1, 2)]);
     let alone = view(vec![node_view(1, 1)], vec![job.clone()]);
     assert_eq!(assigned(&alone, at_ms(0)), [(1, 1)]);
-    // It waits for the other node, although that is busy and this one idle.
+    // The job stays queued for the other node, even though that node is busy and the one it failed
+    // on is idle.
     let mut busy = node_view(2, 1);
     busy.load.bulk = 1;
     let waits = view(vec![node_view(1, 1), busy], vec![job.clone()]);
@@ -545,7 +548,8 @@ fn a_waiting_job_says_what_it_waits_for() {
     );
 }
 
-/// Runs catalogue and scheduler with nodes that fail and disappear: every video becomes ready.
+/// Runs the catalogue and the scheduler with nodes that fail and disappear. Every video must become
+/// ready.
 #[test]
 fn whatever_nodes_do_all_videos_become_ready() {
     let mut world = World::default();
@@ -595,7 +599,7 @@ fn whatever_nodes_do_all_videos_become_ready() {
             let command = match attempts % 7 {
                 // The node disappeared; the lease will expire.
                 0 => continue,
-                // At most one failure per job, or it would be given up.
+                // Fail each job at most once, so that it doesn't run out of attempts.
                 1 if job.failed_attempts == 0 => Command::FailJob(FailJob {
                     job: job.id,
                     epoch: job.epoch,
@@ -688,8 +692,8 @@ fn hardware_comes_first_for_what_gains_from_it() {
     fast.megapixels_per_s = 400;
     let jobs = vec![waiting(1, 1, Class::Bulk), waiting(2, 1, Class::Sound)];
     let view = view(vec![node_view(1, 1), fast], jobs);
-    // The piece goes to the hardware encoder; audio does not gain from it and goes to the idler
-    // node.
+    // The piece goes to the hardware encoder. Audio doesn't benefit from it and goes to the less
+    // busy node.
     assert_eq!(assigned(&view, at_ms(0)), [(2, 1), (1, 2)]);
 }
 
@@ -777,7 +781,7 @@ fn a_piece_needs_its_share_of_the_original() {
         other => other,
     });
     world.catalog = Catalog::from_records(records.collect::<Vec<_>>());
-    // Programs of the first level fetch the whole file.
+    // At format level 1, nodes fetch the whole file.
     assert_eq!(largest(&world.catalog, Class::Bulk), Some(100));
     let raise = Command::RaiseLevel(Only(RaiseLevel {
         to: Level::new(2),
@@ -822,8 +826,8 @@ fn an_urgent_video_is_not_hidden_by_many_others() {
     assert_eq!(first, Some(last));
 }
 
-/// Regression: the node got jobs while it had 512 MiB free, but refused them below its reserve,
-/// until they had failed three times.
+/// Regression: the scheduler assigned jobs to any node with 512 MiB free, but the node refused them
+/// below its disk reserve, until they had failed three times.
 #[test]
 fn no_job_goes_to_a_node_that_would_refuse_it_for_its_disk() {
     let mut job = waiting(1, 1, Class::Bulk);
@@ -895,7 +899,7 @@ fn resting_and_barred_nodes_are_explained() {
     assert_eq!(alone, [(2, 3), (1, 3)], "no other node can do it");
 }
 
-/// A hundred videos of one project precede the two of another.
+/// A hundred videos of one project are queued ahead of two videos of another.
 #[test]
 fn a_project_with_many_videos_does_not_hold_up_another() {
     let bin = |number| Project::Bin(BinId::derived(at_ms(0), number, 0));

@@ -1,8 +1,9 @@
 //! Scenarios as text scripts: commands, expected replies, expected state.
 //!
-//! A line has a time, a verb and its arguments, and after `=>` the reply if it is not `done`.
-//! `v1/stills` is a job by video and unit, `c1/clip` the job of a subclip's file. A line `is`
-//! checks the state. All invariants are checked after every line.
+//! A line has a time, a verb and its arguments, followed by `=>` and the reply unless that is
+//! `done`. `v1/stills` names a job by video and unit, and `c1/clip` the job that renders a
+//! subclip's file. A line that starts with `is` checks the state. All invariants are checked after
+//! every line.
 
 use crate::world::{
     World, at_ms, blob, card_id, clip_id, comment_id, failure, file_key, marker_id, node, preset,
@@ -147,7 +148,7 @@ fn clip(word: &str) -> ClipId {
     clip_id(number(word))
 }
 
-/// `10-20` as a range of frames.
+/// Parses a frame range such as `10-20`.
 fn range(word: &str) -> FrameRange {
     let (start, end) = word.split_once('-').expect("in-out");
     FrameRange {
@@ -198,7 +199,7 @@ fn find_job<'a>(world: &'a World, word: &str) -> Option<&'a Job> {
         .map(AsRef::as_ref)
 }
 
-/// The id of the job, or one that does not exist.
+/// The id of the job that `word` names, or an unused id if there is no such job.
 fn job(world: &World, word: &str) -> JobId {
     find_job(world, word).map_or_else(|| JobId::derived(at_ms(0), 99, 99), |job| job.id)
 }
@@ -541,7 +542,7 @@ fn note_of(verb: &str, words: &[&str]) -> ReviewCommand {
     }
 }
 
-/// A video that node a is rendering at 10 s: 1500 frames with audio.
+/// A script prefix after which node `a` is rendering a video of 1500 frames with audio.
 const RENDERING: &str = "
     0s announce a
     0s announce b
@@ -990,7 +991,7 @@ fn progress_and_leases_only_grow() {
         panic!("it runs");
     };
     assert_eq!((lease_until, progress.done), (at_ms(25_000), 50));
-    // The clock went back two seconds, but the time of the catalogue did not.
+    // The clock went back two seconds, but the catalogue's time did not.
     assert_eq!(world.catalog.at(), at_ms(10_000));
 }
 
@@ -1407,7 +1408,7 @@ fn viewers_can_only_request_pending_pieces() {
         2s assign v1/probe a => epoch 1
         ",
     );
-    // Probed as seekable, so it is cut into pieces.
+    // The probe reports the video as seekable, so it is split into pieces.
     let mut facts = probe(1280, 720, 3000, true);
     facts.video.random_access = true;
     let probed = Command::FinishJob(FinishJob {
@@ -1439,7 +1440,8 @@ fn viewers_can_only_request_pending_pieces() {
         let live = wishes.filter(|wish| at_ms(secs * 1000) <= wish.until);
         live.map(|wish| wish.unit).collect()
     };
-    // The newest two per video, each for a minute after its last request.
+    // The catalogue keeps the two newest requests per video, each for a minute after it was last
+    // made.
     assert_eq!(wanted(&world, 10), [Unit::Piece(2), Unit::Piece(3)]);
     assert_eq!(wanted(&world, 67), [Unit::Piece(3)]);
     assert_eq!(wanted(&world, 68), []);

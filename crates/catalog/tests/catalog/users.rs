@@ -1,4 +1,4 @@
-//! People, projects and rights, as `apply` decides on them.
+//! Tests how `apply` handles users, projects and permissions.
 
 use std::collections::BTreeSet;
 
@@ -69,8 +69,8 @@ pub(crate) fn member(of: u64, number: u64, level: impl Into<Option<AccessLevel>>
 }
 
 impl World {
-    /// Two projects with a video each; the people 1 to 4 are viewer, reviewer, editor and manager of
-    /// the first one.
+    /// Two projects with one video each. Users 1 to 4 are viewer, reviewer, editor and manager of
+    /// the first project.
     pub(crate) fn studio() -> Self {
         let mut world = Self::default();
         world.people(create(ADMIN, true));
@@ -100,7 +100,7 @@ impl World {
         reply
     }
 
-    /// A command on the machine itself.
+    /// Applies a user management command as the node itself, which needs no permission.
     pub(crate) fn people(&mut self, command: PeopleCommand) {
         let done = self.apply(None, Command::People(Only(command)));
         done.expect("accepted");
@@ -201,7 +201,7 @@ fn a_change_needs_the_right_of_this_very_moment() {
         project: project(1),
     };
     assert!(is_denied(&world.apply(Some(unknown), rename(1, "d.mov"))));
-    // A node that renders needs no right.
+    // Commands from the node itself, such as those for rendering, need no permission.
     assert_eq!(world.apply(None, rename(1, "e.mov")), Ok(Reply::Done));
 }
 
@@ -274,7 +274,7 @@ fn tokens_of_before_see_everything_and_limited_ones_their_projects() {
             .authenticate(&blob(101), at_ms(50_000))
             .is_none()
     );
-    // The account of a person is no secret that could be sent.
+    // A user's account hash is not a credential, so it doesn't authenticate.
     let account = account_of(person(1));
     assert_eq!(world.catalog.authenticate(&account, at_ms(0)), None);
 }
@@ -339,7 +339,7 @@ fn bins_belong_to_a_project() {
         }))
     };
     assert_eq!(world.by(3, bin(1, "Day 1")), Ok(Reply::Done));
-    // The same name in another project is no conflict, which would reveal it.
+    // The same name in another project is not a conflict, because the error would reveal that bin.
     assert_eq!(world.apply(None, bin(2, "Day 1")), Ok(Reply::Done));
     let add = |bin| {
         Command::Review(ReviewCommand::Label(SetLabels {
@@ -448,7 +448,7 @@ fn an_invitation_works_once_and_a_new_password_signs_out() {
     assert_eq!(world.catalog.authenticate(&blob(60), at_ms(0)), None);
 }
 
-/// The account `number` of the directory signs in for the first time.
+/// The first single sign-on of the identity provider's account `number`.
 fn enter(number: u64) -> EnterByDirectory {
     EnterByDirectory {
         identity: Identity {
@@ -469,7 +469,7 @@ fn enter(number: u64) -> EnterByDirectory {
 fn a_directory_adds_people_but_never_takes_over_an_account() {
     let mut world = World::studio();
     let by_directory = |enter| Command::People(Only(PeopleCommand::EnterByDirectory(enter)));
-    // An account with the same name is somebody else's until its owner connects it.
+    // An existing account with the same name is not taken over; its owner has to link it first.
     let taken = world.apply(None, by_directory(enter(1)));
     assert!(matches!(taken, Err(Rejection::Exists { .. })), "{taken:?}");
     let connect = EnterByDirectory {
@@ -506,7 +506,7 @@ fn a_directory_adds_people_but_never_takes_over_an_account() {
         assert_eq!(entered, Ok(Reply::Done));
         assert_eq!((team(&world), admin(&world)), (members, is_now_admin));
     }
-    // Administrators made here stay, whatever the directory says.
+    // Locally created administrators keep their role, regardless of the identity provider's claims.
     let first = EnterByDirectory {
         join: Some(person(ADMIN)),
         is_admin: Some(false),
@@ -568,7 +568,7 @@ fn a_project_has_a_quota_and_copies_of_its_own() {
     let full = world.apply(None, moved(2, 1));
     assert!(matches!(full, Err(Rejection::Limit { .. })), "{full:?}");
     assert_eq!(world.apply(None, moved(1, 1)), Ok(Reply::Already));
-    // What is in the trash does not count.
+    // Videos in the trash don't count towards the quota.
     let put = TrashCommand::Put { video: video_id(1) };
     world
         .apply(None, Command::Trash(Only(put)))
@@ -603,7 +603,8 @@ fn projects_do_not_learn_how_others_write_a_tag() {
     assert_eq!(seen(1), [("Secret".to_owned(), 1)]);
     assert_eq!(seen(2), [("SECRET".to_owned(), 1)]);
 
-    // One command for both, a move, and the trash keep the spelling of each project.
+    // Each project keeps its own spelling when one command tags videos of both, and when a video is
+    // moved or restored from the trash.
     let tags = |world: &World, number| {
         let video = world.catalog.video(video_id(number)).expect("a video");
         video.labels.tags.iter().cloned().collect::<Vec<_>>()
@@ -734,7 +735,7 @@ fn an_upload_of_somebody_who_was_shut_out_ends_in_the_trash() {
     assert!(world.catalog.video(video_id(7)).is_some());
     assert!(world.catalog.video(video_id(8)).is_none());
     assert!(world.catalog.trashed(video_id(8)).is_some());
-    // That of somebody who is removed ends at once.
+    // Removing a user aborts their upload immediately.
     world.people(member(1, 3, AccessLevel::Editor));
     world.by(3, open(9)).expect("an editor uploads");
     world.people(PeopleCommand::RemovePerson { person: person(3) });
@@ -834,7 +835,7 @@ fn archived_history_leaves_the_catalogue_and_the_chain_goes_on() {
     assert!(world.catalog.broken_seals().is_empty());
 }
 
-/// One of a few people and projects, and a random change.
+/// Builds a random change to one of a few users and projects.
 fn some_command((verb, pick, twist): (u8, u8, u8)) -> PeopleCommand {
     let (id, of) = (u64::from(pick % 4), u64::from(twist % 3));
     let flag = |bit: u8| (twist >> bit & 3 != 0).then_some(twist >> bit & 3 == 1);

@@ -1,4 +1,4 @@
-//! Webhooks: what they are told, and what happens if their receivers fail.
+//! Tests which events webhooks receive, and what happens when a receiver fails.
 
 use catalog::access::caller::{By, Who};
 use catalog::access::users::{ChangeProject, PeopleCommand};
@@ -79,7 +79,7 @@ fn change_marker(number: u64, text: Option<&str>, resolved: Option<bool>) -> Com
     }))
 }
 
-/// The usual studio, whose first video has frames, at a time that the test chooses.
+/// The `cinema` fixture, whose videos are probed, with a clock that the test controls.
 struct Studio {
     world: World,
     index: u64,
@@ -143,7 +143,7 @@ impl Studio {
         }))))
     }
 
-    /// Answers the next message.
+    /// Records `status` as the receiver's response to the next message.
     fn answer(&mut self, status: u16) {
         let message = self.next().expect("a message").message;
         assert_eq!(
@@ -158,7 +158,7 @@ fn a_webhook_is_told_in_order_what_happens_in_its_project() {
     let mut studio = Studio::new();
     studio.done(create(1, Some(1)));
     studio.done(pin(1, 1, "too bright"));
-    // The page sets a marker first.
+    // The web UI creates an empty comment first and adds the text later.
     studio.done(pin(2, 1, ""));
     studio.done(change_marker(2, Some("too dark"), None));
     studio.done(change_marker(2, Some("much too dark"), None));
@@ -176,12 +176,12 @@ fn a_webhook_is_told_in_order_what_happens_in_its_project() {
     );
     studio.answer(204);
     assert_eq!(studio.waiting(), [created, EventKind::CommentResolved]);
-    // A leader that was replaced while it sent reports the same message.
+    // A leader that was replaced while sending reports the same message again.
     assert_eq!(
         studio.answered(delivery.message, Answer::Status(204)),
         Ok(Reply::Already)
     );
-    // What comes back from the trash is no news.
+    // Restoring a video from the trash triggers no events.
     studio.answer(200);
     studio.answer(200);
     let video = video_id(1);
@@ -201,7 +201,7 @@ fn a_receiver_that_fails_is_tried_again_for_three_days() {
     let mut pauses = Vec::new();
     while studio.webhook().off.is_none() {
         assert_eq!(studio.next().unwrap().message, first.message);
-        // A redirection is a failure too.
+        // A redirect also counts as a failure.
         studio.answer(302);
         let next = studio.webhook().not_before().unwrap();
         pauses.push(next.since(studio.now));
@@ -216,7 +216,8 @@ fn a_receiver_that_fails_is_tried_again_for_three_days() {
     assert_eq!(studio.next(), None);
     studio.done(pin(3, 1, "three"));
     assert_eq!(studio.waiting(), []);
-    // Turned on again, it gets what is new, and by hand what it missed, with the same id.
+    // Once re-enabled, the webhook receives new events. A missed message can be resent manually,
+    // and keeps its id.
     let again = NotifyCommand::SendAgain {
         webhook: webhook_id(1),
         message: first.message,
@@ -262,7 +263,7 @@ fn managers_have_webhooks_for_their_project_only() {
     assert_eq!(world.by(MANAGER, create(1, Some(1))), Ok(Reply::Done));
     assert_eq!(world.by(ADMIN, create(2, None)), Ok(Reply::Done));
     assert!(is_denied(&world.by(MANAGER, turn(2, false))));
-    // Nobody can pretend that a message arrived.
+    // A user can't mark a message as delivered.
     let answered = notify(NotifyCommand::Answered(Box::new(Answered {
         webhook: webhook_id(1),
         message: MessageId::LEAST,

@@ -214,7 +214,7 @@ pub fn probe(width: u32, height: u32, frames: u64, sound: bool) -> Probe {
             colorimetry: "bt709".to_owned(),
             colour: protocol::media::probe::Colour::default(),
             hdr: false,
-            // Both values, so that some videos are cut into pieces.
+            // Varies with the frame count, so that only some videos are split into pieces.
             random_access: !frames.is_multiple_of(2),
         },
         audio: if sound { vec![track] } else { Vec::new() },
@@ -230,7 +230,7 @@ pub fn failure(class: FailureClass) -> Failure {
     Failure::new(class, "test", "It did not work.", "nothing to add")
 }
 
-/// What happens until the unit of `job` is in the origin.
+/// The commands that assign `job`, finish it, and publish its unit to the origin.
 pub fn rendered(catalog: &Catalog, job: &Job, lease_until: Timestamp) -> [Command; 3] {
     let Kind::Unit { generation, unit } = job.kind else {
         panic!("a probe has no unit");
@@ -257,7 +257,7 @@ pub fn rendered(catalog: &Catalog, job: &Job, lease_until: Timestamp) -> [Comman
     ]
 }
 
-/// The result of a correct worker for `job`.
+/// The result that a correct worker would report for `job`.
 pub fn result_of(catalog: &Catalog, job: &Job) -> JobResult {
     match job.kind {
         Kind::Probe => JobResult::Probe(Box::new(probe(1920, 1080, 1500, true))),
@@ -361,7 +361,8 @@ pub fn some_note(pick: u16, twist: u8) -> ReviewCommand {
     }
 }
 
-/// A command made from a verb and a few numbers, which mostly select existing records of `catalog`.
+/// Builds a command from a verb and a few numbers, which mostly select existing records of
+/// `catalog`.
 pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist: u8) -> Command {
     let number = u64::from(pick % 6);
     let nodes = u64::from(pick % 3) + 1;
@@ -370,7 +371,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
     let generations: Vec<_> = catalog.generations().collect();
     let generation =
         (!generations.is_empty()).then(|| generations[usize::from(pick) % generations.len()]);
-    // One in eight is outdated or refers to foreign records.
+    // One command in eight is stale or refers to the wrong records.
     let odd = twist.is_multiple_of(8);
     let lease_of = |job: &Job| {
         let node = match job.state {

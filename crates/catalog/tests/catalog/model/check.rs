@@ -1,5 +1,7 @@
-//! The rules that hold after every step. They work out roles and locks from the records, without the
-//! catalogue's own permission checks.
+//! The safety rules that must hold after every step.
+//!
+//! The checks derive roles and locks from the records, independently of the catalogue's own
+//! permission checks.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -35,15 +37,15 @@ pub(super) enum Broken {
     EntryShownToOthers,
 }
 
-/// One command and what it did.
+/// One command, with its reply and the catalogue before and after it.
 pub(super) struct Step<'a> {
     pub(super) before: &'a Catalog,
     pub(super) after: &'a Catalog,
-    /// `None` for the node.
+    /// The caller, or `None` if the node itself proposed the command.
     pub(super) by: Option<By>,
     pub(super) command: &'a Command,
     pub(super) reply: &'a Result<Reply, Rejection>,
-    /// The longest lock of any project that each video has been in.
+    /// For each video, the latest lock expiry of any project that it has been in.
     pub(super) locks: &'a BTreeMap<VideoId, Timestamp>,
 }
 
@@ -88,12 +90,13 @@ impl Step<'_> {
             Broken::OriginalsOfferedWithoutPermission,
         );
         let entries = self.entries();
-        // The card file of an unfinished upload is covered by the entry of the upload.
+        // The audit log entry of an unfinished upload also covers its card file.
         let is_upload = matches!(self.command, Command::Card(catalog::upload::card::CardCommand::File(file)) if file.video.and_then(|id| self.before.video(id)).is_some_and(|video| video.blob.is_none()));
         let is_client = self.by.is_some() && !is_upload;
         for id in self.projects().filter(|id| self.changes(*id)) {
             unless(self.can_change(id), Broken::ChangedWithoutRole);
-            // Removing a user aborts their uploads, which the user's entry covers.
+            // Removing a user aborts their uploads. The audit log entry for the removal covers
+            // that.
             let is_logged =
                 entries.iter().any(|entry| entry.project == id) || self.is_about_accounts();
             unless(!is_client || is_logged, Broken::ChangeWithoutEntry);
@@ -221,7 +224,8 @@ impl Step<'_> {
         !is_move
             || self.before.videos().all(|video| {
                 let versions = self.before.versions(video.id);
-                // At level 2, a version that is restored after a move is in another project already.
+                // At format level 2, a version that was restored after a move is already in another
+                // project.
                 let is_apart = |id: &VideoId| {
                     self.before
                         .video(*id)
@@ -303,7 +307,8 @@ impl Step<'_> {
         self.after.history_after(last).map(AsRef::as_ref).collect()
     }
 
-    /// Whether only administrators and the managers of its project see an entry, and no hidden name.
+    /// Whether an audit log entry is visible only to administrators and the managers of its
+    /// project, and reveals no name that is hidden from them.
     fn is_private(&self, entry: &Entry) -> bool {
         let catalog = self.after;
         catalog.api_tokens().all(|token| {
@@ -323,7 +328,8 @@ impl Step<'_> {
             } else {
                 is_admin || role(entry.project) == Some(AccessLevel::Manager)
             };
-            // The managers of a project can read what was in it, also when it has just been moved out.
+            // The managers of a project can see the names of its contents, even of an item that
+            // this step moved out.
             let hidden = catalog.projects().filter(|one| role(one.id).is_none());
             let known = if role(entry.project).is_some() {
                 names_in(self.before, entry.project)
@@ -393,7 +399,7 @@ fn role(catalog: &Catalog, account: &BlobHash, project: ProjectId) -> Option<Acc
     .filter(|_| !user.is_disabled)
 }
 
-/// The names of a project's videos, subclips, bins and links.
+/// The names of a project's videos, subclips, bins and review links.
 fn names_in(catalog: &Catalog, project: ProjectId) -> Vec<String> {
     let videos = catalog
         .originals_after(None)

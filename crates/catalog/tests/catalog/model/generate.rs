@@ -1,5 +1,7 @@
-//! Makes random user commands. The matches are exhaustive, so a new command doesn't compile until it
-//! is either generated here or listed as one that only nodes propose.
+//! Generates random user commands.
+//!
+//! The matches are exhaustive, so a new command doesn't compile until it is either generated here
+//! or listed as one that only nodes propose.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -63,7 +65,7 @@ pub(super) const USERS: u64 = 6;
 pub(super) const PROJECTS: u64 = 3;
 pub(super) const TOKEN: &str = "robot";
 
-/// `SplitMix64`, and a counter for new ids and names.
+/// A `SplitMix64` generator, plus a counter for new ids and names.
 pub(super) struct Dice {
     state: u64,
     fresh: u64,
@@ -107,7 +109,7 @@ impl Dice {
         self.fresh
     }
 
-    /// A name that is no part of any other.
+    /// Returns a new name that is not a substring of any other.
     pub(super) fn name(&mut self) -> String {
         format!("n{}x", self.fresh())
     }
@@ -136,7 +138,7 @@ impl Dice {
     }
 }
 
-/// Makes a command like a sample, for the objects that the catalogue has now.
+/// Generates a command of the same kind as a sample, for objects that are now in the catalogue.
 pub(super) struct Generator<'a> {
     pub(super) dice: &'a mut Dice,
     pub(super) catalog: &'a Catalog,
@@ -144,12 +146,12 @@ pub(super) struct Generator<'a> {
     pub(super) account: BlobHash,
 }
 
-/// What a sample stands for.
+/// The result of generating a command from a sample.
 pub(super) enum Made {
     User(Box<Command>),
-    /// Only nodes propose it.
+    /// Only nodes propose this kind of command.
     Node,
-    /// The catalogue has nothing that it could apply to.
+    /// The catalogue has no object that the command could apply to.
     Nothing,
 }
 
@@ -179,7 +181,7 @@ impl Generator<'_> {
                 video: self.video()?,
                 filename: self.dice.name(),
             }),
-            // Nodes propose it only at level 1.
+            // Nodes propose this command only at format level 1.
             Command::DeleteVideo { .. }
                 if self.catalog.level() < protocol::cluster::format_level::Level::THIRD =>
             {
@@ -555,7 +557,7 @@ impl Generator<'_> {
                 videos: self.videos()?,
                 to: project,
             }),
-            // The identity provider vouches for it, not an account.
+            // The identity provider authorises this command, so no account proposes it.
             PeopleCommand::EnterByDirectory(_) => return None,
             PeopleCommand::SignIn(_)
             | PeopleCommand::SignOut { .. }
@@ -689,7 +691,7 @@ impl Generator<'_> {
         })
     }
 
-    /// One in five has no points, and is refused.
+    /// Generates a drawing. One in five has no points, so the catalogue rejects it.
     fn drawing(&mut self, marker: MarkerId) -> Draw {
         let points = usize::try_from(self.dice.below(5)).expect("small");
         Draw {

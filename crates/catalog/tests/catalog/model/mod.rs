@@ -1,5 +1,7 @@
-//! A model-based test of safety: random sequences of all user commands, by all roles, across projects,
-//! locks, cards, versions, links and the trash. `MODEL_SEEDS=1000` runs more of them.
+//! Model-based safety test: runs random sequences of all user commands, by all roles.
+//!
+//! The sequences cover projects, locks, cards, versions, review links and the trash.
+//! `MODEL_SEEDS=1000` runs more of them.
 
 mod check;
 pub(crate) mod generate;
@@ -36,9 +38,9 @@ type Examples = BTreeMap<Broken, String>;
 /// How commands reach `apply`.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Proposer {
-    /// As this version's nodes propose them.
+    /// Through `Catalog::proposals`, as in the current version.
     Current,
-    /// Unchanged, as the nodes of `f5b1a520` do.
+    /// Directly, as in release `f5b1a520`.
     Released,
 }
 
@@ -121,7 +123,7 @@ impl Studio {
         self.must(None, Command::People(Only(command)));
     }
 
-    /// Lets time pass.
+    /// Advances the catalogue's time by `span`.
     pub(crate) fn wait(&mut self, span: Span) {
         self.now = self.now + span;
         self.must(None, Command::Note(Only(Note::Archived { last: 0 })));
@@ -151,7 +153,7 @@ impl Studio {
         video
     }
 
-    /// Does what nodes do: finishes uploads and probes.
+    /// Stands in for the nodes: completes all open uploads and probe jobs.
     fn work(&mut self) {
         let node = NodeId(1);
         for upload in self.catalog.uploads().map(|one| one.id).collect::<Vec<_>>() {
@@ -192,7 +194,8 @@ impl Studio {
         }
     }
 
-    /// Gives each project videos, a card with camera raw, comments and a link that offers originals.
+    /// Gives each project videos, a card with camera raw, comments and a review link that offers
+    /// originals.
     fn fill(&mut self) {
         for number in 1..=PROJECTS {
             self.upload(number, Some("A001.braw"));
@@ -217,7 +220,7 @@ impl Studio {
         }
     }
 
-    /// A random caller. Those who can do most come up more often.
+    /// Picks a random caller, favouring those with the most permissions.
     fn caller(&mut self) -> By {
         let account = |number| Who::Account(account_of(person(number)));
         let token = self.catalog.api_tokens().find(|token| token.name == TOKEN);
@@ -284,7 +287,7 @@ impl Studio {
             }
             Made::Node | Made::Nothing => return None,
         };
-        // The node purges by itself when time is over or a disk is full.
+        // The node also purges on its own, when the retention period ends or a disk is full.
         let is_purge = matches!(
             command,
             Command::Trash(Only(
@@ -320,7 +323,7 @@ pub(crate) fn user(number: u64, in_project: u64) -> By {
     }
 }
 
-/// The commands that half of the steps choose from.
+/// Whether a command can lose data. Half of the steps choose only from these commands.
 fn can_lose_data(sample: &Command) -> bool {
     matches!(
         sample,

@@ -1,4 +1,4 @@
-//! Open notes that come along to the next version.
+//! Tests how open comments are carried over to the next version.
 
 use catalog::review::carry_comments::{CarriedNote, CarryNotes};
 use catalog::review::comment::CreateComment;
@@ -70,7 +70,7 @@ fn drawn(marker: u64) -> Command {
 }
 
 impl World {
-    /// Version 1 with four notes, the last of which is resolved, and version 3 after it.
+    /// Video 1 with four comments, the last of them resolved, and video 3 as its next version.
     fn two_versions() -> Self {
         let mut world = Self::cinema();
         for number in 1..=4 {
@@ -116,7 +116,8 @@ fn open_notes_come_along_once() {
     assert_eq!(catalog.strokes(new.id).count(), 1);
     let gone = catalog.carry(video_id(3)).map(|carry| carry.gone.clone());
     assert_eq!(gone, Some(vec![marker_id(2)]));
-    // A leader that did not hear the answer, and another one.
+    // Neither a retry by a leader that missed the reply nor a proposal by a new leader adds
+    // anything.
     assert_eq!(world.editor(carry), Ok(Reply::Already));
     let again = carried(1, 3, &[(1, 21, Some(7))]);
     assert_eq!(world.editor(again), Ok(Reply::Already));
@@ -134,7 +135,7 @@ fn a_version_taken_apart_keeps_only_what_was_worked_on() {
     assert_eq!(world.notes(3), [marker_id(20), marker_id(12)]);
     assert_eq!(world.notes(1).len(), 4);
     assert_eq!(world.waiting(), []);
-    // Before anything came, nothing will.
+    // If the stack is split before the comments are carried over, they never are.
     world.do_it(stacked(4, 1));
     world.do_it(apart(1));
     assert_eq!(world.waiting(), []);
@@ -155,7 +156,7 @@ fn notes_pass_a_version_that_is_taken_out() {
     assert_eq!(world.notes(3), []);
     assert_eq!(world.notes(4), [marker_id(22)]);
     assert_eq!(world.waiting(), [(video_id(1), video_id(4))]);
-    // The note that was resolved there does not come a second time.
+    // The comment that was resolved on video 4 is not carried over a second time.
     let carry = world.catalog.carry(video_id(4)).expect("waiting");
     let notes = world.catalog.notes_to_carry(carry);
     let notes: Vec<MarkerId> = notes.map(|note| note.id).collect();

@@ -1,4 +1,4 @@
-//! Links for guests, versions, verdicts and drawings, as `apply` decides on them.
+//! Tests how `apply` handles review links, versions, approvals and drawings.
 
 mod carry_comments;
 mod pending_approval;
@@ -110,7 +110,7 @@ pub(crate) fn stacked(video: u64, onto: u64) -> Command {
 }
 
 impl World {
-    /// The usual studio, with three more videos of the first project, all of them analysed.
+    /// The `studio` fixture with three more videos in the first project. All videos are probed.
     pub(crate) fn cinema() -> Self {
         let mut world = Self::studio();
         let node = Box::new(node(1));
@@ -187,10 +187,10 @@ fn guests_write_where_their_link_allows_it_and_change_only_their_own() {
     assert!(is_denied(&world.guest(9, 1, pin(2, 1, "no such link"))));
     assert!(is_denied(&world.guest(1, 2, reword(1, "by another guest"))));
     assert_eq!(world.guest(1, 1, reword(1, "too dark")), Ok(Reply::Done));
-    // What a guest writes is seen by guests, also if the request says otherwise.
+    // A guest's comment is always visible to guests, even if the request says otherwise.
     let marker = world.catalog.marker(marker_id(1)).expect("the marker");
     assert!(*marker.is_shared);
-    // Guests have no other rights.
+    // Guests have no other permissions.
     let rename = Command::RenameVideo(catalog::command::RenameVideo {
         video: video_id(1),
         filename: "mine.mov".to_owned(),
@@ -202,7 +202,7 @@ fn guests_write_where_their_link_allows_it_and_change_only_their_own() {
     };
     assert!(is_denied(&world.guest(1, 1, changed(end.clone()))));
     assert!(is_denied(&world.guest(1, 1, share(2, vec![video(1)]))));
-    // Without comments, verdicts are still allowed.
+    // Guests can still approve when comments are disabled.
     let silent = ChangeShare {
         comments: Some(false),
         ..change(1)
@@ -214,7 +214,7 @@ fn guests_write_where_their_link_allows_it_and_change_only_their_own() {
     world.editor(changed(end)).expect("ended");
     assert!(is_denied(&world.guest(1, 1, approve)));
     assert_eq!(world.shows(1), []);
-    // The verdict outlives the link.
+    // The approval outlives the review link.
     let delete = Command::Share(Only(ShareCommand::Delete { share: share_id(1) }));
     world.editor(delete).expect("deleted");
     let verdicts = world.catalog.verdicts(video_id(1));
@@ -366,7 +366,7 @@ fn versions_are_stacked_taken_apart_and_survive_the_trash() {
     world.editor(stacked(3, 1)).expect("stacked");
     world.editor(stacked(5, 4)).expect("stacked");
     assert_eq!(versions(&world, 3), [1, 3]);
-    // A film with several versions comes along with all of them.
+    // Stacking a video that has several versions brings all of them along.
     world.editor(stacked(4, 3)).expect("stacked");
     assert_eq!(versions(&world, 5), [1, 3, 4, 5]);
     assert_eq!(world.editor(stacked(4, 3)), Ok(Reply::Already));
@@ -387,7 +387,7 @@ fn versions_are_stacked_taken_apart_and_survive_the_trash() {
     world.editor(apart).expect("taken apart");
     assert_eq!(versions(&world, 4), [4]);
     assert_eq!(versions(&world, 1), [1, 5, 3]);
-    // Moved into another project, a version leaves the others.
+    // At this format level, moving a version to another project removes it from its stack.
     world.people(PeopleCommand::MoveVideos(MoveVideos {
         videos: vec![video_id(1)],
         to: project(2),

@@ -1,4 +1,4 @@
-//! Whose verdict a film waits for, and which versions lists show.
+//! Tests whose approval a video is waiting for, and which versions appear in lists.
 
 use catalog::access::users::{ChangePerson, PeopleCommand};
 use catalog::library::query::VideoQuery;
@@ -62,7 +62,7 @@ fn a_film_waits_for_those_who_were_asked_and_who_judged_an_earlier_version() {
     assert!(world.awaited(1).is_empty());
     assert_eq!(state(&world, 1), Some(ReviewState::Approved));
 
-    // The next version needs a verdict again, and the older one is out of the way.
+    // The next version needs a new approval, and the older version is no longer waiting.
     world.editor(stacked(3, 1)).expect("stacked");
     assert_eq!(
         (world.awaited(1), world.awaited(3)),
@@ -95,7 +95,7 @@ fn a_film_waits_for_those_who_were_asked_and_who_judged_an_earlier_version() {
     world.editor(ask(3, editor, false)).expect("no longer");
     assert_eq!((world.awaited(3), state(&world, 3)), (vec![], None));
 
-    // A deleted version makes way for the one before, and comes back.
+    // While the newest version is in the trash, the previous one is listed instead.
     let trash = |command| Command::Trash(Only(command));
     let video = video_id(3);
     world
