@@ -1,5 +1,6 @@
-//! Kills the process with `kill -9` while the store opens or writes; afterwards it must open with
-//! every record.
+//! Kills the process with `kill -9` while the store opens or writes.
+//!
+//! Afterwards the store must open with every record.
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;

@@ -1,9 +1,9 @@
 //! Cuts the power while entries are written: every acknowledged entry must survive.
 //!
 //! An ext4 file system on a loop device is shut down without flushing its journal, or its image is
-//! copied under load. Then it is mounted again and the log opened. Needs root and loop devices, and
-//! prints a clear notice if they are missing. The control run omits `fdatasync` and must lose
-//! entries: otherwise this test could not detect a loss.
+//! copied under load. Then it is mounted again and the log is opened. The test needs root and loop
+//! devices, and prints a notice if they are missing. The control run omits `fdatasync` and must
+//! lose entries, which shows that the test can detect a loss.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -252,7 +252,8 @@ impl Round {
         }
     }
 
-    /// Lets the child write, cuts the power, and returns what the child had acknowledged.
+    /// Lets the child write, cuts the power, and returns the writes that the child had
+    /// acknowledged.
     fn cut_power(&self, child: &mut Child) -> Result<Acks> {
         let output = child.stdout.take().context("piped")?;
         let mut lines = BufReader::new(output).lines();
@@ -456,7 +457,7 @@ fn entry(index: u64) -> types::Entry {
     }
 }
 
-/// Writes entries until the disk fails, and prints what is acknowledged.
+/// Writes entries until the disk fails, and prints each acknowledged write.
 fn write_entries(dir: &Path, how: &str) -> Result<ExitCode> {
     let (mut log, _machine, _) = open_storage(&options(dir, durability(how)?))?;
     runtime().block_on(async {
@@ -478,7 +479,7 @@ fn write_entries(dir: &Path, how: &str) -> Result<ExitCode> {
     std::process::exit(STOPPED)
 }
 
-/// Adds nodes until the disk fails, and prints which are acknowledged.
+/// Adds nodes until the disk fails, and prints each acknowledged one.
 fn write_commands(dir: &Path, how: &str) -> Result<ExitCode> {
     let options = options(dir, durability(how)?);
     runtime().block_on(async {

@@ -30,13 +30,13 @@ pub struct Backup {
     index: u64,
 }
 
-/// State on disk of a node that is not running.
+/// The on-disk state of a node that is not running.
 #[derive(Debug)]
 pub struct Stopped {
     pub backup: Backup,
     /// Nodes of its cluster, itself included, with their addresses.
     pub members: BTreeMap<NodeId, String>,
-    /// The members with a vote.
+    /// The members that are voters.
     pub voters: BTreeSet<NodeId>,
 }
 
@@ -44,10 +44,11 @@ impl Stopped {
     /// Reads the data folder of the node in `options`.
     ///
     /// The catalogue includes every entry of the log, even those that this node does not know to be
-    /// committed. That cannot be determined without the other nodes, and acknowledged entries may
-    /// be among them.
+    /// committed. Only the other nodes could tell which are committed, and some may have been
+    /// acknowledged.
     ///
     /// # Errors
+    ///
     /// The folder is in use, damaged, or belongs to another node.
     async fn read(options: Options) -> Result<Self, OpenError> {
         let dir = options.dir.clone();
@@ -144,7 +145,7 @@ impl Backup {
         Ok(())
     }
 
-    /// Term 0, so that the entries of the first leader follow it.
+    /// Builds the snapshot metadata. Uses term 0, so that the first leader's entries come after it.
     fn meta(&self, membership: Membership) -> SnapshotMeta {
         let last = LogId {
             leader_id: LeaderId {

@@ -1,7 +1,7 @@
-//! Batches proposals: all commands that arrive while one log entry is being committed go into the
-//! next.
+//! Batches proposals into log entries (group commit).
 //!
-//! On a follower, the batch is forwarded to the leader unchanged.
+//! All commands that arrive while one entry is being committed go into the next. A follower
+//! forwards the batch to the leader unchanged.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -31,24 +31,25 @@ use super::storage::record::{COMMAND_OVERHEAD, COMMANDS_MAX};
 use super::types::{Batch, Commands, Raft, TypeConfig};
 use super::{COMMIT_WITHIN, Pace};
 
-/// Most commands in one entry: an entry is applied as a whole, and blocks readers meanwhile.
+/// Maximum number of commands in one entry. An entry is applied as a whole, and blocks readers
+/// meanwhile.
 const ENTRY_MAX_COMMANDS: usize = 512;
-/// Commands that wait for an entry; further proposers block until the queue has space.
+/// Capacity of the proposal queue. When it is full, proposers wait for space.
 pub(super) const QUEUE: usize = 4096;
-/// Time for the local replica to apply an entry; normally it is one heartbeat behind the leader.
+/// Timeout for the local replica to apply an entry. It is normally one heartbeat behind the leader.
 pub(super) const APPLIED_WITHIN: Duration = Duration::from_secs(5);
-/// Longest delay between two attempts while no leader is known.
+/// Maximum backoff between attempts while no leader is known.
 const RETRY_MAX: Duration = Duration::from_millis(20);
 /// How long a proposal waits for a leader. A new leader cannot propose before its lease is
 /// confirmed, which takes a round trip.
 pub(super) const LEADER_WITHIN: Duration = Duration::from_secs(5);
 
-/// Time limit for asking a member whether it leads.
+/// Timeout for asking a member whether it is the leader.
 const FIND_LEADER_WITHIN: Duration = Duration::from_millis(500);
 
-/// With this many concurrent proposers it pays to wait for their next commands.
+/// Number of concurrent proposers from which it pays to wait for their next commands.
 const MANY: usize = 8;
-/// Longest such wait: a fraction of the time of one round.
+/// Maximum wait for those commands: a fraction of one commit round.
 const GATHER_MAX: Duration = Duration::from_micros(200);
 const YIELDS_MAX: usize = 200;
 
@@ -61,8 +62,8 @@ pub(super) struct Committed {
 
 type Waiting = oneshot::Receiver<Result<Committed, Error>>;
 
-/// Encoded commands with the channel for their replies: one command, or a batch from another node,
-/// which stays together.
+/// Encoded commands and the channel for their replies. A proposal is either one command or a batch
+/// forwarded by another node, which is never split.
 #[derive(Debug)]
 pub(super) struct Proposal {
     commands: Vec<Vec<u8>>,
@@ -70,7 +71,8 @@ pub(super) struct Proposal {
 }
 
 impl Proposal {
-    /// Refuses commands that do not fit into an entry.
+    /// Creates a proposal and the receiver for its result. Fails if the commands don't fit into one
+    /// entry.
     pub(super) fn new(commands: Vec<Vec<u8>>) -> Result<(Self, Waiting), Error> {
         let (reply, receiver) = oneshot::channel();
         let proposal = Self { commands, reply };
@@ -91,7 +93,7 @@ impl Proposal {
     }
 }
 
-/// Error for commands of `size` bytes.
+/// The error for commands whose encoded `size` exceeds the limit.
 pub(super) fn too_large(size: usize) -> Error {
     Error::Rejected(Rejection::Limit {
         what: "the encoded command, in bytes,".to_owned(),
@@ -114,9 +116,11 @@ fn next_entry(waiting: &mut VecDeque<Proposal>) -> Vec<Proposal> {
     waiting.drain(..count).collect()
 }
 
-/// Takes all queued items. If `expected`, the number of proposers that have just received a reply,
-/// is large, it waits briefly for their next commands: otherwise half of them would go into this
-/// round and half into the next.
+/// Moves queued items to `waiting`.
+///
+/// `expected` is the number of proposers that have just received a reply. If it is large, this
+/// waits briefly for their next commands; otherwise half of them would go into this round and half
+/// into the next.
 pub async fn gather<T>(queue: &mut mpsc::Receiver<T>, waiting: &mut VecDeque<T>, expected: usize) {
     let began = Instant::now();
     let expected = if expected < MANY {
@@ -124,7 +128,7 @@ pub async fn gather<T>(queue: &mut mpsc::Receiver<T>, waiting: &mut VecDeque<T>,
     } else {
         expected.min(ENTRY_MAX_COMMANDS)
     };
-    // Limited by count too, because time does not pass here in a simulation.
+    // Also limit the number of yields, because simulated time doesn't advance here.
     for _ in 0..YIELDS_MAX {
         while waiting.len() < ENTRY_MAX_COMMANDS
             && let Ok(proposal) = queue.try_recv()
@@ -212,7 +216,7 @@ impl Batcher {
         if *changes.borrow_and_update() >= index {
             return share_out(shares, committed);
         }
-        // In a task of its own, so that the next entry need not wait.
+        // Wait in a separate task, so that the next entry isn't delayed.
         tokio::spawn(async move {
             let seen = changes.wait_for(|applied| *applied >= index);
             if matches!(timeout(APPLIED_WITHIN, seen).await, Ok(Ok(_))) {
@@ -223,8 +227,8 @@ impl Batcher {
         });
     }
 
-    /// Repeats the proposal until it is committed, certainly refused, or the time is up. Repetition
-    /// is safe, since each request is carried out only once.
+    /// Retries the proposal until it is committed, is definitely rejected, or times out. Retrying
+    /// is safe because the catalogue applies each request only once.
     async fn commit(&self, batch: Batch) -> Result<Committed, Error> {
         let start = Instant::now();
         let mut pause = Duration::from_millis(1);
@@ -263,9 +267,10 @@ impl Batcher {
         }
     }
 
-    /// Asks the members which of them leads. A leader with an outdated address of this node cannot
-    /// reach it, so this node gets no heartbeats; but it must reach the leader to correct the
-    /// address.
+    /// Asks all other members which of them is the leader.
+    ///
+    /// If the leader has an outdated address for this node, this node gets no heartbeats. It still
+    /// has to reach the leader to correct the address.
     async fn find_leader(&self) -> Option<Peer> {
         let others = others(&self.raft).into_iter().map(|peer| async move {
             let asked = ask(
@@ -298,8 +303,8 @@ impl Batcher {
         drop(another.await);
     }
 
-    /// Proposes once, on this node or through the leader. [`Error::Timeout`] leaves open whether
-    /// the commands took effect; after any other error they did not.
+    /// Proposes once, locally or through the leader. After [`Error::Timeout`] the commands may or
+    /// may not have taken effect; after any other error they have not.
     async fn attempt(&self, batch: &Batch, start: Instant) -> Result<Committed, Error> {
         if let Some(leader) = leader_of(&self.raft) {
             if self.hears_leader().await? {
@@ -311,8 +316,8 @@ impl Batcher {
         let left = COMMIT_WITHIN.saturating_sub(start.elapsed());
         let written = timeout(left, self.raft.client_write(batch.clone())).await;
         let forward = match written {
-            // Possibly committed: the commit was too slow, a new leader replaced the entry's
-            // leader, or the entry was replicated before this node's disk failed.
+            // The entry may be committed: the commit was too slow, a new leader took over, or the
+            // entry was replicated before this node's disk failed.
             Err(_)
             | Ok(Err(
                 RaftError::APIError(ClientWriteError::LogEntryDiscarded(_)) | RaftError::Fatal(_),
@@ -341,8 +346,8 @@ impl Batcher {
         }
     }
 
-    /// Whether the leader has been heard recently. If it has just failed, a request to it would be
-    /// lost with an unknown outcome, while a new leader is about to be elected.
+    /// Whether this node has heard from the leader recently. A request to a leader that has just
+    /// failed would end with an unknown outcome, so it is better to wait for the election.
     async fn hears_leader(&self) -> Result<bool, Error> {
         let heard = self
             .raft
@@ -352,7 +357,8 @@ impl Batcher {
         Ok(silence.is_some_and(|silence| silence < self.pace.unsure_after()))
     }
 
-    /// Forwards commands to the leader. [`Error::NotLeader`] if they certainly had no effect.
+    /// Forwards commands to the leader. Returns [`Error::NotLeader`] if they definitely had no
+    /// effect.
     async fn forward_to(&self, leader: &Peer, commands: &Commands) -> Result<Committed, Error> {
         let answer = ask(
             &*self.network,
@@ -381,8 +387,8 @@ impl Batcher {
     }
 }
 
-/// What the leader's answer says of `count` commands. [`Error::NotLeader`] if they certainly had no
-/// effect, [`Error::Timeout`] if that is unknown.
+/// Interprets the leader's response to `count` forwarded commands. Returns [`Error::NotLeader`] if
+/// they definitely had no effect, and [`Error::Timeout`] if that is unknown.
 pub(super) fn outcome(
     answer: Result<wire::Proposed, CallError>,
     count: usize,
@@ -393,7 +399,7 @@ pub(super) fn outcome(
         }
         Ok(wire::Proposed::Done { .. }) | Err(CallError::Lost(_)) => Err(Error::Timeout),
         Ok(wire::Proposed::Failed(failed)) => match Error::from(failed) {
-            // The other node is stopping, and may have replicated the commands before.
+            // The other node is stopping, but may already have replicated the commands.
             Error::Closed | Error::Storage(_) => Err(Error::Timeout),
             error => Err(error),
         },
@@ -413,13 +419,13 @@ fn others(raft: &Raft) -> Vec<Peer> {
     others.map(peer).collect()
 }
 
-/// Refuses proposals after Raft has stopped on this node.
+/// Returns an error if Raft has stopped on this node.
 pub(super) fn check_running(raft: &Raft) -> Result<(), Error> {
     let running = raft.metrics().borrow_watched().running_state.clone();
     running.map_err(Error::from)
 }
 
-/// The leader known to this node, unless it is this node.
+/// The current leader, if it is known and is another node.
 pub(super) fn leader_of(raft: &Raft) -> Option<Peer> {
     let metrics = raft.metrics();
     let metrics = metrics.borrow_watched();
@@ -445,7 +451,8 @@ fn leader_elsewhere(forward: ForwardToLeader<TypeConfig>, this: u64) -> Option<P
 
 impl From<ForwardToLeader<TypeConfig>> for Error {
     fn from(forward: ForwardToLeader<TypeConfig>) -> Self {
-        // After its lease has expired, openraft names this node itself, which no longer leads.
+        // After its lease has expired, openraft still names this node, which is no longer the
+        // leader.
         let leader = (forward.reason != ForwardReason::LeaseExpired)
             .then_some(forward.leader_id)
             .flatten();

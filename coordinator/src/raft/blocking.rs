@@ -1,11 +1,11 @@
-//! Runs blocking work outside the threads that must not block.
+//! Runs blocking work off the async runtime's threads.
 
 use std::io;
 
 use tokio::runtime::{Handle, RuntimeFlavor};
 
-/// Runs `work` on a thread for blocking work. On a single-threaded runtime, as in a simulation, it
-/// runs in place, so that the order of events does not depend on thread scheduling.
+/// Runs `work` on the blocking thread pool. On a single-threaded runtime, as in a simulation, it
+/// runs inline, so that the order of events does not depend on thread scheduling.
 pub(super) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {

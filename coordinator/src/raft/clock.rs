@@ -1,8 +1,10 @@
-//! Cluster time: the time on which the clocks of a majority of the voters agree, so that no single
-//! wrong clock can shift the catalogue's time.
+//! Cluster time: the time on which a majority of the voters' clocks agree.
 //!
-//! A clock reading is stored as the time of day at which this process started by that clock. Such
-//! readings can be compared regardless of when they were taken, and change when a clock is set.
+//! A single wrong clock therefore can't shift the catalogue's time.
+//!
+//! A clock reading is stored as the wall-clock time at which this process started, according to
+//! that clock. Such readings can be compared regardless of when they were taken, and change only
+//! when a clock is set.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -14,8 +16,8 @@ use tokio::time::Instant;
 
 use super::Clock;
 
-/// Largest difference between clocks that agree. A machine whose clock is further off may not join
-/// either.
+/// Maximum skew between clocks that count as agreeing. A machine with a larger skew also can't join
+/// the cluster.
 const TOLERANCE: Span = Span::from_secs(30);
 
 /// The clocks of the cluster as known to this node.
@@ -36,11 +38,11 @@ struct State {
     latest: Option<Timestamp>,
 }
 
-/// A clock that differs from the others.
+/// The skew of a clock that disagrees with the others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ClockOff {
     pub by: Span,
-    /// Otherwise it is behind.
+    /// Whether the clock is ahead rather than behind.
     pub is_ahead: bool,
     /// Whether a majority of the voters agrees on another time. Otherwise it is unknown which clock
     /// is right.
@@ -57,14 +59,16 @@ impl Clocks {
         }
     }
 
-    /// Records that the clock of `node` has just shown `at`.
+    /// Records that the clock of `node` currently reads `at`.
     pub(super) fn hear(&self, node: NodeId, at: Timestamp) {
         if node != self.me {
             self.state().heard.insert(node, at - self.uptime());
         }
     }
 
-    /// Returns the time for new log entries, never earlier than `newest`, the time of the last one.
+    /// Returns the timestamp for a new log entry, never earlier than `newest`, that of the last
+    /// entry.
+    ///
     /// While no majority agrees, time continues from the last value. It never goes back and never
     /// stops.
     pub(super) fn now(&self, voters: &BTreeSet<NodeId>, newest: Timestamp) -> Timestamp {
@@ -78,8 +82,8 @@ impl Clocks {
         latest + uptime
     }
 
-    /// Returns the time of day of a majority of the voters or, until they are known, of this
-    /// machine.
+    /// Returns the wall-clock time of a majority of the voters, or of this machine until their
+    /// clocks are known.
     pub(super) fn time_of_day(&self, voters: &BTreeSet<NodeId>) -> Timestamp {
         let mut state = self.state();
         if let Some(agreed) = self.majority_time(&state, voters) {
@@ -88,7 +92,7 @@ impl Clocks {
         state.agreed.map_or_else(&*self.own, |t| t + self.uptime())
     }
 
-    /// Whether this machine's clock differs from those of the voters.
+    /// Returns the skew of this machine's clock against the voters, if it exceeds the tolerance.
     pub(super) fn off(&self, voters: &BTreeSet<NodeId>) -> Option<ClockOff> {
         let state = self.state();
         let own = self.own();
@@ -105,7 +109,7 @@ impl Clocks {
         Some(off(*farthest, false)).filter(|off| off.by > TOLERANCE)
     }
 
-    /// Whether a majority of the voters shows the time of this machine.
+    /// Whether a majority of the voters agrees with this machine's clock.
     pub(super) fn is_confirmed(&self, voters: &BTreeSet<NodeId>) -> bool {
         let state = self.state();
         let time = self.majority_time(&state, voters);
@@ -190,7 +194,7 @@ mod tests {
     /// Time at which the tests start.
     const NOW_MS: i64 = 20_000 * DAY_MS;
 
-    /// Node 1 of a cluster with its clock, and the right time.
+    /// The clocks as seen by node 1 of a cluster, and the true time.
     struct World {
         clocks: Clocks,
         off_ms: Arc<AtomicI64>,
@@ -224,7 +228,7 @@ mod tests {
             self.clocks.hear(NodeId(node), at);
         }
 
-        /// Difference between the time of entries and the right time.
+        /// The timestamp of a new entry minus the true time, in milliseconds.
         fn now(&self, newest_ms: i64) -> i64 {
             let newest = Timestamp::from_millis(NOW_MS + newest_ms);
             let uptime = i64::try_from(self.began.elapsed().as_millis()).expect("short");

@@ -1,4 +1,4 @@
-//! Monitors this machine's clock: reports when it is wrong, and gives up leadership then.
+//! Monitors this machine's clock; reports skew and hands over leadership if it is wrong.
 
 use std::time::Duration;
 
@@ -12,21 +12,21 @@ use super::membership;
 
 /// Interval between checks.
 const EVERY: Duration = Duration::from_secs(1);
-/// How long a difference must last. After a suspend, the clock differs briefly until the other
-/// nodes have sent their time.
+/// How long a skew must last before it is reported. After a suspend, the clock seems skewed until
+/// the other nodes have sent their time.
 const LASTING: Duration = Duration::from_secs(5);
 /// Interval between attempts to transfer leadership.
 const STEP_ASIDE_EVERY: Duration = Duration::from_secs(10);
 
 impl Handle {
-    /// Difference between this machine's clock and those of the voters, if it has lasted for some
-    /// seconds.
+    /// The skew of this machine's clock against the voters, once it has lasted a few seconds.
     pub fn clock_off(&self) -> Option<ClockOff> {
         *self.consensus()?.clock_off.borrow()
     }
 
-    /// Whether a majority of the voters has confirmed this machine's clock. Data is deleted for its
-    /// age only while this is true: right after a start, nothing is known of the others yet.
+    /// Whether a majority of the voters has confirmed this machine's clock. This is false right
+    /// after start-up, when the other clocks are unknown. Expired data is deleted only while it is
+    /// true.
     pub fn is_clock_right(&self) -> bool {
         let (clocks, voters) = self.clocks();
         clocks.is_confirmed(&voters)
@@ -69,8 +69,10 @@ fn log_change(before: Option<ClockOff>, now: Option<ClockOff>) {
     }
 }
 
-/// Entries get the right time even under this leader, as long as the other clocks are known. But
-/// after a restart of all nodes, it would have only its own clock.
+/// Transfers leadership to a voter with a correct clock, if there is one.
+///
+/// This leader still timestamps entries correctly while it knows the other clocks. But after a
+/// restart of all nodes, it would have only its own.
 async fn step_aside(consensus: &Consensus) {
     let Consensus {
         raft, pace, clocks, ..

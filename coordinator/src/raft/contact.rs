@@ -1,5 +1,6 @@
-//! Checks regularly whether this node can reach a majority of the voters, because openraft keeps
-//! reporting a dead leader as long as no other can be elected.
+//! Periodically checks whether this node can reach a majority of the voters.
+//!
+//! The check is needed because openraft keeps reporting a dead leader until another is elected.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
@@ -16,7 +17,7 @@ const EVERY: Duration = Duration::from_secs(1);
 /// Interval after a failed check.
 const RETRY: Duration = Duration::from_millis(200);
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
-/// Time in which a node that was just started counts as in contact.
+/// Grace period after start-up, during which a node counts as in contact.
 const STARTS_WITHIN: Duration = Duration::from_secs(30);
 
 /// Result of the checks.
@@ -36,8 +37,8 @@ struct State {
 }
 
 impl Contact {
-    /// Whether there was a majority and is none any more. An ordinary change of leader does not
-    /// count, since proposals only have to wait meanwhile.
+    /// Whether this node had contact with a majority and has lost it. An ordinary change of leader
+    /// doesn't count, because it only delays proposals.
     pub(super) fn is_lost(&self) -> bool {
         let answered = self.state().answered;
         answered.is_some_and(|at| at.elapsed() >= LEADER_WITHIN)
@@ -57,8 +58,8 @@ impl Contact {
 }
 
 impl Handle {
-    /// Whether changes can be made from this node: a majority follows a leader, or did until a
-    /// moment ago. Stays true during an ordinary change of leader.
+    /// Whether this node can make changes: a majority follows a leader, or did until a moment ago.
+    /// Stays true during an ordinary change of leader.
     pub fn has_majority(&self) -> bool {
         if let Some(remote) = self.remote() {
             return remote.has_heard() && remote.silent_for() < LEADER_WITHIN;
@@ -69,9 +70,9 @@ impl Handle {
         })
     }
 
-    /// How long no majority has confirmed what this node knows.
+    /// The time since a majority last confirmed this node's state.
     ///
-    /// After a start without contact, it is the time since the newest entry of the log.
+    /// If there has been no contact since start-up, this is the age of the newest log entry.
     pub fn out_of_contact_for(&self) -> Duration {
         if let Some(remote) = self.remote() {
             return remote.silent_for();
@@ -86,7 +87,7 @@ impl Handle {
         if let Some(answered) = answered {
             return answered.elapsed();
         }
-        // The nodes of a cluster that starts as a whole need a moment to find each other.
+        // When a whole cluster starts at once, its nodes need a moment to find each other.
         if began.is_none_or(|began| began.elapsed() < STARTS_WITHIN) {
             return Duration::ZERO;
         }

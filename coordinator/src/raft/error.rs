@@ -1,4 +1,4 @@
-//! Errors of the replicated catalogue, when opening and when using it.
+//! Errors from opening and using the replicated catalogue.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -9,13 +9,13 @@ use catalog::Rejection;
 
 use super::membership::Refusal;
 
-/// Why a proposal has no reply.
+/// Why a proposal failed.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The catalogue refused the command: nothing changed.
     #[error(transparent)]
     Rejected(#[from] Rejection),
-    /// Nothing changed.
+    /// The request reached no leader: nothing changed.
     #[error("{}", not_leader(*leader))]
     NotLeader { leader: Option<NodeId> },
     /// It is unknown whether the command took effect.
@@ -25,7 +25,7 @@ pub enum Error {
     Storage(String),
     #[error("the catalogue is closed")]
     Closed,
-    /// The membership is unchanged.
+    /// The membership change was refused: nothing changed.
     #[error(transparent)]
     Membership(#[from] Refusal),
     /// The cluster has detected that this node lost entries that it had acknowledged.
@@ -36,7 +36,7 @@ pub enum Error {
 }
 
 impl Error {
-    /// Copies the error for another proposer that waits for the same entry.
+    /// Copies the error for another proposer that is waiting for the same entry.
     pub(super) fn for_another(&self) -> Self {
         match self {
             Self::Rejected(rejection) => Self::Rejected(rejection.clone()),
@@ -80,7 +80,7 @@ pub enum OpenError {
         path.display()
     )]
     Damaged { path: PathBuf, why: String },
-    /// Nothing was changed.
+    /// A newer version wrote the data. Nothing was changed.
     #[error(
         "a newer version of the program wrote {}: {why}; start that version, or a newer one",
         path.display()

@@ -1,8 +1,8 @@
-//! Raises the level of the cluster, so that nodes may write what older programs cannot read.
+//! Raises the cluster's format level, so that nodes can write newer formats.
 //!
-//! First every member promises to support the new level: it notes in its data folder that no older
-//! program may open it any more. Only then is the command committed. So whatever fails in between,
-//! no node ever finds something in its log that its program does not know.
+//! First, every member promises to support the new format level: it records in its data folder that
+//! older versions must no longer open it. Only then is the command committed. So regardless of what
+//! fails in between, a node never finds a log entry that its version can't read.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -26,14 +26,15 @@ use super::handle::{Consensus, Handle};
 use super::membership::{Member, unwell};
 use super::network::{CallError, Peer, ask};
 
-/// Notes durably that only programs that support this level may open the data folder. Blocks.
+/// Durably records that only versions that support this format level can open the data folder.
+/// Blocks.
 pub type Promise = Arc<dyn Fn(Level) -> io::Result<()> + Send + Sync>;
 
-/// Time limit for a member to write its promise to disk.
+/// Timeout for a member to write its promise to disk.
 const PROMISE_WITHIN: Duration = Duration::from_secs(5);
-/// Time for this node to apply the entry that raised the level.
+/// Timeout for this node to apply the entry that raised the format level.
 const APPLIED_WITHIN: Duration = Duration::from_secs(2);
-/// Time in which a new cluster begins the newest level by itself.
+/// How long to wait for a new cluster to raise its format level automatically.
 const NEW_WITHIN: Duration = Duration::from_secs(8);
 
 /// Whether the cluster has no videos, uploads or users yet. It then has no reason to roll back, and
@@ -46,23 +47,24 @@ pub fn is_unused(catalog: &Catalog) -> bool {
 }
 
 impl Handle {
-    /// The level of the cluster, as far as this node has applied the log.
+    /// The cluster's format level, according to the local replica.
     pub fn level(&self) -> Level {
         self.read(Catalog::level)
     }
 
-    /// Why the cluster cannot go to the next level now, by node. Only the leader knows which members
-    /// do not answer.
+    /// Lists the nodes that block the next format level, with a reason for each. Only the leader
+    /// knows which members are unresponsive.
     pub fn obstacles(&self) -> Vec<(NodeId, String)> {
         let members = self.members();
         self.read(|catalog| obstacles(catalog, &members, catalog.level().next()))
     }
 
-    /// Raises the level of the cluster to `to`, the next one, through whichever node leads. There is
-    /// no way back.
+    /// Raises the cluster's format level to `to`, which must be the next one, through the current
+    /// leader. This can't be undone.
     ///
     /// # Errors
-    /// [`Error::Rejected`] names a member that does not support it or does not answer.
+    ///
+    /// [`Error::Rejected`] names a member that doesn't support the format level or doesn't respond.
     pub fn raise_level(&self, to: Level) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move {
             if to <= self.level() {
@@ -85,7 +87,8 @@ impl Handle {
                 return lead(self, consensus, to).await;
             }
             self.ask_leader(consensus, Kind::RaiseLevel, &to).await?;
-            // The caller may go on to the next level, which it reads from this replica.
+            // Wait for the local replica, because the caller may read the format level from it to
+            // raise it again.
             self.linearize().await
         })
     }
@@ -95,8 +98,8 @@ impl Handle {
         self.propose(Caller::Node, raise).await.map(drop)
     }
 
-    /// Waits for a level that a new cluster is about to begin, so that its first commands are not
-    /// refused. `false` if it does not begin.
+    /// Waits for a new cluster to reach format level `needed`, so that its first commands are not
+    /// rejected. Returns `false` if the cluster isn't new or doesn't reach it in time.
     pub(super) async fn begins_soon(&self, needed: Level) -> bool {
         let is_new = self.read(|catalog| {
             // The first node may propose its settings before it has announced itself.
@@ -108,7 +111,7 @@ impl Handle {
         is_new && matches!(timeout(NEW_WITHIN, begun).await, Ok(Ok(_)))
     }
 
-    /// Refuses commands of another node that some member could not read.
+    /// Rejects forwarded commands that some member would be unable to decode.
     pub(super) async fn check_readable(&self, commands: &[Vec<u8>]) -> Result<(), Error> {
         let refused = |why: String| {
             Error::Rejected(Rejection::WrongState {
@@ -147,7 +150,7 @@ fn refused(to: Level, state: &str) -> Error {
     })
 }
 
-/// What stands in the way of level `to`, by node.
+/// Lists the nodes that block format level `to`, with a reason for each.
 fn obstacles(catalog: &Catalog, members: &[Member], to: Level) -> Vec<(NodeId, String)> {
     let mut found: Vec<(NodeId, String)> = catalog
         .lack_level(to)
@@ -162,13 +165,13 @@ fn obstacles(catalog: &Catalog, members: &[Member], to: Level) -> Vec<(NodeId, S
         })
         .collect();
     found.extend(unwell(catalog, members));
-    // The first reason for each node.
+    // Keep only the first reason for each node.
     found.sort_by_key(|(id, _)| *id);
     found.dedup_by_key(|(id, _)| *id);
     found
 }
 
-/// Raises the level, on the leader.
+/// Raises the format level. Runs on the leader.
 pub(super) async fn lead(handle: &Handle, consensus: &Consensus, to: Level) -> Result<(), Error> {
     batcher::check_running(&consensus.raft)?;
     handle.linearize().await?;
@@ -204,7 +207,8 @@ pub(super) async fn lead(handle: &Handle, consensus: &Consensus, to: Level) -> R
         .await
         .map_err(|why| refused(to, &format!("not possible on this node ({why})")))?;
     let mut nodes: BTreeSet<NodeId> = members.iter().map(|member| member.node).collect();
-    // Workers without a copy of the catalogue have nothing on disk that an older program could misread.
+    // Workers without a replica need no promise: they have nothing on disk that an older version
+    // could misread.
     handle.read(|catalog| {
         let apart = catalog.members().filter(|node| *node.no_replica);
         nodes.extend(apart.map(|node| node.id));
@@ -212,7 +216,7 @@ pub(super) async fn lead(handle: &Handle, consensus: &Consensus, to: Level) -> R
     handle.propose_level(to, nodes).await
 }
 
-/// Promises to support level `to` from now on.
+/// Promises to support format level `to` from now on.
 pub(super) async fn promise(consensus: &Consensus, to: Level) -> Result<(), String> {
     let Levels { oldest, newest } = consensus.levels;
     if !consensus.levels.contains(to) {

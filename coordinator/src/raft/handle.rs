@@ -75,7 +75,7 @@ impl fmt::Debug for Memory {
     }
 }
 
-/// Consensus part of a handle; missing for a catalogue in memory.
+/// The Raft state behind a handle. In-memory and remote catalogues have none.
 pub(super) struct Consensus {
     pub(super) raft: Raft,
     pub(super) proposals: mpsc::Sender<Proposal>,
@@ -89,14 +89,14 @@ pub(super) struct Consensus {
     pub(super) clocks: Arc<Clocks>,
     pub(super) levels: Levels,
     pub(super) promise: Promise,
-    /// Offset of this machine's clock, while it is wrong.
+    /// The skew of this machine's clock, while it is wrong.
     pub(super) clock_off: watch::Sender<Option<ClockOff>>,
     pub(super) contact: Contact,
     /// Why the cluster has quarantined this node.
     pub(super) quarantined: watch::Sender<Option<String>>,
     /// Whether the cluster wants this node to restart.
     pub(super) restarts: watch::Sender<bool>,
-    /// When this node, as the leader, last restarted one.
+    /// When this node, as the leader, last restarted a node.
     pub(super) last_restart: Mutex<Option<Instant>>,
 }
 
@@ -106,8 +106,8 @@ impl fmt::Debug for Consensus {
     }
 }
 
-/// Runtime of Raft. A runtime must not be dropped inside another one, so it is shut down in the
-/// background.
+/// The runtime that Raft runs on. A runtime must not be dropped inside another one, so an owned
+/// runtime is shut down in the background.
 pub(super) enum Threads {
     /// The runtime of the caller that opened the catalogue.
     Here,
@@ -144,7 +144,7 @@ impl Drop for Threads {
 
 impl Handle {
     /// Creates a catalogue without persistence, for tests of other modules. Its time stays at the
-    /// epoch, and it is at the newest level.
+    /// epoch, and it is at the newest format level.
     pub fn in_memory(node: NodeId) -> Self {
         Self::in_memory_at(node, Arc::new(Timestamp::default))
     }
@@ -198,12 +198,13 @@ impl Handle {
         }
     }
 
-    /// Whether this node currently leads. Only a hint, since it may be outdated.
+    /// Whether this node is the leader. Only a hint, since it may be outdated.
     pub fn is_leader(&self) -> bool {
         self.leader() == Some(self.inner.node)
     }
 
-    /// The leader known to this node; `None` after no majority has responded for some seconds.
+    /// The leader known to this node; `None` once a majority has been unreachable for a few
+    /// seconds.
     pub fn leader(&self) -> Option<NodeId> {
         match &self.inner.backend {
             Backend::Memory(_) => Some(self.inner.node),
@@ -217,15 +218,16 @@ impl Handle {
         }
     }
 
-    /// Commits `command` for `caller` on a majority of voters and returns its reply. It is carried
-    /// out only once, even if it has to be sent to several leaders in turn.
+    /// Commits `command` for `caller` on a majority of voters and returns its reply. The command is
+    /// applied only once, even if it has to be sent to several leaders in turn.
     ///
-    /// Calling this again after a timeout is a new request. Its effect is then only limited by the
-    /// ids and epochs in the command.
+    /// Calling this again after a timeout is a new request. Only the ids and epochs in the command
+    /// then prevent a duplicate effect.
     ///
     /// # Errors
-    /// [`Error::Rejected`] if the catalogue refuses, also a command over 64 KiB;
-    /// [`Error::Timeout`] leaves open whether it took effect.
+    ///
+    /// [`Error::Rejected`] if the catalogue rejects the command or it exceeds 64 KiB. After
+    /// [`Error::Timeout`], the command may or may not have taken effect.
     pub fn propose(&self, caller: Caller, command: Command) -> BoxFuture<'_, Result<Reply, Error>> {
         Box::pin(async move {
             let mut reply = Reply::Already;
@@ -239,7 +241,7 @@ impl Handle {
 
     fn commit(&self, caller: Caller, command: Command) -> BoxFuture<'_, Result<Reply, Error>> {
         Box::pin(async move {
-            // Kept until the reply arrives or the caller is dropped.
+            // The request id stays open until the reply arrives or the caller is dropped.
             let asking = match &self.inner.backend {
                 Backend::Memory(_) => None,
                 Backend::Raft(consensus) => Some(&consensus.asking),
@@ -293,7 +295,8 @@ impl Handle {
                 .send(proposal)
                 .await
                 .map_err(|_| Error::Closed)?;
-            // One period for the commands ahead in the queue, one for this command.
+            // Allow one commit timeout for the commands ahead in the queue, and one for this
+            // command.
             let mut committed = match timeout(2 * COMMIT_WITHIN, outcome).await {
                 Ok(Ok(outcome)) => outcome?,
                 // The process or the batcher stopped before there was a reply.
@@ -311,21 +314,21 @@ impl Handle {
         Ok(replies.pop().expect("one command, one reply")?)
     }
 
-    /// The catalogue's time, by which leases, tokens and uploads expire. It stays ahead of the time
-    /// of day if the cluster once followed a clock that was ahead.
+    /// The catalogue's time, by which leases, tokens and uploads expire. It stays ahead of
+    /// wall-clock time if the cluster once followed a clock that was ahead.
     pub fn now(&self) -> Timestamp {
         let newest = self.read(Catalog::at);
         let (clocks, voters) = self.clocks();
         clocks.now(&voters, newest)
     }
 
-    /// The time of day according to a majority of the voters.
+    /// Wall-clock time according to a majority of the voters.
     pub fn time_of_day(&self) -> Timestamp {
         let (clocks, voters) = self.clocks();
         clocks.time_of_day(&voters)
     }
 
-    /// Records that the clock of `node` has just shown `at`.
+    /// Records that the clock of `node` currently reads `at`.
     pub fn hear_clock(&self, node: NodeId, at: Timestamp) {
         self.clocks().0.hear(node, at);
     }
@@ -341,7 +344,8 @@ impl Handle {
         }
     }
 
-    /// Reads the local replica of the catalogue. `look` must be quick, because it blocks `apply`.
+    /// Reads the local replica of the catalogue. The closure must be quick, because it blocks
+    /// `apply`.
     pub fn read<T>(&self, look: impl FnOnce(&Catalog) -> T) -> T {
         self.inner.replica.read(look)
     }
@@ -361,7 +365,7 @@ impl Handle {
             let (told, hears) = oneshot::channel();
             let asked = consensus.reads.send(told).await;
             asked.map_err(|_| Error::Closed)?;
-            // One period for the rounds ahead, one for this read.
+            // Allow one commit timeout for the rounds ahead, and one for this read.
             match timeout(2 * COMMIT_WITHIN, hears).await {
                 Ok(Ok(done)) => done,
                 Ok(Err(_)) => Err(Error::Closed),
@@ -385,10 +389,11 @@ impl Handle {
         }
     }
 
-    /// Makes one membership change, through whichever node leads.
+    /// Makes one membership change, through the current leader.
     ///
     /// # Errors
-    /// [`Error::Membership`] if the change is refused: then nothing changed.
+    ///
+    /// [`Error::Membership`] if the change is refused, in which case nothing changed.
     pub fn change(&self, change: Change) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move {
             let Some(consensus) = self.consensus() else {
@@ -417,7 +422,7 @@ impl Handle {
         })
     }
 
-    /// Lets the leader, which is another node, carry out a request.
+    /// Forwards a request to the leader, which must be another node.
     pub(super) async fn ask_leader(
         &self,
         consensus: &Consensus,
@@ -435,9 +440,10 @@ impl Handle {
         }
     }
 
-    /// Transfers leadership to another voter, if this node leads and there is another.
+    /// Transfers leadership to another voter. Does nothing unless this node is the leader.
     ///
     /// # Errors
+    ///
     /// No other voter responds, or none took over in time.
     pub fn hand_over(&self) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move {
@@ -469,7 +475,8 @@ impl Handle {
         self.inner.replica.changes()
     }
 
-    /// Changes by entity. A slow receiver gets an error if it has missed some.
+    /// Subscribes to changes of individual entities. A slow receiver gets an error if it has missed
+    /// some.
     pub fn effects(&self) -> broadcast::Receiver<Effect> {
         self.inner.replica.effects()
     }
@@ -507,13 +514,13 @@ impl Handle {
         })
     }
 
-    /// The Raft instance, for requests of other nodes.
+    /// The Raft instance, for serving requests from other nodes.
     pub fn raft(&self) -> Option<&Raft> {
         self.consensus().map(|c| &c.raft)
     }
 
-    /// Runtime for requests of other nodes; `None` if Raft has no runtime of its own, or has
-    /// stopped.
+    /// The runtime for serving requests from other nodes; `None` if Raft has no dedicated runtime,
+    /// or has stopped.
     pub fn runtime(&self) -> Option<tokio::runtime::Handle> {
         self.consensus()?.threads.handle()
     }
@@ -524,7 +531,7 @@ impl Handle {
     }
 
     /// Stops this replica. When this returns, everything acknowledged is on disk, and the folder
-    /// may be opened again. Later proposals fail with [`Error::Closed`].
+    /// can be opened again. Later proposals fail with [`Error::Closed`].
     pub fn shutdown(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             let Some(consensus) = self.consensus() else {
@@ -554,7 +561,7 @@ impl Handle {
         }
     }
 
-    /// The link to the cluster of a worker without a copy of the catalogue.
+    /// The connection to the cluster, if this node is a worker without a replica.
     pub(super) fn remote(&self) -> Option<&Remote> {
         match &self.inner.backend {
             Backend::Memory(_) | Backend::Raft(_) => None,
@@ -562,20 +569,20 @@ impl Handle {
         }
     }
 
-    /// Whether this node knows only its own work.
+    /// Whether this node is a worker without a replica, which has only the records of its own work.
     pub fn knows_own_work_only(&self) -> bool {
         self.remote().is_some()
     }
 
-    /// Follows the cluster, on a worker without a copy of the catalogue. Never ends.
+    /// Keeps the records of a worker without a replica up to date. Never returns.
     pub(super) async fn follow(&self, remote: &Remote) {
         remote.follow(&self.inner.replica).await;
     }
 }
 
-/// Delay between attempts at a change while the leader changes.
+/// Delay between attempts at a membership change during a change of leader.
 const CHANGE_RETRY: Duration = Duration::from_millis(50);
-/// Time limit for a snapshot; one of a million videos takes seconds.
+/// Timeout for writing a snapshot. With a million videos it takes seconds.
 const SNAPSHOT_WITHIN: Duration = Duration::from_mins(2);
 /// Delay between requests for the same snapshot.
 const SNAPSHOT_RETRY: Duration = Duration::from_millis(250);

@@ -1,4 +1,4 @@
-//! Attaches the idempotency key of an HTTP request to the commands proposed while it is served.
+//! Attaches an HTTP request's idempotency key to the commands that its handler proposes.
 //!
 //! The key is stored in a task-local variable, so modules that propose commands need not pass it
 //! on.
@@ -23,8 +23,8 @@ tokio::task_local! {
 static HAS_COMMITTED: Cell<bool>;
 }
 
-/// Runs `work`; its commands are carried out only once for this `key`, which is valid for this
-/// `request`.
+/// Runs `work` under the idempotency key `key`, so that its commands are applied only once. The key
+/// is valid only for the request whose hash is `request`.
 pub async fn served<T>(key: BlobHash, request: BlobHash, work: impl Future<Output = T>) -> T {
     let served = Served {
         key,
@@ -48,7 +48,8 @@ pub(super) fn note_commit() {
         .unwrap_or_default();
 }
 
-/// Bytes for a new id, the same each time the request is repeated; `None` without a key.
+/// Bytes for a new id, which are the same on every retry of the request; `None` without an
+/// idempotency key.
 pub fn id_bytes() -> Option<[u8; 16]> {
     let found = SERVED.try_with(|served| {
         let number = served.ids.replace(served.ids.get().saturating_add(1));
@@ -62,7 +63,7 @@ pub fn id_bytes() -> Option<[u8; 16]> {
     found.ok()
 }
 
-/// Key for the next command.
+/// The idempotency key for the next command.
 pub(super) fn next() -> Option<IdempotencyKey> {
     let found = SERVED.try_with(|served| IdempotencyKey {
         key: served.key,

@@ -1,8 +1,7 @@
-//! Membership changes: adds learners, promotes them once they have caught up, demotes voters and
-//! removes learners.
+//! Membership changes: adds, promotes and removes learners, and demotes voters.
 //!
-//! Changes are made one at a time, and refused if the responding voters would not be a majority
-//! afterwards.
+//! A learner is promoted only once it has caught up. Changes are made one at a time, and refused if
+//! the responding voters would not be a majority afterwards.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -24,10 +23,10 @@ use super::error::Error;
 use super::types::{Raft, TypeConfig};
 use super::{COMMIT_WITHIN, Pace};
 
-/// Most entries that a learner may be behind to become a voter.
+/// Maximum lag, in entries, at which a learner can become a voter.
 const CAUGHT_UP: u64 = 100;
 
-/// Entries that a member may be behind and still count as well.
+/// Maximum lag, in entries, at which a member still counts as healthy.
 const BEHIND_MAX: u64 = 1000;
 
 /// One membership change.
@@ -36,9 +35,9 @@ const BEHIND_MAX: u64 = 1000;
 pub enum Change {
     /// Adds a node that receives the log but has no vote.
     AddLearner { node: NodeId, address: String } = 0,
-    /// Makes a learner that has caught up a voter.
+    /// Promotes a learner that has caught up to voter.
     Promote { node: NodeId } = 1,
-    /// Makes a voter a learner.
+    /// Demotes a voter to learner.
     Demote { node: NodeId } = 2,
     /// Removes a learner.
     Remove { node: NodeId } = 3,
@@ -126,7 +125,8 @@ pub(super) fn members(raft: &Raft, pace: Pace) -> Vec<Member> {
         .collect()
 }
 
-/// Members that do not answer or lag, and nodes whose membership is changing.
+/// Lists members that are unresponsive or lagging, and nodes that are being added or removed, with
+/// a reason for each.
 pub(super) fn unwell(catalog: &Catalog, members: &[Member]) -> Vec<(NodeId, String)> {
     let name = |id: NodeId| {
         let known = catalog.node(id);
@@ -154,7 +154,7 @@ pub(super) fn unwell(catalog: &Catalog, members: &[Member]) -> Vec<(NodeId, Stri
     lagging.chain(missing).collect()
 }
 
-/// Makes `change` on the leader.
+/// Applies `change`. Runs on the leader.
 pub(super) async fn carry_out(
     raft: &Raft,
     pace: Pace,
@@ -255,10 +255,11 @@ async fn write(raft: &Raft, change: ChangeMembers<u64, BasicNode>) -> Result<(),
     check_running(raft)?;
     let written = timeout(COMMIT_WITHIN, raft.change_membership(change, true)).await;
     match written {
-        // Possibly committed: too slow, or replicated before this node's disk failed.
+        // The change may be committed: it was too slow, or was replicated before this node's disk
+        // failed.
         Err(_) | Ok(Err(RaftError::Fatal(_))) => Err(Error::Timeout),
         Ok(Ok(response)) => {
-            // The next change starts from this state.
+            // Wait until the new membership is visible, because the next change starts from it.
             let wait = raft.wait(Some(COMMIT_WITHIN));
             let seen = wait.metrics(
                 |metrics| {
@@ -285,8 +286,8 @@ async fn write(raft: &Raft, change: ChangeMembers<u64, BasicNode>) -> Result<(),
     }
 }
 
-/// Transfers leadership to the voter that has the most recent log, preferably one whose clock is
-/// right, and waits until it leads.
+/// Transfers leadership to the voter with the most recent log, preferring one with a correct clock,
+/// and waits until there is a new leader.
 pub(super) async fn hand_over(raft: &Raft, pace: Pace, clocks: &Clocks) -> Result<NodeId, Error> {
     let myself = NodeId(*raft.node_id());
     let (voters, members) = (voters(raft), members(raft, pace));
@@ -318,7 +319,7 @@ pub(super) async fn hand_over(raft: &Raft, pace: Pace, clocks: &Clocks) -> Resul
     }
 }
 
-/// Time limit for a transfer, which takes one or two round trips.
+/// Timeout for a leadership transfer, which takes one or two round trips.
 const HAND_OVER_WITHIN: Duration = Duration::from_secs(2);
 
 #[cfg(test)]

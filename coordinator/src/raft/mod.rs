@@ -1,9 +1,9 @@
 //! Replicated catalogue: openraft with its log on sled, and snapshots as files.
 //!
-//! `open` starts this node's replica and returns a [`Handle`] for the rest of the program and a
-//! [`Service`] to run. A proposal passes through the batcher into openraft, from there to the log
-//! on disk and to the other voters, and once committed to the state machine, which is the catalogue
-//! in memory.
+//! `open` starts this node's replica and returns a [`Handle`] for the rest of the node and a
+//! [`Service`] to run. A proposal passes through the batcher into openraft, and from there to the
+//! log on disk and to the other voters. Once committed, it is applied to the state machine, which
+//! is the catalogue in memory.
 //!
 //! Async functions for other crates return boxed futures. The body of an `async fn` is compiled
 //! where it is awaited, so each of those crates would compile openraft again.
@@ -76,7 +76,7 @@ pub use storage::snapshots::{SnapshotFile, Snapshots};
 pub use thin_worker::remote::{Remember, RemoteOptions};
 pub use types::{Batch, Raft, Replies, TypeConfig};
 
-/// The time of day by this machine's clock.
+/// Returns this machine's wall-clock time.
 pub type Clock = Arc<dyn Fn() -> Timestamp + Send + Sync>;
 
 /// After this time, the outcome of a commit is reported as unknown.
@@ -94,7 +94,7 @@ pub struct Options {
     pub address: String,
     /// Stored at the first start; a different cluster is refused later.
     pub cluster: Option<ClusterId>,
-    /// Whether an empty log forms a new cluster of this node alone, rather than wait until it is
+    /// Whether a node with an empty log forms a new single-node cluster, instead of waiting to be
     /// added to one.
     pub bootstrap: bool,
     pub clock: Clock,
@@ -104,26 +104,28 @@ pub struct Options {
     pub keep_entries: u64,
     pub durability: Durability,
     pub pace: Pace,
-    /// Levels that this program supports.
+    /// The format levels that this binary supports.
     pub levels: Levels,
     pub promise: Promise,
-    /// Runtime for Raft; `None` for one of its own with two threads. Long tasks must not run there.
+    /// The runtime for Raft, or `None` to create one with two threads. Long tasks must not run on
+    /// it.
     pub threads: Option<tokio::runtime::Handle>,
 }
 
-/// How soon a silent leader is replaced.
+/// Heartbeat and election timing, which determines how soon an unresponsive leader is replaced.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Pace {
     /// Interval of the leader's heartbeats.
     pub heartbeat_ms: u64,
-    /// Voters may elect another leader after a silence of `election_max_ms` plus a random time
-    /// between these two values, which prevents simultaneous candidates.
+    /// Voters can elect another leader after hearing nothing for `election_max_ms` plus a random
+    /// time between these two values. The random part prevents simultaneous candidates.
     pub election_min_ms: u64,
     pub election_max_ms: u64,
 }
 
 impl Default for Pace {
-    /// A new leader within 1.1 to 1.5 s; a round trip must take less than a heartbeat.
+    /// Elects a new leader within 1.1 to 1.5 s. A round trip must take less than the heartbeat
+    /// interval.
     fn default() -> Self {
         Self {
             heartbeat_ms: 150,
@@ -134,12 +136,12 @@ impl Default for Pace {
 }
 
 impl Pace {
-    /// After this silence the leader may have failed.
+    /// Time without a heartbeat after which the leader is suspected to have failed.
     fn unsure_after(self) -> Duration {
         Duration::from_millis(2 * self.heartbeat_ms + 50)
     }
 
-    /// After this silence a member counts as down.
+    /// Time without a response after which a member counts as down.
     fn silent_after(self) -> Duration {
         Duration::from_millis(2 * self.election_max_ms)
     }
@@ -258,8 +260,8 @@ async fn start_on_threads(
     options: Options,
     network: Arc<dyn Network>,
 ) -> Result<(Handle, Service), OpenError> {
-    // Own threads: rendering saturates the machine, and heartbeats must not queue behind other
-    // tasks.
+    // Raft gets dedicated threads: rendering saturates the machine, and heartbeats must not queue
+    // behind other tasks.
     let threads = match &options.threads {
         Some(lent) => Threads::Lent(lent.clone()),
         None => Threads::Own(Mutex::new(Some(
@@ -314,7 +316,7 @@ async fn start_here(
     Ok(started.into_parts(&options, Threads::Here))
 }
 
-/// Opens the catalogue of a worker that keeps no copy of it. It is empty until a voter has answered.
+/// Opens the catalogue on a worker without a replica. It is empty until a voter has responded.
 pub fn open_remote(options: RemoteOptions, network: impl Network) -> (Handle, Service) {
     let remote = thin_worker::remote::Remote::new(options, Arc::new(network));
     let handle = Handle::new_remote(remote);
@@ -475,7 +477,7 @@ impl Service {
             let result = tokio::select! {
                 biased;
                 () = shutdown.cancelled() => {
-                    // Saves the other voters the election timeout.
+                    // Handing over saves the other voters from waiting for the election timeout.
                     if let Err(error) = self.handle.hand_over().await {
                         debug!(%error, "cannot transfer leadership");
                     }

@@ -1,5 +1,6 @@
-//! Applies the rules for edit proxies: asks the catalogue on the leader which videos they concern, and
-//! proposes that.
+//! Applies the edit proxy rules on the leader.
+//!
+//! Scans the catalogue for videos that a rule is due for, and proposes the commands that apply it.
 
 use std::time::Duration;
 
@@ -14,11 +15,11 @@ use tracing::{debug, warn};
 
 use super::{Error, Handle};
 
-/// Shortest and longest pause between two searches. It is twenty times as long as the search, which
-/// takes a while in a large library.
+/// Minimum and maximum pause between scans. The pause is twenty times the duration of the last
+/// scan, which is slow in a large library.
 const PAUSE: (Duration, Duration) = (Duration::from_secs(1), Duration::from_mins(1));
 
-/// Runs until `shutdown`, or until the catalogue is closed; idle unless the node leads.
+/// Runs until `shutdown`, or until the catalogue is closed. Idle unless the node is the leader.
 pub fn run(catalog: Handle, shutdown: CancellationToken) -> BoxFuture<'static, ()> {
     Box::pin(async move {
         shutdown.run_until_cancelled(look(catalog)).await;
@@ -28,7 +29,7 @@ pub fn run(catalog: Handle, shutdown: CancellationToken) -> BoxFuture<'static, (
 async fn look(catalog: Handle) {
     let mut changes = catalog.changes();
     loop {
-        // Changes from here on lead to another search.
+        // Changes from here on trigger another scan.
         changes.mark_unchanged();
         let began = Instant::now();
         if catalog.is_leader()
@@ -49,7 +50,7 @@ async fn apply(catalog: &Handle) -> Result<(), Error> {
         let command = Command::Rule(Only(RuleCommand::Apply(due)));
         match catalog.propose(Caller::Node, command).await {
             Ok(_) => {}
-            // The rule was changed meanwhile; the next search sees that.
+            // The rule changed in the meantime; the next scan picks that up.
             Err(Error::Rejected(rejection)) => warn!(%rejection, "a rule was not applied"),
             Err(error) => return Err(error),
         }

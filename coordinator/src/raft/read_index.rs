@@ -1,9 +1,8 @@
-//! Linearizable reads: one query to the voters serves all reads that arrived during the previous
-//! one.
+//! Linearizable reads with Raft's read index, batched into rounds.
 //!
 //! A read asks for the commit index, which takes the leader a round of heartbeats, and waits until
 //! the local replica has applied it. A read that arrives after a round has begun needs the next
-//! round.
+//! round, so one round serves all reads that arrived during the previous one.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,11 +21,12 @@ use super::network::wire::Failed;
 use super::network::{CallError, Network, Peer, ask};
 use super::types::Raft;
 
-/// Reads that wait for a round; further readers block until the queue has space.
+/// Capacity of the read queue. When it is full, readers wait for space.
 pub(super) const QUEUE: usize = 4096;
-/// Concurrent rounds, so that another can start while one waits for a leader that does not respond.
+/// Maximum number of concurrent rounds, so that another can start while one waits for an
+/// unresponsive leader.
 const ROUNDS: usize = 2;
-/// Shortest and longest pause between attempts of one round.
+/// Minimum and maximum backoff between the attempts of one round.
 const RETRY_MIN: Duration = Duration::from_millis(5);
 const RETRY_MAX: Duration = Duration::from_millis(100);
 

@@ -1,5 +1,6 @@
-//! Request numbers of this node, with which the catalogue detects repeated requests; tracks which
-//! still need a reply.
+//! Allocates the request ids with which the catalogue detects retried requests.
+//!
+//! Also tracks which requests still need a reply.
 
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher, RandomState};
@@ -9,7 +10,7 @@ use protocol::id::NodeId;
 
 use catalog::request_dedup::{RequestId, SessionId};
 
-/// One run of this node, within which numbers are unique.
+/// The request ids of one run of this node. Numbers are unique within the run.
 #[derive(Debug)]
 pub(crate) struct RequestIds {
     session: SessionId,
@@ -22,8 +23,8 @@ struct Numbers {
     open: BTreeSet<u64>,
 }
 
-/// A request that waits for its reply; dropped when the reply has arrived or the caller has given
-/// up.
+/// A request that is waiting for its reply. It is dropped when the reply arrives or the caller
+/// gives up.
 #[derive(Debug)]
 pub(super) struct Open<'a> {
     asking: &'a RequestIds,

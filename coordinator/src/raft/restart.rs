@@ -1,4 +1,4 @@
-//! Restarts nodes after an upgrade, one at a time.
+//! Rolling restart of nodes after an upgrade, one at a time.
 
 use std::time::Duration;
 
@@ -14,13 +14,14 @@ use super::handle::{Consensus, Handle};
 use super::membership::unwell;
 use super::network::{CallError, Peer, ask};
 
-/// Time limit for a node to confirm that it restarts.
+/// Timeout for a node to acknowledge a restart request.
 const CONFIRMED_WITHIN: Duration = Duration::from_secs(3);
-/// A node that restarts may seem to be up for this long.
+/// How long a restarting node can still appear to be up.
 const GONE_AFTER: Duration = Duration::from_secs(5);
 
 impl Handle {
-    /// Members that do not answer or lag, as far as this node knows; only the leader knows all.
+    /// Lists the members known to be unresponsive or lagging. Only the leader has the complete
+    /// list.
     pub fn unwell(&self) -> Vec<(NodeId, String)> {
         let members = self.members();
         self.read(|catalog| unwell(catalog, &members))
@@ -33,10 +34,11 @@ impl Handle {
         restarts.map(watch::Sender::subscribe)
     }
 
-    /// Restarts `node`, through whichever node leads. All other members must be well.
+    /// Restarts `node`, through the current leader. All members must be healthy.
     ///
     /// # Errors
-    /// [`Error::Rejected`] names a member that is not.
+    ///
+    /// [`Error::Rejected`] names an unhealthy member.
     pub fn restart(&self, node: NodeId) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move {
             let Some(consensus) = self.consensus() else {
@@ -52,7 +54,7 @@ impl Handle {
     }
 }
 
-/// Restarts a node, on the leader.
+/// Restarts a node. Runs on the leader.
 pub(super) async fn lead(
     handle: &Handle,
     consensus: &Consensus,
@@ -82,7 +84,7 @@ pub(super) async fn lead(
     }
     let members = handle.members();
     let member = members.into_iter().find(|member| member.node == node);
-    // Workers without a copy of the catalogue are no members of Raft.
+    // Workers without a replica are not Raft members, so their address comes from the catalogue.
     let apart = || {
         handle.read(|catalog| {
             let node = catalog.node(node).filter(|node| *node.no_replica)?;

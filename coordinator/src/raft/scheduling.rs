@@ -1,5 +1,4 @@
-//! Scheduler loop on the leader: reads the catalogue, asks the scheduler for decisions, and
-//! proposes them.
+//! The leader's scheduler loop: reads the catalogue, plans, and proposes the decisions.
 //!
 //! A late wake-up only adds latency, since every round examines the whole state.
 
@@ -29,19 +28,20 @@ pub type ReportWatch = watch::Receiver<Reports>;
 
 pub type Reports = Arc<BTreeMap<NodeId, Vitals>>;
 
-/// Interval without changes in the catalogue: leases expire and back-offs end without an event.
+/// Polling interval while the catalogue is unchanged, because leases and backoffs expire without an
+/// event.
 const TICK: Duration = Duration::from_secs(1);
 /// Shortest and longest pause between rounds. The pause is four times the duration of the last
 /// round, so that expensive rounds handle several changes at once, while cheap rounds add no delay.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(20));
-/// Concurrent proposals; they share log entries.
+/// Maximum number of concurrent proposals. They are batched into shared log entries.
 const AT_ONCE: usize = 256;
 
 /// Dependencies of the driver.
 pub struct Options {
     pub catalog: Handle,
     pub fleet: ReportWatch,
-    /// Clock that dated the reports.
+    /// The clock that timestamped the reports.
     pub clock: Clock,
 }
 
@@ -51,7 +51,7 @@ impl fmt::Debug for Options {
     }
 }
 
-/// Background task on every node; idle unless the node leads.
+/// Background task that runs on every node, and is idle unless the node is the leader.
 pub struct Service {
     options: Options,
     /// Time at which this node became leader.
@@ -138,8 +138,8 @@ impl Service {
     }
 }
 
-/// Converts `reports` from a clock that shows `own` to the catalogue's time `now`, which decides
-/// when something is due and may differ a lot from the time of day.
+/// Converts the timestamps of `reports` from the local clock, which reads `own`, to the catalogue's
+/// time `now`. Deadlines use the catalogue's time, which can be far from wall-clock time.
 pub fn date(mut reports: Reports, own: Timestamp, now: Timestamp) -> Reports {
     for report in Arc::make_mut(&mut reports).values_mut() {
         report.at = now - own.since(report.at);
@@ -283,7 +283,8 @@ mod tests {
             })
         }
 
-        /// Waits for a state of the job. Time is virtual, so this takes no real time.
+        /// Waits until the job's state and epoch match. Time is virtual, so this takes no real
+        /// time.
         async fn until(&self, wished: impl Fn(&State, u32) -> bool) {
             for _ in 0..100 {
                 let (_, state, epoch) = self.job();

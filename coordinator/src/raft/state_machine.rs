@@ -16,7 +16,7 @@ use super::blocking::blocking;
 use super::storage::snapshots::{Loaded, SnapshotFile, Snapshots};
 use super::types::{Batch, LogId, Replies, Snapshot, SnapshotMeta, StoredMembership, TypeConfig};
 
-/// Effects that are queued for a slow receiver. One that falls further behind must read the state
+/// Capacity of the effects channel. A receiver that falls further behind must read the state
 /// instead.
 const EFFECTS: usize = 1024;
 
@@ -91,7 +91,7 @@ pub struct Machine {
     snapshots: Arc<Snapshots>,
     applied: Option<LogId>,
     membership: StoredMembership,
-    /// The newest level that this program supports.
+    /// The newest format level that this binary supports.
     newest: Level,
 }
 

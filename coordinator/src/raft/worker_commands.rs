@@ -1,4 +1,4 @@
-//! Limits what this node takes from a worker, which may be a laptop.
+//! Restricts the requests accepted from workers, which can be machines such as laptops.
 
 use std::collections::BTreeMap;
 
@@ -18,8 +18,8 @@ impl Handle {
         self.read(role) == Some(Role::Worker)
     }
 
-    /// Refuses requests that a worker never sends: it neither leads nor votes. Once there are people,
-    /// it does not manage the cluster either.
+    /// Rejects requests that a worker has no reason to send, since it neither leads nor votes. Once
+    /// the cluster has users, a worker can't manage the cluster either.
     pub(super) fn check_worker(&self, from: NodeId, kind: Kind) -> Result<(), String> {
         let is_allowed = match kind {
             Kind::Propose | Kind::ReadIndex | Kind::OwnWork => true,
@@ -32,15 +32,15 @@ impl Handle {
         Err(format!("node {from} is a worker, which only renders"))
     }
 
-    /// Whether a node may be a voter, whatever its role. This node may have missed that it became one,
-    /// and learns of it only from the others.
+    /// Whether `node` could be a voter, regardless of its role in the catalogue. This node may have
+    /// missed the promotion, and can learn of it only from the other nodes.
     fn may_vote(&self, node: NodeId) -> bool {
         let is_voter = |consensus: &Consensus| membership::voters(&consensus.raft).contains(&node);
         !self.has_majority() || self.consensus().is_some_and(is_voter)
     }
 
-    /// Takes out the commands by which a worker would do more than hand in its results. Returns why, by
-    /// their place.
+    /// Removes the commands that a worker has no permission for: anything beyond submitting its own
+    /// results. Returns the rejections by their original index in `commands`.
     pub(super) fn take_forbidden(
         &self,
         from: NodeId,

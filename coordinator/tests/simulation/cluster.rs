@@ -1,5 +1,6 @@
-//! Simulated nodes with the real catalogue, Raft, scheduler and driver, which can fail at any
-//! moment.
+//! Simulated nodes that run the real catalogue, Raft, scheduler and driver.
+//!
+//! A node can fail at any moment.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -50,11 +51,11 @@ struct Machine {
     outbox: Outbox,
     process: Option<Process>,
     starts: u64,
-    /// The newest level that its program supports.
+    /// The newest format level that its binary supports.
     newest: Level,
-    /// The level that it has promised to support. An older program refuses its data folder.
+    /// The format level that it has promised to support. An older binary refuses its data folder.
     promised: Arc<AtomicU8>,
-    /// While set, no fault may hit the machine, because its process is not running yet.
+    /// Set while the process is starting. No fault is injected into the machine during that time.
     starting: bool,
 }
 
@@ -65,7 +66,7 @@ struct Process {
     fleet: Fleet,
 }
 
-/// A worker without a copy of the catalogue.
+/// A worker without a replica.
 struct Worker {
     handle: Handle,
     alive: Alive,
@@ -76,11 +77,11 @@ struct Worker {
 #[derive(Default)]
 struct State {
     machines: BTreeMap<NodeId, Machine>,
-    /// Workers without a copy of the catalogue.
+    /// The workers without a replica.
     workers: BTreeMap<NodeId, Worker>,
-    /// Catalogue after each entry that some node has compared.
+    /// The catalogue after each checked entry, by log index, for comparison between nodes.
     seen: BTreeMap<u64, Catalog>,
-    /// Whether a start may bring back the program of the first level.
+    /// Whether a machine can start with an older release, which lacks the newest format level.
     has_old_programs: bool,
 }
 
@@ -95,7 +96,7 @@ pub struct Cluster {
     start: Instant,
     /// Whether the disks acknowledge unsynced writes; see [`Platter`].
     lies: bool,
-    /// Whether the catalogue is too large to be compared and written down all the time.
+    /// Whether the catalogue is too large for frequent comparisons and snapshots.
     is_large: bool,
 }
 
@@ -126,7 +127,7 @@ impl Cluster {
         }
     }
 
-    /// A cluster for a large catalogue, whose copies are not compared.
+    /// Creates a cluster for a large catalogue, whose replicas are not compared.
     pub fn large(shared: &Shared) -> Self {
         Self {
             is_large: true,
@@ -187,12 +188,12 @@ impl Cluster {
         address.clone_into(&mut machine.address);
     }
 
-    /// Whether machines may start with a released version from now on.
+    /// Sets whether machines can start with an older release from now on.
     pub fn mix_programs(&self, is_mixed: bool) {
         self.state().has_old_programs = is_mixed;
     }
 
-    /// Restarts all machines that have an old program with the new one.
+    /// Restarts every machine that runs an older release with the current version.
     pub async fn upgrade(&self) {
         self.mix_programs(false);
         for id in self.ids() {
@@ -203,7 +204,7 @@ impl Cluster {
         }
     }
 
-    /// The correct time.
+    /// The true time, without any clock skew.
     pub fn now(&self) -> Timestamp {
         self.clock(&Arc::default())()
     }
@@ -229,7 +230,7 @@ impl Cluster {
         self.state().machines.insert(id, machine);
     }
 
-    /// The newest format level of the version that a machine starts.
+    /// Picks the version that a machine starts with, and returns its newest format level.
     fn newest_level(&self, has_old_programs: bool) -> Level {
         if has_old_programs && self.shared.chance(|c| c.happens(500)) {
             return self
@@ -340,7 +341,7 @@ impl Cluster {
         machine.process = Some(process);
     }
 
-    /// Starts a worker without a copy of the catalogue, again if it was there before.
+    /// Starts or restarts a worker without a replica.
     pub fn start_worker(&self, id: NodeId) {
         self.note(&format!("start worker {id}"));
         let (alive, stop) = (Alive::new(), CancellationToken::new());
@@ -411,8 +412,8 @@ impl Cluster {
         counts.sum::<usize>() as u64
     }
 
-    /// What is wrong with the workers once all is done: each must know what concerns it, and nothing
-    /// else.
+    /// Returns the violations among the workers at the end of a run. Each must have exactly the
+    /// records of its own work.
     pub fn check_workers(&self) -> Vec<String> {
         let Some(leader) = self.leader() else {
             return vec!["there is no leader".to_owned()];
@@ -426,7 +427,7 @@ impl Cluster {
         wrong.collect()
     }
 
-    /// Sends the reports of a worker to the others.
+    /// Periodically sends a worker's status reports to all machines.
     async fn report_worker(self, id: NodeId) {
         loop {
             let peers: Vec<(NodeId, Fleet, Clock)> = {
@@ -497,7 +498,7 @@ impl Cluster {
         process.alive.end();
         process.stop.cancel();
         self.net.leave(id);
-        // Nothing that it still does has any effect: its disk and network are detached.
+        // The old process can have no further effect, because its disk and network are detached.
         tokio::spawn(async move { process.handle.shutdown().await });
         true
     }
@@ -527,7 +528,7 @@ impl Cluster {
                     sleep(delay).await;
                     handle.hear_clock(id, shown);
                     fleet.send_modify(|reports| {
-                        // Dated by the clock of the receiving node.
+                        // The receiving node timestamps the report with its own clock.
                         Arc::make_mut(reports).insert(id, vitals(id, clock()));
                     });
                 });
@@ -681,7 +682,7 @@ fn copy_files(from: &Path, to: &Path) {
 
 async fn announce(handle: Handle, id: NodeId, address: String, levels: Levels, role: Role) {
     let program = "0.1.0".to_owned();
-    // The program of the first level names no levels.
+    // The release that has only format level 1 doesn't list format levels in its version.
     let version = if levels.newest == Level::FIRST {
         program
     } else {

@@ -52,7 +52,7 @@ struct State {
     /// Number of times that the disk was opened; only the latest owner may use it.
     opened: u64,
     slow_until: Option<Instant>,
-    /// For the control run: acknowledges every commit, but carries out only some.
+    /// For the control run: the disk acknowledges every commit, but syncs only some.
     lies: bool,
     committed_at: Option<Instant>,
 }
@@ -66,7 +66,7 @@ impl State {
     }
 }
 
-/// The stored data, which outlives its owners.
+/// The stored data, which outlives the processes that open it.
 #[derive(Clone)]
 pub struct Platter {
     state: Arc<Mutex<State>>,
@@ -103,8 +103,8 @@ impl Platter {
         })
     }
 
-    /// Keeps only the first of the changes since the last commit, a random number of them. This
-    /// happens after a power cut, and also after a kill, since sled buffers writes itself.
+    /// Keeps a random prefix of the changes since the last commit. This happens after a power cut,
+    /// and also after a kill, since sled buffers writes itself.
     pub fn lose_unsynced(&self) {
         let mut state = self.state();
         state.opened += 1;
@@ -160,7 +160,7 @@ impl Opened {
     }
 }
 
-/// Interval at which a lying disk really commits.
+/// Interval between real syncs on a disk that acknowledges unsynced writes.
 const LIE: Duration = Duration::from_millis(500);
 
 impl Disk for Opened {
@@ -181,7 +181,7 @@ impl Disk for Opened {
     }
 
     fn truncate(&mut self, from: u64) -> io::Result<()> {
-        // From the end, since a power cut may keep only the first of these changes.
+        // Remove from the end, since a power cut may keep only a prefix of these changes.
         let entries: Vec<u64> = self.entries(from..);
         let mut entries = entries.into_iter().rev();
         entries.try_for_each(|index| self.write(Change::Entry(index, None)))

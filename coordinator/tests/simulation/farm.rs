@@ -1,5 +1,6 @@
-//! A farm of many workers without a copy of the catalogue, with a long queue: an urgent film must not
-//! wait behind it, nor for a new leader.
+//! Simulates a farm of many workers without replicas, with a long job queue.
+//!
+//! An urgent video must start promptly despite the queue, and also after a change of leader.
 
 use std::time::Duration;
 
@@ -18,18 +19,19 @@ use super::cluster::Cluster;
 use super::random::Shared;
 use super::{insist, leader_of, raise_level, system, tell, world};
 
-/// Frames of a film of five hours, in pieces of a few seconds.
+/// Frames in a five-hour video, which is split into pieces of a few seconds.
 const LONG_FRAMES: u64 = 450_001;
 
 #[derive(Debug)]
 struct Waited {
-    /// From the wish that a film is urgent to its first place.
+    /// Time from marking a video as urgent until its first job starts.
     behind_the_queue: Duration,
-    /// From the loss of the leader to the first place of a film that is made urgent then.
+    /// Time from the loss of the leader until the first job starts of a video that is then marked
+    /// as urgent.
     without_a_leader: Duration,
-    /// The part of it after the election.
+    /// The part of `without_a_leader` after the election.
     with_the_new_leader: Duration,
-    /// One round of the scheduler, in real time.
+    /// Duration of one scheduler round, in real time.
     round: Duration,
     jobs: u64,
 }
@@ -93,7 +95,7 @@ async fn run(workers: u64, jobs: u64) -> Waited {
     }
 }
 
-/// Uploads a film to a node that does not lead, and so is not lost with the leader.
+/// Uploads a video to a follower, so that it isn't lost with the leader.
 async fn upload(cluster: &Cluster, number: u64) {
     let (upload, video) = (world::upload_id(number), world::video_id(number));
     let leader = leader_of(cluster).await.handle.node();
@@ -115,7 +117,7 @@ async fn upload(cluster: &Cluster, number: u64) {
     insist(cluster, Command::CompleteUpload(complete)).await;
 }
 
-/// Finds out at once that a film is long.
+/// Finishes a video's probe job immediately, reporting a long video.
 async fn probe(cluster: &Cluster, number: u64) {
     let node = NodeId(1);
     let is_probe = |job: &&std::sync::Arc<Job>| job.kind == Kind::Probe;
@@ -150,7 +152,7 @@ async fn probe(cluster: &Cluster, number: u64) {
     }
 }
 
-/// Uploads a film, and returns it and one of its jobs once a worker has analysed it.
+/// Uploads a video and waits until a worker has probed it. Returns the video and one of its jobs.
 async fn analysed(cluster: &Cluster, number: u64) -> (VideoId, JobId) {
     upload(cluster, number).await;
     let video = world::video_id(number);
@@ -163,7 +165,7 @@ async fn analysed(cluster: &Cluster, number: u64) -> (VideoId, JobId) {
     }
 }
 
-/// Says that a film is urgent. Returns the time until one of its pieces is rendered.
+/// Marks a video as urgent. Returns the time until one of its render jobs starts.
 async fn urgent(cluster: &Cluster, (video, job): (VideoId, JobId)) -> Duration {
     let set = SetPriority {
         job,

@@ -1,4 +1,4 @@
-//! Injects faults: which, when, and for how long.
+//! Fault injection: chooses which faults occur, when, and for how long.
 
 use std::time::Duration;
 
@@ -103,7 +103,7 @@ async fn one(cluster: &Cluster) {
     }
 }
 
-/// Schedules the repair of all cuts at once, including later ones.
+/// Schedules healing of the whole network, including partitions that are added in the meantime.
 fn mend_later(cluster: &Cluster) {
     let cluster = cluster.clone();
     let time = cluster.shared.chance(|c| c.millis(100..3000));

@@ -1,5 +1,7 @@
-//! Linearizability checker for registers: searches for an order of all operations that explains
-//! every answer, with the algorithm of Wing and Gong and the memoization of Lowe.
+//! Linearizability checker for registers.
+//!
+//! Searches for an order of all operations that explains every result, using the algorithm of Wing
+//! and Gong with Lowe's memoisation.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -141,8 +143,8 @@ fn explains(steps: &[Step]) -> bool {
     true
 }
 
-/// Operations that may come next: those that began before any remaining one ended, and for reads,
-/// that returned the current value.
+/// The operations that can come next: those that began before any remaining one ended. A read must
+/// also have returned the current value.
 fn next(steps: &[Step], done: &[bool], first: usize, value: u64) -> Vec<usize> {
     let mut earliest_end = u64::MAX;
     let mut found = Vec::new();

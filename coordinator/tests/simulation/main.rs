@@ -1,5 +1,6 @@
-//! Deterministic simulation of a cluster with the real catalogue, openraft, scheduler and driver. A
-//! seed determines delays, message loss, partitions, crashes, power cuts that lose unsynced data,
+//! Deterministic cluster simulation with the real catalogue, openraft, scheduler and driver.
+//!
+//! A seed determines delays, message loss, partitions, crashes, power cuts that lose unsynced data,
 //! and wrong clocks. Everything runs on one thread with virtual time.
 //!
 //! `SIMULATION_SEEDS=first..last` selects other seeds, and `SIMULATION_ALOUD=1` prints every event.
@@ -66,20 +67,20 @@ enum Plot {
     /// All kinds of faults, on disks that acknowledge unsynced writes: the control run.
     DisksThatLie,
     LeaderLosesPower,
-    /// One clock after another is far off, while its node leads or when it starts.
+    /// One clock after another is far off, either while its node is the leader or when it starts.
     WrongClock,
-    /// After a restart, a node listens at another address, which only its own configuration has.
+    /// A node restarts at a new address, which only its own configuration knows.
     AnotherAddress,
     /// Most voters are down for a while.
     LostMajority,
-    /// All kinds of faults, while nodes change between programs of two levels and the level is
-    /// raised.
+    /// All kinds of faults, while nodes switch between versions and the format level is raised.
     Upgrade,
-    /// The same, with a leader that raises the level without asking the others: the control run.
+    /// Like `Upgrade`, but the leader raises the format level without collecting promises: the
+    /// control run.
     RaiseUnasked,
-    /// All kinds of faults, while people lose their rights and go on asking.
+    /// All kinds of faults, while users lose their permissions and keep sending requests.
     LostRights,
-    /// All kinds of faults, while workers without a copy of the catalogue render.
+    /// All kinds of faults, while workers without a replica render.
     OwnWork,
 }
 
@@ -104,13 +105,13 @@ struct Outcome {
     fingerprint: u64,
     events: u64,
     acknowledged: u64,
-    /// What the scenario counts: changes that were refused although the node that was asked still
-    /// permitted them, or units that workers have rendered.
+    /// A scenario-specific count: changes that were rejected although the receiving node's replica
+    /// still permitted them, or units that workers rendered.
     counted: u64,
     violations: Vec<String>,
 }
 
-/// Runs a seed in a process of its own: tokio counts the random generators created in a process, so
+/// Runs a seed in a separate process. tokio counts the random generators created in a process, so
 /// other runs in the same process would change the result.
 fn run(seed: u64, plot: Plot) -> Outcome {
     let child = std::process::Command::new(std::env::current_exe().expect("this program"))
@@ -216,7 +217,7 @@ fn simulate(seed: u64, plot: Plot) -> Outcome {
 
 type History = Arc<Mutex<Vec<Event>>>;
 
-/// Executes a run. Returns what the scenario counts; see [`Outcome`].
+/// Executes a run. Returns the scenario-specific count; see [`Outcome`].
 async fn play(shared: &Shared, plot: Plot, history: &History) -> u64 {
     let lies = plot == Plot::DisksThatLie;
     let cluster = Cluster::new(shared, lies);
@@ -270,7 +271,8 @@ async fn anything(cluster: &Cluster, history: &History) {
     }
 }
 
-/// Tries all the time to raise the level, which must succeed in the end and stop no node.
+/// Keeps trying to raise the format level. This must eventually succeed, and must not stop any
+/// node.
 async fn upgrade(cluster: &Cluster, history: &History, asks: bool) {
     cluster.mix_programs(true);
     for id in cluster.ids() {
@@ -336,7 +338,7 @@ async fn raise_level(cluster: &Cluster) {
     }
 }
 
-/// Workers that see only their own work come and go.
+/// Injects faults while workers without a replica are killed and restarted.
 async fn own_work(cluster: &Cluster, history: &History) -> u64 {
     raise_level(cluster).await;
     let workers: Vec<NodeId> = (20..24).map(NodeId).collect();
@@ -379,8 +381,8 @@ async fn leader_loses_power(cluster: &Cluster, history: &History) {
     }
 }
 
-/// Whatever a single clock shows, the catalogue's time must stay right, and a current upload must
-/// not expire.
+/// With any single wrong clock, the catalogue's time must stay correct, and an upload in progress
+/// must not expire.
 async fn wrong_clock(cluster: &Cluster, history: &History) {
     let shared = &cluster.shared;
     // Wait until all nodes know the clocks of the others.
@@ -434,7 +436,7 @@ async fn another_address(cluster: &Cluster) {
         while !is_told() && began.elapsed() < Duration::from_secs(10) {
             sleep(Duration::from_millis(100)).await;
         }
-        // As `app::members` does.
+        // Update the address in the membership, as a real leader does.
         let address = address.to_owned();
         cluster.change(Change::Move { node, address }).await;
         let moved = cluster.contact(node).expect("runs").handle;
@@ -517,7 +519,7 @@ async fn leader_of(cluster: &Cluster) -> Contact {
     }
 }
 
-/// Checks what must hold after all faults were repaired.
+/// Runs the final checks, after all faults have been repaired.
 async fn end(cluster: &Cluster, lies: bool, history: &History) {
     let shared = &cluster.shared;
     let rest = async {
@@ -530,7 +532,7 @@ async fn end(cluster: &Cluster, lies: bool, history: &History) {
             .violation("work is left, or the copies differ, long after all was healed".to_owned());
     }
     read_all(cluster, history).await;
-    // They hear of the last changes a moment later.
+    // Workers receive the last changes a moment later.
     sleep(Duration::from_secs(5)).await;
     for what in cluster.check_workers() {
         shared.violation(what);
@@ -764,7 +766,7 @@ fn run_all(seeds: Range<u64>, plot: Plot) -> Vec<(u64, Outcome)> {
     outcomes.into_inner().expect("no panic")
 }
 
-/// The seeds to run: those of the environment, or the first `usual` ones.
+/// The seeds to run: the range in `SIMULATION_SEEDS`, or else the first `usual` seeds.
 fn seeds(usual: u64) -> Range<u64> {
     let Ok(wanted) = std::env::var("SIMULATION_SEEDS") else {
         return 0..usual;
@@ -818,7 +820,7 @@ fn whoever_has_lost_a_right_changes_nothing_at_any_node() {
         .filter(|(_, o)| !o.violations.is_empty())
         .collect();
     assert!(bad.is_empty(), "{bad:#?}");
-    // Without a node that lags behind, the check of the catalogue would not be tested.
+    // The permission check in `apply` is only exercised if some node lags behind.
     let late: u64 = outcomes.iter().map(|(_, o)| o.counted).sum();
     assert!(late > outcomes.len() as u64, "{late} changes refused late");
     tell(&format!(

@@ -1,5 +1,6 @@
-//! Simulated network between nodes: delays, losses, and partitions in one or both directions.
-//! Delayed messages may still arrive.
+//! Simulated network with delays, losses, and one-way or two-way partitions.
+//!
+//! Delayed messages can still arrive.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -27,7 +28,7 @@ struct State {
     slowness: u64,
 }
 
-/// Whether a process is still running; nothing that it does afterwards has any effect.
+/// Whether a process is still running. Once it has ended, its network calls have no effect.
 #[derive(Clone, Default)]
 pub struct Alive(Arc<AtomicBool>);
 
@@ -110,7 +111,7 @@ impl Net {
         (!lost).then_some(delay)
     }
 
-    /// Delivers a request and returns its answer; `None` if either is lost.
+    /// Delivers a request and returns the response; `None` if either is lost.
     async fn deliver(
         self,
         from: NodeId,
@@ -164,13 +165,14 @@ impl Network for Wire {
         Box::pin(async move {
             let (told, hears) = oneshot::channel();
             if alive.is() {
-                // In a task of its own: a request continues even if its sender stops waiting.
+                // Deliver in a separate task, because a request continues even if its sender stops
+                // waiting.
                 tokio::spawn(async move {
                     let answer = net.deliver(from, peer, request).await;
                     if let Some(answer) = answer {
                         drop(told.send(answer));
                     } else {
-                        // The caller gets no answer, and runs into its own time limit.
+                        // The caller gets no response, and times out.
                         std::future::pending::<()>().await;
                     }
                 });

@@ -1,5 +1,6 @@
-//! People who lose their rights while they work. What they ask for afterwards must be refused, also
-//! at a node that does not know of the loss yet.
+//! Simulates users who lose their permissions while they work.
+//!
+//! Their later requests must be rejected, even on a node that hasn't applied the revocation yet.
 
 use std::time::Duration;
 
@@ -21,9 +22,9 @@ use tokio::time::{Instant, sleep};
 use super::cluster::{Cluster, Contact};
 use super::{insist, world};
 
-/// Number of the only video of the project, beyond those of the registers.
+/// Number of the project's only video, above the numbers that the registers use.
 const VIDEO: u64 = 1000;
-/// Begins the names that are given after the loss, which no catalogue may ever have.
+/// Prefix of the names requested after a revocation. No catalogue must ever contain one.
 const TOO_LATE: &str = "too late";
 
 fn project() -> ProjectId {
@@ -56,7 +57,7 @@ fn member(person: PersonId, level: Option<AccessLevel>) -> Command {
     }))
 }
 
-/// Creates a project with a video, and an administrator, so that rights apply.
+/// Creates a project with a video, and an administrator, so that permissions are enforced.
 pub async fn prepare(cluster: &Cluster) {
     while cluster
         .leader()
@@ -97,8 +98,8 @@ fn person(number: u64) -> PersonId {
     PersonId::derived(Timestamp::from_millis(1), number, 1)
 }
 
-/// Lets one person after another in and out until `end`. Returns how many changes were refused
-/// although the node that was asked still permitted them.
+/// Grants and revokes access for one user after another until `end`. Returns how many changes were
+/// rejected although the receiving node's replica still permitted them.
 pub async fn run(cluster: &Cluster, end: Instant) -> u64 {
     let mut late = 0;
     let mut number = 0;
@@ -112,7 +113,7 @@ pub async fn run(cluster: &Cluster, end: Instant) -> u64 {
 }
 
 async fn one(cluster: &Cluster, person: PersonId, number: u64) -> u64 {
-    // Proposed only once, since a repeated command could arrive after the loss.
+    // Propose only once, because a retried grant could arrive after the revocation.
     for command in [
         create(person, format!("person {number}"), false),
         member(person, Some(AccessLevel::Editor)),
@@ -158,8 +159,8 @@ fn name_of(catalog: &Catalog) -> Option<String> {
     catalog.video(video()).map(|video| video.filename.clone())
 }
 
-/// Asks all nodes at once to rename the video on behalf of `person`. Returns how many of them
-/// permitted it by their own copy, and were refused.
+/// Asks all nodes at once to rename the video on behalf of a user. Returns how many requests the
+/// node's own replica permitted but the cluster rejected.
 async fn rename_everywhere(cluster: &Cluster, person: PersonId, name: &str) -> u64 {
     let contacts = cluster.running().into_iter();
     let contacts = contacts.filter_map(|id| cluster.contact(id));

@@ -2,7 +2,7 @@
 //!
 //! openraft draws its election timeouts, and tokio the order in which it wakes tasks, from
 //! generators that each thread seeds once from the system. Both call libc's `getrandom`, which this
-//! program overrides.
+//! test binary overrides.
 
 use std::cell::Cell;
 
@@ -27,13 +27,13 @@ extern "C" fn getrandom(
     flags: libc::c_uint,
 ) -> libc::ssize_t {
     let Some(seed) = SEED.get() else {
-        // SAFETY: the arguments are passed on as they are.
+        // SAFETY: the arguments are passed on unchanged.
         let filled = unsafe { libc::syscall(libc::SYS_getrandom, buffer, length, flags) };
         return isize::try_from(filled).expect("a length or -1");
     };
     let mut chance = super::random::Chance::new(seed);
     SEED.set(Some(chance.next()));
-    // SAFETY: the caller lends `length` bytes at `buffer`.
+    // SAFETY: the caller provides `length` writable bytes at `buffer`.
     let buffer = unsafe { std::slice::from_raw_parts_mut(buffer.cast::<u8>(), length) };
     for chunk in buffer.chunks_mut(8) {
         chunk.copy_from_slice(&chance.next().to_le_bytes()[..chunk.len()]);

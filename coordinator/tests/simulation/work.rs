@@ -65,7 +65,7 @@ pub async fn run(here: Here) {
     }
 }
 
-/// Runs one attempt, which renews its lease and stops when another attempt has it.
+/// Runs one attempt at a job. It renews its lease, and stops if the lease is stale.
 async fn attempt(here: Here, job: Arc<Job>) {
     let node = here.catalog.node();
     let (steps, fails) = here.shared.chance(|c| (c.within(1..8), c.happens(60)));
@@ -112,7 +112,7 @@ async fn attempt(here: Here, job: Arc<Job>) {
             result,
         })
     };
-    // Until the cluster has recorded the result, or no longer needs it.
+    // Retry until the cluster has recorded the result, or no longer needs it.
     loop {
         match here.catalog.propose(Caller::Node, command.clone()).await {
             Ok(_) | Err(Error::Rejected(_) | Error::Closed) => return,

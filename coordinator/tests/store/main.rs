@@ -1,5 +1,4 @@
-//! Tests of the durable store: openraft's conformance suite, reopening, snapshots, and single
-//! nodes.
+//! Tests the durable store: openraft's conformance suite, reopening, snapshots, single nodes.
 
 mod backup;
 mod cluster;
@@ -392,7 +391,8 @@ async fn check_refused(name: &str, change: impl FnOnce(&sled::Tree)) {
             .expect("new");
     }
     handle.shutdown().await;
-    // The latest writes are also in the journal until the next start, so start once.
+    // The latest writes stay in the journal until the next start, so open the store once before
+    // tampering.
     open_storage(&options(dir.path())).expect("whole").0.close();
     meddle(dir.path(), change);
     let error = open_storage(&options(dir.path())).err();

@@ -1,4 +1,4 @@
-//! Applies the log of a released program: the catalogue must be the one that it had, byte for byte.
+//! Replays the logs of earlier releases; the catalogue must match theirs byte for byte.
 
 use std::fs::{self, File};
 use std::path::Path;
@@ -36,7 +36,7 @@ async fn replay(commit: &str) {
     let written = File::create(&file).expect("writable");
     catalog.write(&written).expect("written");
     let (now, then) = (fs::read(&file), fs::read(dir.path().join("backup")));
-    // Compared by record first, for a message that helps.
+    // Compare record by record first, for a more useful failure message.
     let then_read = Backup::read(&dir.path().join("backup")).expect("whole");
     let pairs = catalog.catalog.records().zip(then_read.catalog.records());
     for (now, then) in pairs {

@@ -1,8 +1,8 @@
-//! Network of openraft: encodes Raft messages and sends them to other nodes.
+//! Implements openraft's network: encodes Raft messages and sends them to other nodes.
 //!
-//! The program provides a [`Network`], which transports opaque requests and answers. A snapshot is
-//! sent in chunks: the receiver reports how much it already has, so that an interrupted transfer
-//! resumes, and verifies the hash of the whole.
+//! The caller provides a [`Network`], which transports opaque requests and responses. A snapshot is
+//! sent in chunks. The receiver reports how much it already has, so that an interrupted transfer
+//! resumes, and verifies the hash of the whole file.
 
 pub(crate) mod rpc_server;
 pub(crate) mod wire;
@@ -44,7 +44,7 @@ pub struct Peer {
     pub address: String,
 }
 
-/// Why a request has no answer.
+/// Why a request got no response.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CallError {
     /// The request did not reach the peer, so it had no effect.
@@ -57,7 +57,7 @@ pub enum CallError {
 
 /// Transports requests between nodes.
 pub trait Network: Send + Sync + 'static {
-    /// Sends `request` to `peer` and returns the answer, within `deadline`.
+    /// Sends `request` to `peer` and returns the response, within `deadline`.
     fn call(
         &self,
         peer: Peer,
@@ -90,7 +90,7 @@ const ENTRIES_WITHIN: Duration = Duration::from_secs(3);
 const CHUNK_WITHIN: Duration = Duration::from_secs(30);
 const INSTALL_WITHIN: Duration = Duration::from_mins(2);
 
-/// Encodes and sends a request, and decodes its answer.
+/// Encodes and sends a request, and decodes the response.
 pub(super) async fn ask<Q: Encode, A: Decode<()>>(
     network: &dyn Network,
     peer: &Peer,
@@ -124,7 +124,8 @@ struct Acked(Mutex<BTreeMap<u64, AckedEntry>>);
 /// An acknowledged entry. A peer that no longer has it has lost data that others rely on.
 #[derive(Debug, Clone, Copy)]
 struct AckedEntry {
-    /// Leader's vote for the term of `last`: within one term, no other leader can remove an entry.
+    /// The leader's vote when `last` was acknowledged. Within that term, no other leader can remove
+    /// an entry.
     vote: record::Vote,
     last: u64,
     /// Index of the last acknowledged entry that is committed, so that no leader can remove it.
@@ -148,8 +149,8 @@ impl Acked {
         }
     }
 
-    /// Returns the entry that `peer` had acknowledged, if it now reports that it lacks the entry
-    /// before those in `request`.
+    /// Checks a report from `peer` that it lacks entry `missing`. Returns the index that it had
+    /// acknowledged if that covers `missing`, which means that the peer has lost data.
     fn lost_entry(&self, peer: u64, missing: u64, vote: record::Vote) -> Option<u64> {
         let acked = self.0.lock().expect("never poisoned");
         let known = acked.get(&peer)?;
@@ -230,9 +231,9 @@ impl Link {
         }
     }
 
-    /// Called when a peer lacks the entry before those it was sent. If it had acknowledged that
-    /// entry, its disk was reset to an older state, and it must neither vote nor count towards a
-    /// majority again.
+    /// Handles a peer that lacks the entry preceding those in `request`. If the peer had
+    /// acknowledged that entry, its disk was reset to an older state. It is then quarantined,
+    /// because it must never again vote or count towards a majority.
     async fn check_for_lost_entry(
         &self,
         request: &wire::Append,

@@ -24,7 +24,7 @@ use crate::raft::storage::snapshots::SnapshotFile;
 use crate::raft::types::{Snapshot, SnapshotMeta, TypeConfig};
 
 impl Handle {
-    /// Answers a request of `from`, a node whose identity has been verified.
+    /// Handles a request from node `from`, whose identity has already been verified.
     pub fn answer(&self, from: NodeId, request: Request) -> BoxFuture<'_, Answer> {
         Box::pin(async move {
             let Some(consensus) = self.consensus() else {
@@ -154,7 +154,7 @@ async fn respond(
     }
 }
 
-/// Carries out forwarded commands. Refused if this node does not lead, so that commands are not
+/// Commits forwarded commands. Fails unless this node is the leader, so that commands are not
 /// forwarded in circles.
 async fn propose(
     handle: &Handle,
@@ -184,8 +184,8 @@ async fn propose(
     Ok(committed)
 }
 
-/// Refuses to vote for a node with a wrong clock if this node could lead instead: a leader of an
-/// older version would date all entries by its own clock.
+/// Refuses to vote for a node with a wrong clock if this node could lead instead. A leader that
+/// runs an older version would timestamp all entries with its own clock.
 async fn refuse_wrong_clock(
     consensus: &Consensus,
     candidate: NodeId,
@@ -204,7 +204,7 @@ async fn refuse_wrong_clock(
         .await
         .map_err(text)?;
     let last = consensus.log.last();
-    // Only for a limited time, since any leader is better than none.
+    // Refuse only for a limited time, since any leader is better than none.
     let may_wait = heard.is_some_and(|at| at.elapsed() < RIGHT_CLOCK_WITHIN);
     let could_lead = last >= request.last_log_id;
     Ok((may_wait && could_lead).then(|| VoteResponse::new(vote, last, false)))

@@ -1,4 +1,4 @@
-//! Pure: our own encoding of the messages between nodes, so that openraft's types may change.
+//! Pure: our own encoding of the messages between nodes, so that openraft's types can change.
 
 #![deny(
     clippy::disallowed_methods,
@@ -127,7 +127,7 @@ pub(crate) struct Installed {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub(crate) enum Proposed {
-    /// `index` is that of the entry that contains the last command.
+    /// The commands were committed. `index` is the log index of the entry with the last one.
     Done {
         index: u64,
         replies: Vec<Result<Reply, Rejection>>,
@@ -135,7 +135,7 @@ pub(crate) enum Proposed {
     Failed(Failed) = 1,
 }
 
-/// Why there is no result.
+/// Why a forwarded request failed.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub(crate) enum Failed {

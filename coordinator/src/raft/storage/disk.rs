@@ -1,11 +1,13 @@
-//! Storage of the log: two ordered maps, and a commit that makes them durable.
+//! Log storage: two ordered maps, and a commit that makes them durable.
 //!
-//! The real one is sled 0.34, which is not sufficient by itself: on Linux its `flush` does not
-//! reach the disk, pages larger than a quarter of a segment go to files that are never synced, and
-//! a crash while opening leaves a file that prevents every later start. Each workaround is
-//! commented where it applies. Batches and transactions of sled are not used, since they take a
-//! lock shared by all databases of the process. sled recovers a prefix of the writes, so inserts in
-//! order leave no gap. The most recent commits are in the journal, which is written before sled.
+//! The production implementation uses sled 0.34, which has three problems: on Linux its `flush`
+//! does not reach the disk, pages larger than a quarter of a segment go to files that are never
+//! synced, and a crash while opening leaves a file that prevents every later start. Each workaround
+//! is commented where it applies.
+//!
+//! sled's batches and transactions are not used, because they take a lock shared by all databases
+//! in the process. sled recovers a prefix of the writes, so inserting in order leaves no gap. The
+//! most recent commits are in the journal, which is written before sled.
 
 use std::fs::{self, File};
 use std::io;
@@ -18,10 +20,10 @@ use super::record::ENTRY_MAX;
 use super::{files, keys};
 use crate::raft::error::OpenError;
 
-/// Storage of the log and of a few values beside it. Writes since the last commit may be lost in a
-/// power failure, but only from the end: a write is never lost while a later one is kept.
+/// Stores the log and a few metadata values. Writes since the last commit can be lost in a power
+/// failure, but only from the end: a write is never lost while a later one is kept.
 pub trait Disk: Send + 'static {
-    /// Reads a value beside the log. Values and entries are read only before the first change.
+    /// Reads a metadata value. Metadata and entries are read only before the first write.
     fn fact(&self, key: &[u8]) -> io::Result<Option<Vec<u8>>>;
     fn set_fact(&mut self, key: &[u8], value: &[u8]) -> io::Result<()>;
     fn remove_fact(&mut self, key: &[u8]) -> io::Result<()>;
@@ -35,8 +37,8 @@ pub trait Disk: Send + 'static {
     /// Returns once all earlier writes are durable.
     fn commit(&mut self) -> io::Result<()>;
 
-    /// Deferred work after a commit. Removes at most `most` of the entries up to and including
-    /// `purged`, which must never be read again; returns whether there are more.
+    /// Does deferred work after a commit. Removes at most `most` of the entries up to and including
+    /// `purged`, which must never be read again. Returns whether more remain.
     fn tidy(&mut self, purged: Option<u64>, most: usize) -> io::Result<bool>;
 
     /// Duration of the next commit on a simulated disk.
@@ -58,8 +60,8 @@ pub enum Durability {
     Process,
 }
 
-/// Pages larger than a quarter of this would go to files that sled never syncs, and a page holds up
-/// to 16 records. Cannot be changed after the database is created.
+/// sled's segment size, which can't be changed after the database is created. Pages larger than a
+/// quarter of it would go to files that sled never syncs, and a page holds up to 16 records.
 const SEGMENT_SIZE: usize = 8 << 20;
 const _: () = assert!(16 * (ENTRY_MAX + 64) < SEGMENT_SIZE / 4);
 const CACHE_BYTES: u64 = 64 << 20;
@@ -121,7 +123,8 @@ pub(crate) fn open_database(dir: &Path, durability: Durability) -> Result<Databa
 
 type Trees = (sled::Db, sled::Tree, sled::Tree);
 
-/// sled panics on some kinds of damage; this is reported like any other error.
+/// Opens sled. It panics on some kinds of corruption, so the panic is caught and reported as an
+/// error.
 fn try_open(dir: &Path) -> std::thread::Result<sled::Result<Trees>> {
     catch_unwind(AssertUnwindSafe(|| {
         let db = sled::Config::new()
@@ -137,15 +140,18 @@ fn try_open(dir: &Path) -> std::thread::Result<sled::Result<Trees>> {
     }))
 }
 
-/// sled replaces the error of `flock` with its own text.
+/// Whether the folder is locked. Also checks the message, because sled replaces the `flock` error
+/// with its own text.
 fn is_locked(error: &io::Error) -> bool {
     error.kind() == io::ErrorKind::WouldBlock
         || error.to_string().contains("could not acquire lock")
 }
 
-/// sled writes `snap.X.generating` and renames it. After a crash it takes a leftover file for the
-/// newest snapshot, and never opens again. Only the rename commits a snapshot, so leftovers can be
-/// removed.
+/// Removes sled's unfinished snapshots.
+///
+/// sled writes `snap.X.generating` and renames it. After a crash it mistakes a leftover file for
+/// the newest snapshot, and never opens again. Only the rename commits a snapshot, so leftovers are
+/// safe to remove.
 fn remove_unfinished(dir: &Path) -> io::Result<()> {
     for entry in fs::read_dir(dir)? {
         let entry = entry?;
@@ -177,7 +183,7 @@ impl Sled {
                 self.log.insert(keys::log(index), record)?;
             }
             Change::Truncate { from } => {
-                // From the end, so that a crash leaves no gap.
+                // Remove from the end, so that a crash leaves no gap.
                 while let Some((key, _)) = self.log.last()?
                     && index_of(&key)? >= from
                 {
@@ -337,7 +343,7 @@ mod tests {
         let copy = tempfile::tempdir().expect("a folder");
         let mut database = open(dir.path());
         let record = vec![7; 60_000];
-        // More than fits into the journal, so that it restarts in between.
+        // Write more than fits into the journal, so that it restarts along the way.
         for index in 0..600 {
             database.set_entry(index, &record).expect("writable");
             database

@@ -1,4 +1,4 @@
-//! Creates folders and file names that survive a power failure.
+//! Helpers that make new folders and directory entries survive a power failure.
 
 use std::fs::{self, File};
 use std::io;
@@ -41,7 +41,7 @@ pub(crate) fn first_in(dir: &Path) -> io::Result<Option<PathBuf>> {
     }
 }
 
-/// Adds the folder and a remedy to an error met while writing in `dir`.
+/// Adds the folder and a suggested fix to an error from writing in `dir`.
 pub(crate) fn not_written(dir: &Path, error: &io::Error) -> io::Error {
     let dir = dir.display();
     let is_full = matches!(

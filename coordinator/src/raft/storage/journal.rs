@@ -24,7 +24,8 @@ use super::files;
 
 /// File name in sled's folder.
 pub(crate) const NAME: &str = "journal";
-/// Holds a few seconds of commits under full load. The file is read on every start.
+/// Size of the file, enough for a few seconds of commits under full load. It is read in full on
+/// every start.
 const SIZE: usize = 16 << 20;
 const BLOCK: usize = 4096;
 const HEADER: usize = 16;
@@ -89,8 +90,8 @@ impl Journal {
         let file = File::create(&unfinished)?;
         file.set_len(SIZE as u64)?;
         if durable {
-            // Written rather than reserved: the first write to reserved space changes the extent
-            // map, which costs another write on sync.
+            // Write zeros instead of only reserving the space: the first write to reserved space
+            // changes the extent map, which costs another write on sync.
             let zeros = vec![0; 1 << 20];
             for offset in (0..SIZE).step_by(zeros.len()) {
                 file.write_all_at(&zeros, offset as u64)?;
@@ -101,9 +102,9 @@ impl Journal {
         files::sync_dir(dir)
     }
 
-    /// Opens the file in `dir` and passes on the changes of all frames from number `first`, in
-    /// order. The next frame overwrites the beginning, so the caller must sync these changes
-    /// elsewhere first.
+    /// Opens the file in `dir` and calls `each` with the changes of all frames from number `first`,
+    /// in order. The next frame overwrites the start of the file, so the caller must first make
+    /// these changes durable elsewhere.
     pub(crate) fn open(
         dir: &Path,
         first: u64,
@@ -161,8 +162,8 @@ impl Journal {
         self.offset + self.frame.len() <= SIZE
     }
 
-    /// Restarts from the beginning of the file. Everything committed must be synced elsewhere
-    /// before.
+    /// Restarts from the beginning of the file. All committed changes must already be durable
+    /// elsewhere.
     pub(crate) fn rewind(&mut self) {
         self.offset = 0;
     }
@@ -199,8 +200,8 @@ const fn blocks(bytes: usize) -> usize {
     bytes.next_multiple_of(BLOCK)
 }
 
-/// Returns number and changes of the frame at `offset`, if it is intact and its number is in
-/// `wanted`.
+/// Returns the number and the changes of the frame at `offset`, if it is intact and its number is
+/// in `wanted`.
 fn frame_at<'a>(bytes: &'a [u8], offset: usize, wanted: &Range<u64>) -> Option<(u64, &'a [u8])> {
     let (header, rest) = bytes.get(offset..)?.split_first_chunk::<HEADER>()?;
     let number = |range: Range<usize>| {

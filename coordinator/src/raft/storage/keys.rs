@@ -6,9 +6,9 @@
     clippy::iter_over_hash_type
 )]
 
-/// Tree of log records: from the log index, eight bytes big-endian, to the record.
+/// Tree that maps the log index, as eight big-endian bytes, to the log record.
 pub(crate) const LOG: &str = "log";
-/// Tree of the values beside the log.
+/// Tree of the log's metadata.
 pub(crate) const META: &str = "meta";
 
 /// The vote: if it is lost, this node could vote twice in a term.
@@ -17,7 +17,8 @@ pub(crate) const VOTE: &[u8] = b"vote";
 pub(crate) const PURGED: &[u8] = b"purged";
 /// Id of the newest entry known to be committed; may lag behind.
 pub(crate) const COMMITTED: &[u8] = b"committed";
-/// Lowest index that the log must reach: written after entries, and before a truncation.
+/// Lowest index that the log must reach, used to detect a lost tail. It is written after new
+/// entries and before a truncation.
 pub(crate) const REACHES: &[u8] = b"reaches";
 /// Owner of the log: format, node and cluster.
 pub(crate) const OWNER: &[u8] = b"owner";

@@ -1,5 +1,6 @@
-//! Implements openraft's log storage: entries and vote in memory for reading, and on disk through
-//! the writer.
+//! Implements openraft's log storage.
+//!
+//! Entries and the vote are read from memory, and persisted through the writer.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
@@ -23,8 +24,8 @@ use crate::raft::error::OpenError;
 use crate::raft::types;
 use crate::raft::types::{Entry, LogId, TypeConfig, Vote};
 
-/// Bytes of entries in one message to a follower, with at least one entry. Even with the largest
-/// entry on top, the message stays below the frame limit between nodes.
+/// Maximum bytes of entries in one message to a follower. A message always has at least one entry.
+/// Even with the largest entry added, it stays below the frame size limit between nodes.
 const MESSAGE_MAX_BYTES: usize = 512 << 10;
 
 /// Handle to the log. Cheap to clone.
@@ -197,8 +198,8 @@ fn unreadable(dir: &Path, what: &str, error: &record::Error) -> OpenError {
     }
 }
 
-/// Reads the whole log. Gaps, damage and missing entries at the end are never repaired: a lost
-/// entry or vote that was acknowledged could undo decisions of the cluster.
+/// Reads the whole log. Gaps, corruption and missing entries at the end are never repaired, because
+/// losing an acknowledged entry or vote could undo decisions of the cluster.
 fn load(disk: &dyn Disk, dir: &Path) -> Result<Window, OpenError> {
     let damaged = |why: String| OpenError::damaged(dir, &why);
     let purged: Option<LogId> = meta::<record::LogId>(disk, dir, keys::PURGED)?.map(LogId::from);

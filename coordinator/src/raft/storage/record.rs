@@ -1,7 +1,6 @@
-//! Pure: our own on-disk format of openraft's data, so that openraft's types may change.
+//! Pure: our own on-disk format for openraft's data, so that openraft's types can change.
 //!
-//! A record consists of a CRC-32 checksum, little-endian, and the value's encoding with its
-//! version.
+//! A record is a little-endian CRC-32 checksum, followed by the versioned encoding of the value.
 
 #![deny(
     clippy::disallowed_methods,
@@ -84,7 +83,7 @@ pub(crate) struct Vote {
 
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub(crate) struct Membership {
-    /// Two sets while the voters are being changed.
+    /// The sets of voters: two during a membership change (joint consensus), otherwise one.
     configs: Vec<BTreeSet<u64>>,
     /// Voters and learners with their addresses.
     nodes: BTreeMap<u64, String>,
@@ -96,7 +95,7 @@ pub(crate) struct StoredMembership {
     membership: Membership,
 }
 
-/// Append only.
+/// The contents of an entry. This enum is stored on disk, so only append variants.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 enum Payload {
@@ -175,8 +174,8 @@ impl TryFrom<Membership> for types::Membership {
     type Error = Error;
 
     fn try_from(membership: Membership) -> Result<Self, Error> {
-        // openraft can build the state before a cluster is formed, which has no voters, only
-        // through `Default`.
+        // Before a cluster is formed, the membership has no voters. openraft can construct that
+        // state only through `Default`.
         if membership.configs.is_empty() && membership.nodes.is_empty() {
             return Ok(Self::default());
         }

@@ -1,9 +1,10 @@
-//! Snapshots of the catalogue as files. They are written under a temporary name, synced and
-//! renamed, and the newest two are kept.
+//! Stores snapshots of the catalogue as files, and keeps the newest two.
+//!
+//! A snapshot is written under a temporary name, synced and renamed.
 //!
 //! A file consists of a magic number and a format version, then blocks of at most 1 MiB, each with
-//! its length and CRC-32. Joined, the blocks contain Raft's log position and then the records, each
-//! with its length. An empty block and a trailer with totals end the file.
+//! its length and CRC-32. Concatenated, the blocks contain Raft's log position and then the
+//! records, each with its length. An empty block and a trailer with totals end the file.
 
 use std::fs::{self, File};
 use std::io::{self, BufReader, BufWriter, Read, Write};
@@ -114,7 +115,7 @@ impl Snapshots {
         Ok((snapshots, loaded))
     }
 
-    /// The last entry that may be removed from the log on disk; `None` if all are needed. Entries
+    /// The last entry that can be removed from the log on disk; `None` if all are needed. Entries
     /// after the second-newest snapshot are kept, so that a damaged newest snapshot loses nothing.
     pub(crate) fn expendable(&self) -> Option<LogId> {
         match self.kept.lock().expect("never poisoned").as_slice() {
@@ -143,7 +144,7 @@ impl Snapshots {
         let path = self.dir.join(name(meta));
         let beside = path.with_extension("tmp");
         let records = write(&File::create(&beside)?, meta, catalog)?;
-        // Before log entries are removed for it.
+        // Verify the file before any log entries are purged in its favour.
         verify(&beside)?;
         self.adopt(&beside, &path, meta)?;
         self.keep_newest(2);
@@ -316,14 +317,14 @@ fn verify(path: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Records that are handed from one thread to the other at a time: they stay in the processor's cache.
+/// Records per batch passed to the indexing thread, few enough to stay in the CPU cache.
 const BATCH_RECORDS: usize = 256;
-/// Batches that may wait, so that decoding goes on while the videos are sorted.
+/// Maximum number of queued batches, so that decoding continues while the videos are sorted.
 const BATCHES_MAX: usize = 1024;
-/// Smaller snapshots are read before a thread has started.
+/// Minimum file size for parallel loading. A smaller snapshot loads faster than a thread starts.
 const PARALLEL_FROM_BYTES: u64 = 1 << 20;
 
-/// Decodes records on another thread, since indexing them takes as long.
+/// Decodes records on a second thread while this one indexes them, since both take about as long.
 fn load_in_parallel(mut reader: Reader) -> io::Result<Catalog> {
     std::thread::scope(|scope| {
         let (sender, batches) = sync_channel::<Vec<Record>>(BATCHES_MAX);
@@ -344,14 +345,14 @@ fn load_in_parallel(mut reader: Reader) -> io::Result<Catalog> {
     })
 }
 
-/// A newer program wrote the snapshot.
+/// A newer version of Reelmesh wrote the snapshot.
 #[derive(Debug, thiserror::Error)]
 #[error("the snapshot has format {found}, and this program reads format {FORMAT}")]
 struct NewerFormat {
     found: u32,
 }
 
-/// Whether a snapshot is intact, but written by a newer program.
+/// Whether `error` means that the snapshot is intact, but was written by a newer version.
 fn is_newer(error: &io::Error) -> bool {
     let Some(cause) = error.get_ref() else {
         return false;
@@ -483,7 +484,7 @@ impl Reader {
         meta.try_into().map_err(damaged)
     }
 
-    /// The next records, at most `most`; none at the end.
+    /// Reads up to `most` records. The result is empty at the end of the file.
     fn batch(&mut self, most: usize) -> io::Result<Vec<Record>> {
         let mut batch = Vec::with_capacity(most.min(BATCH_RECORDS));
         while batch.len() < most {

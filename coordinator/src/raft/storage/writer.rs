@@ -1,7 +1,7 @@
-//! The only writer of the log: collects queued operations, writes them, commits once, and notifies
-//! all callers.
+//! The log's single writer, with group commit.
 //!
-//! Runs on a thread of its own, since a commit blocks; with a simulated disk it is a task.
+//! Each turn collects the queued operations, writes them, commits once, and notifies all callers.
+//! The writer has a dedicated thread, since a commit blocks. With a simulated disk it is a task.
 
 use std::io;
 use std::path::PathBuf;
@@ -15,7 +15,7 @@ use tracing::error;
 use super::disk::Disk;
 use super::{files, keys};
 
-/// Called once the operation is on disk or has failed for good.
+/// Called once the operation is on disk or has failed permanently.
 pub(crate) type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
 
 /// Operations of the writer, in the order of arrival.
@@ -45,11 +45,11 @@ pub(crate) enum Op {
     Break,
 }
 
-/// Limits one turn, so that the first callback is not delayed too long.
+/// Maximum bytes written in one turn, so that the first callback is not delayed too long.
 const TURN_MAX_BYTES: usize = 4 << 20;
 /// Records removed per turn. Removing 5,000 takes 19 ms, which would delay a vote too long.
 const PURGE_PER_TURN: usize = 256;
-/// Raft has few writes in flight; a full queue makes it wait.
+/// Capacity of the queue. Raft has few writes in flight, and waits if the queue is full.
 const QUEUE: usize = 1024;
 
 /// Handle to the writer.
@@ -173,7 +173,8 @@ struct State {
 struct Turn {
     done: Vec<Done>,
     bytes: usize,
-    /// Entries may be removed only after the record that makes them unnecessary is on disk.
+    /// Whether the turn includes a purge, which forces a commit: entries can be removed only after
+    /// the purge record is on disk.
     purges: bool,
 }
 
@@ -188,8 +189,8 @@ impl State {
         }
     }
 
-    /// Nothing is purged after a failure: the writer must wait then, instead of spinning until the
-    /// node stops.
+    /// Whether entries remain to be purged. Nothing is purged after a failure, so this then returns
+    /// false to keep the writer from spinning until the node stops.
     fn has_work(&self) -> bool {
         self.purging.is_some() && self.failed.is_none()
     }

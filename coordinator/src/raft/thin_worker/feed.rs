@@ -1,7 +1,7 @@
-//! Tells workers without a copy of the catalogue what concerns them.
+//! Serves each worker without a replica the records of its own work, by long polling.
 //!
-//! A worker names the records that it has by their hashes, and gets those that it lacks. The answer
-//! waits until there is news.
+//! A worker sends the hashes of the records that it has, and gets those that it lacks. The response
+//! is held until something changes.
 
 use std::time::Duration;
 
@@ -16,36 +16,37 @@ use catalog::cluster::thin_worker::OwnWork;
 
 use crate::raft::handle::Handle;
 
-/// An answer without news comes after this time.
+/// Timeout of a long poll, after which the response is sent even if nothing has changed.
 pub(crate) const NEWS_WITHIN: Duration = Duration::from_secs(2);
-/// Interval at which the leader is looked at, whose change alone wakes nobody.
+/// Polling interval for a change of leader, which triggers no notification.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
-/// Changes that follow each other closely are told together.
+/// Debounce delay, so that changes in quick succession go into one response.
 const GATHER: Duration = Duration::from_millis(5);
-/// Most bytes of records in one answer, unless a single one is larger.
+/// Maximum bytes of records in one response, unless a single record is larger.
 const BYTES_MAX: usize = 512 << 10;
 
-/// What a worker asks.
+/// A worker's request for updates.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub(crate) struct Question {
-    /// Hashes of the records that it has, in the order in which it got them.
+    /// Hashes of the records that the worker has, in the order in which it received them.
     pub(crate) has: Vec<BlobHash>,
     pub(crate) leader: Option<NodeId>,
-    /// Log index of the last answer.
+    /// Log index of the last response.
     pub(crate) index: u64,
-    /// Log index that the worker waits for.
+    /// Log index that the worker is waiting for.
     pub(crate) wants: u64,
 }
 
-/// What concerns a worker.
+/// The response to a worker's request for updates.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub(crate) struct News {
     pub(crate) index: u64,
     pub(crate) at: Timestamp,
     pub(crate) leader: Option<NodeId>,
-    /// Hashes of all records, in their order.
+    /// Hashes of all the worker's records, in order.
     pub(crate) records: Vec<BlobHash>,
-    /// Encoded records that the worker lacks; the others follow if there are too many.
+    /// Encoded records that the worker lacks. If there are too many, the rest follow in later
+    /// responses.
     pub(crate) new: Vec<Vec<u8>>,
 }
 
@@ -62,7 +63,7 @@ fn encode(level: Level, work: &OwnWork) -> Result<Encoded, codec::Error> {
 }
 
 impl Handle {
-    /// Answers `node` as soon as something that concerns it has changed.
+    /// Responds to `node` as soon as its records or the leader change, or the long poll times out.
     pub(crate) async fn tell_own_work(
         &self,
         node: NodeId,
@@ -106,7 +107,7 @@ impl Handle {
     }
 }
 
-/// The records that are not in `has`, as many as fit into an answer.
+/// The records that are not in `has`, as many as fit into one response.
 fn lacking(records: Encoded, has: &[BlobHash]) -> Vec<Vec<u8>> {
     let mut size_bytes = 0;
     let lacking = records.into_iter().filter(|(hash, _)| !has.contains(hash));

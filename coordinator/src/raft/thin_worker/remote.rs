@@ -1,7 +1,8 @@
-//! The catalogue of a worker without a copy of it: a voter tells it what concerns its own work, and
-//! commands go to the leader.
+//! The catalogue client of a worker without a replica.
 //!
-//! Such a worker costs the leader no log entries and no heartbeats, so a cluster can have hundreds.
+//! The worker long-polls a voter for the records of its own work, and sends commands to the leader.
+//! It costs the leader no log replication and no heartbeats, so a cluster can have hundreds of such
+//! workers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -30,23 +31,23 @@ use crate::raft::request_ids::RequestIds;
 use crate::raft::state_machine::Replica;
 use crate::raft::{COMMIT_WITHIN, Clock};
 
-/// Time for an answer to arrive after it is due.
+/// Extra time for a response to arrive after the long poll's timeout.
 const LATE_MAX: Duration = Duration::from_secs(1);
-/// Time until another node is asked.
+/// Delay before another node is tried.
 const RETRY: Duration = Duration::from_millis(100);
-/// Shortest and longest pause between attempts to reach the leader.
+/// Minimum and maximum backoff between attempts to reach the leader.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(200));
 
-/// Keeps the addresses of the voters for the next start.
+/// Callback that saves the voters' addresses for the next start.
 pub type Remember = Arc<dyn Fn(&[Peer]) + Send + Sync>;
 
-/// Options for a worker without a copy of the catalogue.
+/// Options for a worker without a replica.
 #[derive(Clone)]
 pub struct RemoteOptions {
     pub node: NodeId,
     pub cluster: Option<ClusterId>,
     pub clock: Clock,
-    /// Nodes to ask first. Node 0 stands for whichever has the address.
+    /// Nodes to contact first. Node id 0 matches any node at that address.
     pub contacts: Vec<Peer>,
     pub remember: Remember,
 }
@@ -59,7 +60,7 @@ impl fmt::Debug for RemoteOptions {
     }
 }
 
-/// The link of a worker to the cluster.
+/// A worker's connection to the cluster.
 pub(crate) struct Remote {
     pub(crate) options: RemoteOptions,
     pub(crate) clocks: Clocks,
@@ -69,7 +70,7 @@ pub(crate) struct Remote {
     network: Arc<dyn Network>,
     leader: watch::Sender<Option<NodeId>>,
     state: Mutex<State>,
-    /// Ends the wait for news, since some are wanted at once.
+    /// Interrupts the current long poll when a caller needs an update immediately.
     hurry: Notify,
 }
 
@@ -77,7 +78,7 @@ pub(crate) struct Remote {
 struct State {
     began: Instant,
     answered: Option<Instant>,
-    /// Log index that somebody waits for.
+    /// The highest log index that a caller is waiting for.
     wants: u64,
 }
 
@@ -113,7 +114,7 @@ impl Remote {
         *self.leader.borrow()
     }
 
-    /// How long the cluster has not answered.
+    /// The time since the last complete update from the cluster, or since start-up.
     pub(crate) fn silent_for(&self) -> Duration {
         let state = self.state();
         state.answered.unwrap_or(state.began).elapsed()
@@ -123,7 +124,7 @@ impl Remote {
         self.state().answered.is_some()
     }
 
-    /// Follows the cluster. Never ends.
+    /// Long-polls the cluster and keeps `replica` up to date. Never returns.
     pub(crate) async fn follow(&self, replica: &Replica) {
         let mut records = BTreeMap::new();
         let mut has = Vec::new();
@@ -170,8 +171,8 @@ impl Remote {
         }
     }
 
-    /// Replaces what this worker knows, once it has all records. Returns the hashes of those that it
-    /// has.
+    /// Merges an update into `records`, and replaces the contents of `replica` once all records
+    /// have arrived. Returns the hashes of the records that this worker now has.
     fn take(
         &self,
         replica: &Replica,
@@ -199,8 +200,8 @@ impl Remote {
         Ok(news.records)
     }
 
-    /// Nodes that may answer. The leader comes last: when it fails, this worker learns of the next one
-    /// from the others.
+    /// The nodes to poll. The leader is the last resort: if it fails, only the other voters can
+    /// name its successor.
     fn peers(&self, replica: &Replica) -> Vec<Peer> {
         let voters = voters_of(replica);
         if voters.is_empty() {
@@ -210,7 +211,7 @@ impl Remote {
         let is_other = |peer: &&Peer| Some(peer.node) != leader;
         let others: Vec<Peer> = voters.iter().filter(is_other).cloned().collect();
         if self.silent_for() > NEWS_WITHIN + LATE_MAX {
-            // They may have moved.
+            // The voters' addresses may have changed, so try the initial contacts too.
             return [voters, self.options.contacts.clone()].concat();
         }
         if others.is_empty() { voters } else { others }
@@ -223,8 +224,8 @@ impl Remote {
             .find(|peer| peer.node == leader)
     }
 
-    /// Has the leader commit commands, and waits until this worker sees their effect. Repeating is safe,
-    /// since each request is carried out only once.
+    /// Sends commands to the leader, and waits until this worker sees their effect. Retrying is
+    /// safe because the catalogue applies each request only once.
     pub(crate) async fn commit(
         &self,
         replica: &Replica,
@@ -249,7 +250,7 @@ impl Remote {
         Ok(replies)
     }
 
-    /// Returns once this worker knows everything that was acknowledged before the call.
+    /// Returns once this worker's records include everything acknowledged before the call.
     pub(crate) async fn linearize(&self, replica: &Replica) -> Result<(), Error> {
         let read = |leader: Peer| -> BoxFuture<'_, Result<u64, Error>> {
             Box::pin(async move {
@@ -258,7 +259,7 @@ impl Remote {
                     self.unless_replaced(leader.node, asked).await;
                 match index {
                     Ok(index) => index.map_err(Error::from),
-                    // Asking again has no effect.
+                    // A read has no side effects, so it is always safe to retry.
                     Err(_) => Err(Error::NotLeader { leader: None }),
                 }
             })
@@ -267,7 +268,7 @@ impl Remote {
         self.see(replica, index).await
     }
 
-    /// Asks the leader, and the next one if it has changed.
+    /// Sends a request to the leader, and retries with backoff across changes of leader.
     async fn lead<'a, T>(
         &self,
         replica: &Replica,
@@ -298,7 +299,8 @@ impl Remote {
         }
     }
 
-    /// The answer of `leader`, unless another one takes over: then it may never answer.
+    /// Waits for the response of `leader`. Gives up if another node takes over, because the old
+    /// leader may never respond.
     async fn unless_replaced<T>(
         &self,
         leader: NodeId,
@@ -345,7 +347,7 @@ fn voters_of(replica: &Replica) -> Vec<Peer> {
     })
 }
 
-/// The voters as members. The others are not known.
+/// The voters as a member list. A worker doesn't know the other members.
 pub(crate) fn members(replica: &Replica) -> Vec<Member> {
     let members = voters_of(replica).into_iter().map(|peer| Member {
         node: peer.node,

@@ -1,5 +1,4 @@
-//! Tests with several replicas in one process, over a network that can be partitioned, lossy and
-//! slow.
+//! Tests several replicas in one process, over a partitioned, lossy or slow network.
 
 mod recovery;
 mod worker;
@@ -35,9 +34,10 @@ struct Net {
     nodes: Mutex<BTreeMap<NodeId, Handle>>,
     /// Blocked links, as sender and receiver.
     cut: Mutex<BTreeSet<(NodeId, NodeId)>>,
-    /// A node that receives no requests, and so no log entries; its own requests are answered.
+    /// A node that receives no requests, and so no log entries. It still gets responses to its own
+    /// requests.
     deaf: Mutex<Option<NodeId>>,
-    /// Every n-th request and every n-th answer is lost; 0: none.
+    /// Every n-th request or response is lost; 0 disables loss.
     lose_every: AtomicU64,
     sent: AtomicU64,
     delay_ms: AtomicU64,

@@ -1,5 +1,6 @@
-//! Recovery from the loss of two of three nodes: the remaining one starts a new cluster with
-//! everything that was acknowledged.
+//! Tests recovery from the loss of two of three nodes.
+//!
+//! The remaining node starts a new cluster with everything that was acknowledged.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! What the leader takes from a worker.
+//! Tests which requests the leader accepts from a worker.
 
 use catalog::access::caller::Caller;
 use catalog::access::users::{CreatePerson, PeopleCommand};
@@ -56,7 +56,7 @@ async fn a_worker_hands_in_results_and_nothing_else() {
         leader.raise_level(next).await.is_ok() && worker.level() == Level::NEWEST
     })
     .await;
-    // Until there are people, whoever reaches a node may do everything.
+    // Until the first user exists, any client that can reach a node has full access.
     let first = worker.propose(Caller::Node, administrator(1)).await;
     first.expect("the first administrator");
     let second = worker.propose(Caller::Node, administrator(2)).await;
@@ -72,7 +72,7 @@ async fn a_worker_hands_in_results_and_nothing_else() {
         .propose(Caller::Node, announced(1, Role::Worker))
         .await;
     assert!(other.is_err(), "another node");
-    // Also if both are forwarded at once.
+    // The same holds when an allowed and a forbidden command are forwarded in one batch.
     for _ in 0..20 {
         let own = worker.propose(Caller::Node, announced(2, Role::Worker));
         let (own, other) = tokio::join!(own, worker.propose(Caller::Node, administrator(2)));
