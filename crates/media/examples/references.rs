@@ -1,11 +1,12 @@
-//! Writes and reads the files that `scripts/references.py` compares with reference programs.
+//! Writes and reads the files that `scripts/references.py` compares with reference tools.
 //!
-//!   references write FOLDER            exports of a video in every format at every rate
-//!   references cuts FILE NUM/DEN START prints the cuts of a list, for a video that starts at START
-//!   references look FILE               prints the points of a LUT
-//!   references hashes FILE             prints the entries of a media hash list
-//!   references seal FOLDER             adds a media hash list of the files in FOLDER, and its
-//! chain
+//! - `references write FOLDER` exports a video in every format at every frame rate.
+//! - `references cuts FILE NUM/DEN START` prints the events of a timeline, for a video that starts
+//!   at timecode `START`.
+//! - `references look FILE` prints the points of a LUT.
+//! - `references hashes FILE` prints the entries of a checksum file (MHL).
+//! - `references seal FOLDER` adds a checksum file for the files in `FOLDER`, and updates the chain
+//!   file.
 
 #![expect(clippy::print_stdout, reason = "the results are read from there")]
 
@@ -24,10 +25,10 @@ use protocol::media::{FrameRange, FrameRate, Resolution};
 use protocol::subclip::Clock;
 use serde_json::json;
 
-/// Folder of the lists of ASC MHL.
+/// The folder that holds ASC MHL checksum files.
 const LISTS: &str = "ascmhl";
 const CHAIN: &str = "ascmhl_chain.xml";
-/// Length of the video.
+/// Length of the test video, in frames.
 const FRAMES: u64 = 100_000;
 
 fn main() -> anyhow::Result<()> {
@@ -61,7 +62,8 @@ fn rate(text: &str) -> anyhow::Result<FrameRate> {
     FrameRate::new(num.parse()?, den.parse()?).context("a rate is not zero")
 }
 
-/// A subclip over a full minute, where drop-frame skips numbers, and one behind it.
+/// Builds a source with two subclips: one across a minute boundary, where drop-frame timecode skips
+/// numbers, and one after it.
 fn source(rate: FrameRate, drop_frame: bool) -> anyhow::Result<Source> {
     let mark = if drop_frame { ';' } else { ':' };
     let clock = Clock::starting(rate, &format!("10:00:58{mark}00"))?;
@@ -87,7 +89,7 @@ fn source(rate: FrameRate, drop_frame: bool) -> anyhow::Result<Source> {
         },
         audio: vec![2],
         sample_rate: 48_000,
-        // It begins 1.5 s before the video.
+        // The audio recording starts 1.5 s before the video.
         recording: Some(Recording {
             filename: "A001T003.wav".to_owned(),
             location: Location::Name("A001T003.wav".to_owned()),

@@ -45,7 +45,7 @@ const MTU_MAX: u16 = 6500;
 const IDLE_MAX: Duration = Duration::from_secs(30);
 const KEEP_ALIVE: Duration = Duration::from_secs(10);
 
-/// Shorter for clients, which prefer a new connection to a long wait.
+/// Clients use shorter values, because reconnecting is better than a long wait.
 const CLIENT_IDLE_MAX: Duration = Duration::from_secs(10);
 const CLIENT_KEEP_ALIVE: Duration = Duration::from_secs(3);
 
@@ -56,13 +56,14 @@ const CLIENT_FIRST_RTT: Duration = Duration::from_millis(100);
 /// Maximum concurrent handshakes; others wait in the socket buffer.
 const HANDSHAKES_MAX: usize = 1024;
 
-/// An endpoint that accepts on `address` and dials from it, with its own threads.
+/// Binds an endpoint that accepts on `address` and dials from it, with dedicated threads.
 ///
-/// `secret` belongs to this node and must stay the same across restarts: with it a restarted node
-/// tells clients at once that their old connections are dead (RFC 9000, 10.3), instead of letting
-/// them time out.
+/// `secret` belongs to this node and must stay the same across restarts. A restarted node uses it
+/// to send stateless resets (RFC 9000, 10.3), so that clients drop their old connections
+/// immediately instead of timing out.
 ///
 /// # Errors
+///
 /// The address is in use or not local, or no threads can be started.
 pub fn bind(
     address: SocketAddr,

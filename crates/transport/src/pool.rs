@@ -22,10 +22,10 @@ const KEEP_ALIVE: Duration = Duration::from_millis(200);
 /// Initial round-trip estimate, which determines when a handshake is repeated.
 const FIRST_RTT: Duration = Duration::from_millis(50);
 
-/// QUIC application close code for a refused peer; the reason is a sentence.
+/// QUIC application close code for a refused peer. The close reason is a human-readable message.
 pub const CLOSE_UNWANTED: VarInt = VarInt::from_u32(13);
 
-/// Why there is no connection.
+/// Why a connection attempt failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DialError {
     #[error("cannot resolve {address}; check the host name and port")]
@@ -38,7 +38,7 @@ pub enum DialError {
         "what answers at {address} is not the expected node, or belongs to another cluster ({why})"
     )]
     Foreign { address: String, why: String },
-    /// The reason given by the peer.
+    /// The peer refused this node, for the given reason.
     #[error("{why}")]
     Unwanted { why: String },
     #[error("cannot connect to {address}: {why}")]

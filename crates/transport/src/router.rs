@@ -25,7 +25,7 @@ const HANDSHAKE_DEADLINE: Duration = Duration::from_secs(10);
 /// Time that handlers have to finish at shutdown.
 const CLOSING_DEADLINE: Duration = Duration::from_secs(5);
 
-/// QUIC application close code for a connection more than a protocol may have.
+/// QUIC application close code for a connection beyond its protocol's connection limit.
 const CLOSE_FULL: VarInt = VarInt::from_u32(13);
 
 /// QUIC application close code for a shutdown of the node; other codes are defined by each
@@ -51,7 +51,7 @@ pub struct Router {
 #[derive(Clone)]
 struct Route {
     handler: Arc<dyn Handler>,
-    /// One for each connection: many connections of one protocol take none from the others.
+    /// One permit per connection. Each protocol has its own limit, so it can't starve the others.
     seats: Arc<Semaphore>,
 }
 
@@ -62,8 +62,8 @@ impl fmt::Debug for Router {
 }
 
 impl Router {
-    /// Registers `handler` for a protocol with these ALPN names, which may have `connections_max`
-    /// concurrent connections. Each can make the node buffer one receive window.
+    /// Registers `handler` for a protocol with these ALPN names, limited to `connections_max`
+    /// concurrent connections. Each connection can make the node buffer one receive window.
     #[must_use]
     pub fn route(
         mut self,
@@ -150,7 +150,7 @@ pub fn peer_certificates(connection: &Connection) -> Option<Vec<CertificateDer<'
     identity.downcast().ok().map(|chain| *chain)
 }
 
-/// The newest level of messages that both ends of the connection know.
+/// The newest format level that both ends of the connection support.
 pub fn level(connection: &Connection) -> Level {
     negotiated(connection).map_or(Level::FIRST, |name| level_of(&name))
 }

@@ -23,7 +23,7 @@ pub enum Error {
     Write(#[from] WriteError),
 }
 
-/// Reads one frame of at most `max` bytes of body within `deadline`.
+/// Reads one frame with a body of at most `max` bytes, within `deadline`.
 pub async fn read_frame<T: Decode<()>>(
     stream: &mut RecvStream,
     max: usize,
@@ -39,8 +39,7 @@ pub async fn read_frame<T: Decode<()>>(
     timeout(deadline, read).await.map_err(|_| Error::Deadline)?
 }
 
-/// Writes one frame in the layout of the first level, which every peer reads. Fields that are newer
-/// are left out.
+/// Writes one frame at format level 1, which every peer can read. Newer fields are left out.
 pub async fn write_frame<T: Encode>(
     stream: &mut SendStream,
     value: &T,
@@ -49,8 +48,8 @@ pub async fn write_frame<T: Encode>(
     write_frame_at(Level::FIRST, stream, value, deadline).await
 }
 
-/// Writes one frame in the layout of `level`, that of the connection, within `deadline`, which also
-/// limits how long the peer may take to read it.
+/// Writes one frame at `level`, the connection's format level. `deadline` also limits how long the
+/// peer can take to read it.
 pub async fn write_frame_at<T: Encode>(
     level: Level,
     stream: &mut SendStream,

@@ -16,8 +16,8 @@ use tokio::runtime;
 /// More threads would only cause additional wake-ups.
 const THREADS_MAX: usize = 4;
 
-/// Runtime for quinn and for Raft, whose messages would otherwise wake another thread each time.
-/// Cheap to clone; stops with the last clone.
+/// The runtime shared by quinn and Raft, so that a Raft message doesn't have to wake a thread of
+/// another runtime. Cheap to clone; stops when the last clone is dropped.
 #[derive(Debug, Clone)]
 pub struct Threads {
     owner: Arc<Owner>,

@@ -1,4 +1,4 @@
-//! Pure: archives of many files, for downloads.
+//! Pure: multi-file archives for downloads.
 
 #![deny(
     clippy::disallowed_methods,

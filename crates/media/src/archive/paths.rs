@@ -1,28 +1,28 @@
-//! Pure: the paths of files in an archive. Every system can write them, and no two are alike.
+//! Pure: gives the files in an archive unique paths that are valid on every operating system.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::id::CardId;
 use protocol::name::{composed, fitted, folded};
 
-/// Names that Windows keeps for devices, whatever their ending.
+/// Names that Windows reserves for devices, with any extension.
 const DEVICES: [&str; 4] = ["con", "prn", "aux", "nul"];
-/// Those that have a digit behind them.
+/// Device names that Windows reserves when a digit follows, such as `COM1`.
 const NUMBERED_DEVICES: [&str; 2] = ["com", "lpt"];
 
-/// The wanted place of a file.
+/// The requested path of a file in the archive.
 #[derive(Debug, Clone, Copy)]
 pub struct Wanted<'a> {
-    /// The card that the file is on, and its name: the card becomes a folder.
+    /// The id and name of the camera card that the file is on. The card becomes a folder.
     pub card: Option<(CardId, &'a str)>,
-    /// Path on the card, or a name.
+    /// The file's path on the card, or its name if it has no card.
     pub path: &'a str,
 }
 
-/// The paths of `files`, in their order.
+/// Returns a unique, portable path for each of `files`, in order.
 pub fn paths<'a>(files: impl IntoIterator<Item = Wanted<'a>>) -> Vec<String> {
     let mut taken = BTreeSet::new();
-    // Cameras call every card the same; each still gets a folder of its own.
+    // Cameras often give every card the same name, but each card still gets its own folder.
     let mut folders: BTreeMap<CardId, String> = BTreeMap::new();
     let files = files.into_iter();
     let placed = files.map(|Wanted { card, path }| {
@@ -39,12 +39,13 @@ pub fn paths<'a>(files: impl IntoIterator<Item = Wanted<'a>>) -> Vec<String> {
     placed.collect()
 }
 
-/// `name` as the name of a file.
+/// Sanitises `name` for use as a file name.
 pub fn portable_name(name: &str) -> String {
     portable(&name.replace('/', "_"))
 }
 
-/// `path` without what Windows, macOS or Linux refuse in a name, and without steps out of the folder.
+/// Sanitises `path`: replaces characters and names that Windows, macOS or Linux reject, and drops
+/// `..` components.
 fn portable(path: &str) -> String {
     let parts = path.split('/').map(portable_part);
     let parts: Vec<String> = parts.filter(|part| !part.is_empty()).collect();
@@ -79,7 +80,8 @@ fn portable_part(part: &str) -> String {
     fitted(stem, ending)
 }
 
-/// Adds a number to a path that is taken, also in another case: Windows and macOS ignore it.
+/// Adds a number to `path` if it is taken. The comparison is case-insensitive, as on Windows and
+/// macOS.
 fn unique(taken: &mut BTreeSet<String>, path: &str) -> String {
     if taken.insert(folded(path)) {
         return path.to_owned();
@@ -98,7 +100,8 @@ fn unique(taken: &mut BTreeSet<String>, path: &str) -> String {
     free.next().expect("there are enough numbers")
 }
 
-/// A name and its ending with the dot. What is long or at the start is none.
+/// Splits a name into its stem and its extension, including the dot. A long suffix or a leading dot
+/// doesn't count as an extension.
 fn split(name: &str) -> (&str, &str) {
     const ENDING_BYTES_MAX: usize = 16;
     match name.rfind('.') {

@@ -1,27 +1,30 @@
-//! Pure: the structure of a ZIP archive of stored files, written as a stream.
+//! Pure: writes the structure of an uncompressed ZIP archive, for streaming.
 //!
-//! Stands for a crate because none says the length of an archive before it is written, which a browser
-//! needs to show progress and to notice a broken download.
-//! Checksums follow the files, since they are only known then. Sections are those of APPNOTE 6.3.10.
+//! No existing crate reports an archive's length before writing it, and a browser needs the length
+//! to show progress and to detect a broken download.
+//!
+//! Each checksum follows its file, because it is only known then. Section numbers refer to APPNOTE
+//! 6.3.10.
 
 use protocol::time::Timestamp;
 
-/// From this size on, a field of 32 bits says that the value is in a ZIP64 field (4.4.1.4).
+/// Sizes and offsets from this value up go into a ZIP64 field, and the 32-bit field holds this
+/// value as a sentinel (4.4.1.4).
 const LARGE: u64 = 0xffff_ffff;
-/// The same for the number of files.
+/// The corresponding ZIP64 threshold for the number of files.
 const MANY: u64 = 0xffff;
 
 const VERSION: u16 = 20;
 /// The first version of the format with ZIP64.
 const VERSION_LARGE: u16 = 45;
-/// By Unix, so that the permissions count.
+/// The "version made by" field. It names Unix, so that extractors apply the file permissions.
 const MADE_BY: u16 = 3 << 8 | VERSION_LARGE;
 /// The checksum follows the file (bit 3); names are UTF-8 (bit 11).
 const FLAGS: u16 = 1 << 3 | 1 << 11;
-/// A normal file that everybody may read.
+/// External file attributes: a regular file with mode 0644.
 const ATTRIBUTES: u32 = 0o100_644 << 16;
 
-/// A file of an archive.
+/// A file in an archive.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
     /// At most 65535 bytes.
@@ -35,7 +38,7 @@ impl Entry {
         self.size_bytes >= LARGE
     }
 
-    /// What comes before the content of the file (4.3.7).
+    /// The local file header, which precedes the file's content (4.3.7).
     pub fn header(&self) -> Vec<u8> {
         let sizes: &[u64] = if self.is_large() { &[0, 0] } else { &[] };
         let extra = self.extra(sizes);
@@ -48,7 +51,8 @@ impl Entry {
             .0
     }
 
-    /// What comes behind the content, whose CRC-32 is `checksum` (4.3.9).
+    /// The data descriptor, which follows the content (4.3.9). `checksum` is the CRC-32 of the
+    /// content.
     pub fn trailer(&self, checksum: u32) -> Vec<u8> {
         let writer = Writer::new(b"PK\x07\x08").u32(checksum);
         if self.is_large() {
@@ -59,7 +63,7 @@ impl Entry {
         }
     }
 
-    /// Its record in the directory (4.3.12). `offset`: where its header begins.
+    /// The file's central directory header (4.3.12). `offset` is the position of its local header.
     fn record(&self, checksum: u32, offset: u64) -> Vec<u8> {
         let mut large = Vec::new();
         if self.is_large() {
@@ -74,7 +78,7 @@ impl Entry {
             .put(&self.common(checksum, self.size_bytes))
             .u16(short(self.path.len()))
             .u16(short(extra.len()))
-            // No comment, on the first disk, not a text.
+            // Comment length, disk number and internal attributes are all zero.
             .put(&[0; 6])
             .u32(ATTRIBUTES)
             .u32(clipped(offset))
@@ -83,7 +87,7 @@ impl Entry {
             .0
     }
 
-    /// The fields from the version to the sizes.
+    /// The fields that the local and central headers share, from the version to the sizes.
     fn common(&self, checksum: u32, size_bytes: u64) -> Vec<u8> {
         let is_large = self.is_large();
         let size = clipped(if is_large { LARGE } else { size_bytes });
@@ -91,7 +95,7 @@ impl Entry {
         Writer::new(&[])
             .u16(if is_large { VERSION_LARGE } else { VERSION })
             .u16(FLAGS)
-            // Stored.
+            // Compression method: stored.
             .u16(0)
             .u16(time)
             .u16(date)
@@ -101,7 +105,8 @@ impl Entry {
             .0
     }
 
-    /// Additional fields: large values, and the time in UTC, which the usual one lacks (Info-ZIP).
+    /// The extra fields: the ZIP64 values in `large`, and Info-ZIP's extended timestamp, because
+    /// the MS-DOS time has no time zone.
     fn extra(&self, large: &[u64]) -> Vec<u8> {
         let seconds = self.modified_at.as_millis().div_euclid(1000);
         let seconds = i32::try_from(seconds).unwrap_or_default();
@@ -117,7 +122,8 @@ impl Entry {
     }
 }
 
-/// The end of an archive: the list of all files with their checksums.
+/// The central directory and end records, which list all files with their checksums and end the
+/// archive.
 pub fn directory(entries: &[Entry], checksums: &[u32]) -> Vec<u8> {
     let mut offset = 0;
     let mut out = Vec::new();
@@ -159,12 +165,12 @@ pub fn size_bytes(entries: &[Entry]) -> u64 {
     files + directory(entries, &vec![0; entries.len()]).len() as u64
 }
 
-/// Length of a file with what surrounds it.
+/// Length of a file including its local header and data descriptor.
 fn length(entry: &Entry) -> u64 {
     (entry.header().len() + entry.trailer(0).len()) as u64 + entry.size_bytes
 }
 
-/// Bytes in the order of the format, the lowest first.
+/// Builds a record from little-endian fields.
 struct Writer(Vec<u8>);
 
 impl Writer {
@@ -198,7 +204,7 @@ fn short(length: usize) -> u16 {
     u16::try_from(length).expect("names and fields are short")
 }
 
-/// Time and date as MS-DOS has them, in steps of two seconds from 1980 to 2107 (4.4.6).
+/// Converts to MS-DOS time and date, which cover 1980 to 2107 in steps of two seconds (4.4.6).
 fn dos_time(at: Timestamp) -> (u16, u16) {
     const FIRST: (u16, u16) = (0, 1 << 5 | 1);
     let Ok(at) = jiff::Timestamp::from_millisecond(at.as_millis()) else {
@@ -227,7 +233,7 @@ mod tests {
         }
     }
 
-    /// The value of `bytes` at `at`.
+    /// Reads the little-endian `u64` at offset `at`.
     fn u64_at(bytes: &[u8], at: usize) -> u64 {
         u64::from_le_bytes(bytes[at..at + 8].try_into().expect("eight"))
     }

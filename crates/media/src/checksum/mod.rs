@@ -1,6 +1,6 @@
-//! Pure: hash algorithms for interoperability: tus checksums and media hash lists.
+//! Pure: hash algorithms for interoperability: tus checksums and checksum files (MHL).
 //!
-//! Reelmesh itself relies on BLAKE3; these are for other programs.
+//! Reelmesh itself relies on BLAKE3; these are for other software.
 
 #![deny(
     clippy::disallowed_methods,
@@ -189,7 +189,7 @@ mod tests {
 
     #[test]
     fn a_c4_id_has_ninety_characters() {
-        // The example of the standard for empty input.
+        // The standard's test vector for empty input.
         assert_eq!(
             text(Algorithm::C4, b""),
             "c459dsjfscH38cYeXXYogktxf4Cd9ibshE3BHUo6a58hBXmRQdZrAkZzsWcbWtDg5oQstpDuni4Hirj75GEmTc1sFT"

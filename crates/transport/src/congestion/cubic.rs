@@ -1,4 +1,4 @@
-//! Pure: the CUBIC window (RFC 9438), used beside a TCP flow that fills the queue.
+//! Pure: the CUBIC window (RFC 9438), used while a competing TCP flow fills the queue.
 
 #![deny(
     clippy::disallowed_methods,
@@ -8,7 +8,8 @@
 
 use std::time::Instant;
 
-/// Constants of RFC 9438, 4.1: the share kept after a loss in thousandths, and the slope.
+/// Constants of RFC 9438, 4.1: the multiplicative decrease factor (beta) in thousandths, and the
+/// scaling constant C.
 pub(super) const CUBIC_KEEP: u64 = 700;
 const CUBIC_SLOPE: f64 = 0.4;
 

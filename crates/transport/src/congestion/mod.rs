@@ -1,11 +1,13 @@
 //! Pure: a congestion controller for quinn, for fast transfers over lossy and shared links.
 //!
-//! quinn's CUBIC takes every loss for a full queue: at 100 ms and 1 % loss it reaches about a
+//! quinn's CUBIC treats every loss as a full queue: at 100 ms and 1 % loss it reaches about a
 //! hundredth of the link rate. quinn's BBR is version 1: it ignores loss, fills every queue, and
-//! starves a concurrent TCP flow. The window of this controller is the highest delivery rate of the
-//! last ten rounds times the shortest round-trip time, with these rules:
+//! starves a concurrent TCP flow. This controller's window is the bandwidth-delay product: the
+//! highest delivery rate of the last ten rounds times the minimum round-trip time. These rules
+//! apply:
 //!
-//! - Start-up ends when acknowledgements are delayed, an eighth is lost, or the rate stops growing.
+//! - Start-up ends when acknowledgements are delayed, an eighth of the data is lost, or the rate
+//!   stops growing.
 //! - One round in twelve probes at 25 % above the estimate; the next drains at 10 % below it. A
 //!   probe that causes loss is halved and grows again slowly.
 //! - Loss that does not depend on the sending rate is attributed to the link and ignored.
@@ -14,7 +16,8 @@
 //!   again.
 //! - Loss above 15 % in a round reduces the rate by 10 %; an ECN mark reduces it by 15 % (RFC
 //!   8511).
-//! - After persistent congestion all estimates are dropped, and it restarts with four packets.
+//! - After persistent congestion, the controller drops all estimates and restarts with four
+//!   packets.
 //!
 //! The algorithm is in [`rate`]; this module adapts it to quinn's trait.
 

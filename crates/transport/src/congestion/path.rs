@@ -1,4 +1,4 @@
-//! Pure: estimates of a path: delivery rate, shortest round-trip time, link loss.
+//! Pure: path estimates: delivery rate, minimum round-trip time and link loss.
 
 #![deny(
     clippy::disallowed_methods,
@@ -25,7 +25,7 @@ pub(super) struct Path {
     pub(super) full_rounds: u32,
     pub(super) rtt: Option<Duration>,
     pub(super) rtt_at: Instant,
-    /// Shortest round-trip time of this cycle, and of the last check of the empty path.
+    /// Minimum round-trip time in the current probe cycle.
     pub(super) cycle_rtt: Option<Duration>,
     pub(super) longest_rtt: Duration,
     /// Loss in thousandths, times 16, measured while sending below the estimated rate.
@@ -50,7 +50,8 @@ impl Path {
         self.rates.front().map(|&(_, rate)| rate)
     }
 
-    /// A monotonic queue: the front is the highest rate of the last rounds.
+    /// Adds a rate sample to the windowed maximum filter, a monotonic queue whose front is the
+    /// highest rate of the last rounds.
     pub(super) fn on_rate(&mut self, round: u64, rate: u64, is_limited: bool) {
         // A rate limited by the sender is only a lower bound for the path.
         if is_limited && self.rate().is_some_and(|highest| rate < highest) {

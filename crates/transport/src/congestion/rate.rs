@@ -1,11 +1,13 @@
 //! Pure: computes the congestion window from acknowledgements and losses.
 //!
-//! The window is the product of two measurements: the highest recent delivery rate and the shortest
+//! The window is the bandwidth-delay product: the highest recent delivery rate times the minimum
 //! round-trip time. Loss alone says little on radio or long-distance links, so loss that does not
-//! grow with the sending rate is attributed to the link. Three rules limit the window: a probe that
-//! causes loss or delay is abandoned and the next one is smaller; if a queue does not drain while
-//! this sender backs off, another flow fills it, and the window follows CUBIC (RFC 9438), so that a
-//! TCP flow keeps its share; and loss above a ceiling always reduces the window.
+//! grow with the sending rate is attributed to the link. Three rules limit the window:
+//!
+//! - A probe that causes loss or delay is abandoned, and the next one is smaller.
+//! - If a queue does not drain while this sender backs off, another flow is filling it. The window
+//!   then follows CUBIC (RFC 9438), so that a TCP flow keeps its share.
+//! - Loss above a ceiling always reduces the window.
 
 #![deny(
     clippy::disallowed_methods,
@@ -29,12 +31,13 @@ const LEAST_DATAGRAMS: u64 = 4;
 /// Consecutive delayed acknowledgements that end the start-up.
 const DELAYED_SAMPLES: u32 = 8;
 
-/// Time after which the shortest round-trip time is measured again.
+/// Time after which the minimum round-trip time is measured again.
 const MIN_RTT_FOR: Duration = Duration::from_secs(10);
-/// The same while other flows fill the queue, which hides the shortest round-trip time.
+/// Lifetime of the minimum round-trip time while other flows fill the queue, which hides the true
+/// minimum.
 const MIN_RTT_FOR_SHARED: Duration = Duration::from_secs(30);
 
-/// Interval between checks of the empty path while other flows use it.
+/// Interval between round-trip time probes while other flows share the path.
 const PROBE_RTT_EVERY_SHARED: Duration = Duration::from_secs(8);
 
 /// Delay that timers and scheduling of both hosts add to a round trip.
@@ -102,7 +105,8 @@ struct Round {
     rtt: Option<Duration>,
     /// Consecutive acknowledgements with queueing delay.
     delayed: u32,
-    /// Whether the window was full at some time, so that the path was measured and not the sender.
+    /// Whether the window was full at some point, so that the rate reflects the path and not an
+    /// application-limited sender.
     was_full: bool,
     /// Whether a congestion signal has already been handled in this round.
     answered: bool,
@@ -370,7 +374,7 @@ impl Rate {
                 }
             }
             2 if is_measured => {
-                // Sent below the estimate, so the loss is that of the link.
+                // These packets were sent below the estimated rate, so the link caused their loss.
                 self.path.link_loss = (self.path.link_loss * 3 + loss * 16) / 4;
             }
             _ => {}
@@ -381,7 +385,7 @@ impl Rate {
         self.end_cycle(now)
     }
 
-    /// Decides whether another flow fills the queue, and whether to check the empty path.
+    /// Decides whether another flow fills the queue, and whether to probe the round-trip time.
     fn end_cycle(&mut self, now: Instant) -> Phase {
         let least = self.path.cycle_rtt.take();
         let is_undrained = least.is_some_and(|least| self.path.is_queue(least));
@@ -461,7 +465,7 @@ impl Rate {
     }
 }
 
-/// Bytes in flight at `rate` bytes per second over `time`.
+/// The bandwidth-delay product: bytes in flight at `rate` bytes per second over `time`.
 fn product(rate: u64, time: Duration) -> u64 {
     let bytes = u128::from(rate) * time.as_micros() / 1_000_000;
     u64::try_from(bytes).unwrap_or(u64::MAX)
