@@ -1,4 +1,4 @@
-//! Pure: reads sound in parts and measures the energy of each band of frequencies.
+//! Pure: measures the energy in each frequency band of an audio stream.
 
 #![allow(
     clippy::cast_possible_truncation,
@@ -15,15 +15,15 @@ use crate::RATE;
 use crate::bands::{BANDS, Bands, HOP};
 use crate::fourier::Fourier;
 
-/// Samples that a frame covers.
+/// Length of an analysis frame in samples.
 const WINDOW: usize = 1024;
-/// The lowest and highest frequency of all bands together, in hertz.
+/// The frequency range covered by the bands, in hertz.
 const LOWEST: f32 = 150.0;
 const HIGHEST: f32 = 6000.0;
 
-/// Reads one channel of sound from start to end, in parts of any length.
+/// Analyses one audio channel from start to end, in chunks of any length.
 pub struct Listener {
-    /// Samples that the next frame begins with.
+    /// Buffered samples that the next frame starts with.
     rest: Vec<f32>,
     samples: u64,
     energies: [Vec<f32>; BANDS],
@@ -49,7 +49,7 @@ impl Listener {
 
     pub fn read(&mut self, samples: &[f32]) {
         self.samples += samples.len() as u64;
-        // A part of the samples at a time, so that a long one is not in memory twice.
+        // Work in chunks, so that a long input is not copied in full.
         for part in samples.chunks(64 * HOP) {
             self.rest.extend_from_slice(part);
             let mut from = 0;
@@ -68,7 +68,7 @@ impl Listener {
     fn frame(&mut self, from: usize) {
         let samples = &self.rest[from..from + WINDOW];
         let weighted = samples.iter().zip(&self.window).map(|(sample, weight)| {
-            // A damaged file may hold numbers that are none.
+            // A damaged file can contain NaN or infinite samples.
             if sample.is_finite() {
                 sample.clamp(-8.0, 8.0) * weight
             } else {

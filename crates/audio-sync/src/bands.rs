@@ -1,4 +1,4 @@
-//! Pure: how the energy of each band of frequencies changes, prepared for comparison.
+//! Pure: energy envelopes of frequency bands, prepared for cross-correlation.
 
 #![allow(
     clippy::cast_possible_truncation,
@@ -13,30 +13,31 @@ use realfft::num_complex::Complex;
 
 use crate::fourier::Fourier;
 
-/// Samples between two frames: 25 ms.
+/// Hop size between analysis frames, in samples: 25 ms.
 pub(crate) const HOP: usize = 400;
 /// Number of bands.
 pub(crate) const BANDS: usize = 12;
-/// Frames of a block, which is transformed as a whole: 26 seconds.
+/// Frames per FFT block: 26 seconds.
 pub(crate) const BLOCK: usize = 1024;
-/// Frequencies of a transformed block, to which as many zeros are added.
+/// Frequency bins of a block, which is zero-padded to twice its length.
 pub(crate) const BINS: usize = BLOCK + 1;
-/// Frames of half a second.
+/// Frames in half a second.
 pub(crate) const HALF: usize = 20;
-/// Frames before and after one over which its usual energy is taken: slow changes are those of the place,
-/// not of what is heard.
+/// Radius in frames of the moving average that is subtracted from an envelope. Slow changes come
+/// from the surroundings, not from the audio content.
 const SLOW: usize = 40;
-/// The same for how much it usually changes, so that loud parts do not cover the others.
+/// Radius in frames of the local variance that normalises an envelope, so that loud passages do not
+/// dominate.
 const LOCAL: usize = 200;
 
-/// How the energy of each band changes; a second takes 4 kB.
+/// The band envelopes of an audio signal. One second takes 4 kB.
 #[derive(Clone)]
 pub struct Bands {
     samples: u64,
     frames: usize,
-    /// How lively each half of a second is.
+    /// Activity in each half second.
     lively: Vec<f32>,
-    /// For each block the transformed changes of each band.
+    /// For each block, the spectrum of each band's envelope.
     blocks: Vec<Vec<Complex<f32>>>,
 }
 
@@ -74,12 +75,12 @@ impl Bands {
         self.frames
     }
 
-    /// For each half of a second, how much is heard.
+    /// Activity in each half second: the sum of the absolute envelope values.
     pub(crate) fn lively(&self) -> &[f32] {
         &self.lively
     }
 
-    /// The changes of each band in some frames.
+    /// The envelope of each band over `frames`.
     pub(crate) fn changes(&self, frames: Range<usize>) -> Vec<Vec<f32>> {
         let mut fourier = Fourier::new(2 * BLOCK);
         let mut part = vec![0.0; 2 * BLOCK];
@@ -115,9 +116,10 @@ impl fmt::Debug for Bands {
     }
 }
 
-/// The energies without their slow changes.
+/// Detrends the energies by subtracting their moving average.
 fn changes(energies: &[f32]) -> Vec<f32> {
-    // Loud parts count more, since noise covers the others.
+    // The fourth root compresses less than a logarithm: loud passages should weigh more, because
+    // noise masks quiet ones.
     let levels: Vec<f32> = energies.iter().map(|energy| energy.sqrt().sqrt()).collect();
     let slow = average(&levels, SLOW);
     levels
@@ -127,19 +129,20 @@ fn changes(energies: &[f32]) -> Vec<f32> {
         .collect()
 }
 
-/// Gives the changes a variance of about one everywhere.
+/// Normalises an envelope to a local variance of about one.
 fn normalize(changes: &mut [f32]) {
     let squares: Vec<f32> = changes.iter().map(|change| change * change).collect();
     let whole = squares.iter().sum::<f32>() / squares.len().max(1) as f32;
     for (change, local) in changes.iter_mut().zip(average(&squares, LOCAL)) {
-        // What hardly changes at all is noise, and silence has no changes.
+        // Put a floor under the variance: a nearly flat envelope is noise, and that of silence is
+        // zero.
         let deviation = local.max(whole * 0.01).max(1e-12).sqrt();
-        // A single bang says little about the place.
+        // Clip outliers, because a single bang says little about the offset.
         *change = (*change / deviation).clamp(-3.0, 3.0);
     }
 }
 
-/// For each value the average of those around it.
+/// Centred moving average with a radius of `around` values.
 fn average(values: &[f32], around: usize) -> impl Iterator<Item = f32> {
     let mut sums = vec![0.0_f64];
     let mut sum = 0.0;

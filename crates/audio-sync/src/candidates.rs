@@ -1,4 +1,4 @@
-//! Pure: the places at which the energy of two sounds changes alike.
+//! Pure: finds candidate offsets by cross-correlating the band envelopes of two signals.
 
 #![allow(
     clippy::cast_possible_truncation,
@@ -14,32 +14,33 @@ use crate::bands::{BANDS, BINS, BLOCK, Bands, HOP};
 use crate::coverage::least_likeness;
 use crate::fourier::Fourier;
 
-/// Most places that are given.
+/// Maximum number of candidates returned.
 const MOST: usize = 3;
-/// How far a place has to stand out, in tenths of the standard deviation over all places.
+/// Minimum prominence of a peak, in tenths of the standard deviation over all offsets.
 const PROMINENCE_MIN: u32 = 50;
-/// Least overlap of two sounds in frames: three seconds.
+/// Minimum overlap of the two signals in frames: three seconds.
 const OVERLAP_MIN: usize = 120;
-/// Other places with which a candidate is compared.
+/// Number of rival offsets that a candidate is compared with.
 const RIVALS: usize = 2;
-/// Frames around a place that belong to it.
+/// Radius of a peak in frames.
 const NEAR: usize = 12;
 
-/// A place at which both are alike.
+/// An approximate offset at which the two signals correlate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Candidate {
     /// Sample of the recording at which the video begins; negative if the video began first.
     pub start: i64,
-    /// How far it stands out from other places, in tenths of their standard deviation.
+    /// Height of the peak, in tenths of the standard deviation over all offsets.
     pub prominence: u32,
     /// Sample at the middle of the video.
     pub middle: u64,
-    /// How alike both are where they are least alike, in hundredths: a film that was cut from several takes
-    /// has only a part of the recording.
+    /// Correlation of the worst-matching stretch, in percent. It is low for a video edited from
+    /// several takes, which contains only part of the recording.
     pub least_percent: i32,
 }
 
-/// The most likely places of `video` in `recording`, best first, at most three; none if nothing stands out.
+/// The most likely offsets of `video` in `recording`, best first. Returns at most three, and none
+/// if no peak stands out.
 pub fn places(recording: &Bands, video: &Bands) -> Vec<Candidate> {
     let mut scores = Scores::new(recording, video);
     std::iter::from_fn(|| scores.next())
@@ -56,17 +57,17 @@ pub fn places(recording: &Bands, video: &Bands) -> Vec<Candidate> {
         .collect()
 }
 
-/// The best places beside `candidate`, which are as good if a song repeats its bars.
+/// The best offsets other than `candidate`. They score equally well if a song repeats its bars.
 pub(crate) fn rivals(recording: &Bands, video: &Bands, candidate: &Candidate) -> Vec<Candidate> {
     let mut scores = Scores::new(recording, video);
     scores.forget(candidate.start);
     std::iter::from_fn(|| scores.next()).take(RIVALS).collect()
 }
 
-/// How alike both are at each place.
+/// The correlation at each offset.
 struct Scores {
     places: Vec<f32>,
-    /// Frame of the recording at which the video begins at the first place.
+    /// The offset of the first score, in frames of the recording.
     first: i64,
     deviation: f32,
     middle: u64,
@@ -93,13 +94,14 @@ impl Scores {
         Self {
             places: scores,
             first,
-            // Of absolute values, so that a song with repeated bars does not hide its own places.
+            // Estimate the standard deviation from the mean absolute value, so that the many peaks
+            // of a repetitive song do not inflate it and hide themselves.
             deviation: (1.25 * sum / f64::from(count.max(1))).max(1e-9) as f32,
             middle: video.samples() / 2,
         }
     }
 
-    /// The best place, which is forgotten then.
+    /// Removes and returns the highest remaining peak.
     fn next(&mut self) -> Option<Candidate> {
         let scores = self.places.iter().enumerate();
         let (index, score) = scores.max_by(|one, other| one.1.total_cmp(other.1))?;
@@ -126,7 +128,7 @@ impl Scores {
     }
 }
 
-/// How far the summit of a curve is from its highest point, at most half a step.
+/// Parabolic interpolation: the distance of the true peak from `index`, at most half a step.
 fn summit(scores: &[f32], index: usize) -> f32 {
     let at = |index: Option<usize>| index.and_then(|index| scores.get(index)).copied();
     let (Some(before), Some(after)) = (at(index.checked_sub(1)), at(Some(index + 1))) else {
@@ -140,7 +142,8 @@ fn summit(scores: &[f32], index: usize) -> f32 {
     }
 }
 
-/// How alike both are where the video begins at each frame of the recording, and the frame of the first.
+/// Cross-correlates the envelopes. Returns a score for each offset in frames, and the offset of the
+/// first score.
 fn correlate(recording: &Bands, video: &Bands) -> (Vec<f32>, i64) {
     let (blocks, others) = (recording.blocks(), video.blocks());
     if blocks.is_empty() || others.is_empty() {
@@ -149,7 +152,7 @@ fn correlate(recording: &Bands, video: &Bands) -> (Vec<f32>, i64) {
     let mut fourier = Fourier::new(2 * BLOCK);
     let mut part = vec![0.0; 2 * BLOCK];
     let mut sum = vec![Complex::default(); BINS];
-    // Two blocks give the places of twice their length, so neighbours overlap.
+    // Overlap-add: a pair of blocks yields twice as many offsets as a block has frames.
     let mut scores = vec![0.0; (blocks.len() + others.len()) * BLOCK];
     for number in 0..blocks.len() + others.len() - 1 {
         sum.fill(Complex::default());

@@ -1,4 +1,4 @@
-//! Pure: whether two sounds are alike for the whole time in which they overlap, or only for a part of it.
+//! Pure: measures whether two signals match throughout their overlap or only in part.
 
 #![allow(
     clippy::cast_possible_truncation,
@@ -12,31 +12,34 @@ use std::ops::Range;
 
 use crate::bands::{Bands, HALF};
 
-/// Fastest difference of two clocks.
+/// Maximum clock drift between camera and recorder: 150 ppm.
 const DRIFT_MAX: f64 = 150e-6;
-/// Of all halves of a second, the share that is less lively than what counts as clearly heard.
+/// The quantile of activity from which a half second counts as clearly audible.
 const LIVELY: f64 = 0.9;
-/// Halves of a second in which something is clearly heard, and which are compared together.
+/// Length of a stretch that is correlated as a whole, in clearly audible half seconds.
 const STRETCH: f32 = 8.0;
-/// Least overlap, as a share of the shorter sound.
+/// Minimum overlap, as a fraction of the shorter signal.
 const OVERLAP_MIN: f64 = 0.25;
 
-/// The likeness of the stretch that is least alike if the video begins at `start`, a frame of the recording.
+/// The correlation of the worst-matching stretch, with the video starting at frame `start` of the
+/// recording.
 ///
-/// It is a correlation, and one if too little is heard. Silence says nothing, so a stretch lasts until enough
-/// was heard in either of them. Something else that lasts less than about four seconds is not noticed.
+/// Returns 1 if too little is audible. Silence carries no information, so a stretch extends until
+/// either signal has had enough audible content. Unrelated audio shorter than about four seconds
+/// goes unnoticed.
 pub(crate) fn least_likeness(recording: &Bands, video: &Bands, start: i64) -> f32 {
     let from = start.max(0);
     let to = (start + video.frames() as i64).min(recording.frames() as i64);
     let halves = (to - from).max(0) as usize / HALF;
-    // A film may end with the beginning of the recording, which is all that can be heard of it then.
+    // An edited video can end with the start of the recording, and would then match throughout its
+    // short overlap.
     if ((halves * HALF) as f64) < recording.frames().min(video.frames()) as f64 * OVERLAP_MIN {
         return 0.0;
     }
     let there = from as usize..from as usize + halves * HALF;
     let here = (from - start) as usize..(from - start) as usize + halves * HALF;
     let mut weights = weights(&recording.lively()[there.start / HALF..], halves);
-    // The place is exact at the middle, and the clocks may differ.
+    // The offset is exact only at the middle of the video; allow for clock drift towards the ends.
     let reach = 1 + (video.frames() as f64 / 2.0 * DRIFT_MAX) as usize;
     let video = video.changes(here);
     let products = products(&recording.changes(there), &video, reach);
@@ -59,7 +62,7 @@ pub(crate) fn least_likeness(recording: &Bands, video: &Bands, start: i64) -> f3
     least
 }
 
-/// How much is heard in each half of a second: one if it is clear.
+/// The weight of each half second by its activity: 1 if it is clearly audible.
 fn weights(lively: &[f32], halves: usize) -> Vec<f32> {
     let lively = &lively[..halves.min(lively.len())];
     let mut order = lively.to_vec();
@@ -72,7 +75,8 @@ fn weights(lively: &[f32], halves: usize) -> Vec<f32> {
         .collect()
 }
 
-/// How far all bands change together, as those of speech and music do; those of noise do not.
+/// How strongly the bands vary together, from 0 to 1. They do in speech and music, but not in
+/// noise.
 fn together(bands: &[Vec<f32>], frames: Range<usize>) -> f32 {
     let (mut all, mut each) = (0.0, 0.0);
     for frame in frames {
@@ -80,15 +84,16 @@ fn together(bands: &[Vec<f32>], frames: Range<usize>) -> f32 {
         each += changes.clone().map(|change| change * change).sum::<f32>();
         all += changes.sum::<f32>().powi(2);
     }
-    // It is about one for noise, and a few times as much if an automatic gain moves all bands of it.
+    // The ratio is about 1 for noise, and a few times that if automatic gain control moves all
+    // bands of the noise together.
     ((all / each.max(f32::MIN_POSITIVE) - 4.0) / 3.0).clamp(0.0, 1.0)
 }
 
-/// Sums over half a second.
+/// Sums of products over half a second.
 struct Products {
-    /// Of both, for each number of frames by which the video is moved.
+    /// Cross products, one for each lag of the video in frames.
     moved: Vec<f32>,
-    /// Of each with itself.
+    /// The energy of each signal.
     own: [f32; 2],
 }
 
@@ -107,7 +112,7 @@ fn products(recording: &[Vec<f32>], video: &[Vec<f32>], reach: usize) -> Vec<Pro
             sums.own[0] += product(&recording[half.clone()], &recording[half.clone()]);
             sums.own[1] += product(video, video);
             for (moved, sum) in sums.moved.iter_mut().enumerate() {
-                // At the edges a few frames are missing.
+                // A few frames are missing at the edges.
                 let from = (half.start + moved).saturating_sub(reach);
                 *sum += product(&recording[from.min(frames)..], video);
             }
@@ -119,7 +124,7 @@ fn products(recording: &[Vec<f32>], video: &[Vec<f32>], reach: usize) -> Vec<Pro
         .collect()
 }
 
-/// The correlation over a stretch, where it is highest.
+/// The normalised correlation over a stretch, at the best lag.
 fn likeness(products: &[Products], weights: &[f32]) -> f32 {
     let sum = |value: &dyn Fn(&Products) -> f32| -> f32 {
         let parts = products.iter().zip(weights);

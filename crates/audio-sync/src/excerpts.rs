@@ -1,4 +1,4 @@
-//! Pure: the short parts of two sounds that are compared closely.
+//! Pure: selects the short excerpts of two signals that are compared sample by sample.
 
 #![allow(
     clippy::cast_possible_truncation,
@@ -12,20 +12,22 @@ use std::ops::Range;
 use crate::candidates::rivals;
 use crate::{Bands, Candidate, RATE};
 
-/// Samples of a part of the video, and of half of it: a second.
+/// Length of a video excerpt in samples (one second), and half of that.
 const LENGTH: u64 = RATE as u64;
 const HALF: u64 = LENGTH / 2;
-/// Most parts in which a candidate is compared: as many that are spread evenly as of the liveliest.
+/// Maximum number of excerpts for a candidate. Half are spread evenly; the rest are the most active
+/// ones.
 const MOST: usize = 14;
-/// Of those, the ones in which it is compared with another place.
+/// Maximum number of excerpts for each rival offset.
 const RIVAL_MOST: usize = 6;
-/// Most samples of all excerpts together: a minute.
+/// Maximum total length of all excerpts in samples: one minute.
 const SUM_MAX: u64 = 60 * RATE as u64;
-/// How far the exact place may be from the candidate, in samples: 50 ms, and as much as two clocks differ.
+/// Search radius around the candidate offset, in samples: 50 ms. The maximum clock drift is added
+/// to it.
 const REACH: u64 = 800;
 const DRIFT_MAX: f64 = 150e-6;
 
-/// Samples of both that are compared closely. All ranges lie within the sounds.
+/// Sample ranges of the recording and the video to cross-correlate. Both are within bounds.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Excerpt {
     pub recording: Range<u64>,
@@ -40,14 +42,14 @@ pub struct Heard {
     pub video: Vec<f32>,
 }
 
-/// The excerpts by which `candidate` is checked; at most a minute in sum.
+/// Selects the excerpts for verifying `candidate`, at most one minute in total.
 ///
-/// Some belong to other places that sound alike: a song may repeat its bars.
+/// Some excerpts are taken at rival offsets that sound similar, because a song can repeat its bars.
 pub fn excerpts(recording: &Bands, video: &Bands, candidate: &Candidate) -> Vec<Excerpt> {
     let parts = parts(recording, video, candidate.start);
     let others = rivals(recording, video, candidate);
     let at_rivals = others.into_iter().flat_map(|rival| {
-        // The same part of the video elsewhere in the recording, and the other way round.
+        // Pair the same video range with another part of the recording, and vice versa.
         let moved = candidate.start - rival.start;
         let parts = parts
             .iter()
@@ -70,7 +72,8 @@ pub fn excerpts(recording: &Bands, video: &Bands, candidate: &Candidate) -> Vec<
     excerpts.collect()
 }
 
-/// The part of the video that begins at sample `at`, if the recording has it wherever the exact place is.
+/// The excerpt that starts at sample `at` of the video; `None` if it is too short or the recording
+/// does not cover its whole search range.
 fn excerpt(recording: &Bands, video: &Bands, place: &Candidate, at: u64) -> Option<Excerpt> {
     let length = LENGTH.min(video.samples().checked_sub(at)?);
     if length < HALF {
@@ -85,7 +88,7 @@ fn excerpt(recording: &Bands, video: &Bands, place: &Candidate, at: u64) -> Opti
     })
 }
 
-/// Where the parts of the video begin, the liveliest first.
+/// Start samples of the video excerpts, most active first.
 fn parts(recording: &Bands, video: &Bands, start: i64) -> Vec<u64> {
     let place = Candidate {
         start,

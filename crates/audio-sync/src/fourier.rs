@@ -1,11 +1,11 @@
-//! Pure: Fourier transforms of one length.
+//! Pure: real-valued FFTs of a fixed length.
 
 use std::sync::Arc;
 
 use realfft::num_complex::Complex;
 use realfft::{ComplexToReal, RealFftPlanner, RealToComplex};
 
-/// Transforms `length` samples; all code that is generic over numbers is compiled here, once.
+/// Forward and inverse FFT of `length` samples. The generic FFT code is instantiated only here.
 #[derive(Clone)]
 pub(crate) struct Fourier {
     length: usize,
@@ -16,7 +16,7 @@ pub(crate) struct Fourier {
 }
 
 impl Fourier {
-    /// `length` is even.
+    /// `length` must be even.
     pub(crate) fn new(length: usize) -> Self {
         let mut planner = RealFftPlanner::<f32>::new();
         let forward = planner.plan_fft_forward(length);
@@ -35,12 +35,12 @@ impl Fourier {
         self.length
     }
 
-    /// Number of frequencies.
+    /// Number of frequency bins.
     pub(crate) fn bins(&self) -> usize {
         self.length / 2 + 1
     }
 
-    /// Writes the frequencies of `samples` into `spectrum`; missing samples are zeros.
+    /// Writes the FFT of `samples`, zero-padded to the full length, into `spectrum`.
     pub(crate) fn forward(
         &mut self,
         samples: impl Iterator<Item = f32>,
@@ -55,9 +55,10 @@ impl Fourier {
             .expect("the buffers have the planned lengths");
     }
 
-    /// Writes the samples of `spectrum`, which is used up.
+    /// Writes the inverse FFT of `spectrum` into `samples`. `spectrum` is overwritten.
     pub(crate) fn inverse(&mut self, spectrum: &mut [Complex<f32>], samples: &mut [f32]) {
-        // Rounding leaves a little there, where a real signal has nothing.
+        // The DC and Nyquist bins of a real signal have no imaginary part; clear any rounding
+        // error.
         spectrum[0].im = 0.0;
         spectrum[self.length / 2].im = 0.0;
         self.inverse

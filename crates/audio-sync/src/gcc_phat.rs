@@ -1,4 +1,4 @@
-//! Pure: how alike two short sounds are at each place.
+//! Pure: cross-correlates two audio excerpts (GCC-PHAT).
 
 #![allow(clippy::cast_precision_loss, reason = "few samples")]
 
@@ -7,19 +7,20 @@ use realfft::num_complex::Complex;
 use crate::RATE;
 use crate::fourier::Fourier;
 
-/// Frequencies that every microphone hears, in hertz.
+/// The frequency range that any microphone picks up, in hertz.
 const LOWEST: usize = 120;
 const HIGHEST: usize = 7000;
 
-/// How much of the energy of a frequency is left out: all of it with 1.
+/// Exponent of the PHAT weighting; 1 would discard the magnitude entirely.
 const PHASE: f32 = 0.8;
 
-/// Compares short sounds; keeps what it has planned.
+/// Cross-correlates excerpts and caches the FFT plan.
 #[derive(Default)]
 pub(crate) struct Comparison(Option<Fourier>);
 
 impl Comparison {
-    /// How alike both are where `video` begins at each sample of `recording`: squares with an average of one.
+    /// The squared correlation envelope for each lag of `video` within `recording`, normalised to a
+    /// mean of one.
     pub(crate) fn likeness(&mut self, recording: &[f32], video: &[f32]) -> Vec<f32> {
         let Some(places) = recording.len().checked_sub(video.len()) else {
             return Vec::new();
@@ -32,13 +33,15 @@ impl Comparison {
         let one = spectrum(fourier, recording);
         let other = spectrum(fourier, video);
         let bin = |frequency: usize| frequency * length / RATE as usize;
-        // Nearly only the phase counts, so that neither echoes nor hum hide the place; noise counts less.
+        // PHAT weighting keeps mostly the phase, so that reverberation and hum do not hide the
+        // peak. The remaining magnitude gives noisy bins less weight.
         let mut product = vec![Complex::default(); one.len()];
         for index in bin(LOWEST)..bin(HIGHEST).min(one.len() - 1) {
             let cross = one[index] * other[index].conj();
             product[index] = cross / cross.norm().max(1e-20).powf(PHASE);
         }
-        // The same a quarter of a turn later: together they do not depend on how a microphone turns phases.
+        // The Hilbert transform (a 90° phase shift). Adding the squares of both gives the envelope,
+        // which does not depend on a microphone's phase shift.
         let mut turned: Vec<_> = product
             .iter()
             .map(|bin| Complex::new(bin.im, -bin.re))

@@ -1,15 +1,16 @@
-//! Pure: finds the place of a video in sound that was recorded apart, by what both have heard.
+//! Pure: audio sync by waveform: aligns a video with separately recorded audio.
 //!
-//! The microphone of a camera hears the same as that of the recorder, but from further away, with other
-//! noise and at another volume, and its clock runs a little faster or slower.
-//! So both are compared in two steps, and sound is never in memory as a whole:
+//! The camera's microphone picks up the same scene as the recorder's, but from further away, with
+//! different noise and at a different level. Its clock also runs slightly faster or slower. The
+//! signals are compared in two steps, and neither is ever held in memory in full:
 //!
-//! 1. [`Listener`] keeps how the energy of each band changes, and [`places`] finds where that is alike,
-//!    and whether it is all the time: an edited film has only parts of a recording.
-//! 2. [`excerpts`] names short parts of both, and [`check`] finds the exact sample in them, and whether
-//!    the parts agree about it.
+//! 1. [`Listener`] computes the energy envelope of each frequency band. [`places`] cross-correlates
+//!    the envelopes to find candidate offsets, and measures whether they match throughout, because
+//!    an edited video contains only parts of a recording.
+//! 2. [`excerpts`] selects short excerpts of both signals. [`check`] cross-correlates them
+//!    (GCC-PHAT) to find the offset to the sample, and checks that they agree on it.
 //!
-//! A separate crate, because it is always compiled with optimisation.
+//! This is a separate crate so that it is always compiled with optimisation.
 
 #![deny(
     clippy::disallowed_methods,
@@ -32,5 +33,5 @@ pub use candidates::{Candidate, places};
 pub use excerpts::{Excerpt, Heard, excerpts};
 pub use refine::{Place, check};
 
-/// Samples per second of all sound that is compared.
+/// Sample rate of all audio passed to this crate, in hertz.
 pub const RATE: u32 = 16_000;

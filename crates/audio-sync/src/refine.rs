@@ -1,4 +1,4 @@
-//! Pure: the exact place of a video in a recording, on which short parts of both have to agree.
+//! Pure: refines a candidate offset to the sample and checks that the excerpts agree on it.
 
 #![allow(
     clippy::cast_possible_truncation,
@@ -12,53 +12,57 @@ use std::ops::Range;
 use crate::gcc_phat::Comparison;
 use crate::{Candidate, Excerpt, Heard};
 
-/// Fastest difference of two clocks.
+/// Maximum clock drift between camera and recorder: 150 ppm.
 const DRIFT_MAX: f64 = 150e-6;
-/// How little is known of the drift from short sounds: five samples, squared, are as likely as 50 millionths.
+/// Ridge term that pulls the drift towards zero for short videos. It is the squared ratio of a
+/// measurement error of 5 samples to a typical drift of 50 ppm.
 const DRIFT_DOUBT: f64 = 1e10;
-/// Samples by which a place may move: half a millisecond, or 17 centimetres.
+/// Tolerance around an offset, in samples: half a millisecond, in which sound travels 17 cm.
 const NEAR: usize = 8;
-/// Peaks of each part that are tried.
+/// Number of correlation peaks tried for each excerpt.
 const PEAKS: usize = 5;
-/// From here on a part hardly says more: a clap is like any other.
+/// Above this correlation an excerpt's score barely grows, because one clap resembles any other.
 const MUCH: f32 = 20.0;
-/// What a part says about any other place.
+/// Baseline score of an excerpt at an unrelated offset.
 const OTHERWISE: f32 = 3.5;
-/// What all parts have to say together if both heard the same, and if that is sure. Each part adds lines
-/// that are tried, so that chance says more.
+/// Total scores required for a plausible match and for a confident one. Both rise by `CHANCE` per
+/// excerpt, because each excerpt adds lines to try and so raises the best score reached by chance.
 const HEARD_MIN: f32 = 12.0;
 const SURE_MIN: f32 = 30.0;
 const CHANCE: f32 = 1.6;
-/// Parts that have to support a place that is sure, since a single sound is like others.
+/// Minimum number of supporting excerpts for a confident match. A single noise can resemble many
+/// others.
 const SUPPORT_MIN: usize = 4;
-/// What a part says if it supports a place.
+/// Minimum correlation at which an excerpt supports an offset.
 const SUPPORT: f32 = 8.0;
-/// How much more alike a sure place is than another one at which both are alike too, as a logarithm: in how
-/// many parts, and in sum. The bars of a song are repeated, and only what else is heard tells them apart.
+/// Margin by which a confident offset must beat a rival offset that also correlates: the log ratio
+/// per excerpt, the number of excerpts that must reach it, and the sum over all excerpts. The bars
+/// of a song repeat, and only the other audio tells them apart.
 const CLEAR: f32 = 0.5;
 const CLEAR_PARTS: usize = 2;
 const CLEAR_SUM: f32 = 1.5;
-/// If it is less alike in any part, neither may be right.
+/// If the log ratio of any excerpt is this low, both offsets may be wrong.
 const WORSE: f32 = -0.3;
-/// How alike the changes of both have to be wherever something is heard, in hundredths. Nearly all whole takes
-/// have at least 19; films of parts have at most 16, unless the other parts are very short.
+/// Minimum envelope correlation in every stretch that has audible content, in percent. Nearly all
+/// uncut takes reach 19. Edited videos reach at most 16, unless the material from other takes is
+/// very short.
 const LEAST_PERCENT: i32 = 17;
 
-/// Where a video begins in a recording.
+/// The alignment of a video with an audio recording.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Place {
-    /// Sample of the recording at which the video begins, exact at the middle of the video; negative if the
-    /// video began first.
+    /// Sample of the recording at which the video starts; negative if the video started first. With
+    /// clock drift, this offset is exact at the middle of the video.
     pub start: i64,
-    /// How much faster the clock of the recorder ran, in millionths.
+    /// How much faster the recorder's clock ran, in parts per million.
     pub drift_ppm: i32,
-    /// Whether it is right beyond doubt; otherwise a person has to say so.
+    /// Whether the match is confident. Otherwise a user has to confirm it.
     pub is_sure: bool,
-    /// How much the sound supports it, for comparison with other places.
+    /// Score of the match, for ranking it against other offsets.
     pub support: f32,
 }
 
-/// The exact place near `candidate`; `None` if the excerpts do not suggest that both heard the same.
+/// Finds the exact alignment near `candidate`; `None` if the excerpts do not match.
 pub fn check(candidate: &Candidate, heard: &[Heard]) -> Option<Place> {
     let mut comparison = Comparison::default();
     let mut fits = heard
@@ -90,13 +94,13 @@ pub fn check(candidate: &Candidate, heard: &[Heard]) -> Option<Place> {
     })
 }
 
-/// Where the video begins for the middle of the excerpt.
+/// The offset of the video in the recording, measured between the midpoints of the excerpt.
 fn offset(excerpt: &Excerpt) -> i64 {
     let twice = |range: &Range<u64>| (range.start + range.end).cast_signed();
     (twice(&excerpt.recording) - twice(&excerpt.video)) / 2
 }
 
-/// The line on which most parts agree.
+/// The offset and drift that the excerpts support best.
 struct Fit {
     parts: Vec<Part>,
     line: Line,
@@ -118,7 +122,7 @@ impl Fit {
         })
     }
 
-    /// What so much support is where chance has its part in it.
+    /// Raises the threshold `support` by the score that these excerpts can reach by chance.
     fn chance(&self, support: f32) -> f32 {
         support + CHANCE * self.parts.len() as f32
     }
@@ -139,19 +143,19 @@ impl Fit {
     }
 }
 
-/// How alike both are in one part.
+/// The cross-correlation of one excerpt.
 struct Part {
     excerpt: Excerpt,
-    /// Its middle, in samples from the middle of the video.
+    /// Midpoint of the excerpt, in samples from the middle of the video.
     at: f64,
-    /// Start of the video in the recording that the first likeness stands for.
+    /// The offset that corresponds to the first correlation value.
     first: f64,
     likeness: Vec<f32>,
-    /// The most around each place.
+    /// Sliding maximum of the correlation, with a radius of `NEAR` samples.
     near: Vec<f32>,
 }
 
-/// Where the video begins if its middle is meant, and how much later for each sample after that.
+/// A linear clock model: the offset at the middle of the video, and its change per sample.
 #[derive(Debug, Clone, Copy)]
 struct Line {
     start: f64,
@@ -175,7 +179,7 @@ impl Part {
         }
     }
 
-    /// Whether both have the same part of the video or of the recording.
+    /// Whether both excerpts cover the same range of the video or of the recording.
     fn is_beside(&self, other: &Self) -> bool {
         let middle = |range: &Range<u64>| range.start + range.end;
         let (one, other) = (&self.excerpt, &other.excerpt);
@@ -188,7 +192,7 @@ impl Part {
         near.copied().unwrap_or(OTHERWISE)
     }
 
-    /// The start of the video for which both are most alike near a line.
+    /// The offset of the highest correlation near `line`.
     fn summit(&self, line: Line) -> Option<f64> {
         let index = self.index(line)?;
         let near = index.saturating_sub(NEAR)..(index + NEAR + 1).min(self.likeness.len());
@@ -225,7 +229,7 @@ impl Part {
     }
 }
 
-/// The line through what the parts near `line` say.
+/// Refines `line` by a least-squares fit through the peaks of the excerpts that support it.
 fn exact(parts: &[Part], line: Line) -> Line {
     let supporting = parts.iter().filter(|part| part.likeness(line) >= SUPPORT);
     let points: Vec<(f64, f64)> = supporting
@@ -249,7 +253,7 @@ fn exact(parts: &[Part], line: Line) -> Line {
     }
 }
 
-/// What a part says if it is so much alike.
+/// Converts the correlation of an excerpt to a score, which grows logarithmically above `MUCH`.
 fn says(likeness: f32) -> f32 {
     if likeness > MUCH {
         MUCH * (1.0 + 0.1 * (likeness / MUCH).ln())
@@ -258,7 +262,8 @@ fn says(likeness: f32) -> f32 {
     }
 }
 
-/// Lines through peaks of two parts, and one for each peak if the clocks run alike.
+/// Candidate lines: one without drift through each peak, and one through each pair of peaks from
+/// different excerpts.
 fn lines(parts: &[Part]) -> impl Iterator<Item = Line> {
     let peaks: Vec<(f64, f64)> = parts
         .iter()

@@ -5,14 +5,14 @@
 
 use super::taps::{TAPS, WEIGHT_BITS, taps};
 
-/// Output samples whose input is loaded at once, and the bytes of that input.
+/// Number of output samples whose input is loaded at once, and the size of that input in bytes.
 const GROUP: usize = 4;
 const WINDOW: usize = 16;
 /// Output samples of two groups, which are computed together.
 const BLOCK: usize = 2 * GROUP;
 const PAIRS: usize = TAPS / 2;
 const ROUNDING: i32 = 1 << (WEIGHT_BITS - 1);
-/// A shuffle writes zero for this index.
+/// A shuffle index that produces a zero byte.
 const ZERO: u8 = 0x80;
 
 /// Horizontal scaler from one width to another.
@@ -34,7 +34,7 @@ struct Block {
 }
 
 impl HorizontalScaler {
-    /// Bytes after the end of an input line that are read, and have no effect.
+    /// Bytes past the end of an input line that are read but do not affect the result.
     pub(super) const PADDING: usize = WINDOW;
 
     /// `None` for upscaling, or if an output sample needs too many input samples.
@@ -54,7 +54,7 @@ impl HorizontalScaler {
         self.scale_with(to, |block| block.samples(from));
     }
 
-    /// The same with AVX2.
+    /// [`Self::scale`] with AVX2.
     #[cfg(target_arch = "x86_64")]
     #[target_feature(enable = "avx2")]
     pub(super) fn scale_avx2(&self, from: &[u8], to: &mut [u8]) {

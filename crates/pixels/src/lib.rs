@@ -1,7 +1,7 @@
-//! Pure: arithmetic on video frames: scaling, and finding them in another cut of a film.
+//! Pure: frame processing: scaling, and matching frames between versions of a video.
 //!
-//! A separate crate, because it is always compiled with optimisation: otherwise a test that renders
-//! a second of video would take a minute.
+//! This is a separate crate so that it is always compiled with optimisation. Otherwise a test that
+//! renders one second of video would take a minute.
 
 #![deny(
     clippy::disallowed_methods,
@@ -146,7 +146,8 @@ mod tests {
             ((192, 108), (128, 72)),
             ((128, 72), (64, 36)),
             ((256, 144), (192, 108)),
-            // Without a short pattern: the chroma of 720p, 480p and 360p.
+            // Ratios whose filter phases do not repeat quickly: the chroma planes of 720p, 480p and
+            // 360p.
             ((640, 36), (427, 24)),
             ((427, 24), (320, 18)),
             // A widescreen frame, whose height is rounded to an even number.
@@ -178,7 +179,7 @@ mod tests {
             height: 1,
             stride: width,
         };
-        // Waves of 12 samples, which are 4 in the smallest rendition.
+        // A sine wave with a period of 12 samples, which becomes 4 in the smallest rendition.
         let wave = [128, 178, 215, 228, 215, 178, 128, 78, 41, 28, 41, 78];
         let mut line: Vec<u8> = wave.repeat(160);
         let mut scaler = Scaler::default();

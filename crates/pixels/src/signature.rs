@@ -1,24 +1,24 @@
-//! Pure: signatures: what frames show, in 32 bytes that survive grading, scaling and encoding.
+//! Pure: 32-byte frame signatures that survive grading, scaling and encoding.
 
 const COLUMNS: usize = 4;
-/// Twice as fine as the columns: black bars are mostly at the top and the bottom.
+/// Twice the number of columns, because black bars are usually at the top and bottom.
 const ROWS: usize = 8;
 pub(crate) const CELLS: usize = COLUMNS * ROWS;
-/// Brightest pixel of a black bar after encoding.
+/// Maximum luma of a pixel in a black bar after encoding.
 const BLACK_MAX: u8 = 36;
-/// Share of brighter pixels in a line that still belongs to a bar: there may be text in it.
+/// Maximum percentage of brighter pixels in a line of a bar, which can contain text.
 const TEXT_PERCENT: usize = 40;
 /// Luma of black.
 const BLACK: f32 = 16.0;
-/// Cells of which less is outside the bars say nothing about the picture.
+/// A cell is ignored unless more than this fraction of it is outside the bars.
 const SEEN_MIN: f32 = 0.6;
 
 /// Mean luma of each cell of a grid over the frame, row by row.
 pub type Signature = [u8; CELLS];
-/// The same, to calculate with.
+/// A signature as floats.
 pub(crate) type Cells = [f32; CELLS];
 
-/// Height and width of the black bars in all frames, in thousandths of the frame.
+/// Sizes of the black bars common to all frames, in thousandths of the frame's height or width.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Bars {
     pub top: u16,
@@ -27,16 +27,16 @@ pub struct Bars {
     pub right: u16,
 }
 
-/// The signatures of a film, or of a part of it.
+/// The signatures of a video, or of part of one.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Signatures {
     pub frames: Vec<Signature>,
-    /// `None` if all is black.
+    /// `None` if every frame is black.
     pub bars: Option<Bars>,
 }
 
 impl Signatures {
-    /// Adds the part that follows.
+    /// Appends the next part of the video.
     pub fn append(&mut self, mut next: Self) {
         self.frames.append(&mut next.frames);
         self.bars = match (self.bars, next.bars) {
@@ -51,13 +51,13 @@ impl Signatures {
     }
 }
 
-/// Reads the signatures of frames of one size.
+/// Computes signatures for frames of a fixed size.
 #[derive(Debug)]
 pub struct Reader {
     width: usize,
     height: usize,
     signatures: Vec<Signature>,
-    /// Whether any frame had a picture there.
+    /// For each row and column of pixels, whether it was outside the black bars in any frame.
     rows: Vec<bool>,
     columns: Vec<bool>,
 }
@@ -145,7 +145,7 @@ impl Bars {
         self.seen(cell) > SEEN_MIN
     }
 
-    /// Share of a cell that is outside the bars.
+    /// The fraction of a cell that is outside the bars.
     fn seen(self, cell: usize) -> f32 {
         let [x, y] = [cell % COLUMNS, cell / COLUMNS];
         let span = |at: usize, count: usize, first: u16, last: u16| {
@@ -158,7 +158,7 @@ impl Bars {
     }
 }
 
-/// The frames without the black of the bars in the means of their cells.
+/// Removes the contribution of the black bars from the mean of each cell.
 pub(crate) fn without_bars(frames: &[Signature], bars: Bars) -> Vec<Cells> {
     let mut seen = [1.0; CELLS];
     for (cell, seen) in seen.iter_mut().enumerate() {
@@ -174,7 +174,7 @@ pub(crate) fn without_bars(frames: &[Signature], bars: Bars) -> Vec<Cells> {
     frames.iter().map(clean).collect()
 }
 
-/// The frames with the picture between the bars spread over the whole grid.
+/// Stretches the image between the bars over the whole grid.
 pub(crate) fn spread(frames: &[Signature], bars: Bars) -> Vec<Cells> {
     let frames = without_bars(frames, bars);
     if bars == Bars::default() {
@@ -195,12 +195,12 @@ pub(crate) fn spread(frames: &[Signature], bars: Bars) -> Vec<Cells> {
     frames.into_iter().map(spread).collect()
 }
 
-/// Where the centre of cell `at` of `count` between two bars is in the frame: the cell before it, and
-/// how far it is from the centre of that cell to the next one's.
+/// Maps the centre of cell `at`, in a grid of `count` cells between two bars, to the full frame.
+/// Returns the preceding cell and the interpolation weight of the next one.
 fn between(at: usize, count: usize, first: u16, last: u16) -> (usize, f32) {
     let all = small(count);
     let (first, last) = (f32::from(first) / 1000.0, f32::from(last) / 1000.0);
-    // The cells at the edges that are mostly black are no part of the picture.
+    // Exclude edge cells that are mostly black.
     let lowest = (first * all + 0.7).floor();
     let highest = (((1.0 - last) * all - 0.7).ceil() - 1.0).max(lowest);
     let centre = (first + (small(at) + 0.5) / all * (1.0 - first - last)) * all;
@@ -210,7 +210,7 @@ fn between(at: usize, count: usize, first: u16, last: u16) -> (usize, f32) {
     (cell, place - small(cell))
 }
 
-/// A number of cells.
+/// Converts a cell count or index to a float.
 fn small(count: usize) -> f32 {
     f32::from(u8::try_from(count).unwrap_or(u8::MAX))
 }

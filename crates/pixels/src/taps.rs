@@ -5,7 +5,7 @@ pub(super) const TAPS: usize = 8;
 /// Fractional bits of a weight.
 pub(super) const WEIGHT_BITS: i32 = 14;
 
-/// Filter tap: an input sample, by a position that may lie outside the row, and its weight.
+/// A filter tap: the position of an input sample, which can be outside the row, and its weight.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Tap {
     pub(super) sample: i64,
@@ -50,11 +50,11 @@ pub(super) fn taps(at: u32, old: u32, new: u32) -> Option<[Tap; TAPS]> {
     Some(taps)
 }
 
-/// Samples that [`cubic`] covers on each side.
+/// Radius of [`cubic`] in samples.
 pub(super) const REACH: f64 = 2.0;
 
-/// The cubic kernel of Keys with a = -0.75, which is about as sharp as Lanczos with two thirds of its
-/// taps. Catmull-Rom (a = -0.5) blurs visibly where each rendition is scaled from the one above it.
+/// The Keys cubic kernel with a = -0.75, which is about as sharp as Lanczos with two thirds of the
+/// taps. Catmull-Rom (a = -0.5) blurs visibly when each rendition is scaled from the one above it.
 pub(super) fn cubic(x: f64) -> f64 {
     const A: f64 = -0.75;
     let x = x.abs();

@@ -35,7 +35,7 @@ pub(super) fn weighted_sum(to: &mut [u8], from: [&[i16]; TAPS], weights: [i16; T
     }
 }
 
-/// The same with AVX2 intrinsics, because the compiler does not always vectorise the loop.
+/// [`weighted_sum`] with AVX2 intrinsics, because the compiler does not always vectorise the loop.
 #[cfg(target_arch = "x86_64")]
 #[target_feature(enable = "avx2")]
 pub(super) fn weighted_sum_avx2(to: &mut [u8], from: [&[i16]; TAPS], weights: [i16; TAPS]) {

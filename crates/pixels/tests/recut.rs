@@ -1,7 +1,6 @@
-//! Cuts real footage into films, cuts, grades and encodes them anew, and looks for the pictures of notes
-//! in the new version.
+//! Tests that comments find their frames in re-edited, regraded and re-encoded real footage.
 //!
-//! `make recut-test` fetches the footage; it is too large for the repository.
+//! `make recut-test` fetches the footage, which is too large for the repository.
 
 use std::collections::BTreeMap;
 use std::io::{Read as _, Write as _};
@@ -13,16 +12,16 @@ use pixels::signature::{Reader, Signatures};
 
 const WIDTH: usize = 320;
 const HEIGHT: usize = 180;
-/// I420.
+/// Size of an I420 frame.
 const FRAME_BYTES: usize = WIDTH * HEIGHT * 3 / 2;
 const RATE: u32 = 24;
 const NOTES: usize = 60;
-/// Right pictures, of a hundred notes.
+/// Minimum percentage of comments that must land on the correct frame.
 const RIGHT_PERCENT: usize = 95;
-/// Frames between which nobody sees a difference: mean of the pixels, in hundredths.
+/// Frames look identical below this mean absolute luma difference, in hundredths of a code value.
 const SAME_MAX: usize = 150;
 
-/// Shots of the footage: file, first frame, and the one after the last.
+/// The shots in the footage: file, first frame and exclusive end frame.
 const SHOTS: [(&str, usize, usize); 17] = [
     ("bunny.mp4", 30, 230),
     ("bunny.mp4", 250, 335),
@@ -43,7 +42,7 @@ const SHOTS: [(&str, usize, usize); 17] = [
     ("cup.mp4", 120, 200),
 ];
 
-/// What is done to the new version beside its cut: name, filters, frames per second.
+/// Changes applied to the new version besides the edit: name, FFmpeg filters and frame rate.
 const LOOKS: [(&str, &str, u32); 8] = [
     ("none", "null", RATE),
     (
@@ -77,7 +76,7 @@ struct Piece {
     end: usize,
 }
 
-/// Numbers that are the same in every run (xorshift).
+/// Deterministic pseudo-random numbers (xorshift).
 struct Random(u64);
 
 impl Random {
@@ -89,13 +88,13 @@ impl Random {
     }
 }
 
-/// How often something became of a note.
+/// Counts of the outcomes for comments.
 #[derive(Debug, Default)]
 struct Count {
     notes: usize,
     right: usize,
     unsure: usize,
-    /// Wrong, and said to be certain.
+    /// Wrong matches that were reported as confident.
     misleading: usize,
 }
 
@@ -143,7 +142,8 @@ fn one_film(shots: &[Shot], random: &mut Random, filter: &str, rate: u32) -> Cou
         });
         let is_right = match found {
             None => !is_there,
-            // The nearest frame of a shot that was trimmed, as long as it is called doubtful.
+            // The nearest frame of a trimmed shot is acceptable if the match is reported as
+            // uncertain.
             Some(found) if !is_there && !is_sure => {
                 found.0 == wanted.0 && found.1.abs_diff(wanted.1) <= 13
             }
@@ -157,7 +157,7 @@ fn one_film(shots: &[Shot], random: &mut Random, filter: &str, rate: u32) -> Cou
     count
 }
 
-/// A film, and another cut of it.
+/// Generates an edit and a revised version of it.
 fn versions(shots: &[Shot], random: &mut Random) -> (Vec<Piece>, Vec<Piece>) {
     let mut order: Vec<usize> = (0..shots.len()).collect();
     for last in (1..order.len()).rev() {
@@ -171,7 +171,7 @@ fn versions(shots: &[Shot], random: &mut Random) -> (Vec<Piece>, Vec<Piece>) {
         let end = length - random.below(length / 4);
         old.push(Piece { shot, start, end });
     }
-    // As in a dialogue: later in the same take, after another shot.
+    // As in a dialogue scene, return to a later part of the same take after another shot.
     let long = old.iter().position(|piece| piece.end - piece.start > 90);
     let long = long.expect("there are several");
     let second = usize::midpoint(old[long].start, old[long].end);
@@ -207,7 +207,7 @@ fn versions(shots: &[Shot], random: &mut Random) -> (Vec<Piece>, Vec<Piece>) {
     (old, new)
 }
 
-/// The shot and its frame that a film shows at `frame`.
+/// The source shot and frame at position `frame` of an edit.
 fn source(film: &[Piece], frame: u64) -> Option<(usize, usize)> {
     let mut rest = usize::try_from(frame).ok()?;
     for piece in film {
@@ -259,7 +259,7 @@ fn decoded(file: &Path, filter: &str) -> Shot {
     frames.map(<[u8]>::to_vec).collect()
 }
 
-/// Encodes a film like a small rendition, and reads what it shows.
+/// Encodes an edit like a small rendition, then decodes it and computes its signatures.
 fn signatures(shots: &[Shot], film: &[Piece], filter: &str) -> Signatures {
     let rate = RATE.to_string();
     let size = format!("{WIDTH}x{HEIGHT}");

@@ -2,15 +2,15 @@
 
 use crate::tables::Codebook;
 
-/// What takes codewords.
+/// A sink for codewords.
 pub(crate) trait Bits {
-    /// Appends the lowest `count` bits of `value`; there are no others. At most 32 at once.
+    /// Appends the lowest `count` bits of `value`, at most 32. All higher bits must be zero.
     fn put(&mut self, value: u32, count: u32);
 
-    /// Ends a plane, which fills whole bytes.
+    /// Pads to a byte boundary at the end of a plane.
     fn align(&mut self);
 
-    /// Appends `value`, of at most 16 bits, in `codebook`.
+    /// Appends the codeword for `value`, which has at most 16 bits.
     #[inline(always)]
     #[expect(clippy::cast_possible_truncation, reason = "the value has 16 bits")]
     fn code(&mut self, codebook: Codebook, value: usize) {
@@ -28,7 +28,8 @@ pub(crate) trait Bits {
         } else {
             let rest = value - rice_values + (1 << golomb_order);
             let digits = 32 - rest.leading_zeros();
-            // As many zeros more than the longest Rice prefix as there are digits above the least.
+            // Exp-Golomb code: the leading zeros are those of the longest Rice prefix, plus one for
+            // each bit beyond the Golomb order.
             self.put(rest, prefix_max + digits - golomb_order + digits);
         }
     }
@@ -50,7 +51,7 @@ impl Bits for BitCount {
     }
 }
 
-/// Appends bits to bytes.
+/// Appends bits to a byte vector.
 #[derive(Debug)]
 pub(crate) struct BitWriter<'a> {
     bytes: &'a mut Vec<u8>,

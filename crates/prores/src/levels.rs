@@ -1,4 +1,4 @@
-//! Pure: quantised coefficients, and how they are coded.
+//! Pure: quantises DCT coefficients and entropy-codes them.
 
 use std::ops::Range;
 
@@ -8,16 +8,16 @@ use crate::slice::{MACROBLOCKS_MAX, Slice};
 use crate::tables::{DC, FIRST_DC, LEVEL, RUN};
 use crate::transform::Lanes;
 
-/// Numbers are rounded up from `1 - ROUNDING` on. At the same size of a frame, this has a better SSIM
-/// than to round up from a half on.
+/// Rounding offset of the dead-zone quantiser: fractions of at least `1 - ROUNDING` round up. For
+/// the same frame size in bytes, this gives a better SSIM than rounding to nearest.
 const ROUNDING: f32 = 0.36;
 
-/// The coefficients of a slice, in the order in which they are coded.
+/// The quantised coefficients of a slice, in scan order.
 #[derive(Debug)]
 pub(crate) struct Levels {
-    /// One for each frequency, with a number for each block.
+    /// One row per frequency, with one coefficient per block.
     rows: [[i16; MACROBLOCKS_MAX * 8]; 64],
-    /// For each row a bit for each number that is not 0, the first one lowest.
+    /// For each row, a bitmask of its non-zero coefficients; bit 0 is the first block.
     present: [u64; 64],
 }
 
@@ -31,7 +31,7 @@ impl Default for Levels {
 }
 
 impl Levels {
-    /// Takes the coefficients of `slice`.
+    /// Quantises the coefficients of `slice`.
     #[inline(always)]
     pub(crate) fn quantise(&mut self, slice: &Slice, quantiser: &Quantiser) {
         let luma_blocks = slice.macroblocks() * 4;
@@ -46,7 +46,7 @@ impl Levels {
                 } else if first >= luma_blocks {
                     [chroma; 8]
                 } else {
-                    // Only a single macroblock has both in one group.
+                    // Only a slice of one macroblock has luma and chroma in the same group.
                     [luma, luma, luma, luma, chroma, chroma, chroma, chroma]
                 };
                 let levels = quantised(group[usize::from(*position)], factors, rounding);
@@ -87,14 +87,15 @@ impl Levels {
         bits.align();
     }
 
-    /// Codes the DC coefficient of each block, as its difference to that of the block before.
+    /// Codes the DC coefficient of each block as its difference from that of the previous block.
     #[inline(always)]
     fn code_dc(&self, blocks: &Range<usize>, bits: &mut impl Bits) {
         let (mut codebook, mut before, mut falls) = (FIRST_DC, 0, false);
         for (number, dc) in self.rows[0][blocks.clone()].iter().enumerate() {
             let dc = isize::from(*dc);
             let difference = dc - before;
-            // A positive number goes on in the direction of the one before.
+            // The sign is relative: a positive value continues in the direction of the previous
+            // difference.
             let onwards = if falls { -difference } else { difference };
             let code = onwards.unsigned_abs() * 2 - usize::from(onwards < 0);
             bits.code(codebook, code);
@@ -109,7 +110,7 @@ impl Levels {
     }
 }
 
-/// `values` times `factors`, rounded up from `1 - rounding` on.
+/// Multiplies `values` by `factors`, and rounds up fractions of at least `1 - rounding`.
 #[inline(always)]
 #[expect(
     clippy::cast_possible_truncation,
@@ -117,8 +118,8 @@ impl Levels {
     reason = "coefficients have 13 bits at most"
 )]
 fn quantised(values: Lanes, factors: Lanes, rounding: f32) -> [i16; 8] {
-    // Floats of this size have no digits behind the point: adding it rounds, and the lowest bits are
-    // the integer. Compilers do not vectorise a cast, because it checks the range.
+    // A float of 2^23 has no fractional bits, so adding it rounds and leaves the integer in the
+    // lowest bits. A cast would not be vectorised, because it checks the range.
     const WHOLE: f32 = 8_388_608.0;
     std::array::from_fn(|lane| {
         let size = values[lane].abs() * factors[lane] + (rounding - 0.5) + WHOLE;
@@ -127,7 +128,7 @@ fn quantised(values: Lanes, factors: Lanes, rounding: f32) -> [i16; 8] {
     })
 }
 
-/// A bit for each number that is not 0, the first one lowest.
+/// A bitmask of the non-zero levels; bit 0 is the first.
 #[inline(always)]
 fn not_zero(levels: [i16; 8]) -> u64 {
     let flags = u64::from_le_bytes(levels.map(|level| u8::from(level != 0)));

@@ -27,14 +27,14 @@ use picture::{Picture, Plane};
 use slice::Slice;
 use tables::{LT, Matrices, PROXY};
 
-/// How many bits a frame may have, and which details go first.
+/// The ProRes profile, which sets the target bit rate and the quantisation matrices.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Profile {
     Proxy,
     Lt,
 }
 
-/// In which order the lines of a frame were recorded.
+/// Whether frames are progressive or interlaced, and their field order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Scan {
     Progressive,
@@ -42,26 +42,27 @@ pub enum Scan {
     BottomFieldFirst,
 }
 
-/// What all frames of a video have in common.
+/// Properties shared by all frames of a video.
 #[derive(Debug, Clone, Copy)]
 pub struct Format {
     pub profile: Profile,
     pub width: u16,
     pub height: u16,
     pub scan: Scan,
-    /// Primaries, transfer and matrix by ITU-T H.273.
+    /// Colour primaries, transfer characteristics and matrix coefficients (ITU-T H.273).
     pub colour: [u8; 3],
 }
 
-/// Samples of luma or chroma: 10 bits in 16, little-endian. Lines start `stride` bytes apart.
+/// A luma or chroma plane of 10-bit samples in little-endian 16-bit words. Lines start `stride`
+/// bytes apart.
 #[derive(Debug, Clone, Copy)]
 pub struct Samples<'a> {
     pub bytes: &'a [u8],
     pub stride: usize,
 }
 
-/// Encoder for one frame after the other. The same frame always gives the same bytes, whatever came
-/// before it.
+/// Encodes one frame at a time. The output for a frame is deterministic and does not depend on
+/// earlier frames.
 #[derive(Debug)]
 pub struct Encoder {
     format: Format,
@@ -90,8 +91,8 @@ impl Encoder {
         }
     }
 
-    /// Encodes a frame of luma and two chroma planes, which have half its columns. `None` if there
-    /// are fewer samples than the frame has.
+    /// Encodes a frame from a luma plane and two half-width chroma planes. Returns `None` if a
+    /// plane is too small.
     pub fn encode(&mut self, samples: [Samples<'_>; 3]) -> Option<Vec<u8>> {
         #[cfg(target_arch = "x86_64")]
         if std::arch::is_x86_feature_detected!("avx2") {
@@ -112,7 +113,7 @@ impl Encoder {
     #[inline(always)]
     fn encode_frame<'a>(&mut self, samples: [Samples<'a>; 3]) -> Option<Vec<u8>> {
         let [width, height] = [self.format.width, self.format.height].map(usize::from);
-        // Each field is a picture of its own.
+        // Each field is coded as a separate picture.
         let first_lines: &[usize] = match self.format.scan {
             Scan::Progressive => &[0],
             Scan::TopFieldFirst => &[0, 1],
@@ -138,7 +139,7 @@ impl Encoder {
         Some(frame)
     }
 
-    /// The header of a frame, whose size is added at its end.
+    /// The frame header. The frame size in it is filled in after encoding.
     fn header(&self) -> Vec<u8> {
         const CHROMA_422: u8 = 2 << 6;
         const BYTES: u16 = 20 + 2 * 64;
@@ -152,14 +153,14 @@ impl Encoder {
         header.extend(b"icpf");
         header.extend(BYTES.to_be_bytes());
         header.extend([0, 0]);
-        // The encoder. Some edit software takes files of an unknown one for damaged.
+        // Encoder identifier. Some NLEs treat files from an unknown encoder as damaged.
         header.extend(b"apl0");
         header.extend(self.format.width.to_be_bytes());
         header.extend(self.format.height.to_be_bytes());
-        // The shape of a pixel and the frame rate are in the container.
+        // The pixel aspect ratio and frame rate are left to the container.
         header.extend([CHROMA_422 | scan << 2, 0]);
         header.extend(self.format.colour);
-        // No alpha, but both matrices.
+        // No alpha channel; both quantisation matrices follow.
         header.extend([0x40, 0, 0b11]);
         header.extend(matrices.luma);
         header.extend(matrices.chroma);
@@ -179,7 +180,7 @@ mod tests {
         colour: [9, 16, 9],
     };
 
-    /// Grey planes of 50 and 25 columns, with as many lines.
+    /// Grey planes that are 50, 25 and 25 samples wide and `lines` high.
     fn grey(lines: usize) -> [Vec<u8>; 3] {
         [50, 25, 25].map(|columns| 512_u16.to_le_bytes().repeat(columns * lines))
     }
@@ -197,7 +198,7 @@ mod tests {
         assert_eq!(frame[16..20], [0, 50, 0, 34]);
         assert_eq!(frame[20], 0b1000_1000);
         assert_eq!(frame[22..25], [9, 16, 9]);
-        // Each field has 17 lines, so two rows, and each of them a slice of four macroblocks.
+        // Each field has 17 lines, so two macroblock rows, each with one slice of four macroblocks.
         let picture = &frame[8 + 148..];
         assert_eq!(picture[5..8], [0, 2, 3 << 4]);
     }

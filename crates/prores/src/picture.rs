@@ -1,4 +1,4 @@
-//! Pure: a progressive frame or a field, and its slices.
+//! Pure: encodes a picture, the ProRes term for a progressive frame or a field, as slices.
 
 use crate::bits::BitWriter;
 use crate::quantiser::Quantiser;
@@ -6,7 +6,7 @@ use crate::slice::{MACROBLOCK, MACROBLOCKS_MAX, Place};
 use crate::tables::{INTERLACED_SCAN, PROGRESSIVE_SCAN};
 use crate::{Encoder, Profile, Samples};
 
-/// Luma or chroma of a picture.
+/// A luma or chroma plane of a picture.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Plane<'a> {
     bytes: &'a [u8],
@@ -16,20 +16,20 @@ pub(crate) struct Plane<'a> {
     height: usize,
 }
 
-/// What is encoded as one: all lines of a frame, or every second one.
+/// The unit of encoding: a progressive frame, or one field of an interlaced frame.
 #[derive(Debug)]
 pub(crate) struct Picture<'a> {
     pub(crate) planes: [Plane<'a>; 3],
     pub(crate) places: Vec<Place>,
     pub(crate) profile: Profile,
     pub(crate) scan: &'static [u8; 64],
-    /// Macroblocks of the frame.
+    /// Number of macroblocks in the whole frame.
     pub(crate) macroblocks: usize,
 }
 
 impl<'a> Plane<'a> {
-    /// The lines of `samples` from the first of `lines` on, in steps of the second. `None` if some
-    /// are missing.
+    /// A view of every `step`th line of `samples`, starting at line `first`. Returns `None` if the
+    /// buffer is too small.
     pub(crate) fn new(
         samples: Samples<'a>,
         (width, height): (usize, usize),
@@ -46,8 +46,8 @@ impl<'a> Plane<'a> {
         is_complete.then_some(plane)
     }
 
-    /// Writes samples of a line, from column `left` on, with mid-grey as 0. Beyond the edges the last
-    /// line and column are repeated.
+    /// Copies a line into `samples`, starting at column `left` and centred on zero. The last line
+    /// and column are repeated beyond the edges.
     #[inline(always)]
     pub(crate) fn line(&self, line: usize, left: usize, samples: &mut [f32]) {
         let value = |bytes: &[u8; 2]| f32::from(u16::from_le_bytes(*bytes)) - 512.0;
@@ -63,7 +63,7 @@ impl<'a> Plane<'a> {
 }
 
 impl<'a> Picture<'a> {
-    /// One of `count` pictures of a frame.
+    /// Creates one of the `count` pictures of a frame.
     pub(crate) fn new(planes: [Plane<'a>; 3], profile: Profile, count: usize) -> Self {
         let [columns, rows] =
             [planes[0].width, planes[0].height].map(|samples| samples.div_ceil(MACROBLOCK));
@@ -108,7 +108,7 @@ impl Encoder {
     ) -> Option<()> {
         const HEADER_BYTES: u8 = 8;
         const SLICE_HEADER_BYTES: u8 = 6;
-        /// Its binary logarithm, in the upper half.
+        /// Log2 of the slice width in macroblocks, in the upper four bits.
         const WIDEST_SLICE: u8 = 3 << 4;
         let scales = self.choose_scales(picture);
         let quantisers =

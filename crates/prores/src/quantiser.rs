@@ -1,9 +1,9 @@
-//! Pure: what coefficients are multiplied with to become small numbers.
+//! Pure: quantisation factors for DCT coefficients.
 
 use crate::picture::Picture;
 use crate::transform::SCALE;
 
-/// Factors in the order in which coefficients are coded.
+/// Reciprocal quantiser step sizes, in scan order.
 #[derive(Debug)]
 pub(crate) struct Quantiser {
     pub(crate) luma: [f32; 64],
@@ -12,9 +12,9 @@ pub(crate) struct Quantiser {
 }
 
 impl Quantiser {
-    /// Divides by the matrices of the profile, times `scale`.
+    /// Builds factors that divide by the profile's quantisation matrices times `scale`.
     pub(crate) fn new(picture: &Picture<'_>, scale: u8) -> Self {
-        // From 129 on, scales lie four apart.
+        // Above 128, each index step increases the scale by four.
         let scale = match scale {
             0..=128 => u16::from(scale),
             _ => (u16::from(scale) - 96) * 4,

@@ -1,4 +1,4 @@
-//! Pure: how finely a picture is quantised, so that it gets the size that its profile stands for.
+//! Pure: rate control: chooses quantiser scales that meet the profile's target size.
 
 use crate::bits::BitCount;
 use crate::levels::Levels;
@@ -9,30 +9,30 @@ use crate::{Encoder, Profile};
 
 /// The coarsest scale.
 const SCALE_MAX: u8 = 224;
-/// The size of a picture is estimated from at least so many slices.
+/// Minimum number of slices sampled to estimate the size of a picture.
 const SAMPLE: usize = 96;
 
-/// Two neighbouring scales, which together fill the room that a picture has.
+/// Two adjacent scales, mixed so that a picture fills its bit budget.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Scales {
     pub(crate) fine: u8,
     pub(crate) coarse: u8,
-    /// How many of 256 slices have the fine one.
+    /// Number of slices out of 256 that use the fine scale.
     share: u64,
 }
 
 impl Scales {
-    /// Whether slice `number` has the fine scale. Such slices lie evenly among the others.
+    /// Whether slice `number` uses the fine scale. Such slices are evenly distributed.
     pub(crate) fn is_fine(self, number: u64) -> bool {
         (number + 1) * self.share / 256 > number * self.share / 256
     }
 
-    /// The finest scales from `finest` on with which `size` is no more than `wanted`.
+    /// Finds the finest scales, starting at `finest`, for which `size` does not exceed `wanted`.
     #[inline(always)]
     fn choose(finest: u8, wanted: u64, mut size: impl FnMut(u8) -> u64) -> Self {
         let mut fine = (finest, size(finest));
         let mut coarse = fine;
-        // Most pictures need a scale near the finest, so the steps begin small.
+        // Exponential search, because most pictures need a scale near the finest.
         let mut step = 1;
         while coarse.1 > wanted && coarse.0 < SCALE_MAX {
             fine = coarse;
@@ -59,7 +59,7 @@ impl Scales {
 }
 
 impl Profile {
-    /// The finest scale, also of pictures that would have room for a finer one.
+    /// The finest scale used, even if the bit budget would allow a finer one.
     fn finest(self) -> u8 {
         match self {
             Self::Proxy => 4,
@@ -67,7 +67,7 @@ impl Profile {
         }
     }
 
-    /// Bits for each macroblock of a frame: small frames get more.
+    /// The bit budget per macroblock. Small frames get more.
     fn bits(self, macroblocks: usize) -> usize {
         let size = [1620, 2700, 6075].partition_point(|largest| *largest < macroblocks);
         match self {
@@ -78,14 +78,14 @@ impl Profile {
 }
 
 impl Encoder {
-    /// The scales with which `picture` gets the size that its profile stands for.
+    /// Chooses the scales with which `picture` meets its profile's target size.
     #[inline(always)]
     pub(crate) fn choose_scales(&mut self, picture: &Picture<'_>) -> Scales {
         let step = (picture.places.len() / SAMPLE).max(1);
         self.sample.clear();
         let mut macroblocks = 0;
         for place in &picture.places {
-            // Each row begins elsewhere; otherwise these would be a few columns.
+            // Stagger the rows, so that the sample does not cover just a few columns.
             if (place.column / MACROBLOCKS_MAX + place.row * 3).is_multiple_of(step) {
                 self.slice.load(&picture.planes, *place);
                 self.sample.push((*self.slice).clone());
@@ -100,10 +100,10 @@ impl Encoder {
     }
 }
 
-/// Bits of `slices`.
+/// The coded size of `slices` in bits.
 #[inline(always)]
 fn size(slices: &[Slice], quantiser: &Quantiser, levels: &mut Levels) -> u64 {
-    /// The header of a slice, and its size in that of the picture.
+    /// The slice header plus the slice's entry in the picture's slice table.
     const HEADER_BITS: u64 = 8 * 8;
     let mut count = BitCount::default();
     for slice in slices {
@@ -128,7 +128,7 @@ mod tests {
             coarse,
             share,
         };
-        // Enough for the finest.
+        // The budget allows the finest scale.
         assert_eq!(choose(30_000), scales(4, 4, 0));
         // Between 8000 and 7272.
         assert_eq!(choose(7_636), scales(10, 11, 128));

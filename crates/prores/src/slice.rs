@@ -5,9 +5,9 @@ use std::ops::Range;
 use crate::picture::Plane;
 use crate::transform::{Blocks, transform};
 
-/// Macroblocks of a slice, unless the picture ends before.
+/// Macroblocks per slice. Slices at the right edge can be narrower.
 pub(crate) const MACROBLOCKS_MAX: usize = 8;
-/// Lines and columns of luma in a macroblock. Chroma has half the columns.
+/// Width and height of a macroblock in luma samples. Chroma is half as wide.
 pub(crate) const MACROBLOCK: usize = 16;
 
 /// Position of a slice in macroblocks, and how many it has: 1, 2, 4 or 8.
@@ -38,7 +38,7 @@ impl Default for Slice {
 }
 
 impl Slice {
-    /// Takes the samples at `place`, and transforms them.
+    /// Loads the samples at `place` and applies the DCT.
     #[inline(always)]
     pub(crate) fn load(&mut self, planes: &[Plane<'_>; 3], place: Place) {
         self.macroblocks = place.macroblocks;

@@ -1,4 +1,4 @@
-//! Pure: the constants of the format.
+//! Pure: ProRes quantisation matrices, scan orders and codebooks.
 
 /// Quantisation matrices, row by row. A decoder reads them from the header of each frame.
 #[derive(Debug, Clone, Copy)]
@@ -58,7 +58,7 @@ pub(crate) const PROGRESSIVE_SCAN: [u8; 64] = [
     53, 60, 61, 54, 47, 55, 62, 63,
 ];
 
-/// The same for fields, whose lines lie further apart.
+/// The scan order for fields, whose lines are further apart.
 pub(crate) const INTERLACED_SCAN: [u8; 64] = [
     0, 8, 1, 9, 16, 24, 17, 25, //
     2, 10, 3, 11, 18, 26, 19, 27, //
@@ -89,7 +89,7 @@ const fn codebook(rice_order: u32, golomb_order: u32, prefix_max: u32) -> Codebo
 
 pub(crate) const FIRST_DC: Codebook = codebook(5, 6, 0);
 
-/// By the code before; later entries are like the last one.
+/// DC codebooks, indexed by the previous DC code. Larger codes use the last entry.
 pub(crate) const DC: [Codebook; 7] = [
     codebook(0, 1, 0),
     codebook(1, 2, 0),
@@ -100,7 +100,7 @@ pub(crate) const DC: [Codebook; 7] = [
     codebook(3, 4, 0),
 ];
 
-/// By the run before.
+/// Run codebooks, indexed by the previous run.
 pub(crate) const RUN: [Codebook; 16] = [
     codebook(0, 1, 2),
     codebook(0, 1, 2),
@@ -120,7 +120,7 @@ pub(crate) const RUN: [Codebook; 16] = [
     codebook(2, 3, 0),
 ];
 
-/// By the absolute value before, which is never 0.
+/// Level codebooks, indexed by the previous absolute level, which is never 0.
 pub(crate) const LEVEL: [Codebook; 10] = [
     codebook(0, 1, 0),
     codebook(0, 2, 2),

@@ -1,7 +1,8 @@
-//! Pure: the discrete cosine transform, of eight blocks at once.
+//! Pure: the discrete cosine transform (DCT) of eight blocks at once.
 //!
-//! It is the one of Arai, Agui and Nakajima: five multiplications for eight samples, and results
-//! that still have to be divided by [`SCALE`]. The quantiser does that with its own factors.
+//! This is the Arai-Agui-Nakajima (AAN) algorithm, which needs five multiplications for eight
+//! samples. Its results must still be divided by [`SCALE`], which the quantiser folds into its own
+//! factors.
 
 /// The same position in each of eight blocks.
 pub(crate) type Lanes = [f32; 8];
@@ -9,8 +10,8 @@ pub(crate) type Lanes = [f32; 8];
 /// Eight blocks: 64 positions, row by row.
 pub(crate) type Blocks = [Lanes; 64];
 
-/// By how much the results for a frequency are too large, in each direction. The factor of both
-/// directions is 8 times larger still.
+/// The AAN scale factor of each frequency in one dimension. A 2D coefficient is too large by 8
+/// times the product of its two factors.
 pub(crate) const SCALE: [f32; 8] = [
     1.0,
     1.387_039_8,
@@ -33,7 +34,7 @@ pub(crate) fn transform(blocks: &mut Blocks) {
     }
 }
 
-/// Transforms eight positions, from `first` in steps of `step`.
+/// The 1D DCT of eight positions, starting at `first` and `step` apart.
 #[inline(always)]
 fn one_direction(blocks: &mut Blocks, first: usize, step: usize) {
     const COS_4: f32 = std::f32::consts::FRAC_1_SQRT_2;

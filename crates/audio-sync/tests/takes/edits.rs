@@ -1,4 +1,4 @@
-//! Films that were cut from takes: most have only a part of what a recorder heard.
+//! Videos edited from takes. Most contain only part of a recording.
 
 use std::fs;
 use std::path::Path;
@@ -8,7 +8,7 @@ use super::random::Random;
 use super::scene::{RATE, index, samples, seconds, single};
 use super::take::TAKES;
 
-/// Number of films of a set.
+/// Number of edited videos in a set.
 pub(crate) const FILMS: usize = 40;
 
 const KINDS: [&str; 10] = [
@@ -27,9 +27,9 @@ const KINDS: [&str; 10] = [
 pub(crate) struct Film {
     pub(crate) kind: &'static str,
     pub(crate) samples: Vec<f32>,
-    /// The takes of which it has parts.
+    /// The takes that the video uses.
     pub(crate) takes: Vec<usize>,
-    /// Sample of the recording at which it begins, if all of it is one take.
+    /// Sample of the recording at which the video starts, if it is a single uncut take.
     pub(crate) start: Option<f64>,
     /// Sample at which the recorder was stopped, if that was before the end of the take.
     pub(crate) stopped: Option<usize>,
@@ -40,7 +40,7 @@ impl Film {
     pub(crate) fn new(number: usize, seed: u64, made: &Path) -> Self {
         let random = &mut Random::new(seed * 7000 + number as u64);
         let kind = KINDS[number % KINDS.len()];
-        // An editor may have laid the sound of the recorder already.
+        // An editor may already have replaced the camera audio with the recorder's.
         let what = ["video", "recording"][random.below(2)];
         match kind {
             "trimmed" | "ran on" => whole(kind, made, random),
@@ -71,7 +71,7 @@ impl Film {
     }
 }
 
-/// One take, without its beginning and end, or for which the recorder was stopped too early.
+/// A single take that is either trimmed at both ends or outlasts its recording.
 fn whole(kind: &'static str, made: &Path, random: &mut Random) -> Film {
     let take = choose(made, "video", (20, 200), random);
     let (video, truth) = (read(&path(made, take, "video")), truth(made, take));
@@ -91,7 +91,7 @@ fn whole(kind: &'static str, made: &Path, random: &mut Random) -> Film {
     }
 }
 
-/// Eight parts of three takes, perhaps with music below them.
+/// Eight sections from three takes, optionally with background music.
 fn cuts(kind: &'static str, what: &str, made: &Path, random: &mut Random) -> Film {
     let takes: Vec<usize> = (0..3)
         .map(|_| choose(made, what, (40, 400), random))
@@ -117,7 +117,7 @@ fn cuts(kind: &'static str, what: &str, made: &Path, random: &mut Random) -> Fil
     Film::of_parts(kind, film, takes)
 }
 
-/// Most of a take, with something else before, after or within it, or without a part of it.
+/// Most of a take, with other audio before, after or inside it, or with a section removed.
 fn joined(kind: &'static str, what: &str, made: &Path, random: &mut Random) -> Film {
     let take = choose(made, what, (20, 300), random);
     let mut other = take;
@@ -131,7 +131,7 @@ fn joined(kind: &'static str, what: &str, made: &Path, random: &mut Random) -> F
     } else {
         read(&path(made, other, what))
     };
-    // A cut is never where the recorder was started.
+    // Real edits never cut at the very start of a recording.
     let second = &second[4 * RATE + random.below(second.len() / 4)..];
     let part = |share: f32| index(seconds(first.len()) * f64::from(share) * 16_000.0);
     let rest = |share: f32| &second[..part(share).min(second.len())];
@@ -154,7 +154,7 @@ fn joined(kind: &'static str, what: &str, made: &Path, random: &mut Random) -> F
     Film::of_parts(kind, parts.concat(), takes)
 }
 
-/// A take that lasts so many seconds, and during which the recorder always ran.
+/// Picks a take that lasts `from` to `to` seconds and is fully covered by its recording.
 fn choose(made: &Path, what: &str, (from, to): (u64, u64), random: &mut Random) -> usize {
     loop {
         let take = random.below(TAKES);

@@ -1,4 +1,5 @@
-//! Reads real speech and music, and keeps the takes that were made of it, encoded as a camera would.
+//! Loads real speech and music, and caches the takes generated from them as a camera would encode
+//! them.
 
 use std::fs;
 use std::io::Write as _;
@@ -8,10 +9,10 @@ use std::process::{Command, Stdio};
 use super::scene::Material;
 use super::take::{TAKES, Truth, take};
 
-/// Samples of what is spoken without a pause: four seconds.
+/// Length of one spoken line in samples: four seconds.
 const LINE: usize = 64_000;
 
-/// The folder of a set of takes, which are made anew when the code that makes them has changed.
+/// Returns the folder of a set of takes, and regenerates them if the generator code has changed.
 pub(crate) fn takes(set: &str, seed: u64) -> PathBuf {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../../target/takes")
@@ -58,7 +59,7 @@ pub(crate) fn truth(folder: &Path, number: usize) -> Truth {
     }
 }
 
-/// Samples of 16 bits, as numbers between -1 and 1.
+/// Reads 16-bit samples as floats between -1 and 1.
 pub(crate) fn read(path: &Path) -> Vec<f32> {
     let bytes = fs::read(path).expect("readable");
     let samples = bytes.chunks_exact(2);
@@ -76,7 +77,8 @@ fn material(folder: &Path) -> Vec<Vec<f32>> {
     paths.iter().map(|path| read(path)).collect()
 }
 
-/// Writes what is left after AAC with 64 kbit/s for the channel, which is 128 kbit/s for two.
+/// Writes the samples after a round trip through AAC at 64 kbit/s per channel (128 kbit/s in
+/// stereo).
 fn encode(samples: &[f32], path: &Path) {
     let mut encoder = Command::new("ffmpeg")
         .args("-v error -f s16le -ar 16000 -ac 1 -i - -ar 48000 -c:a aac -aac_coder fast -b:a 64k -f matroska -".split(' '))

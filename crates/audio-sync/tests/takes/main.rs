@@ -1,4 +1,4 @@
-//! Places of videos in sound that was recorded apart.
+//! Tests of syncing videos with separately recorded audio.
 
 mod edits;
 mod files;

@@ -1,4 +1,4 @@
-//! Every video of a set of takes is looked for in every recording.
+//! Measures accuracy by matching every video in a set of takes against every recording.
 
 #![allow(clippy::print_stdout, reason = "it prints a table")]
 
@@ -13,7 +13,7 @@ use super::files;
 use super::scene::seconds;
 use super::take::{TAKES, Truth};
 
-/// Takes that have to be found.
+/// Minimum number of takes that must be matched confidently.
 const FOUND_MIN: usize = 48;
 /// Half a frame at 25 frames a second, in samples.
 const HALF_FRAME: f64 = 320.0;
@@ -99,7 +99,7 @@ fn measure(set: &str, seed: u64) {
             } else {
                 same_song(truth, &truths[other])
             };
-            // Exact at the middle.
+            // The offset is exact at the middle of the video.
             let right = right.map(|start| start + truth.drift * video.seconds() * 8000.0);
             for place in find(recording, video, &mut times) {
                 let off = right.map_or(f64::INFINITY, |right| float(place.start) - right);
@@ -134,7 +134,7 @@ fn measure(set: &str, seed: u64) {
     assert_eq!(wrong, 0);
 }
 
-/// Looks for films in the recordings of the takes of which they have parts.
+/// Matches edited videos against the recordings of the takes that they use.
 fn measure_films(set: &str, seed: u64) {
     let made = files::takes(set, seed);
     println!("\nset {set}; + is right, ? is doubtful\n");
@@ -178,13 +178,13 @@ fn verdict(is_right: bool, is_sure: bool) -> &'static str {
     }
 }
 
-/// Where a video begins in the recording of another take in which the same song was played back.
+/// The offset of a video in the recording of another take in which the same song was played back.
 fn same_song(video: &Truth, recording: &Truth) -> Option<f64> {
     let (one, other) = (video.song?, recording.song?);
     (one.0 == other.0).then_some(other.1 - (one.1 - video.start))
 }
 
-/// All places, as the program looks for them.
+/// Finds all alignments in the same way as production code.
 fn find(recording: &Sound, video: &Sound, times: &mut Times) -> Vec<Place> {
     let began = Instant::now();
     let candidates = places(&recording.bands, &video.bands);
@@ -205,7 +205,8 @@ fn find(recording: &Sound, video: &Sound, times: &mut Times) -> Vec<Place> {
     places
 }
 
-/// The shortest of some runs, since other programs run too.
+/// Times the search for one minute in ten. Takes the fastest of several runs, because other
+/// processes add noise.
 fn minute_in_ten(videos: &[Sound], recordings: &[Sound]) -> Duration {
     let first = |sounds: &[Sound], seconds: usize| {
         let mut sounds = sounds

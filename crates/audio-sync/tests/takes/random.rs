@@ -1,6 +1,6 @@
-//! Numbers that are the same in every run.
+//! Deterministic pseudo-random numbers.
 
-/// Xorshift.
+/// A xorshift generator.
 pub(crate) struct Random(u64);
 
 impl Random {
@@ -19,13 +19,13 @@ impl Random {
         usize::try_from(self.0 >> 33).expect("31 bits") % end.max(1)
     }
 
-    /// Between `from` and `to`.
+    /// Uniformly distributed between `from` and `to`.
     #[expect(clippy::cast_precision_loss, reason = "a few decimals")]
     pub(crate) fn between(&mut self, from: f32, to: f32) -> f32 {
         from + (to - from) * self.below(1 << 24) as f32 / (1_u32 << 24) as f32
     }
 
-    /// Between `from` and `to`, where twice as much is as likely as half as much.
+    /// Log-uniformly distributed between `from` and `to`.
     pub(crate) fn scaled(&mut self, from: f32, to: f32) -> f32 {
         self.between(from.ln(), to.ln()).exp()
     }

@@ -1,4 +1,4 @@
-//! What is heard in a take: speech, music, a slate, and the room.
+//! Synthesises the audio of a take: speech, music, a slate and room tone.
 
 use super::random::Random;
 
@@ -11,14 +11,14 @@ pub(crate) struct Material {
     pub(crate) music: Vec<Vec<f32>>,
 }
 
-/// Sound of a place, to which more can be added.
+/// The audio of a scene, into which more sources can be mixed.
 pub(crate) struct Scene(pub(crate) Vec<f32>);
 
 impl Scene {
-    /// A room with its hum and hiss.
+    /// Room tone: hum and hiss.
     pub(crate) fn room(length: usize, random: &mut Random) -> Self {
         let level = random.scaled(0.000_3, 0.002);
-        // A hum of the mains, which is the same everywhere.
+        // Mains hum, which is the same in every take.
         let tone = |at: usize, number: f64| wave(seconds(at) * 50.0 * number) / single(number);
         let hum: Vec<f32> = (0..RATE / 50)
             .map(|at| tone(at, 2.0) + tone(at, 4.0) + tone(at, 6.0) + tone(at, 9.0))
@@ -37,7 +37,7 @@ impl Scene {
         }
     }
 
-    /// Speaks `lines` again and again; nothing is ever said twice in the same way.
+    /// Adds `lines` in a loop, each time with a different speed and level.
     pub(crate) fn speech(
         &mut self,
         lines: &[&Vec<f32>],
@@ -57,7 +57,7 @@ impl Scene {
         }
     }
 
-    /// The clap of a slate; it is always the same slate.
+    /// Adds a clap. Every take uses the same slate.
     pub(crate) fn clap(&mut self, at: usize, random: &mut Random) {
         let mut same = Random::new(77);
         let clap: Vec<f32> = (0..1600)
@@ -70,7 +70,7 @@ impl Scene {
     }
 }
 
-/// The same again, but nobody speaks or plays twice in the same speed.
+/// Varies the speed of `samples`, as a repeated performance would.
 pub(crate) fn performed(samples: &[f32], most: f32, random: &mut Random) -> Vec<f32> {
     let speed = f64::from(1.0 + random.between(-most, most));
     let (depth, rate, phase) = (
@@ -88,7 +88,7 @@ pub(crate) fn performed(samples: &[f32], most: f32, random: &mut Random) -> Vec<
     performed
 }
 
-/// The value between two samples.
+/// Catmull-Rom interpolation at the fractional position `at`.
 pub(crate) fn between(samples: &[f32], at: f64) -> Option<f32> {
     let whole = index(at);
     let part = single(at - at.floor());

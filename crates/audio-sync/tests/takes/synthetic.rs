@@ -1,9 +1,9 @@
-//! Sound that is made up, so that it takes no time.
+//! Fast tests with synthetic audio.
 
 use super::random::Random;
 use audio_sync::{Bands, Candidate, Heard, Listener, Place, RATE, check, excerpts, places};
 
-/// Syllables: noise with a few resonances, each of another length, loudness and colour.
+/// Synthetic syllables: bursts of resonant noise that vary in length, loudness and timbre.
 fn babble(seconds: usize, random: &mut Random) -> Vec<f32> {
     let mut samples = Vec::new();
     while samples.len() < seconds * RATE as usize {
@@ -20,7 +20,7 @@ fn babble(seconds: usize, random: &mut Random) -> Vec<f32> {
     samples
 }
 
-/// The sound as a worse microphone hears it.
+/// Simulates a distant microphone: adds echo and noise, and lowers the level.
 fn afar(samples: &[f32], random: &mut Random) -> Vec<f32> {
     let echo = |at: usize| at.checked_sub(700).map_or(0.0, |at| samples[at]);
     let heard = samples.iter().enumerate().map(|(at, sample)| {
@@ -38,7 +38,7 @@ fn bands(samples: &[f32]) -> Bands {
     listener.finish()
 }
 
-/// The best place, as the program looks for it.
+/// Finds the best alignment in the same way as production code.
 fn find(recording: &[f32], video: &[f32]) -> Option<Place> {
     let (one, other) = (bands(recording), bands(video));
     let part = |samples: &[f32], range: &std::ops::Range<u64>| {
@@ -94,7 +94,7 @@ fn repeated_bars_are_doubtful() {
     let video = afar(&bars[150_000..350_000], &mut random);
     let place = find(&bars, &video).expect("alike at many places");
     assert!(!place.is_sure, "{place:?}");
-    // What is said over them tells the place.
+    // Speech over the repeated bars resolves the ambiguity.
     let speech = babble(40, &mut random);
     let song: Vec<f32> = bars
         .iter()

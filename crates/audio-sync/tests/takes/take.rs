@@ -1,4 +1,4 @@
-//! What a recorder and a camera make of a take.
+//! Simulates how a recorder and a camera capture a take.
 
 use realfft::num_complex::Complex;
 
@@ -16,7 +16,7 @@ pub(crate) struct Take {
     pub(crate) truth: Truth,
 }
 
-/// Where the video belongs.
+/// Ground truth: the correct alignment of the video.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Truth {
     pub(crate) kind: String,
@@ -31,8 +31,8 @@ const KINDS: [&str; 10] = [
     "speech", "again", "playback", "music", "quiet", "partly", "short", "clipped", "loop", "radio",
 ];
 
-/// Takes of all kinds. A take of the kind `again` has the lines of the one before it, and two takes of the
-/// kind `playback` have the same song.
+/// Generates take `number`. A take of kind `again` repeats the lines of the previous one, and pairs
+/// of `playback` takes share a song.
 pub(crate) fn take(number: usize, material: &Material, seed: u64) -> Take {
     let random = &mut Random::new(seed * 1000 + number as u64);
     let kind = if number + 1 == TAKES {
@@ -41,7 +41,7 @@ pub(crate) fn take(number: usize, material: &Material, seed: u64) -> Take {
         KINDS[number % 10]
     };
     let (length, before, after) = lengths(kind, random);
-    // The scene lasts as long as both together.
+    // The scene spans both the video and the recording.
     let video_from = samples(before.max(0.0));
     let recording_from = samples((-before).max(0.0));
     let video_to = video_from + samples(length);
@@ -67,7 +67,7 @@ pub(crate) fn take(number: usize, material: &Material, seed: u64) -> Take {
         "playback" => {
             let number = number / 20 % material.music.len();
             let music = &material.music[number];
-            // It begins before the video or a little later.
+            // The song starts before the video or shortly after it.
             let at = (video_from + samples(length * 0.3))
                 .saturating_sub(random.below(music.len() * 2 / 3));
             scene.add(music, at, 0.5);
@@ -84,7 +84,7 @@ pub(crate) fn take(number: usize, material: &Material, seed: u64) -> Take {
             }
         }
         "loop" => {
-            // Two bars again and again, with others over it.
+            // Two bars in a loop, with speech over them.
             let number = number / 20 % material.music.len();
             let music = &material.music[number];
             let bars = &music[music.len() / 2..][..samples(3.7)];
@@ -127,7 +127,8 @@ pub(crate) fn take(number: usize, material: &Material, seed: u64) -> Take {
     }
 }
 
-/// Seconds of the video, and by how many the recording began earlier and ended later.
+/// The length of the video, and how much earlier the recording starts and how much later it ends,
+/// in seconds.
 fn lengths(kind: &str, random: &mut Random) -> (f32, f32, f32) {
     let around = |random: &mut Random| random.scaled(1.0, 200.0);
     match kind {
@@ -153,7 +154,7 @@ fn lengths(kind: &str, random: &mut Random) -> (f32, f32, f32) {
     }
 }
 
-/// A far, small, noisy microphone with a clock of its own, and its automatic gain.
+/// Simulates a small, distant, noisy microphone with its own clock and automatic gain control.
 fn camera(scene: &[f32], length: usize, drift: f64, kind: &str, random: &mut Random) -> Vec<f32> {
     let is_far = kind == "clipped";
     let directness = if is_far {
@@ -185,7 +186,7 @@ fn camera(scene: &[f32], length: usize, drift: f64, kind: &str, random: &mut Ran
     heard
         .into_iter()
         .map(|sample| {
-            // Fans and traffic are low.
+            // Fans and traffic make low-frequency noise.
             low = low * 0.9 + random.noise() * 0.4;
             let sample = sample + (low * 0.9 + random.noise() * 0.3) * noise;
             level = (level * 0.999_98).max(sample.abs());
@@ -195,7 +196,7 @@ fn camera(scene: &[f32], length: usize, drift: f64, kind: &str, random: &mut Ran
         .collect()
 }
 
-/// Of the loudest third.
+/// RMS level of the loudest third.
 fn loudness(samples: &[f32]) -> f32 {
     let mut energies: Vec<f32> = samples
         .chunks(800)
@@ -206,7 +207,7 @@ fn loudness(samples: &[f32]) -> f32 {
     (loud.iter().sum::<f32>() / single(seconds(loud.len()) * 16_000.0)).sqrt()
 }
 
-/// The sound in a room, where so many decibels more arrive directly than as echoes.
+/// Adds reverberation. `directness` is the direct-to-reverberant ratio in decibels.
 fn echoes(samples: &[f32], directness: f32, random: &mut Random) -> Vec<f32> {
     let fading = random.between(0.2, 0.7);
     let mut room: Vec<f32> = (0..index(f64::from(fading) * 16_000.0))
@@ -228,7 +229,7 @@ fn echoes(samples: &[f32], directness: f32, random: &mut Random) -> Vec<f32> {
     convolve(samples, &room)
 }
 
-/// `samples`, each followed by the echoes in `room`.
+/// Convolves `samples` with the impulse response `room`.
 fn convolve(samples: &[f32], room: &[f32]) -> Vec<f32> {
     const PART: usize = 1 << 16;
     let transformed = |samples: &[f32]| {
@@ -246,7 +247,7 @@ fn convolve(samples: &[f32], room: &[f32]) -> Vec<f32> {
         for (bin, room) in product.iter_mut().zip(&room) {
             *bin = (*bin * room).conj();
         }
-        // Of conjugates it is the way back.
+        // A forward FFT of the conjugates computes the inverse FFT.
         transform(&mut product);
         for (sum, value) in sum[number * PART..].iter_mut().zip(&product) {
             *sum += value.re / single(seconds(2 * PART) * 16_000.0);
@@ -256,7 +257,8 @@ fn convolve(samples: &[f32], room: &[f32]) -> Vec<f32> {
     sum
 }
 
-/// A Fourier transform. That of the library would be compiled anew for the tests, which takes half a minute.
+/// A radix-2 FFT. The library's generic FFT would be compiled again for the tests, which takes half
+/// a minute.
 fn transform(values: &mut [Complex<f32>]) {
     let bits = values.len().trailing_zeros();
     for index in 0..values.len() {

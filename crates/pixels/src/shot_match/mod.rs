@@ -1,8 +1,8 @@
-//! Pure: finds frames of one version of a film in another one, which may be cut, graded and framed in
-//! another way.
+//! Pure: finds the frames of one version of a video in another version.
 //!
-//! The frames around the wanted one are compared with those of each shot of the other version, at every
-//! offset. What moves in them tells the frame; where nothing moves, the cuts do.
+//! The new version can be re-edited, regraded and reframed. A window of frames around the target
+//! frame is compared with each shot of the new version at every offset. Motion identifies the exact
+//! frame; in a static shot, the distance from the cuts does.
 
 #![allow(
     clippy::cast_possible_truncation,
@@ -16,28 +16,29 @@ use std::ops::Range;
 
 use crate::signature::{self, CELLS, Cells, Signature, Signatures};
 
-/// Frames before and after the wanted one that are compared.
+/// Radius of the comparison window around the target frame, in frames.
 const WINDOW: usize = 48;
-/// Of those, about this many are looked at.
+/// Approximate number of frames sampled from the window.
 const SAMPLES: usize = 32;
-/// Fewer frames are not enough for a comparison.
+/// Minimum number of overlapping frames for a comparison.
 const OVERLAP_MIN: isize = 4;
-/// A picture further away from a note whose own frame was trimmed is another one.
+/// If a comment's frame was trimmed away, the maximum distance in frames to a substitute frame.
 const TRIMMED_MAX: isize = 12;
-/// Frames by which two frame rates are compared.
+/// Number of frames sampled to decide how the frame rate was converted.
 const FITTED: usize = 24;
-/// Costs up to which it may be the same shot, and at which that is certain.
+/// Maximum costs for a possible match and for a confident one.
 const COST_MAX: f32 = 1.0;
 const COST_SURE: f32 = 0.6;
-/// How much worse the second best shot is if the best one is certain.
+/// Minimum cost margin over the second-best shot for a confident match.
 const RIVAL_MIN: f32 = 0.15;
-/// Costs that differ by less are the same: nothing moves.
+/// Costs closer than this count as equal, which indicates a static shot.
 const COST_SAME: f32 = 0.01;
-/// Correlation of pictures that may be the same, at a glance and in detail.
+/// Minimum correlation of two frames: for the quick prefilter, and for accepting a substitute
+/// frame.
 const ALIKE_MIN: f32 = 0.5;
 const SAME_MIN: f32 = 0.85;
 
-/// A version of a film.
+/// One version of a video.
 #[derive(Debug, Clone, Copy)]
 pub struct Film<'a> {
     pub signatures: &'a Signatures,
@@ -45,14 +46,14 @@ pub struct Film<'a> {
     pub rate: (u32, u32),
 }
 
-/// Where the frames of a note are in the other version.
+/// The position of a comment's frames in the new version.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Place {
     pub frames: Range<u64>,
     pub is_sure: bool,
 }
 
-/// Finds the pictures of each note in `new`; `None` if they are no longer there.
+/// Finds each comment's frame range in `new`. An entry is `None` if those frames were removed.
 pub fn places(old: Film<'_>, new: Film<'_>, notes: &[Range<u64>]) -> Vec<Option<Place>> {
     let one_by_one = Comparison::new(old, new, (1, 1));
     let ratio = (
@@ -62,18 +63,19 @@ pub fn places(old: Film<'_>, new: Film<'_>, notes: &[Range<u64>]) -> Vec<Option<
     if ratio.0 == ratio.1 {
         return one_by_one.places(notes);
     }
-    // Either every frame was kept, and plays faster or slower, or frames were dropped or repeated.
+    // A rate conversion either keeps every frame and changes the speed, or drops or repeats frames.
+    // Use the model that fits better.
     let in_time = Comparison::new(old, new, ratio);
     let is_faster = one_by_one.misfit() < in_time.misfit();
     let comparison = if is_faster { one_by_one } else { in_time };
     comparison.places(notes)
 }
 
-/// Two versions, made comparable.
+/// Two versions, normalised to the same frame rate and image area.
 struct Comparison {
     old: Vec<Cells>,
     new: Vec<Cells>,
-    /// The cells that show a picture in both.
+    /// The grid cells that are outside the black bars in both versions.
     cells: Vec<usize>,
     old_shots: Vec<Range<usize>>,
     new_shots: Vec<Range<usize>>,
@@ -81,7 +83,7 @@ struct Comparison {
     ratio: (u64, u64),
 }
 
-/// A frame found in the new version, at the rate of the old one.
+/// A matched frame of the new version, numbered at the old version's frame rate.
 #[derive(Debug, Clone, Copy)]
 struct Found {
     frame: usize,
@@ -107,7 +109,7 @@ impl Comparison {
             let wide = |frames: &[Signature]| frames.iter().map(|f| f.map(f32::from)).collect();
             return with(wide(old_frames), wide(&new_frames), all);
         }
-        // The bars hide a part of the picture, or the picture was made smaller.
+        // The bars either mask part of the image, or the image was scaled down to fit between them.
         let is_seen = |cell: &usize| old_bars.shows(*cell) && new_bars.shows(*cell);
         let hidden = with(
             signature::without_bars(old_frames, old_bars),
@@ -126,7 +128,7 @@ impl Comparison {
         }
     }
 
-    /// How well some frames fit the most similar ones of the new version.
+    /// Sums the best correlation that each of a sample of old frames has with the new version.
     fn fit(&self) -> f32 {
         let best = |old: &Cells| {
             let some = self.new.iter().step_by(self.new.len() / 2000 + 5);
@@ -137,7 +139,7 @@ impl Comparison {
         some.map(best).sum()
     }
 
-    /// How badly the new version fits the old one at some frames.
+    /// Sums the lowest match cost for each of a sample of old frames.
     fn misfit(&self) -> f32 {
         let some = (0..self.old.len()).step_by(self.old.len() / FITTED + 1);
         some.map(|frame| {
@@ -167,7 +169,7 @@ impl Comparison {
         {
             return Some(self.at_new_rate(a.frame, b.frame, a.is_sure && b.is_sure));
         }
-        // An end was cut off, or the shots of the range are apart now.
+        // One end of the range was trimmed, or its shots are no longer adjacent.
         let (start, stop) = if let Some(found) = begin {
             (found.frame, found.frame.saturating_add(length))
         } else if let Some(found) = end {
@@ -181,7 +183,7 @@ impl Comparison {
         Some(self.at_new_rate(start.min(stop), stop, false))
     }
 
-    /// The range from frame `first` to `last`, which are at the rate of the old version.
+    /// Converts the inclusive range `first` to `last` from the old frame rate to the new one.
     fn at_new_rate(&self, first: usize, last: usize, is_sure: bool) -> Place {
         let frame = |frame: usize| rescaled(frame as u64, self.ratio);
         Place {
@@ -198,7 +200,7 @@ impl Comparison {
         let place = wanted as isize + best.offset;
         let (start, end) = (best.shot.start as isize, best.shot.end as isize);
         let frame = place.clamp(start, end - 1);
-        // The shot is there, but this frame of it was trimmed.
+        // The shot was found, but this frame may have been trimmed from it.
         let is_trimmed = frame != place;
         let (old, new) = (&self.old[wanted], &self.new[frame as usize]);
         let is_there = !is_trimmed
@@ -210,7 +212,7 @@ impl Comparison {
         })
     }
 
-    /// The shots that may have frame `wanted` of the old version, the best one first.
+    /// The new shots that could contain frame `wanted` of the old version, best first.
     fn matches(&self, wanted: usize) -> Vec<Match> {
         let is_around = |shot: &&Range<usize>| shot.contains(&wanted);
         let Some(old) = self.old_shots.iter().find(is_around) else {
@@ -223,7 +225,7 @@ impl Comparison {
         matches
     }
 
-    /// The offset at which the frames around `wanted` fit those of the shot `new` best.
+    /// Finds the offset at which the frames around `wanted` best match the shot `new`.
     fn best_in(&self, wanted: usize, old: &Range<usize>, new: &Range<usize>) -> Option<Match> {
         let near = old.start.max(wanted.saturating_sub(WINDOW))..old.end.min(wanted + WINDOW + 1);
         let offsets =
@@ -232,7 +234,7 @@ impl Comparison {
             .filter_map(|offset| Some((self.cost(wanted, &near, offset, new)?, offset)))
             .collect();
         let least = costs.iter().min_by(|a, b| a.0.total_cmp(&b.0))?;
-        // If nothing moves, the shot begins where it began, or else ends where it ended.
+        // In a static shot many offsets tie. Prefer aligning the in points, then the out points.
         let is_same = |offset: &isize| {
             let mut costs = costs.iter();
             costs.any(|(cost, other)| other == offset && *cost < least.0 + COST_SAME)
@@ -247,8 +249,8 @@ impl Comparison {
         })
     }
 
-    /// How badly the frames `near` the wanted one fit those of `shot` that are `offset` frames later;
-    /// `None` if they cannot be the same.
+    /// The cost of matching the frames in `near` with the frames of `shot` that are `offset` later;
+    /// `None` if they cannot match.
     fn cost(
         &self,
         wanted: usize,
@@ -295,10 +297,10 @@ struct Match {
     shot: Range<usize>,
 }
 
-/// Share of what moves in one version and not in the other. Brightness may have changed: a grade is not a
-/// movement.
+/// The fraction of the motion in one version that the other does not explain. A linear change in
+/// brightness is ignored, so that a grade does not count as motion.
 fn unexplained_motion(cells: &[usize], sums: &[Sums; CELLS]) -> f32 {
-    /// Movement that encoding causes, as a variance.
+    /// Variance caused by encoding noise.
     const NOISE: f32 = 1.0;
     let mut cells: Vec<Spread> = cells.iter().map(|cell| sums[*cell].spread()).collect();
     let all = |cells: &[Spread]| {
@@ -312,7 +314,7 @@ fn unexplained_motion(cells: &[usize], sums: &[Sums; CELLS]) -> f32 {
     };
     let total = all(&cells);
     let gain = (total.both / total.x.max(f32::EPSILON)).max(0.0);
-    // Without the cells that fit worst: there may be a running timecode in them.
+    // Drop the worst-fitting cells, which may contain burnt-in timecode.
     let error = |cell: &Spread| cell.y - 2.0 * gain * cell.both + gain * gain * cell.x;
     cells.sort_by(|a, b| error(a).total_cmp(&error(b)));
     cells.truncate(cells.len() - cells.len() / 10);
@@ -323,7 +325,7 @@ fn unexplained_motion(cells: &[usize], sums: &[Sums; CELLS]) -> f32 {
     rest(x).max(rest(y))
 }
 
-/// Sums over pairs of values.
+/// Running sums for the correlation of two series.
 #[derive(Debug, Clone, Copy, Default)]
 struct Sums {
     count: f32,
@@ -334,7 +336,7 @@ struct Sums {
     xy: f32,
 }
 
-/// Deviations from the means: squared, and multiplied with each other.
+/// Sums of squared deviations from the means, and of their cross products.
 #[derive(Debug, Clone, Copy, Default)]
 struct Spread {
     x: f32,
@@ -370,14 +372,15 @@ fn sums(cells: &[usize], old: &Cells, new: &Cells) -> Sums {
     sums
 }
 
-/// Correlation of two pictures; low if one is empty.
+/// Pearson correlation of two frames, damped so that it is low if either is blank.
 fn correlation(cells: &[usize], old: &Cells, new: &Cells) -> f32 {
     let sums = sums(cells, old, new);
     let spread = sums.spread();
     spread.both / ((spread.x + sums.count) * (spread.y + sums.count)).sqrt()
 }
 
-/// The same without the fifth of the cells that fits worst: text covers them, or a logo.
+/// Like [`correlation`], but ignores the worst-fitting fifth of the cells, which text or a logo may
+/// cover.
 fn robust_correlation(cells: &[usize], old: &Cells, new: &Cells) -> f32 {
     let mut kept = cells.to_vec();
     for _ in 0..2 {
@@ -393,9 +396,10 @@ fn robust_correlation(cells: &[usize], old: &Cells, new: &Cells) -> f32 {
     correlation(&kept, old, new)
 }
 
-/// The shots of a film, one after the other.
+/// Splits a video into shots by detecting cuts.
 fn shots(film: &[Signature]) -> Vec<Range<usize>> {
-    /// Change of the mean cell at a cut, and how much larger it is than those around it.
+    /// Thresholds for a cut: the summed change of all cells, and its ratio to the changes of nearby
+    /// frames.
     const CUT_MIN: u32 = 5 * CELLS as u32;
     const AROUND: u32 = 2;
     let change = |pair: &[Signature]| -> u32 {
@@ -421,7 +425,7 @@ fn shots(film: &[Signature]) -> Vec<Range<usize>> {
     shots
 }
 
-/// The frames that are shown at the rate of the other version.
+/// Resamples `frames` to the frame rate of the other version.
 fn at_rate(frames: &[Signature], ratio: (u64, u64)) -> Vec<Signature> {
     let place = |frame: u64| usize::try_from(rescaled(frame, ratio)).unwrap_or(usize::MAX);
     let frames = (0..).map_while(|frame| frames.get(place(frame)));

@@ -4,8 +4,8 @@ use proptest::prelude::*;
 
 use super::*;
 
-/// A shot of `length` frames: blocks of light that grow and fade, each at a pace of its own. `seed`
-/// selects the scene, `pace` how fast it moves.
+/// A shot of `length` frames in which each cell brightens and fades with its own period. `seed`
+/// selects the scene, and `pace` its speed.
 fn shot(seed: u32, pace: u32, length: u32) -> Vec<Signature> {
     let frame = |frame: u32| {
         std::array::from_fn(|cell| {
@@ -37,7 +37,7 @@ fn found(old: &Signatures, new: &Signatures, notes: &[Range<u64>]) -> Vec<Option
     places(film(old), film(new), notes)
 }
 
-/// Looks for one frame: `Ok` if it is certain.
+/// Finds one frame: `Ok` for a confident match, `Err` for an uncertain one.
 fn find(old: &Signatures, new: &Signatures, frame: u64) -> Option<Result<u64, u64>> {
     let place = found(old, new, std::slice::from_ref(&(frame..frame + 1))).remove(0)?;
     assert_eq!(place.frames.end, place.frames.start + 1);

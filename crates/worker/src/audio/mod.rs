@@ -117,7 +117,7 @@ pub(super) fn origin(input: Input<'_>) -> Result<i64, Failure> {
     if let Some(start_ns) = input.video_start()? {
         return Ok(start_ns);
     }
-    // Without a video, the first audio track is where everything starts.
+    // An audio-only file is timed from its first audio track.
     let (selection, entry) = if input.probe.is_sound() {
         (Selection::Audio(vec![0]), Pipeline::entry(0))
     } else {
