@@ -1,5 +1,5 @@
-//! Media formats as data: text files, HLS, hash lists, interchange with edit software, archives,
-//! verification of results.
+//! Media formats: text encodings, HLS, checksum files (MHL), NLE interchange and archives, and
+//! verification of rendered output.
 
 pub mod text;
 

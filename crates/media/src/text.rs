@@ -1,7 +1,7 @@
-//! Pure: decodes text files, in whatever encoding and with whatever line ends they were saved.
+//! Pure: decodes text files in any common encoding and normalises their line endings.
 //!
-//! Editors, spreadsheets and tools on Windows save UTF-16 and code pages beside UTF-8, with or
-//! without a byte-order mark. Everything that this project reads as text passes through here.
+//! Editors, spreadsheets and tools on Windows save UTF-16 and legacy code pages as well as UTF-8,
+//! with or without a byte-order mark. All text files that Reelmesh reads are decoded here.
 
 #![deny(
     clippy::disallowed_methods,
@@ -13,18 +13,18 @@ use std::borrow::Cow;
 
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
-/// How bytes are read that are no Unicode text.
+/// How to handle input that is not valid Unicode.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Legacy {
-    /// Not at all, because a wrong guess would change a meaning.
+    /// Reject it, because a wrong guess would change its meaning.
     Refused,
-    /// As Windows-1252, which contains Latin-1.
+    /// Decode it as Windows-1252, a superset of Latin-1.
     Windows1252,
-    /// In this encoding; what it does not have becomes `\u{fffd}`.
+    /// Decode it with this encoding. Invalid bytes become `\u{fffd}`.
     As(&'static Encoding),
 }
 
-/// Encodings that old programs and spreadsheets use without telling, by region.
+/// Regional encodings that old applications and spreadsheets use without declaring them.
 pub const UNTOLD: [&Encoding; 8] = [
     encoding_rs::WINDOWS_1251,
     encoding_rs::WINDOWS_1250,
@@ -33,11 +33,11 @@ pub const UNTOLD: [&Encoding; 8] = [
     encoding_rs::BIG5,
     encoding_rs::SHIFT_JIS,
     encoding_rs::EUC_KR,
-    // Nearly all of it, with a damaged byte.
+    // UTF-8 with a few corrupt bytes.
     UTF_8,
 ];
 
-/// Why a file is not readable text. Says what to do about it.
+/// Why a file cannot be decoded as text. The messages suggest a fix.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     #[error("line {0} is not UTF-8 text; save the file as UTF-8")]
@@ -85,7 +85,7 @@ pub fn decode_xml(bytes: &[u8]) -> Result<Cow<'_, str>, Error> {
         return decode(bytes, Legacy::Refused);
     };
     match Encoding::for_label(label) {
-        // A declaration that can be read byte by byte is not UTF-16, whatever it says.
+        // A declaration that is readable as ASCII cannot be UTF-16, even if it says so.
         Some(encoding) if encoding == UTF_8 || encoding == UTF_16LE || encoding == UTF_16BE => {
             decode(bytes, Legacy::Refused)
         }
@@ -94,7 +94,7 @@ pub fn decode_xml(bytes: &[u8]) -> Result<Cow<'_, str>, Error> {
     }
 }
 
-/// The encoding that the first bytes reveal, and the bytes after a byte-order mark.
+/// Detects the encoding from the first bytes, and strips any byte-order mark.
 fn marked(bytes: &[u8]) -> Result<Option<(&'static Encoding, &[u8])>, Error> {
     if bytes.starts_with(&[0xff, 0xfe, 0, 0]) || bytes.starts_with(&[0, 0, 0xfe, 0xff]) {
         return Err(Error::Utf32);
@@ -102,7 +102,7 @@ fn marked(bytes: &[u8]) -> Result<Option<(&'static Encoding, &[u8])>, Error> {
     if let Some((encoding, length)) = Encoding::for_bom(bytes) {
         return Ok(Some((encoding, &bytes[length..])));
     }
-    // All formats that are read begin with an ASCII character (XML 1.0, appendix F.1).
+    // All supported formats begin with an ASCII character (XML 1.0, appendix F.1).
     Ok(match bytes {
         [first, 0, ..] if *first != 0 => Some((UTF_16LE, bytes)),
         [0, second, ..] if *second != 0 => Some((UTF_16BE, bytes)),
@@ -127,7 +127,7 @@ fn not_utf8(bytes: &[u8], valid: usize) -> Error {
     Error::NotUtf8(with_one_line_end(before).matches('\n').count() + 1)
 }
 
-/// Text with one kind of line end; refuses data that only happens to decode.
+/// Normalises line endings, and rejects binary data that happens to decode.
 fn checked(text: Cow<'_, str>) -> Result<Cow<'_, str>, Error> {
     if text.contains('\0') {
         return Err(Error::Binary);
@@ -135,7 +135,7 @@ fn checked(text: Cow<'_, str>) -> Result<Cow<'_, str>, Error> {
     Ok(with_one_line_end(text))
 }
 
-/// Replaces the line ends of Windows and of old Macs.
+/// Replaces CRLF and CR with LF.
 fn with_one_line_end(text: Cow<'_, str>) -> Cow<'_, str> {
     if text.contains('\r') {
         Cow::Owned(text.replace("\r\n", "\n").replace('\r', "\n"))

@@ -1,9 +1,8 @@
-//! Pure: the log curves of cameras, from what a display shows to the light of the scene in the colours of
-//! BT.709.
+//! Pure: decodes camera log curves to scene-linear light with BT.709 primaries.
 //!
-//! Beside each curve stands the paper in which its maker publishes it. The constants were read in
-//! colour-science (github.com/colour-science/colour) and `OpenColorIO`, which cite these papers, and for N-Log in
-//! the paper itself. Light is relative: 0.18 is a grey card.
+//! Each curve cites the manufacturer's specification. The constants were taken from colour-science
+//! (github.com/colour-science/colour) and `OpenColorIO`, which cite those documents; the N-Log
+//! constants come from the specification itself. Light is relative: 0.18 is middle grey.
 
 #![allow(
     clippy::unreadable_literal,
@@ -13,31 +12,31 @@
 
 pub(super) type Rgb = [f64; 3];
 pub(super) type Matrix = [Rgb; 3];
-/// CIE xy of red, green and blue.
+/// CIE xy chromaticities of red, green and blue.
 type Primaries = [[f64; 2]; 3];
 
-/// What a published formula counts in.
+/// The input scale of a published formula.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Unit {
-    /// 10-bit codes as they are recorded, of 1023.
+    /// The recorded 10-bit code value divided by 1023.
     Code,
-    /// The signal, whose 0 and 1 are the codes 64 and 940.
+    /// The legal-range signal, in which 0 and 1 are code values 64 and 940.
     Signal,
 }
 
-/// A log curve with the colours in which it is recorded.
+/// A log curve and the gamut that it is recorded in.
 #[derive(Debug, Clone, Copy)]
 pub struct Curve {
-    /// As the API and `Recording::log` name it.
+    /// The name used in the API and in `Recording::log`.
     pub name: &'static str,
-    /// As cameras call it.
+    /// The name shown in camera menus.
     pub title: &'static str,
     unit: Unit,
     to_light: fn(f64) -> f64,
     gamut: Primaries,
 }
 
-/// ITU-R BT.709. All gamuts here have the same white, D65.
+/// ITU-R BT.709. All gamuts here share the D65 white point.
 const BT709: Primaries = [[0.64, 0.33], [0.3, 0.6], [0.15, 0.06]];
 const WHITE: [f64; 2] = [0.3127, 0.329];
 /// ITU-R BT.2020.
@@ -64,7 +63,7 @@ const fn curve(
     }
 }
 
-/// All curves, in the order in which they are offered.
+/// All curves, in the order in which users see them.
 pub const ALL: [Curve; 14] = [
     curve("s-log2", "S-Log2", Unit::Signal, s_log2, S_GAMUT3),
     curve("s-log3", "S-Log3", Unit::Code, s_log3, S_GAMUT3),
@@ -97,9 +96,9 @@ pub const ALL: [Curve; 14] = [
         [[0.73, 0.28], [0.165, 0.84], [0.1, -0.03]],
     ),
     curve("apple-log", "Apple Log", Unit::Signal, apple_log, BT2020),
-    // The first cameras that had it record no other colours than BT.709.
+    // The first cameras with Canon Log record only BT.709 primaries.
     curve("canon-log", "Canon Log", Unit::Code, canon_log, BT709),
-    // Cinema Gamut is the preset of both in the manuals of the cameras.
+    // The camera manuals give Cinema Gamut as the preset for Canon Log 2 and 3.
     curve(
         "canon-log2",
         "Canon Log 2",
@@ -114,7 +113,7 @@ pub const ALL: [Curve; 14] = [
         canon_log3,
         CINEMA_GAMUT,
     ),
-    // F-Gamut and N-Gamut are that of BT.2020.
+    // F-Gamut and N-Gamut have the BT.2020 primaries.
     curve("f-log", "F-Log", Unit::Code, f_log, BT2020),
     curve("f-log2", "F-Log2", Unit::Code, f_log2, BT2020),
     curve("n-log", "N-Log", Unit::Code, n_log, BT2020),
@@ -133,8 +132,8 @@ pub fn find(name: &str) -> Option<&'static Curve> {
 }
 
 impl Curve {
-    /// The light of the scene behind a level of one channel, from 0 to 1 as a display gets it: it stretches
-    /// the codes 64 to 940 to the full range.
+    /// Converts one channel's `level` to scene-linear light. `level` is the value that a display
+    /// receives, with code values 64 to 940 expanded to the range 0 to 1.
     pub(super) fn light(&self, level: f64) -> f64 {
         (self.to_light)(match self.unit {
             Unit::Signal => level,
@@ -142,7 +141,7 @@ impl Curve {
         })
     }
 
-    /// From the gamut in which the curve is recorded to BT.709.
+    /// The matrix that converts the curve's gamut to BT.709.
     pub(super) fn to_bt709(self) -> Matrix {
         let (back, there) = (inverse(&to_xyz(&BT709)), to_xyz(&self.gamut));
         let columns =
@@ -151,7 +150,7 @@ impl Curve {
     }
 }
 
-/// Sony, "S-Log2 Technical Paper" V1.0. Its 1 is a white of 90 %.
+/// Sony, "S-Log2 Technical Paper" V1.0. In that paper, 1 is a white of 90 % reflectance.
 fn s_log2(value: f64) -> f64 {
     const CUT: f64 = 0.030001222851889303;
     0.9 * if value >= CUT {
@@ -161,7 +160,7 @@ fn s_log2(value: f64) -> f64 {
     }
 }
 
-/// Sony, same summary as the gamuts, "S-Log3 to Scene Linear Reflection".
+/// Sony, the technical summary cited for the gamuts, "S-Log3 to Scene Linear Reflection".
 fn s_log3(value: f64) -> f64 {
     const CUT: f64 = 171.2102946929;
     let code = value * 1023.0;
@@ -172,7 +171,8 @@ fn s_log3(value: f64) -> f64 {
     }
 }
 
-/// ARRI, "ALEXA Log C Curve – Usage in VFX", scene exposure at EI 800. Grey has the same level at every index.
+/// ARRI, "ALEXA Log C Curve – Usage in VFX", scene exposure at EI 800. Middle grey has the same
+/// level at every exposure index.
 fn log_c3(value: f64) -> f64 {
     if value > 5.367655 * 0.010591 + 0.092809 {
         (ten((value - 0.385537) / 0.24719) - 0.052272) / 5.555556
@@ -181,7 +181,8 @@ fn log_c3(value: f64) -> f64 {
     }
 }
 
-/// ARRI, "`LogC4` Logarithmic Color Space Specification". Its straight part lies below the lowest signal.
+/// ARRI, "`LogC4` Logarithmic Color Space Specification". The linear segment is omitted because it
+/// applies only to negative signals.
 fn log_c4(value: f64) -> f64 {
     let black = 95.0 / 1023.0;
     (f64::exp2(14.0 * (value - black) / (1.0 - black) + 6.0) - 64.0) / ((262_144.0 - 16.0) / 117.45)
@@ -207,7 +208,8 @@ fn apple_log(value: f64) -> f64 {
     }
 }
 
-/// Canon, same transform as Cinema Gamut. Below black the curve is the same, mirrored; reflectance of 1 is 0.9.
+/// Canon, the input transform cited for Cinema Gamut. The curve is mirrored below black. Canon's 1
+/// is a reflectance of 0.9.
 fn canon(value: f64, black: f64, slope: f64, gain: f64) -> f64 {
     let light = (ten((value - black).abs() / slope) - 1.0) / gain;
     0.9 * if value < black { -light } else { light }
@@ -263,8 +265,8 @@ fn n_log(value: f64) -> f64 {
     }
 }
 
-/// DJI, "White Paper on D-Log and D-Gamut of DJI Cinema Color System". D-Log M is another curve, which is not
-/// published.
+/// DJI, "White Paper on D-Log and D-Gamut of DJI Cinema Color System". D-Log M is a different,
+/// unpublished curve.
 fn d_log(value: f64) -> f64 {
     if value > 0.14 {
         (ten(3.89616 * value - 2.27752) - 0.0108) / 0.9892
@@ -281,7 +283,7 @@ pub(super) fn applied(matrix: &Matrix, colour: Rgb) -> Rgb {
     matrix.map(|row| row[0] * colour[0] + row[1] * colour[1] + row[2] * colour[2])
 }
 
-/// Columns are the primaries, as strong as is needed for their sum to be white.
+/// The RGB-to-XYZ matrix. Its columns are the primaries, scaled so that they add up to white.
 fn to_xyz(primaries: &Primaries) -> Matrix {
     let xyz = |[x, y]: [f64; 2]| [x / y, 1.0, (1.0 - x - y) / y];
     let [red, green, blue] = primaries.map(xyz);
@@ -292,7 +294,7 @@ fn to_xyz(primaries: &Primaries) -> Matrix {
 
 fn inverse(matrix: &Matrix) -> Matrix {
     let at = |row: usize, column: usize| matrix[row % 3][column % 3];
-    // The cofactor of a place, with the columns and rows behind it in a circle.
+    // With cyclic indices, the cofactor needs no separate sign.
     let cofactor = |row: usize, column: usize| {
         at(row + 1, column + 1) * at(row + 2, column + 2)
             - at(row + 1, column + 2) * at(row + 2, column + 1)
@@ -307,8 +309,8 @@ fn inverse(matrix: &Matrix) -> Matrix {
 mod tests {
     use super::*;
 
-    /// Codes in 10 bits and the reflectance that they stand for, from the makers' tables as colour-science
-    /// quotes them.
+    /// 10-bit code values and their reflectances, from the manufacturers' tables as quoted by
+    /// colour-science.
     const CODES: [(&str, &[(f64, f64)]); 11] = [
         ("s-log2", &[(90.0, 0.0), (347.0, 0.18), (582.0, 0.9)]),
         ("s-log3", &[(95.0, 0.0), (420.0, 0.18), (598.0, 0.9)]),
@@ -318,7 +320,7 @@ mod tests {
             "canon-log",
             &[(128.0, 0.0), (169.0, 0.02), (351.0, 0.18), (614.0, 0.9)],
         ),
-        // Canon counts percent of a white of 0.9.
+        // Canon's percentages are relative to a white of 0.9.
         (
             "canon-log2",
             &[(95.0, 0.0), (407.0, 0.18), (575.0, 0.9), (797.0, 7.2)],
@@ -330,7 +332,7 @@ mod tests {
         ("d-log", &[(95.0, 0.0), (408.0, 0.18), (586.0, 0.9)]),
     ];
 
-    /// The same where the papers give the signal instead.
+    /// Reference values for curves whose specifications give the signal instead of code values.
     const SIGNALS: [(&str, &[(f64, f64)]); 3] = [
         (
             "logc3",

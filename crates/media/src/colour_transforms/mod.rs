@@ -1,4 +1,4 @@
-//! Pure: the looks of log footage as LUTs.
+//! Pure: LUTs that convert log footage to BT.709.
 
 #![deny(
     clippy::disallowed_methods,

@@ -1,21 +1,22 @@
-//! Pure: the look of a log curve on a display for BT.709, as a LUT.
+//! Pure: builds the LUT that tone-maps a log curve for a BT.709 display.
 //!
-//! Light up to a grey card stays as it is, and what is brighter is pressed below white. This is done to the
-//! strongest of the three channels, and the others follow: a lamp that gets brighter turns pale, but keeps its
-//! hue.
+//! Light up to middle grey is unchanged, and highlights are compressed to fit below white. The tone
+//! curve is applied to the largest of the three channels and the others are scaled with it, so a
+//! lamp desaturates as it gets brighter but keeps its hue.
 
 use protocol::preset::{LUT_SIZE_MAX, Lut};
 
 use super::curves::{Curve, Rgb, applied};
 
-/// Where highlights begin to be pressed.
+/// The light level at which highlight compression starts.
 const KNEE: f64 = 0.2;
-/// This light becomes white: six stops above a grey card.
+/// The light level that maps to white: six stops above middle grey.
 const WHITE: f64 = 0.18 * 64.0;
-/// Colours with a smaller share of grey than this are drawn towards what a display can show.
+/// Saturation above this threshold is compressed into the display's gamut.
 const PURITY_KEPT: f64 = 0.85;
 
-/// The LUT of a curve, with as many points as LUTs have: black lies between two of them, and is lifted less.
+/// Builds the LUT for a curve. It has the maximum grid size, because black falls between two grid
+/// points and a finer grid lifts it less.
 pub fn lut(curve: &Curve) -> Lut {
     let matrix = curve.to_bt709();
     let last = f64::from(LUT_SIZE_MAX - 1);
@@ -46,7 +47,7 @@ fn number(level: f64) -> u16 {
     (level.clamp(0.0, 1.0) * f64::from(u16::MAX)).round() as u16
 }
 
-/// What a display is sent for the light of a scene.
+/// Converts scene-linear light to the display signal.
 fn shown(light: Rgb) -> Rgb {
     let strongest = light.into_iter().fold(f64::MIN, f64::max);
     if strongest <= 0.0 {
@@ -63,7 +64,7 @@ fn shown(light: Rgb) -> Rgb {
     light.map(|value| encoded(level * (1.0 - (1.0 - value / strongest) * kept)))
 }
 
-/// Above the knee, the tone curve of Reinhard that reaches white.
+/// Applies the extended Reinhard tone curve above the knee.
 fn pressed(light: f64) -> f64 {
     if light <= KNEE {
         return light;
@@ -73,7 +74,7 @@ fn pressed(light: f64) -> f64 {
     (KNEE + (1.0 - KNEE) * level).min(1.0)
 }
 
-/// A purity above 1 would need negative light.
+/// Compresses saturation to below 1, because more would need negative channel values.
 fn displayable(purity: f64) -> f64 {
     if purity <= PURITY_KEPT {
         return purity;
@@ -98,7 +99,7 @@ mod tests {
 
     const STEP: f64 = 1.0 / 255.0;
 
-    /// The level with this light.
+    /// Finds the signal level that decodes to `light`.
     fn level_of(curve: &Curve, light: f64) -> f64 {
         let (mut low, mut high) = (0.0, 1.0);
         for _ in 0..40 {
@@ -112,7 +113,7 @@ mod tests {
         high
     }
 
-    /// What the LUT makes of a grey level, between its points too.
+    /// Applies the LUT to a grey level, with linear interpolation.
     fn grey(lut: &Lut, level: f64) -> f64 {
         let size = usize::from(lut.size);
         let at = level * f64::from(lut.size - 1);
@@ -150,11 +151,11 @@ mod tests {
         }
     }
 
-    /// The player computes its looks itself, in `web/src/looks`, whose test has the same numbers: an edit proxy
-    /// has the colours that the page shows.
+    /// The web player has its own implementation of these transforms, and its test uses the same
+    /// numbers. This ensures that an edit proxy has the colours shown in the web UI.
     #[test]
     fn colours_are_those_of_the_player() {
-        // In ten thousandths.
+        // In units of 1/10,000.
         let shown_by_the_player = [
             ("s-log2", [7853, 4458, 3107]),
             ("s-log3", [7569, 3606, 2453]),

@@ -1,8 +1,9 @@
-//! Pure: playlists of a video with sound that was recorded apart.
+//! Pure: playlists that combine a video with separately recorded audio.
 //!
-//! The recording is rendered already, as a video of its own. Its AAC frames are moved onto the timeline of
-//! the video when they are asked for, so nothing is encoded again, and the sound is exact to the sample.
-//! All names follow from the two generations and the place, so what is behind them never changes.
+//! The recording has already been rendered as a video of its own. Its AAC frames are shifted onto
+//! the video's timeline on request, so nothing is re-encoded and the sync is sample-accurate. Every
+//! name is derived from the two generations and the offset, so the content behind a name never
+//! changes.
 
 #![deny(
     clippy::disallowed_methods,
@@ -23,12 +24,12 @@ use super::playlist::{self, Ending, Lists, Rendition};
 const FOLDER: &str = "sound";
 /// Relative path from the folder of the multivariant playlist to the generation of the video.
 const UP: &str = "../../";
-/// Ticks per second of all audio renditions, and ticks between two AAC frames.
+/// The timescale of all audio renditions, and the duration of an AAC frame in ticks.
 const TIMESCALE: u32 = 48_000;
 const FRAME: i64 = 1024;
-/// Most AAC frames in a segment: a minute.
+/// Maximum number of AAC frames in a segment: one minute.
 const FRAMES_MAX: u32 = 2_813;
-/// Farthest place of a recording: two days.
+/// Maximum offset of a recording in ticks: two days.
 const START_MAX: i64 = 2 * 86_400 * 48_000;
 
 /// A recording on the timeline of a video.
@@ -36,18 +37,18 @@ const START_MAX: i64 = 2 * 86_400 * 48_000;
 pub struct Placed {
     /// Generation of the recording.
     pub recording: GenerationId,
-    /// Where it begins, in ticks; negative if it began before the video.
+    /// Start of the recording in ticks; negative if it started before the video.
     start: i64,
 }
 
-/// What is asked for below the generation of a video.
+/// A parsed request for a synced-audio file below a video's generation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Asked<'a> {
     pub placed: Placed,
     pub file: File<'a>,
 }
 
-/// A file of a video with synced sound.
+/// A file of a video with synced audio.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum File<'a> {
     Multivariant,
@@ -62,19 +63,19 @@ pub enum File<'a> {
     Outline(&'a str),
 }
 
-/// AAC frames of a recording; those before its start and behind its end are silent.
+/// A range of AAC frames in a recording. Frames before its start or after its end are silent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Frames {
     pub first: i64,
     pub count: u32,
 }
 
-/// Where the frames of a segment are.
+/// The parts of the recording that make up a segment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Source<'a> {
     /// Segments by name, with the frames that are taken from each.
     pub parts: Vec<(&'a str, Range<usize>)>,
-    /// Silent frames in front.
+    /// Number of silent frames to prepend.
     pub before: usize,
 }
 
@@ -104,7 +105,7 @@ impl Placed {
         format!("{folder}{}", names::PEAKS)
     }
 
-    /// Where the recording begins, in ticks; negative if it began before the video.
+    /// Start of the recording in ticks; negative if it started before the video.
     pub(super) const fn start(self) -> i64 {
         self.start
     }
@@ -164,7 +165,7 @@ impl<'a> Asked<'a> {
 /// Name of a waveform in the folder of its rendition.
 pub(super) const OUTLINE: &str = "peaks.dat";
 
-/// Begins the name of a segment.
+/// Prefix of segment names.
 const SEGMENT: &str = "at";
 
 impl Frames {
@@ -183,7 +184,7 @@ impl Frames {
         is_sound.then_some(frames)
     }
 
-    /// Where the frames are in the segments of a rendition.
+    /// Locates these frames in the segments of a rendition.
     pub fn of<'a>(self, parts: &[&'a Track]) -> Source<'a> {
         let end = self.first.saturating_add(self.count.into());
         let mut found = Vec::new();
@@ -205,8 +206,8 @@ impl Frames {
     }
 }
 
-/// The multivariant playlist of a video with the sound of a recording in front of its own. `master` is the
-/// playlist of the video, and `sound` has the renditions of the recording.
+/// The multivariant playlist of a video, with the recording's audio listed before the camera's.
+/// `master` is the video's own playlist, and `sound` holds the renditions of the recording.
 pub fn multivariant(master: &str, sound: &[Rendition<'_>], kbps: u32) -> String {
     const HEAD_ENDS: &str = "#EXT-X-INDEPENDENT-SEGMENTS";
     let mut text = String::with_capacity(master.len() * 2);
@@ -229,7 +230,7 @@ pub fn multivariant(master: &str, sound: &[Rendition<'_>], kbps: u32) -> String 
     text
 }
 
-/// The sound of the camera, which players do not choose by themselves.
+/// Rewrites a camera audio entry so that players do not select it automatically.
 fn second(line: &str) -> String {
     let line = line
         .replace("DEFAULT=YES", "DEFAULT=NO")
@@ -241,7 +242,7 @@ fn second(line: &str) -> String {
     line.replacen("NAME=\"", "NAME=\"Camera: ", 1)
 }
 
-/// A variant of a video that had no sound of its own.
+/// Adds the audio group, codec and bit rate to a variant that has no audio.
 fn with_sound(line: &str, kbps: u32) -> String {
     if line.contains(",AUDIO=\"") {
         return line.to_owned();
@@ -259,8 +260,9 @@ fn with_sound(line: &str, kbps: u32) -> String {
     format!("{line},AUDIO=\"{}\"", playlist::AUDIO_GROUP)
 }
 
-/// The media playlist of a rendition of the recording, cut where the segments of the video are. `pictures`
-/// is the media playlist of any rendition of the video; `None` if it is none.
+/// The media playlist for a rendition of the recording, with the same segment boundaries as the
+/// video. `pictures` is the media playlist of any video rendition; returns `None` if it cannot be
+/// parsed.
 pub fn media(pictures: &str, rendition: &Rendition<'_>, placed: Placed) -> Option<String> {
     let (target_s, ends) = cuts(pictures)?;
     let lists = Lists {
@@ -271,7 +273,8 @@ pub fn media(pictures: &str, rendition: &Rendition<'_>, placed: Placed) -> Optio
     let _ = writeln!(text, "#EXT-X-MAP:URI=\"{}\"", rendition.init());
     let mut clock = playlist::Clock::new(TIMESCALE.into());
     let mut first = placed.frame_from(0);
-    // The first frame may begin a little after the video; its segment lasts from the start.
+    // The first AAC frame can start slightly after the video, but its segment's duration counts
+    // from zero.
     let mut last = 0;
     for end in ends {
         // The frame boundary nearest to the cut.
@@ -358,7 +361,7 @@ mod tests {
 
     const PICTURES: &str = "#EXTM3U\n#EXT-X-TARGETDURATION:2\n#EXTINF:2.000000,\na.m4s\n#EXTINF:2.000000,\nb.m4s\n#EXTINF:0.400000,\nc.m4s\n#EXT-X-ENDLIST\n";
 
-    /// Names of the segments of a recording that begins at `start_ns`.
+    /// The segments in the playlist of a recording that starts at `start_ns`.
     fn segments(start_ns: i64) -> Vec<Frames> {
         let track = track();
         let rendition = Rendition::join(vec![&track]).unwrap();

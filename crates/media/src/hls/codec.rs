@@ -1,9 +1,9 @@
-//! The codec of a rendition, as playlists name it, before its encoder has said so.
+//! Predicts the codec string of a rendition before its encoder has produced any output.
 
 use protocol::media::{FrameRate, Resolution, VideoCodec};
 
-/// Levels of H.264 by macroblocks in a frame and in a second (ITU-T H.264, table A-1), with their number
-/// in codec strings.
+/// H.264 levels: macroblocks per frame, macroblocks per second, and the level number in codec
+/// strings (ITU-T H.264, table A-1).
 const H264_LEVELS: [(u64, u64, u8); 10] = [
     (99, 1485, 10),
     (396, 11_880, 13),
@@ -17,8 +17,8 @@ const H264_LEVELS: [(u64, u64, u8); 10] = [
     (36_864, 2_073_600, 52),
 ];
 
-/// Levels of AV1 by pixels in a frame and in a second (AV1 specification, annex A.3), with their number in
-/// codec strings.
+/// AV1 levels: pixels per frame, pixels per second, and the level number in codec strings (AV1
+/// specification, annex A.3).
 const AV1_LEVELS: [(u64, u64, u8); 9] = [
     (147_456, 4_423_680, 0),
     (278_784, 8_363_520, 1),
@@ -31,7 +31,7 @@ const AV1_LEVELS: [(u64, u64, u8); 9] = [
     (8_912_896, 1_069_547_520, 14),
 ];
 
-/// The codec string (RFC 6381) to expect of our encoders.
+/// The codec string (RFC 6381) that our encoders are expected to produce.
 pub(super) fn expected(codec: VideoCodec, size: Resolution, rate: FrameRate) -> String {
     let blocks = u64::from(size.width.div_ceil(16)) * u64::from(size.height.div_ceil(16));
     let pixels = u64::from(size.width) * u64::from(size.height);
@@ -41,7 +41,7 @@ pub(super) fn expected(codec: VideoCodec, size: Resolution, rate: FrameRate) -> 
     }
 }
 
-/// The lowest level with room for frames of `size`, or the highest.
+/// The lowest level that allows frames of `size` at `rate`, or the highest level if none does.
 fn level(levels: &[(u64, u64, u8)], size: u64, rate: FrameRate) -> u8 {
     let (num, den) = (u64::from(rate.num()), u64::from(rate.den()));
     let fits = |(frame, second, _): &&(u64, u64, u8)| {
@@ -55,7 +55,7 @@ fn level(levels: &[(u64, u64, u8)], size: u64, rate: FrameRate) -> u8 {
 mod tests {
     use super::*;
 
-    /// What x264 and SVT-AV1 wrote for the default ladder.
+    /// The expected values are the output of x264 and SVT-AV1 for the default ladder.
     #[test]
     fn levels_are_those_of_the_encoders() {
         let rate = FrameRate::new(30, 1).unwrap();

@@ -38,8 +38,8 @@ const KNOWN: [(&str, &str, &str, &str); 28] = [
     ("ukr", "ukr", "uk", "Українська"),
 ];
 
-/// BCP 47 requires the shortest ISO 639 code, while files contain three letters. Unknown forms are
-/// dropped.
+/// Converts a language code from a file to a BCP 47 tag. Files use three-letter codes, but BCP 47
+/// requires the shortest ISO 639 code. Returns `None` for `und` and malformed codes.
 pub(super) fn tag(code: &str) -> Option<String> {
     let code = code.to_ascii_lowercase();
     let letters = code

@@ -166,7 +166,7 @@ fn check_outlines(unit: Unit, manifest: &Manifest) -> Result<(), Error> {
     }
     for peaks in &manifest.peaks {
         check_object(&peaks.object, &[Kind::Peaks])?;
-        // Part of an index file.
+        // The track name is written to the waveform index, so it must be a validated one.
         let mut tracks = manifest.tracks.iter();
         if !tracks.any(|track| track.name == peaks.track) {
             return content("a waveform of another track");
@@ -245,7 +245,7 @@ fn check_track(track: &Track) -> Result<(), Error> {
     if !names::is_valid(&track.name) || track.name.contains(['/', '.']) {
         return wrong("a name that is not allowed");
     }
-    // Part of a quoted attribute.
+    // The codec is written into a quoted playlist attribute.
     let codec = |b: u8| b.is_ascii_alphanumeric() || b == b'.';
     if track.codec.is_empty() || track.codec.len() > 64 || !track.codec.bytes().all(codec) {
         return wrong("a codec that is not an RFC 6381 name");

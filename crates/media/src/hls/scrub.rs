@@ -96,7 +96,7 @@ fn vtt(sprites: &Sprites) -> String {
     text
 }
 
-/// `00:00:01.001`.
+/// Formats a WebVTT timestamp such as `00:00:01.001`.
 fn clock(ms: u64) -> String {
     let (seconds, ms) = (ms / 1000, ms % 1000);
     let (minutes, seconds) = (seconds / 60, seconds % 60);

@@ -1,4 +1,4 @@
-//! Pure: waveforms of a recording on the timeline of a video.
+//! Pure: shifts the waveform of a separate audio recording onto a video's timeline.
 
 #![deny(
     clippy::disallowed_methods,
@@ -11,14 +11,14 @@ use protocol::media::manifest::{PeakLevel, Peaks};
 
 use super::audio_sync::{OUTLINE, Placed};
 
-/// Bytes before the buckets of a level: version, flags, sample rate, samples per bucket, number of buckets and
-/// channels, each with four (`audiowaveform`, version 2).
+/// Size of a zoom level's header: version, flags, sample rate, samples per bucket, bucket count and
+/// channel count, four bytes each (`audiowaveform` version 2).
 const HEADER: usize = 24;
 const BUCKETS_AT: usize = 16;
 
-/// Where a level is cut from the waveform of the recording.
+/// The range of the recording's waveform that one zoom level uses.
 struct Cut {
-    /// Buckets of silence in front, or if negative, buckets of the recording that are left out.
+    /// Buckets of silence to prepend or, if negative, buckets of the recording to skip.
     shift: i64,
     buckets: u32,
 }
@@ -33,13 +33,13 @@ impl Cut {
         }
     }
 
-    /// Bytes of a level with its header.
+    /// Size of the zoom level in bytes, including its header.
     fn size(&self, bucket: usize) -> usize {
         HEADER + usize::try_from(self.buckets).unwrap_or(0) * bucket
     }
 }
 
-/// Bytes of a bucket: the lowest and the highest sample of each channel.
+/// Size of a bucket in bytes: the minimum and maximum sample of each channel.
 fn bucket(peaks: &Peaks) -> usize {
     2 * usize::from(peaks.channels.max(1))
 }
@@ -66,7 +66,7 @@ pub fn entry(peaks: &Peaks, placed: Placed, length: u64) -> Outline {
     }
 }
 
-/// The waveform itself, from the `data` of the recording; `None` if that lacks a level.
+/// Builds the shifted waveform from the recording's waveform `data`; `None` if `data` is truncated.
 pub fn moved(data: &[u8], peaks: &Peaks, placed: Placed, length: u64) -> Option<Vec<u8>> {
     let mut moved = Vec::new();
     let bucket = bucket(peaks);

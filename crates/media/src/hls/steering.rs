@@ -1,8 +1,8 @@
-//! Pure: HLS content steering, by which players change to another node when theirs fails.
+//! Pure: HLS content steering, which lets players fail over to another node.
 //!
-//! The multivariant playlist lists each rendition once, with a relative name. The steering manifest
-//! adds the same files at the other nodes, as clones of that pathway. Renditions listed once for
-//! each node would suit more players, but ffmpeg opens all of them, also those of a dead node.
+//! The multivariant playlist lists each rendition once, with a relative URI. The steering manifest
+//! adds the same files on the other nodes as pathway clones. Listing each rendition once per node
+//! would work in more players, but FFmpeg opens all of them, including those on a dead node.
 
 #![deny(
     clippy::disallowed_methods,
@@ -15,13 +15,13 @@ use serde::Serialize;
 /// URL path of the steering manifest.
 pub const URL: &str = "/hls/steering.json";
 
-/// The pathway of renditions that name none: the node that served the playlist.
+/// The default pathway id, which stands for the node that served the playlist.
 const HERE: &str = ".";
 
 /// Seconds until players load the manifest again.
 const LIFE_S: u32 = 300;
 
-/// Adds the tag to a multivariant playlist.
+/// Adds the `EXT-X-CONTENT-STEERING` tag to a multivariant playlist.
 pub fn steered(playlist: &str) -> String {
     let tag = format!("#EXT-X-CONTENT-STEERING:SERVER-URI=\"{URL}\",PATHWAY-ID=\"{HERE}\"\n");
     // Tags of the whole playlist precede the renditions.
@@ -32,7 +32,7 @@ pub fn steered(playlist: &str) -> String {
     [head, &tag, rest].concat()
 }
 
-/// Another node, by its name and the host under which players reach it.
+/// Another node: its name, and the host at which players reach it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Other {
     pub name: String,

@@ -211,7 +211,7 @@ fn sound(parts: &[&Track], span: &std::ops::Range<u64>) -> Vec<Track> {
     })
 }
 
-/// Keeps only the wanted segments; tracks without any are dropped.
+/// Keeps only the segments accepted by `wanted`, and drops tracks that have none left.
 fn keep(parts: &[&Track], mut wanted: impl FnMut(&Segment) -> bool) -> Vec<Track> {
     let mut kept = Vec::new();
     for part in parts {

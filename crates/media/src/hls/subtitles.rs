@@ -20,7 +20,7 @@ pub(super) const GROUP: &str = "subtitles";
 /// Maximum length of a track name in characters.
 const NAME_MAX: usize = 60;
 
-/// Complete from the start, even while the video is still rendered.
+/// The media playlist of a subtitle track. It is complete even while the video is still rendering.
 pub fn playlist(track: &Subtitles, lists: Lists) -> String {
     let longest = track
         .segments
@@ -28,7 +28,7 @@ pub fn playlist(track: &Subtitles, lists: Lists) -> String {
         .map(|segment| segment.duration_ms)
         .max();
     let longest_s = longest.unwrap_or(0).saturating_add(500) / 1000;
-    // Subtitle segments longer than the video's come from earlier versions.
+    // Earlier Reelmesh versions wrote subtitle segments that are longer than the video segments.
     let lists = Lists {
         target_s: lists.target_s.max(longest_s),
         ..lists

@@ -26,7 +26,8 @@ pub fn resolution(bytes: &[u8]) -> Option<Resolution> {
         let length = usize::from(u16::from_be_bytes(*after.first_chunk()?));
         let (segment, after) = after.split_at_checked(length.max(2))?;
         match marker {
-            // Frame headers; DHT (C4), JPG (C8) and DAC (CC) are in the same range but are not.
+            // Frame headers (SOF). DHT (C4), JPG (C8) and DAC (CC) share the range but are other
+            // markers.
             0xc0..=0xcf if !matches!(marker, 0xc4 | 0xc8 | 0xcc) => {
                 let &[_, _, _precision, h1, h0, w1, w0, ..] = segment else {
                     return None;

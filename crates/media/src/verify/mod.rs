@@ -110,7 +110,7 @@ impl From<Error> for Failure {
     }
 }
 
-/// Maximum size of a manifest: a day of video in three renditions takes a tenth of it.
+/// Maximum size of a manifest. A day of video in three renditions needs a tenth of this.
 const MANIFEST_MAX: u64 = 64 << 20;
 const OBJECTS_MAX: usize = 200_000;
 const STILL_MAX: u64 = 16 << 20;
@@ -118,10 +118,11 @@ const STILL_MAX: u64 = 16 << 20;
 /// Verifies the folder of a finished attempt against `task`, and adds the positions of keyframes to
 /// its manifest.
 ///
-/// Reads every file once; blocks.
+/// Reads every file once, with blocking I/O.
 ///
 /// # Errors
-/// The first difference found.
+///
+/// The first mismatch found.
 pub fn unit(folder: &Path, task: &Task) -> Result<Manifest, Error> {
     let mut manifest = read_manifest(folder)?;
     // Keyframe positions are determined here and not taken from the worker.
@@ -177,8 +178,8 @@ pub fn read_manifest(folder: &Path) -> Result<Manifest, Error> {
     Ok(manifest)
 }
 
-/// Replaces the manifest by one with keyframe positions, in one step: playlists are made of it
-/// meanwhile.
+/// Rewrites the manifest with keyframe positions. The write is atomic, because playlists are being
+/// generated from it concurrently.
 fn write_manifest(folder: &Path, manifest: &Manifest) -> Result<(), Error> {
     let path = folder.join(Manifest::FILE_NAME);
     let bytes = serde_json::to_vec(manifest).map_err(Error::Manifest)?;
@@ -312,7 +313,7 @@ fn clip(folder: &Path, manifest: &Manifest, task: &ClipTask) -> Result<(), Error
 
 /// Checks that the file is a WAV file.
 fn wave(folder: &Path, found: &Object) -> Result<(), Error> {
-    /// Name, size, kind.
+    /// RIFF header: chunk id, size and form type.
     const HEAD: usize = 12;
     let path = folder.join(&found.name);
     let file = File::open(&path).map_err(|source| io_error(&path, source))?;
@@ -354,13 +355,13 @@ fn proxy(folder: &Path, manifest: &Manifest, task: &ProxyTask) -> Result<(), Err
     outline(folder, &found.object)
 }
 
-/// Checks that the file consists of index and media, and nothing after them.
+/// Checks that the file consists of exactly the boxes `ftyp`, `moov` and `mdat`.
 fn outline(folder: &Path, found: &Object) -> Result<(), Error> {
     let path = folder.join(&found.name);
     let file = File::open(&path).map_err(|source| io_error(&path, source))?;
     let mut kinds = Vec::new();
     let mut at = 0;
-    // One box of each kind is enough; the limit bounds the loop.
+    // A valid file has three boxes; the limit only bounds the loop.
     while at < found.size_bytes && kinds.len() < 8 {
         let bytes = read_head(&file, &path, at, found.size_bytes - at)?;
         let Some(header) = Header::raw(&bytes) else {

@@ -126,7 +126,7 @@ fn is_word(text: &str) -> bool {
     !text.is_empty() && text.len() <= 64 && text.bytes().all(|byte| byte.is_ascii_graphic())
 }
 
-/// A longer line, or none.
+/// Whether the text is absent, or a single line of at most 1024 bytes.
 fn is_note(text: Option<&str>) -> bool {
     text.is_none_or(|text| text.len() <= 1024 && !text.contains(char::is_control))
 }
@@ -165,8 +165,8 @@ mod tests {
 
     #[test]
     fn a_frame_rate_of_zero_off_the_wire_is_caught() {
-        // What a compromised worker can send: the fields of a fraction, decoded without its
-        // constructor.
+        // A compromised worker could send the raw fields of a fraction, which bypass its
+        // constructor when decoded.
         let rate = protocol::codec::encode(&(0_u32, 1_u32)).expect("small");
         if let Ok(rate) = protocol::codec::decode(&rate) {
             let mut probe = probe();

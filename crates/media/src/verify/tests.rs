@@ -328,7 +328,8 @@ fn missing_frames_gaps_and_wrong_starts_are_found() {
 
 #[test]
 fn renditions_must_be_cut_alike() {
-    // Both cuts are valid, so only the comparison of the renditions shows the difference.
+    // Each segmentation is valid on its own, so only comparing the renditions reveals the
+    // difference.
     let longer = Plan {
         lengths: vec![3, 5],
         ..Plan::default()

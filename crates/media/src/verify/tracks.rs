@@ -77,7 +77,7 @@ pub(super) fn ladder(
     Ok(())
 }
 
-/// Checks that the source frames of a variable-rate video are in order and known.
+/// Checks that the frame map of a variable-rate video lists existing source frames in order.
 fn frame_map(map: Option<&[u32]>, task: &LadderTask) -> Result<(), Error> {
     let wanted = if task.probe.video.variable_frame_rate {
         task.frames.len()
@@ -152,7 +152,8 @@ fn video(
     Ok(times)
 }
 
-/// Number of frames if each GOP has its first frame, and only some of those after it.
+/// The expected frame count of a rendition with a reduced frame rate, in which each GOP keeps its
+/// first frame and every `step`th frame after it.
 fn thinned(track: &Track, times: &Times, rendition: &Rendition, task: &LadderTask) -> u64 {
     let rate = task.probe.video.frame_rate;
     let frame_ticks = u64::from(rate.den()) * u64::from(track.timescale) / u64::from(rate.num());
@@ -180,7 +181,7 @@ fn on_the_grid(track: &Track, times: &Times, task: &LadderTask) -> Result<(), Er
             let expected = format!("a multiple of {segment}");
             // A piece may begin within a segment of the grid; its first segment then begins there.
             let begins = frame == task.frames.start;
-            // The first GOP of a video that is rendered as a whole is a segment of its own.
+            // When a video is rendered in one piece, its first GOP is a separate segment.
             let is_second = !task.by_index && frame == u64::from(task.gop_frames);
             (
                 begins || is_second || frame.is_multiple_of(segment),

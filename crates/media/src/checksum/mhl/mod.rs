@@ -1,7 +1,7 @@
-//! Pure: media hash lists: the files of a card and their hashes.
+//! Pure: checksum files (MHL), which list the files on a camera card with their hashes.
 //!
-//! Reads version 1 (`*.mhl` beside the files) and ASC MHL 2.0 (`ascmhl/*.mhl`); writes ASC MHL 2.0.
-//! Paths in a list are only compared with those of files, never opened.
+//! Reads version 1 (`*.mhl` next to the files) and ASC MHL 2.0 (`ascmhl/*.mhl`); writes ASC MHL
+//! 2.0. Paths in a checksum file are only compared with other paths, never opened.
 
 mod read;
 mod write;
@@ -11,10 +11,10 @@ pub use write::{Written, WrittenFile, chain, write};
 
 use super::Algorithm;
 
-/// How the digits of a hash are written in a list.
+/// How a checksum file writes the value of a hash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Notation {
-    /// As usual.
+    /// The algorithm's canonical notation.
     Usual,
     /// Hexadecimal, least significant byte first.
     Reversed,
@@ -34,7 +34,7 @@ const NAMES: [(&str, Algorithm, Notation); 11] = [
     ("md5", Algorithm::Md5, Notation::Usual),
     ("sha1", Algorithm::Sha1, Notation::Usual),
     ("c4", Algorithm::C4, Notation::Usual),
-    // Short hashes last: two files are more likely to have the same one.
+    // 32-bit hashes come last because they are more likely to collide.
     ("xxh32", Algorithm::Xxh32, Notation::Usual),
     ("xxhash", Algorithm::Xxh32, Notation::Decimal),
 ];
@@ -50,21 +50,20 @@ const STANDARD: [Algorithm; 7] = [
     Algorithm::Xxh32,
 ];
 
-/// One file of a list.
+/// One file entry in a checksum file.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Listed {
-    /// Relative to the folder of the list, separated by `/`.
+    /// Relative to the folder that the checksum file covers, separated by `/`.
     pub path: String,
     pub size_bytes: Option<u64>,
     /// In the notation of [`super::Hasher::text`].
     pub hashes: Vec<(Algorithm, String)>,
-    /// Names of its hashes that cannot be compared, such as `null`.
+    /// Element names of the hashes that cannot be verified, such as `null`.
     pub unsupported: Vec<String>,
 }
 
 impl Listed {
-    /// The hash to compare: the one that is fastest to compute, and a short one only if there is no
-    /// other.
+    /// The hash to verify: the fastest to compute, except that a 32-bit hash is the last resort.
     pub fn best(&self) -> Option<&(Algorithm, String)> {
         NAMES.iter().find_map(|(_, algorithm, _)| {
             let mut hashes = self.hashes.iter();
@@ -73,7 +72,7 @@ impl Listed {
     }
 }
 
-/// The name of an algorithm in lists.
+/// The MHL element name of an algorithm.
 pub fn name(algorithm: Algorithm) -> Option<&'static str> {
     let mut names = NAMES.iter();
     names
@@ -81,7 +80,7 @@ pub fn name(algorithm: Algorithm) -> Option<&'static str> {
         .map(|(name, ..)| *name)
 }
 
-/// The algorithm that a list of ours can have under this name.
+/// The ASC MHL 2.0 algorithm with this element name.
 pub fn standard(name: &str) -> Option<Algorithm> {
     let mut all = STANDARD.into_iter();
     all.find(|algorithm| self::name(*algorithm) == Some(name))

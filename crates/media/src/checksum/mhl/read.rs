@@ -1,4 +1,4 @@
-//! Pure: reads media hash lists of both versions, in every encoding that tools write.
+//! Pure: reads MHL checksum files of both versions, in every encoding that tools write.
 
 use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
@@ -7,10 +7,10 @@ use super::{Listed, NAMES, Notation};
 use crate::checksum::Algorithm;
 use crate::text;
 
-/// Maximum size of a list in bytes.
+/// Maximum size of a checksum file in bytes.
 pub const BYTES_MAX: usize = 64 << 20;
 
-/// Maximum number of files in a list.
+/// Maximum number of entries in a checksum file.
 const FILES_MAX: usize = 200_000;
 
 /// Maximum length of a path or hash in bytes.
@@ -19,8 +19,8 @@ const TEXT_MAX: usize = 4096;
 /// Maximum nesting depth of elements.
 const DEPTH_MAX: usize = 32;
 
-/// Elements of a file that are no hashes; all others are taken for hashes, so that one of an unknown
-/// algorithm is noticed.
+/// Elements of a file entry that are not hashes. All others are treated as hashes, so that an
+/// unknown algorithm is reported.
 const NO_HASHES: [&str; 9] = [
     "comment",
     "creationdate",
@@ -33,7 +33,7 @@ const NO_HASHES: [&str; 9] = [
     "size",
 ];
 
-/// Why a list cannot be used.
+/// Why a checksum file cannot be used.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     #[error("it has more than {BYTES_MAX} bytes")]
@@ -50,10 +50,11 @@ pub enum Error {
     Limit,
 }
 
-/// The files of a list, also those without a hash that can be compared.
+/// Parses a checksum file into its entries, including those without a supported hash.
 ///
 /// # Errors
-/// The list is too large, not XML, or not a media hash list.
+///
+/// The input is too large, not XML, or not MHL.
 pub fn parse(list: impl AsRef<[u8]>) -> Result<Vec<Listed>, Error> {
     let bytes = list.as_ref();
     if bytes.len() > BYTES_MAX {
@@ -85,7 +86,8 @@ fn files(text: &str) -> Result<Vec<Listed>, Error> {
                     .map_err(|error| Error::Xml(error.to_string()))?;
                 parser.text(&text)?;
             }
-            // Predefined entities such as `&amp;`; others do not occur in such lists.
+            // Predefined entities such as `&amp;` and character references; MHL files use no
+            // others.
             Event::GeneralRef(name) => {
                 let resolved = match name.decode().as_deref() {
                     Ok("amp") => '&',
@@ -116,7 +118,7 @@ struct Parser {
     open: Vec<String>,
     text: String,
     file: Option<Listed>,
-    /// The current hash is marked as failed in the list.
+    /// Whether the current hash has `action="failed"`.
     is_failed: bool,
     files: Vec<Listed>,
 }
@@ -196,7 +198,7 @@ impl Parser {
             return Ok(());
         }
         match name.as_str() {
-            // Version 2 and version 1.
+            // `path` in version 2, `file` in version 1.
             "path" | "file" => {
                 let path = text.replace('\\', "/");
                 path.trim_start_matches("./").clone_into(&mut file.path);
@@ -217,7 +219,8 @@ impl Parser {
     }
 }
 
-/// A hash in the usual notation; `None` if the algorithm is not supported or the text is no hash.
+/// Converts a hash to its canonical notation; `None` if the algorithm is unsupported or the value
+/// is malformed.
 fn hash(name: &str, text: &str) -> Option<(Algorithm, String)> {
     let known = NAMES.iter().find(|(known, ..)| *known == name)?;
     let (_, algorithm, notation) = *known;

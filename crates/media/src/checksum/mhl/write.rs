@@ -1,4 +1,4 @@
-//! Pure: writes lists and chain files of ASC MHL 2.0, valid by its schema.
+//! Pure: writes schema-valid ASC MHL 2.0 checksum files and chain files.
 
 use std::collections::BTreeMap;
 
@@ -9,11 +9,11 @@ use quick_xml::events::{BytesDecl, BytesEnd, BytesStart, BytesText, Event};
 use super::{Listed, STANDARD, name};
 use crate::checksum::Algorithm;
 
-/// The content of a new list.
+/// The contents of a new checksum file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Written<'a> {
     pub files: &'a [WrittenFile],
-    /// Entries of earlier lists of the same folder, oldest first.
+    /// Entries from earlier checksum files for the same folder, oldest first.
     pub known: &'a [Listed],
     /// Time of hashing, in RFC 3339 format.
     pub hashed_at: &'a str,
@@ -22,21 +22,21 @@ pub struct Written<'a> {
     pub version: &'a str,
 }
 
-/// One file of a new list.
+/// One file entry of a new checksum file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WrittenFile {
-    /// Relative to the folder of the list, separated by `/`.
+    /// Relative to the folder that the checksum file covers, separated by `/`.
     pub path: String,
     pub size_bytes: u64,
-    /// If earlier lists have other algorithms, one of those is needed too: a hash of a new kind says
-    /// nothing about whether the file is still the same.
+    /// If earlier checksum files use other algorithms, include one of those too. A hash from a new
+    /// algorithm cannot show whether the file has changed.
     pub hashes: Vec<(Algorithm, String)>,
 }
 
-/// Hashes of the same file in earlier lists, oldest first.
+/// Hashes of the same file in earlier checksum files, oldest first.
 type Known<'a> = Vec<&'a (Algorithm, String)>;
 
-/// Formats an ASC MHL 2.0 list.
+/// Formats an ASC MHL 2.0 checksum file.
 pub fn write(list: &Written<'_>) -> String {
     let mut writer = Writer::new_with_indent(Vec::new(), b' ', 2);
     let mut put = |event: Event<'_>| {
@@ -57,7 +57,7 @@ pub fn write(list: &Written<'_>) -> String {
     put(Event::Start(BytesStart::new("processinfo")));
     element(&mut put, &BytesStart::new("process"), "transfer");
     put(Event::End(BytesEnd::new("processinfo")));
-    // The schema has no empty list of hashes.
+    // The schema does not allow an empty `hashes` element.
     if !list.files.is_empty() {
         put(Event::Start(BytesStart::new("hashes")));
         files(&mut put, list);
@@ -93,8 +93,9 @@ fn files(put: &mut dyn FnMut(Event<'_>), list: &Written<'_>) {
     }
 }
 
-/// What a hash says, given the earlier hashes of the file: `original` for the first one, else
-/// whether the file is still the same. A hash of a new kind takes that from the others.
+/// The `action` attribute of a hash: `original` if there is no earlier hash to compare with,
+/// otherwise `verified` or `failed`. A hash from a new algorithm inherits the result of the file's
+/// other hashes.
 fn action(
     hash: &(Algorithm, String),
     all: &[(Algorithm, String)],
@@ -120,8 +121,8 @@ fn element(put: &mut dyn FnMut(Event<'_>), start: &BytesStart<'_>, text: &str) {
     put(Event::End(end));
 }
 
-/// The chain file of a folder's lists (ASC MHL 2.0, `ascmhl_chain.xml`): `known` extended by list
-/// number `number` with the C4 id `c4`. `None` if `known` is not a chain file.
+/// Appends checksum file `list`, with sequence number `number` and C4 id `c4`, to the chain file
+/// `known` (ASC MHL 2.0, `ascmhl_chain.xml`). Returns `None` if `known` is not a chain file.
 pub fn chain(known: Option<&str>, number: u32, list: &str, c4: &str) -> Option<String> {
     const BEGIN: &str = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
     const EMPTY: &str =
@@ -140,7 +141,7 @@ pub fn chain(known: Option<&str>, number: u32, list: &str, c4: &str) -> Option<S
     element(&mut put, &BytesStart::new("c4"), c4);
     put(Event::End(BytesEnd::new("hashlist")));
     let entry = String::from_utf8(writer.into_inner()).expect("all that was put in is text");
-    // The declaration may name the encoding in which the file was before.
+    // Drop the old XML declaration, which may name the file's previous encoding.
     let known = known.unwrap_or(EMPTY).trim_start();
     let known = known.strip_prefix("<?xml").map_or(Some(known), |rest| {
         rest.split_once("?>").map(|(_, rest)| rest.trim_start())
@@ -194,7 +195,7 @@ mod tests {
         assert!(!write(&list(&[], &[])).contains("<hashes"));
     }
 
-    /// The schema knows these three actions.
+    /// The schema defines these three actions.
     #[test]
     fn a_hash_is_original_verified_or_failed() {
         const MD5: Algorithm = Algorithm::Md5;
@@ -223,7 +224,7 @@ mod tests {
         check(&[], &[(XXH, "aa")], &["original"]);
         check(&[(XXH, "aa")], &[(XXH, "aa")], &["verified"]);
         check(&[(XXH, "bb")], &[(XXH, "aa")], &["failed"]);
-        // The first list decides.
+        // The oldest hash is the reference.
         check(&[(XXH, "bb"), (XXH, "aa")], &[(XXH, "aa")], &["failed"]);
         check(
             &[(MD5, "cc")],

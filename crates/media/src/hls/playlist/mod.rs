@@ -399,18 +399,19 @@ pub enum Captions<'a> {
     Unknown,
 }
 
-/// What will be rendered. The first piece of a video may be black or a title, and players read the
-/// multivariant playlist only once (RFC 8216, 4.3.4.2).
+/// The renditions and bit rates that are planned. The first piece of a video may be black or a
+/// title, so its measured rate can be too low, and players read the multivariant playlist only once
+/// (RFC 8216, 4.3.4.2).
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Planned {
     /// Target bit rate of the encoder for each rendition, by its name.
     pub videos: BTreeMap<String, u64>,
     pub sound: u64,
-    /// Renditions without a segment so far, highest first.
+    /// Renditions that have no segments yet, highest first.
     pub awaited: Vec<Awaited>,
 }
 
-/// A rendition without a segment so far.
+/// A rendition that has no segments yet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Awaited {
     pub name: String,
@@ -430,7 +431,7 @@ pub fn multivariant(variants: &Variants<'_>) -> Result<String, Error> {
     write_sound(&mut text, variants.sound);
     subtitles::write(&mut text, texts);
     write_captions(&mut text, variants.captions);
-    // Players without a choice of their own begin with the first one, so it is H.264.
+    // Players without their own selection logic start with the first variant, so it must be H.264.
     let (mut order, av1): (Vec<usize>, Vec<usize>) =
         (0..videos.len()).partition(|index| !videos[*index].is_av1());
     if order.is_empty() {
@@ -543,7 +544,7 @@ struct Variant<'a> {
 }
 
 impl<'a> Variant<'a> {
-    /// `None` for sound.
+    /// `None` for an audio rendition.
     fn of(video: &Rendition<'a>, variants: &Variants<'_>) -> Option<Self> {
         let TrackKind::Video {
             resolution,
@@ -592,7 +593,7 @@ fn write_variant(text: &mut String, variants: &Variants<'_>, video: &Variant<'_>
         ..
     } = *variants;
     let Resolution { width, height } = video.resolution;
-    // Only one audio track is played at a time, so the loudest counts.
+    // Only one audio track plays at a time, so the highest bit rate counts.
     let heard = |loudest: Option<u64>| loudest.map_or(0, |rate| rate.max(planned.sound));
     let peaks = sound.iter().map(|track| track.peak_bandwidth(target_s));
     let averages = sound.iter().map(Rendition::average_bandwidth);
@@ -673,7 +674,7 @@ fn micros(ticks: u64, timescale: u64) -> u64 {
     u64::try_from(us).unwrap_or(u64::MAX)
 }
 
-/// Rounded to three decimals, as `FRAME-RATE` wants it (RFC 8216, 4.3.4.2).
+/// Rounded to three decimals, as `FRAME-RATE` requires (RFC 8216, 4.3.4.2).
 fn three_decimals(rate: FrameRate) -> String {
     let (num, den) = (u64::from(rate.num()), u64::from(rate.den()));
     let thousandths = (num * 2000 + den) / (2 * den);

@@ -356,7 +356,8 @@ fn sound_tracks_have_names_of_their_own_and_the_first_is_the_default() {
         }
         tracks.push(track);
     }
-    // The loudest track counts towards the peak; the rates are not added.
+    // Only the audio track with the highest bit rate counts towards the peak; the rates are not
+    // added.
     tracks[1].segments[0].object.size_bytes = 192_000;
     let sound: Vec<_> = tracks
         .iter()
