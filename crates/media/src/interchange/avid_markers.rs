@@ -1,13 +1,13 @@
-//! Pure: writes the markers of a video as Media Composer's Markers window imports them.
+//! Pure: writes a video's markers in the format that Media Composer's Markers window imports.
 //!
-//! A line for each marker has author, timecode, track, colour, text and length in frames, separated
-//! by tabs.
+//! Each marker is one line with tab-separated author, timecode, track, colour, text and length in
+//! frames.
 
 use std::fmt::Write as _;
 
 use super::{Error, Named, edl, timeline_markers};
 
-/// Stands for an author without a name; the column must not be empty.
+/// Placeholder for a missing author, because the column must not be empty.
 const NO_AUTHOR: &str = "Reelmesh";
 
 pub(super) fn write(sources: &[Named<'_>]) -> Result<String, Error> {

@@ -1,4 +1,4 @@
-//! Pure: a table (RFC 4180) for spreadsheets and scripts.
+//! Pure: writes subclips and markers as CSV (RFC 4180) for spreadsheets and scripts.
 
 use protocol::media::FrameRange;
 

@@ -1,7 +1,7 @@
-//! Pure: writes an edit decision list (CMX 3600), which all edit software reads.
+//! Pure: writes an edit decision list (CMX 3600 EDL), which every NLE reads.
 //!
-//! One event per subclip, in sequence, with its markers as locators at record times. Reel names are
-//! limited to eight characters; the full names are in comments.
+//! Each subclip becomes one event, with its markers as locators at record timecodes. Reel names are
+//! limited to eight characters; the full names go into EDL comments.
 
 use std::fmt::Write as _;
 
@@ -11,10 +11,10 @@ use super::{Error, Event, Named, events, mixed, one_hour, remark_loose_markers};
 /// Event numbers have three digits, or four in long lists.
 const EVENTS_MAX: usize = 9999;
 
-/// Fastest rate that edit software reads in a list: timecodes have two digits for frames.
+/// Highest frame rate that NLEs accept in an EDL, whose timecodes have two digits for frames.
 const PER_SECOND_MAX: u32 = 60;
 
-/// Sound channels that an event can have.
+/// Maximum number of audio channels in an event.
 const CHANNELS_MAX: u64 = 4;
 
 pub(super) fn write(
@@ -59,7 +59,7 @@ pub(super) fn write(
     Ok(text)
 }
 
-/// Refuses timecodes with more digits for frames than the format has.
+/// Rejects frame rates above [`PER_SECOND_MAX`].
 pub(super) fn check_rate(named: &Named<'_>) -> Result<(), Error> {
     let per_second = named.clock().start().counting().per_second();
     if per_second <= PER_SECOND_MAX {
@@ -71,7 +71,7 @@ pub(super) fn check_rate(named: &Named<'_>) -> Result<(), Error> {
     })
 }
 
-/// Title and counting.
+/// The header: title and frame code mode (drop-frame or not).
 pub(super) fn head(title: &str, sources: &[Named<'_>]) -> String {
     let fcm = if sources.iter().any(Named::is_drop_frame) {
         "DROP FRAME"
@@ -124,7 +124,7 @@ fn event(text: &mut String, event: &Event<'_>, number: u32) {
             );
         }
     }
-    // In the form of Final Cut Pro 7, which Resolve reads.
+    // This is Final Cut Pro 7's notation, which Resolve also reads.
     if let Some(full) = reel.full {
         let _ = write!(
             text,

@@ -1,8 +1,8 @@
-//! Pure: writes the XML of Final Cut Pro 7 (xmeml 5), which Premiere and Resolve read.
+//! Pure: writes Final Cut Pro 7 XML (xmeml 5), which Premiere and Resolve read.
 //!
-//! A bin contains every subclip as a subclip of its file. If all sources have the same frame rate,
-//! there is also a sequence of all subclips with video and every audio channel, and with recordings
-//! on tracks below them.
+//! A bin holds all the subclips. If all sources have the same frame rate, there is also a sequence
+//! of the subclips with video and every audio channel. Separately recorded audio goes on additional
+//! tracks below those.
 
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
@@ -52,10 +52,12 @@ pub(super) fn write(title: &str, sources: &[Named<'_>], remarks: &mut Vec<String
     xml.finish()
 }
 
-/// A sequence of one whole video with all markers on the sequence itself, where Premiere's Markers
-/// panel shows them without a click on a clip. Premiere imports markers from no other file.
+/// Writes a sequence of one whole video with all markers on the sequence itself, where Premiere's
+/// Markers panel shows them without a clip being selected. This is the only format from which
+/// Premiere imports markers.
 ///
 /// # Errors
+///
 /// There are several videos, or there are no markers.
 pub(super) fn write_markers(title: &str, sources: &[Named<'_>]) -> Result<String, Error> {
     let named = timeline_markers::only(sources)?;
@@ -70,7 +72,7 @@ pub(super) fn write_markers(title: &str, sources: &[Named<'_>]) -> Result<String
     let event = Event {
         source: 0,
         named,
-        // None of the subclips, so it has no markers of its own.
+        // This index matches no subclip, so the clip itself gets no markers.
         index: named.clips.len(),
         clip: &whole,
         at: 0,
@@ -124,7 +126,7 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, number: u32, described: &mut [bool]
     });
 }
 
-/// A master clip of the whole video with its markers outside all subclips, if it has any.
+/// Writes a master clip of the whole video to carry any markers that are outside all subclips.
 fn whole(xml: &mut Xml, index: usize, named: &Named<'_>, described: &mut [bool]) {
     if named.loose_markers().next().is_none() {
         return;
@@ -233,7 +235,7 @@ fn sequence(
     });
 }
 
-/// A clip item on a track; in a sequence with its position there.
+/// Writes a clip item on a track. `at` is its position if the track is in a sequence.
 fn item(
     xml: &mut Xml,
     event: &Event<'_>,
@@ -247,7 +249,7 @@ fn item(
     let frames = event.clip.frames;
     xml.element("clipitem", &[("id", id)], |xml| {
         xml.text("name", &event.clip.name);
-        // The recording is heard instead.
+        // Mute the camera audio, because the separate recording replaces it.
         if matches!(track, Track::Sound(_)) && at.is_some() && event.recording().is_some() {
             xml.text("enabled", "FALSE");
         }
@@ -313,8 +315,8 @@ pub(super) const fn premiere_colour(colour: Colour) -> u32 {
     }
 }
 
-/// A channel of a recording beside a clip. Premiere reads from which sample on; others begin at the
-/// nearest frame.
+/// Writes one channel of a recording alongside its clip. Premiere reads the sample-accurate start
+/// from the `pproTicks` elements; other NLEs start at the nearest frame.
 fn recorded_item(
     xml: &mut Xml,
     event: &Event<'_>,
@@ -324,7 +326,7 @@ fn recorded_item(
     described: &mut [bool],
     links: impl FnOnce(&mut Xml),
 ) {
-    /// Divided by the frame rates and sample rates that are in use without a rest.
+    /// Premiere's time base, which is divisible by all common frame rates and sample rates.
     const TICKS_PER_SECOND: u128 = 254_016_000_000;
     let named = event.named;
     let clock_rate = named.clock().rate();
@@ -369,18 +371,18 @@ fn recorded_item(
     });
 }
 
-/// An item of an event on a track, which moves together with the others of the event.
+/// A clip item that is linked to the other items of its event.
 struct Linked {
     id: String,
     kind: &'static str,
-    /// Counted from one among the tracks of its kind.
+    /// One-based index among the tracks of its kind.
     track: u64,
-    /// Counted from one on its track.
+    /// One-based index on its track.
     place: u32,
 }
 
-/// The items of each event: of the pictures, of each audio channel, and of each channel of its
-/// recording, whose tracks follow the first `channels`.
+/// Lists the items of each event: the video, each audio channel, and each channel of its recording.
+/// Recording tracks come after the first `channels` audio tracks.
 fn linked(events: &[Event<'_>], channels: u64, recorded: u64) -> Vec<Vec<Linked>> {
     let mut taken = vec![0; usize::try_from(1 + channels + recorded).unwrap_or_default()];
     let mut item = |id: String, track: u64| {
@@ -413,7 +415,7 @@ fn linked(events: &[Event<'_>], channels: u64, recorded: u64) -> Vec<Vec<Linked>
 
 /// Links the items of one event, so that they move together.
 fn links(xml: &mut Xml, items: &[Linked]) {
-    // An item alone has nothing to move with.
+    // A single item needs no links.
     if items.len() < 2 {
         return;
     }
@@ -453,7 +455,7 @@ fn file(xml: &mut Xml, named: &Named<'_>, index: usize, described: &mut [bool]) 
     });
 }
 
-/// Audio tracks with these numbers of channels.
+/// Describes audio tracks with the given channel counts.
 fn sounds(xml: &mut Xml, tracks: &[u16], sample_rate: u32) {
     for channels in tracks {
         xml.element("audio", &[], |xml| {

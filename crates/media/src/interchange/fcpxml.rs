@@ -13,17 +13,18 @@ use super::{
     remark_loose_markers, remark_mixed,
 };
 
-/// The program that reads the document.
+/// The NLE that the document is written for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Reader {
-    /// Sees timecode tracks only, and refuses clips outside the media as it sees them.
+    /// Reads timecode only from timecode tracks, and rejects clips outside the resulting media
+    /// range.
     FinalCut,
-    /// Sees the camera's timecode wherever it stands, and finds media by the names of clips.
+    /// Reads the camera's timecode from tracks or metadata, and finds media by clip name.
     Resolve,
 }
 
 impl Reader {
-    /// Where the media begins for this program, in frames.
+    /// The start of the media as this NLE sees it, in frames.
     fn start(self, named: &Named<'_>) -> u64 {
         match (self, named.source.timecode) {
             (Self::FinalCut, TimecodeOrigin::Metadata) => 0,
@@ -156,7 +157,7 @@ fn media(xml: &mut Xml, location: &Location) {
     xml.empty("media-rep", &[("kind", "original-media"), ("src", &src)]);
 }
 
-/// A recording that is connected to the clip with which it is heard.
+/// A separate audio recording, attached to its video clip as a connected clip.
 struct Connected<'a> {
     recording: &'a Recording,
     heard: Heard,
@@ -193,13 +194,13 @@ fn connected(xml: &mut Xml, sound: &Connected<'_>) {
     xml.empty("asset-clip", &borrowed(&attributes));
 }
 
-/// A subclip; in a project with its position there.
+/// Writes a subclip. `offset` is its position if it is in a project.
 fn subclip(xml: &mut Xml, event: &Event<'_>, offset: Option<String>, reader: Reader) {
     let named = event.named;
     let rate = named.clock().rate();
     let frames = event.clip.frames;
     let mut attributes = vec![("ref", asset_id(event.source))];
-    // Clips of the event have the sound of the camera alone.
+    // Clips in the event browser keep only the camera audio.
     let recording = event.recording().filter(|_| offset.is_some());
     attributes.extend(offset.map(|offset| ("offset", offset)));
     let (name, note) = match reader {
@@ -235,7 +236,7 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, offset: Option<String>, reader: Rea
     );
 }
 
-/// The whole video with its markers outside all subclips, if it has any.
+/// Writes a clip of the whole video to carry any markers that are outside all subclips.
 fn whole(xml: &mut Xml, index: usize, named: &Named<'_>, reader: Reader) {
     if named.loose_markers().next().is_none() {
         return;

@@ -1,24 +1,24 @@
-//! Pure: where the media files lie for the edit software, as paths and URLs.
+//! Pure: the paths and URLs at which an NLE finds the media files.
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
-/// Stands for the name of the card in the folder of the media.
+/// Placeholder for the camera card's name in the media folder.
 const CARD: &str = "{card}";
 
-/// The place of a media file on the machine of the edit software.
+/// The location of a media file on the machine that runs the NLE.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Location {
-    /// Not known: the file is named alone, and the software looks beside the document or asks.
+    /// Only the file name is known. The NLE searches next to the document or asks the user.
     Name(String),
-    /// The whole path, as the system of that machine writes it.
+    /// The full path, in that machine's notation.
     Path(String),
 }
 
 impl Location {
-    /// The place of a file with the path `inside` on its card, or with this name, in `folder`.
+    /// Joins `folder` and `inside`, which is the file's path on its camera card or just its name.
     ///
-    /// `{card}` in `folder` stands for the name of the card; without a card its part of the path is
-    /// left out.
+    /// `{card}` in `folder` is replaced with the card's name. If there is no card, that path
+    /// component is omitted.
     pub fn within(folder: &str, card: Option<&str>, inside: &str) -> Self {
         let separator = if folder.contains('\\') && !folder.contains('/') {
             '\\'
@@ -34,7 +34,7 @@ impl Location {
         Self::Path(format!("{folder}{separator}{inside}"))
     }
 
-    /// The path as it is, for programs that do not decode URLs.
+    /// The unencoded path, for NLEs that do not decode URLs.
     pub(super) fn plain(&self) -> &str {
         match self {
             Self::Name(text) | Self::Path(text) => text,
@@ -49,7 +49,7 @@ impl Location {
         };
         let whole = encoded(&path);
         match path.strip_prefix("//") {
-            // A share of Windows begins with the name of its server.
+            // A Windows UNC path already starts with its host name.
             Some(_) => format!("file:{whole}"),
             None if path.starts_with('/') => format!("file://{host}{whole}"),
             None => format!("file://{host}/{whole}"),

@@ -1,8 +1,8 @@
-//! Pure: interchange with edit software: subclip and marker lists, LUTs, relinking rules.
+//! Pure: NLE interchange: subclip and marker lists, LUTs and relinking rules.
 //!
-//! Times are whole frames; each format converts them itself.
-//! Names entered by users are escaped for each format here, and kept complete where the format
-//! allows. What a format cannot hold is named beside the document.
+//! Times are whole frames, which each format converts to its own units. User-entered names are
+//! escaped for each format and kept in full where the format allows. Anything that a format cannot
+//! represent is reported in warnings returned with the document.
 
 #![deny(
     clippy::disallowed_methods,
@@ -44,7 +44,7 @@ pub use reel::Reel;
 /// One video with its subclips and markers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Source {
-    /// Name of the media file that the edit software links to.
+    /// Name of the media file that the NLE links to.
     pub filename: String,
     pub location: Location,
     pub reel: Reel,
@@ -56,7 +56,7 @@ pub struct Source {
     /// Number of channels of each audio track, in file order.
     pub audio: Vec<u16>,
     pub sample_rate: u32,
-    /// The recording with which the video plays.
+    /// Separately recorded audio that is synced to the video.
     pub recording: Option<Recording>,
     /// In the order of the original list.
     pub clips: Vec<Subclip>,
@@ -65,18 +65,18 @@ pub struct Source {
     pub verdicts: Vec<Verdict>,
 }
 
-/// Where the start timecode of a file stands, which decides who sees it.
+/// Where a file stores its start timecode. This determines which NLEs can read it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TimecodeOrigin {
     /// The file has none and counts from zero.
     None,
-    /// In a timecode track, which all edit software reads.
+    /// In a timecode track, which every NLE reads.
     Track,
     /// In other metadata, such as that of Sony cameras, which Final Cut ignores.
     Metadata,
 }
 
-/// A note on one frame or a range of frames.
+/// A comment on one frame or a range of frames, exported as a marker.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Marker {
     /// The end is exclusive.
@@ -88,16 +88,16 @@ pub struct Marker {
     pub resolved: bool,
 }
 
-/// What a person thinks of a whole video.
+/// A reviewer's approval of a whole video, or their request for changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Verdict {
     pub name: String,
-    /// Otherwise it needs changes.
+    /// `false` means that changes were requested.
     pub is_approved: bool,
 }
 
 impl Verdict {
-    /// Stands for the verdict in formats that know only markers: on the first frame.
+    /// Represents the approval as a marker on the first frame, for formats that only have markers.
     pub fn marker(&self) -> Marker {
         let (text, colour) = if self.is_approved {
             (format!("Approved by {}", self.name), Colour::Green)
@@ -120,8 +120,7 @@ pub struct Subclip {
     pub name: String,
     /// The end is exclusive.
     pub frames: FrameRange,
-    /// Place among the subclips of all sources; those with the same one stay in the order of their
-    /// sources.
+    /// Sort key among the subclips of all sources. Ties keep the order of their sources.
     pub position: usize,
 }
 
@@ -144,7 +143,7 @@ pub enum Format {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Document {
     pub text: String,
-    /// What the format could not hold, in full sentences.
+    /// Warnings about content that the format could not represent, as full sentences.
     pub remarks: Vec<String>,
 }
 
@@ -245,11 +244,12 @@ pub fn write(format: Format, title: &str, sources: &[Source]) -> Result<Document
     Ok(Document { text, remarks })
 }
 
-/// A source with escaped names, and each marker in one place.
+/// A source prepared for export: names are single lines, and each marker belongs to at most one
+/// subclip.
 #[derive(Debug)]
 struct Named<'a> {
     source: &'a Source,
-    /// One line.
+    /// Contains no line breaks.
     filename: String,
     clips: Vec<Subclip>,
     markers: Vec<Placed>,
@@ -314,8 +314,8 @@ impl Named<'_> {
     }
 }
 
-/// The sources with subclips, markers or verdicts. Without subclips a source is included as a
-/// whole.
+/// Prepares the sources that have subclips, markers or approvals. A source without subclips is
+/// included whole.
 fn named(sources: &[Source], format: Format) -> Vec<Named<'_>> {
     sources
         .iter()
@@ -341,7 +341,7 @@ fn named(sources: &[Source], format: Format) -> Vec<Named<'_>> {
                 });
             }
             let verdicts = source.verdicts.iter().map(Verdict::marker);
-            // A table has lines of their own for them.
+            // CSV has separate rows for approvals.
             let verdicts = verdicts.filter(|_| format != Format::Csv);
             let markers = verdicts.chain(source.markers.iter().cloned());
             let markers = markers.map(|marker| Placed {
@@ -387,7 +387,8 @@ fn events<'a>(sources: &'a [Named<'a>]) -> Vec<Event<'a>> {
     events
 }
 
-/// A pair of sources with different rates or counting; `None` if one timeline can hold all.
+/// Finds two sources that differ in frame rate or drop-frame mode; `None` if all fit on one
+/// timeline.
 fn mixed<'a>(sources: &'a [Named<'a>]) -> Option<(&'a Named<'a>, &'a Named<'a>)> {
     let first = sources.first()?;
     let counts = |named: &Named<'_>| (named.clock().rate(), named.is_drop_frame());
@@ -395,7 +396,7 @@ fn mixed<'a>(sources: &'a [Named<'a>]) -> Option<(&'a Named<'a>, &'a Named<'a>)>
     other.map(|other| (first, other))
 }
 
-/// Says that there are clips without a timeline, if that is so.
+/// Adds a warning if mixed frame rates prevent a timeline.
 fn remark_mixed(sources: &[Named<'_>], remarks: &mut Vec<String>) {
     if let Some((first, other)) = mixed(sources) {
         remarks.push(format!(
@@ -407,7 +408,7 @@ fn remark_mixed(sources: &[Named<'_>], remarks: &mut Vec<String>) {
     }
 }
 
-/// Says where the markers outside all subclips are, if there are any.
+/// Adds a warning that says where any markers outside all subclips were written.
 fn remark_loose_markers(sources: &[Named<'_>], place: &str, remarks: &mut Vec<String>) {
     let count: usize = sources
         .iter()
@@ -424,7 +425,7 @@ fn remark_loose_markers(sources: &[Named<'_>], place: &str, remarks: &mut Vec<St
     }
 }
 
-/// Timelines begin at one hour, as is usual.
+/// The conventional start of a timeline: 01:00:00:00.
 fn one_hour(clock: &Clock) -> Timecode {
     let counting = clock.start().counting();
     Timecode::from_fields(1, 0, 0, 0, counting).expect("the first frame of an hour always exists")

@@ -1,7 +1,7 @@
 //! Pure: writes `OpenTimelineIO`: a JSON timeline with all subclips in sequence.
 //!
-//! There is a track of pictures, and one for each audio track of the files. Recordings follow on
-//! tracks of their own.
+//! There is one video track, and one audio track for each audio track in the files. Separately
+//! recorded audio follows on additional tracks.
 
 use protocol::media::{FrameRange, FrameRate};
 use serde_json::{Value, json};
@@ -28,7 +28,7 @@ pub(super) fn write(title: &str, sources: &[Named<'_>], remarks: &mut Vec<String
             if event.named.source.audio.len() < number {
                 return gap(event, event.clip.frames.len());
             }
-            // Markers stand on the pictures.
+            // Markers go on the video track only.
             let mut clip = clip(event, &[]);
             if event.recording().is_some() {
                 clip["enabled"] = json!(false);
@@ -125,7 +125,7 @@ fn clip(event: &Event<'_>, markers: &[Value]) -> Value {
         "media_reference": {
             "OTIO_SCHEMA": "ExternalReference.1",
             "name": named.filename,
-            // Resolve takes it for a path and does not decode it.
+            // Resolve treats this as a path and does not URL-decode it.
             "target_url": named.source.location.plain(),
             "available_range": range(available, rate),
             "metadata": { "reelmesh": { "drop_frame": named.is_drop_frame() } },
@@ -133,7 +133,7 @@ fn clip(event: &Event<'_>, markers: &[Value]) -> Value {
     })
 }
 
-/// Audio track `number` of a recording, with gaps where it is not heard.
+/// The items for audio track `number` of a recording, with gaps where it does not cover the clip.
 fn recorded_items(event: &Event<'_>, number: usize) -> Vec<Value> {
     let length = event.clip.frames.len();
     match event.recording() {
@@ -148,7 +148,8 @@ fn recorded_items(event: &Event<'_>, number: usize) -> Vec<Value> {
     }
 }
 
-/// The sound begins at a sample; how long it is, is counted in frames like the pictures.
+/// The clip for a recording. Its start is in samples, but its duration is in frames to match the
+/// video.
 fn recorded_clip(event: &Event<'_>, recording: &Recording, heard: Heard) -> Value {
     let samples = |count: u64| {
         json!({
@@ -182,7 +183,7 @@ fn recorded_clip(event: &Event<'_>, recording: &Recording, heard: Heard) -> Valu
     })
 }
 
-/// Stands for a clip that has no sound on this track.
+/// A gap, for where a clip has no audio on this track.
 fn gap(event: &Event<'_>, length: u64) -> Value {
     let frames = FrameRange {
         start: 0,

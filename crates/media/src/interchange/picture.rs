@@ -1,23 +1,23 @@
-//! Pure: describes the frames of a source in the words of each format.
+//! Pure: describes a source's frame size, field order and colour for each export format.
 
 use protocol::media::Resolution;
 use protocol::media::probe::{Colour, VideoTrack};
 
-/// The frames of a media file, upright.
+/// The frame format of a media file, after rotation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Picture {
-    /// As stored.
+    /// The stored frame size.
     pub size: Resolution,
     /// Width and height of a pixel.
     pub pixel_aspect: (u32, u32),
-    /// With square pixels.
+    /// The frame size with square pixels.
     pub display: Resolution,
     /// `progressive`, `tff` or `bff`.
     pub field_order: String,
     pub colour: Colour,
 }
 
-/// Primaries, transfer and matrix of colour spaces that Final Cut calls by a name.
+/// Primaries, transfer and matrix codes of the colour spaces that Final Cut has names for.
 const COLOUR_SPACES: [((u16, u16, u16), &str); 6] = [
     ((1, 1, 1), "Rec. 709"),
     ((5, 1, 6), "Rec. 601 (PAL)"),
@@ -27,7 +27,7 @@ const COLOUR_SPACES: [((u16, u16, u16), &str); 6] = [
     ((9, 18, 9), "Rec. 2020 HLG"),
 ];
 
-/// Frame sizes with pixels that Final Cut Pro 7 calls by a name.
+/// Frame sizes for which Final Cut Pro 7 has a named pixel aspect ratio.
 const PIXELS: [((u32, u32), &str); 6] = [
     ((720, 480), "NTSC-601"),
     ((720, 486), "NTSC-601"),
@@ -38,7 +38,7 @@ const PIXELS: [((u32, u32), &str); 6] = [
 ];
 
 impl Picture {
-    /// The frames of `video`, or of its proxy with the stored size `size`.
+    /// The frame format of `video`, or of its proxy if `size` is the proxy's stored size.
     pub fn of(video: &VideoTrack, size: Resolution) -> Self {
         let upright = |(width, height): (u32, u32)| {
             if video.rotation.is_multiple_of(180) {
@@ -79,7 +79,7 @@ impl Picture {
         }
     }
 
-    /// `colorSpace` of FCPXML; `None` if the file does not say all of it.
+    /// `colorSpace` of FCPXML; `None` if the file leaves any of the three codes unspecified.
     pub(super) fn colour_space(&self) -> Option<String> {
         let Colour {
             primaries,
@@ -94,7 +94,7 @@ impl Picture {
         {
             return None;
         }
-        // Equal curves of BT.601 and BT.2020 have codes of their own.
+        // BT.601 and BT.2020 have their own codes for the BT.709 transfer curve.
         let transfer = if matches!(transfer, 6 | 14 | 15) {
             1
         } else {
@@ -106,8 +106,8 @@ impl Picture {
         Some(format!("{primaries}-{transfer}-{matrix}{name}"))
     }
 
-    /// Size and `pixelaspectratio` of Final Cut Pro 7, which knows few shapes of pixels: frames with
-    /// others are described with square ones.
+    /// The size and `pixelaspectratio` for Final Cut Pro 7. It supports only a few pixel aspect
+    /// ratios, so others are described by the display size with square pixels.
     pub(super) fn pixels(&self) -> (Resolution, &'static str) {
         let size = (self.size.width, self.size.height);
         let known = PIXELS.iter().find(|(known, _)| *known == size);

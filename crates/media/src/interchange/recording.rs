@@ -1,12 +1,12 @@
-//! Pure: sound that was recorded apart, beside the clips of its video.
+//! Pure: places separately recorded audio alongside the clips of its video.
 //!
-//! Timelines have it on audio tracks of its own, and the sound of the camera is muted there.
+//! Exported timelines put the recording on its own audio tracks and mute the camera audio.
 
 use protocol::media::{FrameRange, FrameRate};
 
 use super::{Event, Location, Named, one_line};
 
-/// A recording with which a video plays.
+/// A separate audio recording that is synced to a video.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Recording {
     pub filename: String,
@@ -18,14 +18,14 @@ pub struct Recording {
     pub samples: u64,
     /// Time of day of the first sample, in samples since midnight; 0 if it is not known.
     pub first_sample: u64,
-    /// Where it begins on the timeline of the video; negative if it began first.
+    /// Start of the recording on the video's timeline; negative if it started before the video.
     pub start_ns: i64,
 }
 
-/// The part of a recording that is heard with a clip.
+/// The part of a recording that overlaps a clip.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Heard {
-    /// Frames of the clip before it.
+    /// Frames from the start of the clip to the start of the overlap.
     pub(super) delay: u64,
     /// Length in frames.
     pub(super) frames: u64,
@@ -33,7 +33,7 @@ pub(super) struct Heard {
     pub(super) from: u64,
 }
 
-/// Recordings are placed to the nanosecond, and samples are 10 to 20 µs long.
+/// Rounding tolerance: offsets are in nanoseconds, but a sample lasts 10 to 20 µs.
 const ROUNDING_NS: i64 = 10_000;
 
 impl Recording {
@@ -41,8 +41,8 @@ impl Recording {
         self.audio.iter().map(|&count| u64::from(count)).sum()
     }
 
-    /// The part beside `frames` of the video, from one frame to another; `None` if they do not
-    /// meet.
+    /// The part that overlaps `frames` of the video, in whole frames; `None` if there is no
+    /// overlap.
     pub(super) fn heard(&self, frames: FrameRange, rate: FrameRate) -> Option<Heard> {
         let duration_ns = u128::from(self.samples) * 1_000_000_000 / u128::from(self.sample_rate);
         let duration_ns = i64::try_from(duration_ns).unwrap_or(i64::MAX);
@@ -66,7 +66,7 @@ impl Recording {
 }
 
 impl Event<'_> {
-    /// The recording that is heard with this clip, and which part of it.
+    /// The recording that plays with this clip, and the part that overlaps it.
     pub(super) fn recording(&self) -> Option<(&Recording, Heard)> {
         let recording = self.named.source.recording.as_ref()?;
         let heard = recording.heard(self.clip.frames, self.named.clock().rate())?;
@@ -74,7 +74,7 @@ impl Event<'_> {
     }
 }
 
-/// Says that recordings are not in the document, if there are any.
+/// Adds a warning that lists any recordings left out of the document.
 pub(super) fn remark_left_out(sources: &[Named<'_>], why: &str, remarks: &mut Vec<String>) {
     let recordings = sources.iter().filter_map(|named| {
         let recording = named.source.recording.as_ref()?;
@@ -92,7 +92,7 @@ mod tests {
 
     const SECOND: i64 = 1_000_000_000;
 
-    /// 20 s of sound beside 10 frames of a video, from frame 100 on.
+    /// Checks the overlap of a 20 s recording with frames 100 to 110 of a video.
     #[track_caller]
     fn check(start_ns: i64, (num, den): (u32, u32), expected: Option<(u64, u64, u64)>) {
         let recording = Recording {
@@ -119,7 +119,7 @@ mod tests {
         check(0, (25, 1), Some((0, 10, 192_000)));
         check(-SECOND / 3, (25, 1), Some((0, 10, 208_000)));
         check(0, (30_000, 1001), Some((0, 10, 160_160)));
-        // It begins within the clip, or ends there.
+        // The recording starts or ends within the clip.
         check(4 * SECOND + 100_000_000, (25, 1), Some((3, 7, 960)));
         check(
             -16 * SECOND + 200_000_000,

@@ -1,18 +1,18 @@
-//! Pure: reel names, by which edit software finds the media of an edit decision list again.
+//! Pure: reel names, which NLEs use to relink the media of an EDL.
 
 use protocol::id::BlobHash;
 
 /// The reel of a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Reel {
-    /// As the file has it.
+    /// The reel name stored in the file.
     OfFile(String),
-    /// The file has none. An edit decision list needs one all the same; it does not depend on the
-    /// other videos of the list, so that lists can be joined.
+    /// The file has no reel name, but an EDL needs one. The generated name does not depend on the
+    /// other videos in the list, so that lists can be combined.
     None {
         /// Name of the original.
         filename: String,
-        /// Tells the file from others of the same name; empty if there are none.
+        /// Distinguishes the file from others with the same name; empty if there are none.
         namesake: String,
     },
 }
@@ -20,7 +20,7 @@ pub enum Reel {
 /// Maximum length in an edit decision list (CMX 3600).
 const LENGTH: usize = 8;
 
-/// Names that mean black, test pictures or an unknown source.
+/// Names that mean black, colour bars or an unknown source.
 const RESERVED: [&str; 5] = ["AX", "BARS", "BL", "BLACK", "BLK"];
 
 /// A reel in an edit decision list.
@@ -28,12 +28,12 @@ const RESERVED: [&str; 5] = ["AX", "BARS", "BL", "BLACK", "BLK"];
 pub(super) struct Short {
     /// 1 to 8 characters.
     pub(super) name: String,
-    /// The full name, if it is another.
+    /// The full name, if it differs.
     pub(super) full: Option<String>,
 }
 
 impl Reel {
-    /// The name that the file itself has.
+    /// The reel name stored in the file, if any.
     pub(super) fn of_file(&self) -> Option<&str> {
         match self {
             Self::OfFile(name) => Some(name),
@@ -41,7 +41,7 @@ impl Reel {
         }
     }
 
-    /// All names under which lists may have it.
+    /// All names that a list could use for this reel.
     pub fn names(&self) -> Vec<String> {
         let short = self.short().name;
         self.of_file()
@@ -51,7 +51,7 @@ impl Reel {
             .collect()
     }
 
-    /// The name for tables: in full if the file has one, else that of edit decision lists.
+    /// The name for CSV: the file's full reel name if it has one, otherwise the EDL name.
     pub(super) fn in_table(&self) -> String {
         match self {
             Self::OfFile(name) => super::one_line(name),
@@ -86,9 +86,10 @@ impl Reel {
     }
 }
 
-/// Three letters of the name and five digits of its hash: two names that begin alike differ.
+/// Three characters of the name followed by five of its hash, so that names with the same prefix
+/// differ.
 fn hashed(full: &str, key: &str) -> String {
-    /// Without letters that look like digits.
+    /// Crockford's Base32, which omits letters that look like digits.
     const DIGITS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
     let letters = full.chars().filter(char::is_ascii_alphanumeric).take(3);

@@ -1,7 +1,8 @@
-//! Pure: checks whether edit software accepts a proxy for its original, rule by rule.
+//! Pure: checks, rule by rule, whether each NLE will relink a proxy to its original.
 //!
-//! Both sides are probe results of the files themselves. The requirements of each program are from
-//! the vendor's documents where available, otherwise from user reports; docs/editing.md says which.
+//! Both sides are probe results of the actual files. Each NLE's requirements come from the vendor's
+//! documentation where available, otherwise from user reports; the manual's editing page says
+//! which.
 
 use protocol::http::editing::proxy::{Editor, Rule};
 use protocol::media::manifest::Proxy;
@@ -17,7 +18,7 @@ pub struct Pair<'a> {
     pub proxy_name: &'a str,
 }
 
-/// An edit program: its requirements, and how to attach a proxy in it.
+/// An NLE: its requirements, and how to attach a proxy in it.
 struct Program {
     name: &'static str,
     insists: &'static [&'static str],
@@ -70,7 +71,7 @@ pub fn rules(pair: &Pair<'_>) -> Vec<Rule> {
     ]
 }
 
-/// Whether each program accepts a proxy, given the results of `rules`.
+/// Whether each NLE accepts the proxy, given the results of `rules`.
 pub fn editors(rules: &[Rule]) -> Vec<Editor> {
     let broken = |insisted: bool, program: &Program| -> Vec<String> {
         let broken = rules.iter().filter(|rule| !rule.holds);
@@ -350,7 +351,8 @@ mod tests {
         }
     }
 
-    /// Checks which rules break, and which programs refuse to relink, after `change` to the proxy.
+    /// Checks which rules fail, and which NLEs refuse to relink, after `change` is applied to the
+    /// proxy.
     fn check(change: impl Fn(&mut Proxy), rules_broken: &[&str], refusing: &[&str]) {
         let original = source();
         let mut made = proxy(original.clone());

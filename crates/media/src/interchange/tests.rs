@@ -1,4 +1,4 @@
-//! Tests every format at every frame rate against golden files that edit software has read.
+//! Tests every format at every frame rate against golden files that NLEs have imported.
 //!
 //! `REELMESH_BLESS=1` rewrites the golden files; review their changes like any other.
 
@@ -17,7 +17,7 @@ use super::*;
 
 const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/interchange/golden");
 
-/// Frame rates and timecode counting used by cameras and edit software.
+/// Frame rates and drop-frame modes that cameras and NLEs use.
 const RATES: [(&str, u32, u32, bool); 10] = [
     ("23.976", 24000, 1001, false),
     ("24", 24, 1, false),
@@ -304,7 +304,7 @@ fn recordings_have_tracks_of_their_own_and_the_camera_is_muted() {
         sample_rate: 48_000,
         samples: 48_000 * 60,
         first_sample: 480_000,
-        // The third subclip begins after its end.
+        // The third subclip starts after the recording ends.
         start_ns: -500_000_000,
     });
     let sources = std::slice::from_ref(&source);
@@ -327,7 +327,7 @@ fn recordings_have_tracks_of_their_own_and_the_camera_is_muted() {
         let text = text(format, sources);
         assert_eq!(text.matches("<adjust-volume amount=\"-96dB\"/>").count(), 2);
         assert_eq!(text.matches("lane=\"-1\"").count(), 2);
-        // 11.5 s of the day.
+        // 11.5 s after midnight.
         assert!(text.contains("start=\"552000/48000s\""), "{text}");
         xml(&text);
     }
@@ -348,7 +348,8 @@ fn recordings_have_tracks_of_their_own_and_the_camera_is_muted() {
     );
 }
 
-/// A marker in two subclips came twice, and one outside all of them was lost.
+/// Regression test: a marker in two subclips was written twice, and one outside all subclips was
+/// lost.
 #[test]
 fn every_marker_is_in_every_document_once() {
     let mut source = source(25, 1, false);
@@ -361,7 +362,8 @@ fn every_marker_is_in_every_document_once() {
     ];
     for format in Format::ALL {
         let Document { text, remarks } = write(format, "t", std::slice::from_ref(&source)).unwrap();
-        // XML has single clips and a timeline of them, which has no place for the first marker.
+        // The XML formats have both individual clips and a timeline. The first marker is outside
+        // all subclips, so it is not on the timeline.
         let (shared, early, what) = match format {
             Format::Fcpxml | Format::FcpxmlResolve => (2, 1, "value=\""),
             Format::Fcp7xml => (2, 1, "<name>"),
@@ -386,7 +388,7 @@ fn every_marker_is_in_every_document_once() {
     }
 }
 
-/// In the files that Premiere writes, `clipindex` is the place of an item on its own track.
+/// In Premiere's own files, `clipindex` is the index of an item on its own track.
 #[test]
 fn links_name_the_place_on_the_track() {
     let sources = [vec![], vec![1], vec![2], vec![1; 8], vec![2]].map(|audio| {
@@ -471,7 +473,8 @@ fn otio_has_a_track_for_each_audio_track_of_the_files() {
     assert_eq!(url, FILENAME, "Resolve does not decode it");
 }
 
-/// Final Cut refuses clips outside the media, and sees no timecode in metadata.
+/// Final Cut rejects clips outside the media range, and ignores timecode that is stored in
+/// metadata.
 #[test]
 fn media_begin_where_the_program_sees_them_begin() {
     let mut source = source(25, 1, false);
@@ -554,7 +557,7 @@ fn a_long_reel_stands_in_a_comment_and_a_missing_one_is_not_made_up() {
     assert!(list.contains("\r\n001  X        "), "{list}");
 }
 
-/// At 120 frames a second there were three digits for frames, which no program reads.
+/// Regression test: at 120 fps, timecodes had three digits for frames, which no NLE reads.
 #[test]
 fn timecodes_of_lists_have_two_digits_for_frames() {
     for (num, den) in [(120, 1), (120_000, 1001), (100, 1)] {

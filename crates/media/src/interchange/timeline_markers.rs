@@ -1,15 +1,16 @@
 //! Pure: places the markers of one video on a timeline of the same video.
 //!
-//! Lists of such markers refer to the timeline that is open in the edit software, not to a file.
+//! These marker lists refer to the timeline that is open in the NLE, not to a file.
 
 use protocol::media::timecode::Timecode;
 
 use super::{Error, Marker, Named, Placed, TimecodeOrigin, one_hour};
 
-/// The only video of a list of markers.
+/// Returns the single video that a marker list is written for.
 ///
 /// # Errors
-/// There are several, or it has no markers.
+///
+/// There are several videos, or the video has no markers.
 pub(super) fn only<'a, 'b>(sources: &'a [Named<'b>]) -> Result<&'a Named<'b>, Error> {
     match sources {
         [named] if named.markers.is_empty() => Err(Error::Empty),
@@ -18,8 +19,7 @@ pub(super) fn only<'a, 'b>(sources: &'a [Named<'b>]) -> Result<&'a Named<'b>, Er
     }
 }
 
-/// Timecode of the first frame: that of the video, or one hour, where edit software begins a
-/// timeline for a file without one.
+/// The timeline's start: the video's timecode, or the NLE default of 01:00:00:00 if it has none.
 pub(super) fn start(named: &Named<'_>) -> Timecode {
     match named.source.timecode {
         TimecodeOrigin::None => one_hour(named.clock()),
@@ -27,13 +27,13 @@ pub(super) fn start(named: &Named<'_>) -> Timecode {
     }
 }
 
-/// Markers of one frame together, since edit software keeps one marker for each frame.
+/// Groups the markers by frame, because NLEs keep only one marker per frame.
 pub(super) fn by_frame<'a>(named: &'a Named<'_>) -> impl Iterator<Item = &'a [Placed]> {
     let start = |placed: &Placed| placed.marker.frames.start;
     (named.markers).chunk_by(move |one, next| start(one) == start(next))
 }
 
-/// Text and author.
+/// Formats a marker's text together with its author.
 pub(super) fn said(marker: &Marker) -> String {
     match (marker.text.as_str(), marker.author.as_str()) {
         ("", "") => "Marker".to_owned(),

@@ -1,8 +1,8 @@
 //! Pure: reads LUTs from `.cube` files as Adobe, Iridas and Resolve define them.
 //!
-//! Such a file has a curve for each channel (1D), a grid of colours (3D), or both: then the curves
-//! are applied first. The sources are Adobe's "Cube LUT Specification" 1.0, and for Resolve the
-//! description that `OpenColorIO` keeps in `FileFormatResolveCube.cpp`.
+//! A file holds a curve for each channel (1D LUT), a grid of colours (3D LUT), or both, in which
+//! case the curves are applied first. The sources are Adobe's "Cube LUT Specification" 1.0 and, for
+//! Resolve, the description in `FileFormatResolveCube.cpp` of `OpenColorIO`.
 
 mod table;
 mod write;
@@ -43,14 +43,15 @@ const GRID_SIZE_MAX: usize = 129;
 /// Longest curve that Resolve reads, in points.
 const CURVE_SIZE_MAX: usize = 300_000;
 
-/// Parses a LUT for a grid of at most `size_max` points an axis; `name` is used if the file has no
-/// title.
+/// Parses a LUT into a grid of at most `size_max` points per axis. `name` is used if the file has
+/// no title.
 ///
-/// A grid for the usual input, 0 to 1, is taken as it is if it fits. Everything else is computed at
-/// the points of such a grid.
+/// A 3D LUT with the default domain of 0 to 1 is used unchanged if it is small enough. Any other
+/// LUT is resampled onto a grid of `size_max` points.
 ///
 /// # Errors
-/// The bytes are not a `.cube` file.
+///
+/// The input is not a valid `.cube` file.
 pub fn parse(bytes: impl AsRef<[u8]>, name: &str, size_max: u8) -> Result<Lut, Error> {
     // Only titles and comments have letters outside ASCII.
     let text = text::decode(bytes.as_ref(), Legacy::Windows1252)?;
@@ -72,7 +73,7 @@ pub fn parse(bytes: impl AsRef<[u8]>, name: &str, size_max: u8) -> Result<Lut, E
     Ok(lut)
 }
 
-/// What stands above the numbers.
+/// The header: the keyword lines that precede the table data.
 #[derive(Debug, Default)]
 struct Head {
     title: Option<String>,
@@ -120,14 +121,14 @@ impl Head {
             }
             "LUT_1D_INPUT_RANGE" => self.curve_domain = range()?,
             "LUT_3D_INPUT_RANGE" => self.grid_domain = range()?,
-            // Words of single programs, such as LUT_IN_VIDEO_RANGE: other readers skip them too.
+            // Skip vendor-specific keywords such as LUT_IN_VIDEO_RANGE, as other readers do.
             _ => {}
         }
         Ok(())
     }
 }
 
-/// The title and the contents of a file.
+/// Parses a file into its title and its table.
 fn read(text: &str) -> Result<(Option<String>, Table), Error> {
     let mut head = Head::default();
     let mut rows: Vec<Colour> = Vec::new();
@@ -176,14 +177,14 @@ fn read(text: &str) -> Result<(Option<String>, Table), Error> {
     Ok((head.title, table))
 }
 
-/// Exactly three numbers.
+/// Parses exactly three numbers.
 fn colour(text: &str) -> Option<Colour> {
     let mut words = text.split_whitespace().map(number);
     let colour = [words.next()??, words.next()??, words.next()??];
     words.next().is_none().then_some(colour)
 }
 
-/// A finite number. Some tools write it with the decimal comma of the computer's language.
+/// Parses a finite number. Accepts a decimal comma, which some tools write depending on the locale.
 fn number(word: &str) -> Option<f32> {
     let number: f32 = match word.split_once(',') {
         None => word.parse().ok()?,

@@ -1,9 +1,9 @@
-//! Pure: the colour transform of a `.cube` file, and its values at the points of a grid.
+//! Pure: evaluates the colour transform of a `.cube` file and resamples it onto a grid.
 
 /// Red, green and blue; 0 to 1 in most files.
 pub(super) type Colour = [f32; 3];
 
-/// The input values from the first to the last point of a table.
+/// The range of input values that a table covers.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) struct Domain {
     pub(super) least: Colour,
@@ -14,7 +14,7 @@ pub(super) struct Domain {
 #[derive(Debug)]
 pub(super) struct Curves {
     pub(super) domain: Domain,
-    /// At least two.
+    /// Has at least two entries.
     pub(super) rows: Vec<Colour>,
 }
 
@@ -48,8 +48,8 @@ impl Domain {
         (0..3).all(|channel| self.least[channel] < self.most[channel])
     }
 
-    /// Where `value` lies between the `points` points of an axis: the point before it, and the part
-    /// of the way to the next one. Values outside the domain are clamped.
+    /// Locates `value` on an axis of `points` points. Returns the index of the preceding point and
+    /// the interpolation weight of the next. Values outside the domain are clamped.
     #[expect(
         clippy::cast_possible_truncation,
         clippy::cast_precision_loss,
@@ -104,8 +104,8 @@ impl Table {
         self.grid.as_ref().map_or(colour, |grid| grid.at(colour))
     }
 
-    /// The transform as a grid of 0 to 65535 for inputs from 0 to 1, with its number of points on
-    /// each axis, at most `largest`.
+    /// Samples the transform as a grid of values from 0 to 65535 for inputs from 0 to 1. Also
+    /// returns the number of points per axis, which is at most `largest`.
     pub(super) fn sampled(&self, largest: usize) -> (usize, Vec<u16>) {
         let as_it_is = (self.grid.as_ref()).filter(|grid| {
             self.curves.is_none() && grid.domain == Domain::default() && grid.size <= largest

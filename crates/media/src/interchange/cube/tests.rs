@@ -59,7 +59,7 @@ fn the_same_lut_is_read_however_it_was_saved() {
         plain.replace(' ', "\t").replace('.', ",").into(),
         plain.to_lowercase().into(),
         format!("LUT_IN_VIDEO_RANGE\n{plain}\n\n").into(),
-        // Without a curve its range means nothing.
+        // The 1D input range is ignored if there is no 1D LUT.
         format!("LUT_1D_INPUT_RANGE 0.5 2\n{plain}").into(),
         format!("LUT_3D_INPUT_RANGE 0.0 1.0\n{plain}# end\n").into(),
     ];
@@ -118,7 +118,7 @@ fn curves_alone_are_a_look_too() {
     );
 }
 
-/// Taking the nearest point of 64 for 33 shifted middle grey by two of 255.
+/// Regression test: nearest-neighbour resampling from 64 to 33 points shifted middle grey by 2/255.
 #[test]
 fn a_grid_that_does_not_fit_is_interpolated() {
     for (size, largest) in [(8, 5), (9, 5), (10, 9)] {

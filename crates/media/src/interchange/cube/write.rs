@@ -6,7 +6,7 @@ use protocol::preset::Lut;
 
 use super::table::{Domain, Grid, Table};
 
-/// `lut` as edit software reads it, with at most `points` on each axis.
+/// Formats `lut` as a `.cube` file with at most `points` points per axis.
 pub fn write(lut: &Lut, points: u8) -> String {
     let (colours, _) = lut.table.as_chunks::<3>();
     let level = |value: u16| f32::from(value) / 65_535.0;

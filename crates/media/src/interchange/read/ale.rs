@@ -1,9 +1,9 @@
-//! Pure: reads Avid log exchange files: a table of clips with their timecodes.
+//! Pure: reads Avid Log Exchange (ALE) files, which are tables of clips and timecodes.
 
 use super::range::{Point, Points, Range};
 use super::{Cut, Kind, List, parts, table};
 
-/// Columns with the name of the file, as several programs call them.
+/// Names that different applications give to the file name column.
 const FILES: [&str; 7] = [
     "Source File Name",
     "Source File",
@@ -14,14 +14,14 @@ const FILES: [&str; 7] = [
     "UNC",
 ];
 
-/// Columns with the reel.
+/// Names of the reel column.
 const REELS: [&str; 4] = ["Tape", "Reel", "Reel Name", "TapeID"];
 
 pub(super) fn is_one(text: &str) -> bool {
     is(text.lines().next().unwrap_or_default(), "heading")
 }
 
-/// Whether `word` stands alone on a line. Spreadsheets fill the line with separators.
+/// Whether `line` contains only `word`, ignoring the separators that spreadsheets pad it with.
 fn is(line: &str, word: &str) -> bool {
     let line = line.trim_matches(|c: char| c.is_whitespace() || [';', ',', '"'].contains(&c));
     line.eq_ignore_ascii_case(word)
@@ -30,12 +30,12 @@ fn is(line: &str, word: &str) -> bool {
 pub(super) fn read(text: &str) -> List {
     let mut list = List::new(Kind::Ale);
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());
-    // `Column` and `Data` stand alone before the names and the clips.
+    // The lines `Column` and `Data` precede the column names and the clips.
     let heading: Vec<&str> = lines
         .by_ref()
         .take_while(|line| !is(line, "column"))
         .collect();
-    // Some programs write one pair after the other.
+    // Some applications put several key-value pairs on one line.
     let heading: Vec<&str> = heading.iter().flat_map(|line| line.split('\t')).collect();
     let told = |name: &str| {
         let mut pairs = heading

@@ -1,8 +1,8 @@
-//! Pure: reads in and out points as people type them into tables.
+//! Pure: parses in and out points in the notations that users type into spreadsheets.
 
 use super::range::{Point, fields};
 
-/// What the numbers of a column count.
+/// The unit of the numbers in a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(super) enum Unit {
     #[default]
@@ -21,7 +21,7 @@ pub(super) fn point(cell: &str, unit: Unit) -> Option<Point> {
     Some(read(&text, unit).unwrap_or(Point::Unreadable(text)))
 }
 
-/// Digits and colons as an input method for Chinese or Japanese writes them.
+/// Converts the full-width digits and punctuation of Chinese and Japanese input methods to ASCII.
 fn ascii(letter: char) -> char {
     match letter {
         '０'..='９' => {
@@ -137,7 +137,7 @@ fn seconds(text: &str) -> Option<u64> {
         whole => number(whole)?,
     };
     let mut us = 0;
-    // More digits than microseconds have no meaning here.
+    // Ignore digits beyond microsecond precision.
     for place in 0..6 {
         let digit = decimals.as_bytes().get(place).copied().unwrap_or(b'0');
         us = us * 10 + u64::from(digit.checked_sub(b'0').filter(|digit| *digit < 10)?);
@@ -172,7 +172,7 @@ mod tests {
         check("00;00;10;05", Unit::Unknown, Ok("00;00;10;05"));
         check("01.00.10.05", Unit::Unknown, Ok("01:00:10:05"));
         check("01001005", Unit::Unknown, Ok("01:00:10:05"));
-        // Frames or hundredths: the video decides.
+        // The last field is frames or hundredths, depending on the video.
         check("00:00:10.05", Unit::Unknown, Ok("00:00:10.05"));
         check("0:01:23.500", Unit::Unknown, Err(83_500));
         check("00:01:23,5", Unit::Unknown, Err(83_500));

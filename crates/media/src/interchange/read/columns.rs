@@ -1,21 +1,21 @@
-//! Pure: recognises the columns of a table by the words in its header, in a few languages.
+//! Pure: identifies table columns by their headings, in several languages.
 
 use protocol::name::searched;
 
 use super::cells::Unit;
 
-/// What a column has.
+/// The meaning of a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Role {
     File,
     Reel,
     Card,
-    /// A name that a person gave, or that of the file.
+    /// A user-assigned clip name, or the file name.
     Name,
     In,
     Out,
     Duration,
-    /// Frames a second.
+    /// Frames per second.
     Rate,
 }
 
@@ -23,7 +23,7 @@ pub(super) enum Role {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Column {
     pub(super) role: Role,
-    /// Of several columns with one role, that with the highest rank has it.
+    /// If several columns have the same role, the one with the highest rank wins.
     pub(super) rank: u8,
     pub(super) unit: Unit,
 }
@@ -44,7 +44,7 @@ enum Word {
     Rate,
     Frames,
     Seconds,
-    /// The media, and not the timeline.
+    /// Refers to the source media rather than the timeline.
     Source,
     Timeline,
     Filler,
@@ -119,9 +119,9 @@ const WORDS: &[(Word, &str)] = &[
     ),
 ];
 
-/// What the column below `head` has, if that is known.
+/// Identifies the column with the heading `head`; `None` if it is not recognised.
 pub(super) fn column(head: &str) -> Option<Column> {
-    /// Longer ones are texts.
+    /// Longer cells are free text, not headings.
     const HEAD_MAX: usize = 80;
 
     if head.len() > HEAD_MAX {
@@ -143,7 +143,7 @@ pub(super) fn column(head: &str) -> Option<Column> {
         Unit::Unknown
     };
     let is_source = u8::from(has(Word::Source));
-    // Where a table has frames beside timecodes, the timecodes say more.
+    // Prefer timecode columns if the table also has frame numbers.
     let point = |is_in: bool| 4 * u8::from(unit == Unit::Unknown) + 2 * u8::from(is_in) + is_source;
     let (role, rank) = match (
         has(Word::In) || has(Word::Start),
@@ -160,13 +160,14 @@ pub(super) fn column(head: &str) -> Option<Column> {
         (false, false) if has(Word::Clip) => (Role::File, 2),
         (false, false) if is_source > 0 => (Role::File, 1),
         (false, false) if has(Word::Name) => (Role::Name, 1),
-        // `IN-OUT` is a length or a picture.
+        // A column called `IN-OUT` holds a duration or an image.
         (true, true) | (false, false) => return None,
     };
     Some(Column { role, rank, unit })
 }
 
-/// `SourceIn`, `source_in` and `Source In (TC)` have the same words.
+/// Splits a heading into words, so that `SourceIn`, `source_in` and `Source In (TC)` are
+/// equivalent.
 fn tokens(head: &str) -> Vec<String> {
     let mut spaced = String::new();
     let mut was_lower = false;
@@ -183,8 +184,8 @@ fn tokens(head: &str) -> Vec<String> {
     tokens.map(str::to_owned).collect()
 }
 
-/// Finds the words of a token, which may be written together: `Dateiname`. Returns whether all are
-/// known.
+/// Splits a token, which can be a compound such as `Dateiname`, into known words. Returns whether
+/// the whole token was recognised.
 fn split(token: &str, words: &mut Vec<Word>) -> bool {
     if token.is_empty() {
         return true;
@@ -197,7 +198,7 @@ fn split(token: &str, words: &mut Vec<Word>) -> bool {
     known.sort_by_key(|(_, text)| std::cmp::Reverse(text.len()));
     for (word, text) in known {
         let rest = &token[text.len()..];
-        // Single letters are words only on their own.
+        // A single ASCII letter cannot start a compound.
         let is_part = text.chars().count() > 1 || !text.is_ascii();
         if !rest.is_empty() && !is_part {
             continue;

@@ -7,16 +7,16 @@ use super::names::is_file;
 use super::range::{Points, Range, Speed, fields};
 use super::{Cut, Kind, List, Note, Place, colour, parts};
 
-/// Reels that stand for black or test pictures.
+/// Reel names that mean black or colour bars.
 const NO_PICTURES: [&str; 4] = ["BARS", "BL", "BLACK", "BLK"];
 
-/// Reels that stand for a source without a reel.
+/// Reel names that mean a source without a reel.
 const NO_REELS: [&str; 3] = ["AX", "NONE", "UNKNOWN"];
 
-/// Rates at which lists count.
+/// The timecode rates that EDLs use.
 const RATES: [u32; 6] = [24, 25, 30, 48, 50, 60];
 
-/// Fastest speed that is believed, in tenths of frames a second.
+/// Highest plausible speed, in tenths of a frame per second.
 const SPEED_MAX: i64 = 10_000_000;
 
 pub(super) fn is_one(text: &str) -> bool {
@@ -65,7 +65,7 @@ pub(super) fn read(text: &str) -> List {
     list
 }
 
-/// The text after `key`, whatever its case.
+/// The text after the prefix `key`, which is matched case-insensitively.
 fn after(line: &str, key: &str) -> Option<String> {
     let head = line.get(..key.len())?;
     let rest = &line[key.len()..];
@@ -73,7 +73,7 @@ fn after(line: &str, key: &str) -> Option<String> {
         .then(|| rest.trim().to_owned())
 }
 
-/// One line with timecodes.
+/// One event line with its four timecodes.
 #[derive(Debug, Default)]
 struct Event {
     number: String,
@@ -82,7 +82,7 @@ struct Event {
     is_transition: bool,
     /// In and out point of the source, then of the sequence.
     timecodes: [String; 4],
-    /// Tenths of frames a second.
+    /// In tenths of a frame per second.
     speed: Option<i64>,
     /// Names of the clip and its file.
     files: Vec<String>,
@@ -104,7 +104,8 @@ impl Event {
         if !number.starts_with(|c: char| c.is_ascii_digit()) || number.len() > 8 {
             return None;
         }
-        // From the end: the length of a transition or `B` of a key, the kind of edit, the channels.
+        // Parse from the end: an optional transition length or the `B` of a key, then the edit
+        // type, then the channels.
         let kind = head.iter().rposition(|word| is_edit(word))?;
         let (channels, reel) = head[..kind].split_last()?;
         let timecodes = <&[&str; 4]>::try_from(timecodes).ok()?;
@@ -179,9 +180,9 @@ struct Edit {
     /// Name of the outgoing clip, and of the incoming one.
     names: [Option<String>; 2],
     files: [Vec<String>; 2],
-    /// Whether the last name was that of the incoming clip.
+    /// Whether the most recent name was that of the incoming clip.
     is_incoming: bool,
-    /// It stands for a marker on the timeline.
+    /// Whether the edit represents a timeline marker.
     is_marker: bool,
 }
 
@@ -263,12 +264,12 @@ impl Edit {
         self.events.last_mut().expect("an edit has an event")
     }
 
-    /// The events with their names.
+    /// Returns the events with their clip and file names attached.
     fn into_events(self) -> Vec<Event> {
         let is_transition = self.events.iter().any(|event| event.is_transition);
         let [from, mut to] = self.names;
         let [of_outgoing, mut of_incoming] = self.files;
-        // A fade from black has only one name, which some programs write as that of the outgoing clip.
+        // A fade from black has only one clip name, which some NLEs write as the outgoing clip's.
         if to.is_none()
             && self
                 .events
@@ -291,7 +292,7 @@ impl Edit {
                 event.files.extend(name);
                 event.folders.extend(folders);
             }
-            // A name that a person gave, if something else names the file.
+            // Treat the clip name as user-assigned if a reel or another name identifies the file.
             let given = name.as_ref().filter(|name| !is_file(name));
             let is_given = is_reel(&event.reel) || event.files.len() > 1;
             let given = given.filter(|_| is_given).cloned();
@@ -301,7 +302,7 @@ impl Edit {
     }
 }
 
-/// `M2  REEL  050.0  01:00:00:00`
+/// A speed change (motion effect), such as `M2  REEL  050.0  01:00:00:00`.
 struct Speeded {
     reel: String,
     tenths: i64,
@@ -333,7 +334,7 @@ impl Speeded {
     }
 }
 
-/// `01:00:01:14 RED     text`
+/// Parses a locator such as `01:00:01:14 RED     text`.
 fn locator(text: &str, start: &str) -> Option<Note> {
     let mut words = text.splitn(3, char::is_whitespace);
     let (at, name) = (words.next()?, words.next()?);
@@ -348,8 +349,8 @@ fn locator(text: &str, start: &str) -> Option<Note> {
     })
 }
 
-/// Frames that the timecodes count in a second, if the list proves it: only at the right rate, source
-/// and timeline are equally long in every event that crosses a second.
+/// Infers the timecode rate; `None` if it is ambiguous. In an event that crosses a second boundary,
+/// the source and record durations are equal only at the correct rate.
 fn counted<'a>(events: impl Iterator<Item = &'a Event>) -> Option<u32> {
     let mut agreeing = [0_usize; RATES.len()];
     for event in events.filter(|event| event.speed.is_none()) {

@@ -1,4 +1,4 @@
-//! Pure: reads the XML of Final Cut Pro 7 (xmeml), which Premiere and Resolve write too.
+//! Pure: reads Final Cut Pro 7 XML (xmeml), which Premiere and Resolve also write.
 
 use std::collections::BTreeMap;
 
@@ -9,17 +9,16 @@ use roxmltree::{Document, Node};
 use super::range::converted;
 use super::{CUTS_MAX, Cut, Error, Kind, List, Note, Place, Range, parts};
 
-/// Premiere's unit of time, in parts of a second.
+/// Premiere's ticks per second.
 const TICKS: u128 = 254_016_000_000;
 
-/// Most items that are looked at: sequences contain each other, so a short document can have any
-/// number.
+/// Maximum number of items to visit. Nested sequences let a short document expand to any number.
 const ITEMS_MAX: usize = 20 * CUTS_MAX;
 
-/// Most sequences inside each other.
+/// Maximum nesting depth of sequences.
 const DEPTH_MAX: usize = 32;
 
-/// What the first mention of a file says; later ones only have its id.
+/// A media file, as described by its first occurrence. Later ones give only its id.
 #[derive(Debug, Clone, Default)]
 pub(super) struct File {
     pub(super) names: Vec<String>,
@@ -27,7 +26,7 @@ pub(super) struct File {
     reel: Option<String>,
     rate: Option<FrameRate>,
     frames: Option<u64>,
-    /// First frame on a 24-hour clock.
+    /// Start timecode, in frames since midnight.
     timecode: Option<u64>,
 }
 
@@ -91,7 +90,7 @@ pub(super) fn read(document: &Document<'_>) -> Result<List, Error> {
     Ok(reader.list)
 }
 
-/// Frames of a sequence of which a part is used.
+/// The range of frames used from a sequence or clip.
 type Window = (i64, i64);
 
 struct Reader<'a, 'input> {
@@ -112,7 +111,8 @@ impl<'a, 'input> Reader<'a, 'input> {
         for kind in media.into_iter().flat_map(|media| media.children()) {
             let is_sound = kind.has_tag_name("audio");
             for track in kind.children().filter(|node| node.has_tag_name("track")) {
-                // Where the item before ends: at a transition, items do not tell their own place.
+                // Track the end of the previous item, because items next to a transition omit their
+                // position.
                 let mut end = 0;
                 for item in track.children().filter(Node::is_element) {
                     end = self.item(item, window, end, depth, is_sound)?;
@@ -163,7 +163,7 @@ impl<'a, 'input> Reader<'a, 'input> {
             self.list.left_out.disabled += 1;
             return Ok(end);
         }
-        // The part that the window shows.
+        // Clip the item to the window.
         let used = (first + (from - start).max(0), last - (end - to).max(0));
         if let Some(inner) = child(item, "sequence") {
             let id = inner.attribute("id").unwrap_or_default();
@@ -189,7 +189,7 @@ impl<'a, 'input> Reader<'a, 'input> {
     }
 }
 
-/// Far beyond a day, and small enough to be added.
+/// Upper bound for frame numbers: far more than a day, but small enough to add without overflow.
 const MAX: i64 = i64::MAX / 64;
 
 fn cut(
@@ -245,9 +245,9 @@ fn cut(
     })
 }
 
-/// The frames of the file that an item uses which plays at another speed.
+/// The source frames that an item uses, allowing for any speed change.
 ///
-/// Its in and out points count the frames of the slower or faster clip, which is stretched.
+/// The in and out points of a retimed item count frames of the stretched clip, not of the file.
 fn retimed(
     item: Node<'_, '_>,
     (start, end): Window,
@@ -284,7 +284,7 @@ fn retimed(
         let frame = i128::from(frame) * i128::from(thousandths.abs()) / 100_000;
         i64::try_from(frame).unwrap_or(MAX)
     };
-    // Some programs write the frames of the file all the same.
+    // Some NLEs write source frames even for a retimed item.
     if !is_stretched {
         return (start, end);
     }
@@ -299,7 +299,7 @@ fn retimed(
     }
 }
 
-/// `150` or `47.5` in thousandths.
+/// Parses a decimal such as `150` or `47.5` into thousandths.
 fn thousandths(text: &str) -> Option<i64> {
     let (sign, digits) = match text.strip_prefix('-') {
         Some(digits) => (-1, digits),

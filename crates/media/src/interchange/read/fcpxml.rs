@@ -8,20 +8,20 @@ use roxmltree::{Document, Node};
 
 use super::{CUTS_MAX, Cut, Error, Kind, List, Note, Place, Range, parts};
 
-/// A unit in which the frames of all usual rates last a whole number.
+/// Flicks per second. A frame lasts a whole number of flicks at every common frame rate.
 pub(super) const FLICKS: u32 = 705_600_000;
 
 /// Metadata key of the reel.
 const REEL: &str = "com.apple.proapps.studio.reel";
 
-/// Most items that are looked at: compound clips contain each other, so a short document can have any
+/// Maximum number of items to visit. Nested compound clips let a short document expand to any
 /// number.
 const ITEMS_MAX: usize = 20 * CUTS_MAX;
 
-/// Most compound clips inside each other.
+/// Maximum nesting depth of compound clips.
 const DEPTH_MAX: usize = 32;
 
-/// The media file behind clips; times are in flicks.
+/// A media file that clips refer to. Times are in flicks.
 #[derive(Debug, Clone)]
 pub(super) struct Asset {
     pub(super) names: Vec<String>,
@@ -101,9 +101,9 @@ pub(super) fn read(document: &Document<'_>) -> Result<List, Error> {
             } => Some(frames.start) == *media_start && Some(frames.len()) == cut.media_frames,
             Range::Points(_) => false,
         };
-        // Clips of whole videos beside the subclips only carry markers.
+        // A whole-video clip next to the subclips exists only to carry markers.
         cut.is_marker = is_whole && !cut.markers.is_empty();
-        // A library has all its media beside the project.
+        // A library lists all of its media next to the project; skip those unused clips.
         (projects.is_empty() || !is_whole || cut.is_marker).then_some(cut)
     });
     reader.list.cuts.extend(of_events);
@@ -123,7 +123,8 @@ struct Reader<'a, 'input> {
 }
 
 impl<'a, 'input> Reader<'a, 'input> {
-    /// Reads the items of a container, of which `window` is used, in its own time.
+    /// Reads the items of a container that overlap `window`, which is in the container's local
+    /// time.
     fn children(
         &mut self,
         node: Node<'a, 'input>,
@@ -136,7 +137,7 @@ impl<'a, 'input> Reader<'a, 'input> {
         Ok(())
     }
 
-    /// Reads one item. `offset` replaces its own place in the container.
+    /// Reads one item. `offset`, if given, overrides its position in the container.
     fn item(
         &mut self,
         node: Node<'a, 'input>,
@@ -154,13 +155,13 @@ impl<'a, 'input> Reader<'a, 'input> {
         let referred = node.attribute("ref");
         match name {
             "spine" if node.attribute("lane").is_some() => {
-                // A storyline counts from its own beginning.
+                // Offsets in a connected storyline are relative to its start.
                 let inner = (window.0 - offset, window.1 - offset);
                 return self.children(node, inner, depth + 1);
             }
             "spine" => return self.children(node, window, depth + 1),
             "audition" => {
-                // The first one is shown.
+                // The first clip of an audition is the active one.
                 let first = node.children().find(Node::is_element);
                 return first.map_or(Ok(()), |first| {
                     self.item(first, Some(offset), window, depth + 1)
@@ -185,7 +186,7 @@ impl<'a, 'input> Reader<'a, 'input> {
         let length = own("duration")
             .or_else(|| asset.as_ref().map(|asset| signed(asset.duration)))
             .or_else(|| time(inner?, "duration").map(signed));
-        // In the time of the item.
+        // Convert the window to the item's local time.
         let around = (window.0 - offset + start, window.1 - offset + start);
         let end = length.map_or(around.1, |length| start.saturating_add(length));
         let used = (around.0.max(start), around.1.min(end));
@@ -221,13 +222,13 @@ impl<'a, 'input> Reader<'a, 'input> {
     }
 }
 
-/// What a clip consists of, without what is connected to it.
+/// The contents of a clip, excluding its connected clips.
 fn contents<'a, 'input>(clip: Node<'a, 'input>) -> impl Iterator<Item = Node<'a, 'input>> {
     let children = clip.children().filter(Node::is_element);
     children.filter(|child| child.attribute("lane").is_none())
 }
 
-/// The angles of a multicam clip that are seen, or heard if none is seen.
+/// The active video angles of a multicam clip, or its active audio angles if there are none.
 fn angles<'a, 'input>(clip: Node<'a, 'input>, multicam: Node<'a, 'input>) -> Vec<Node<'a, 'input>> {
     let sources = clip
         .children()
@@ -255,7 +256,7 @@ fn angles<'a, 'input>(clip: Node<'a, 'input>, multicam: Node<'a, 'input>) -> Vec
     angles.collect()
 }
 
-/// A cut that uses this part of a clip, in the time of the clip.
+/// Builds the event for the range `used`, which is in the clip's local time.
 fn cut(node: Node<'_, '_>, asset: &Asset, used: Window) -> Cut {
     let placed = |start: i64, end: i64| Range::Frames {
         frames: FrameRange {
@@ -265,7 +266,8 @@ fn cut(node: Node<'_, '_>, asset: &Asset, used: Window) -> Cut {
         rate: FrameRate::new(FLICKS, 1).expect("not zero"),
         media_start: Some(asset.start),
     };
-    // Until version 1.5, and for files with several tracks: a clip around its pictures.
+    // Up to version 1.5, and for files with several tracks, a `clip` element wraps the `video`
+    // element.
     let mut above = node.ancestors().skip(1);
     let above = above.find(|node| !node.has_tag_name("video") && !node.has_tag_name("audio"));
     let above = above.filter(|above| above.has_tag_name("clip"));
@@ -297,7 +299,8 @@ fn cut(node: Node<'_, '_>, asset: &Asset, used: Window) -> Cut {
     Cut {
         files: asset.names.iter().cloned().chain(name.clone()).collect(),
         folders: asset.folders.clone(),
-        // For Resolve the name of a clip is that of its file.
+        // In Resolve's variant the clip is named after its file, and the `note` element holds the
+        // subclip name.
         name: note.or(name),
         reel: asset.reel.clone(),
         range: placed(start, end),
@@ -310,7 +313,7 @@ fn cut(node: Node<'_, '_>, asset: &Asset, used: Window) -> Cut {
     }
 }
 
-/// The time of the media that is used, if the clip plays at another speed.
+/// The source range that a clip uses, allowing for any speed change.
 fn retimed(clip: Node<'_, '_>, asset: &Asset, used: Window) -> Window {
     let map = clip.children().find(|node| node.has_tag_name("timeMap"));
     let points = map.into_iter().flat_map(|map| map.children());
@@ -324,7 +327,8 @@ fn retimed(clip: Node<'_, '_>, asset: &Asset, used: Window) -> Window {
     let (Some(first), Some(last)) = (points.first(), points.last()) else {
         return used;
     };
-    // Programs differ in whether the map counts from the first frame of the media or has its timecode.
+    // Depending on the NLE, the time map either starts at zero or includes the media's start
+    // timecode.
     let begin = signed(asset.start);
     let is_relative = used.0 > last.0 || (first.0 < begin && used.0 >= begin);
     let origin = if is_relative { begin } else { 0 };
@@ -360,7 +364,7 @@ pub(super) fn time(node: Node<'_, '_>, name: &str) -> Option<u64> {
     u64::try_from(flicks.checked_div(scale.into())?).ok()
 }
 
-/// Far beyond a day, and small enough to be added.
+/// Converts to a signed time, capped at far more than a day but low enough to add without overflow.
 fn signed(flicks: u64) -> i64 {
     const MAX: i64 = i64::MAX / 64;
 

@@ -1,5 +1,7 @@
-//! Pure: finds the video that a cut was made from, by file name, reel, card and timecode, and by the
-//! other cuts of the same list.
+//! Pure: matches the events of an imported timeline to their source videos.
+//!
+//! The evidence is the file name, reel, camera card and timecode, and the other events in the same
+//! list.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,13 +14,13 @@ use super::names::{self, Names, ReelName, is_file, key, key_of_reel, stem};
 use super::{Cut, Doubt, Placed, Range};
 use crate::interchange::Reel;
 
-/// Maximum number of videos that are offered for a cut.
+/// Maximum number of videos suggested for an event.
 const OFFERED_MAX: usize = 10;
 
-/// Frames by which programs differ in the length of a file.
+/// Tolerance in frames for a file's length, which NLEs report slightly differently.
 const LENGTHS_DIFFER_MAX: u64 = 2;
 
-/// A video that a cut may refer to.
+/// A video that an event may refer to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Candidate {
     pub filename: String,
@@ -26,34 +28,35 @@ pub struct Candidate {
     pub clock: Clock,
     /// Length in frames.
     pub frames: u64,
-    /// Name of the card with the video.
+    /// Name of the camera card that the video came from.
     pub card: Option<String>,
     /// Name of its project.
     pub project: String,
 }
 
-/// Videos that cuts are compared with.
+/// The indexed videos that events are matched against.
 #[derive(Debug, Default)]
 pub struct Library {
     candidates: Vec<Candidate>,
     by_name: BTreeMap<String, Vec<usize>>,
     by_reel: BTreeMap<String, BTreeSet<usize>>,
-    /// Names of videos whose frames are not known yet.
+    /// Names of videos that have not been probed yet.
     unprobed: BTreeSet<String>,
-    /// The list is for the only candidate, whatever it names.
+    /// Whether the user chose the only candidate, so that it matches regardless of the names in the
+    /// list.
     is_chosen: bool,
 }
 
-/// What is known about a cut.
+/// The result of matching one event.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Match {
-    /// The best one first.
+    /// Suggested videos, best first.
     pub offers: Vec<Offer>,
-    /// Why no video is sure.
+    /// Why there is no confident match; `None` if there is one.
     pub reason: Option<Reason>,
 }
 
-/// A video with the frames of the cut.
+/// A video that contains the event's frames.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Offer {
     /// Index of the candidate.
@@ -62,7 +65,7 @@ pub struct Offer {
     pub doubt: Option<Doubt>,
 }
 
-/// Why a cut has no video, or none that is sure, as a clause.
+/// Why an event has no match or no confident one. Displayed as a clause.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Reason {
     #[error("the list names no file and no reel here; if it is for one video, choose that video")]
@@ -95,10 +98,10 @@ pub enum Reason {
     Doubt(Doubt),
 }
 
-/// How a candidate was recognised; the better one is greater.
+/// How well a candidate matches an event. Greater is better.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Evidence {
-    /// Grows with everything that agrees: a name and a reel together are better than each alone.
+    /// Increases with each property that matches, so a name and a reel together beat either alone.
     weight: u8,
     name: Named,
     reel: Reeled,
@@ -107,29 +110,29 @@ struct Evidence {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Named {
     No,
-    /// Apart from what edit software appends to a name.
+    /// Equal except for a suffix that NLEs append.
     Nearly,
-    /// Apart from the extension.
+    /// Equal except for the extension.
     Stem,
     Yes,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Reeled {
-    /// The video is on another one.
+    /// The video has a different reel.
     Other,
     Unknown,
-    /// It is the name of the card.
+    /// The reel is the name of the video's camera card.
     Card,
-    /// The list has the beginning of the name.
+    /// The reel is a truncated form of one of the video's reel names.
     Cut,
-    /// It is the name of the file.
+    /// The reel is the video's file name.
     File,
     Yes,
 }
 
 impl Evidence {
-    /// Also compares the length and the timecode of the file, where the list has them.
+    /// Adds weight for a matching file length and start timecode, if the list gives them.
     fn and_file(self, cut: &Cut, candidate: &Candidate) -> Self {
         let Range::Frames {
             rate, media_start, ..
@@ -152,7 +155,7 @@ impl Evidence {
 }
 
 impl Library {
-    /// Videos that lists may name, and the names of those whose frames are not known yet.
+    /// Indexes `candidates`. `unprobed` holds the names of videos that have not been probed yet.
     pub fn new(candidates: Vec<Candidate>, unprobed: impl Iterator<Item = String>) -> Self {
         let mut by_name: BTreeMap<String, Vec<usize>> = BTreeMap::new();
         let mut by_reel: BTreeMap<String, BTreeSet<usize>> = BTreeMap::new();
@@ -172,7 +175,7 @@ impl Library {
         }
     }
 
-    /// A single video, which the whole list is for.
+    /// A library of one video that the user chose for the whole list.
     pub fn of_one(candidate: Candidate) -> Self {
         Self {
             is_chosen: true,
@@ -184,7 +187,7 @@ impl Library {
         &self.candidates[index]
     }
 
-    /// What each cut of a list means.
+    /// Matches each event of a list.
     pub fn find(&self, cuts: &[Cut]) -> Vec<Match> {
         let mut matches: Vec<Match> = cuts.iter().map(|cut| self.find_one(cut)).collect();
         let mut lines: BTreeMap<&str, usize> = BTreeMap::new();
@@ -226,7 +229,7 @@ impl Library {
                 placed.push((evidence.and_file(cut, candidate), offer));
             }
         }
-        // A doubt about frames weighs more than one about names.
+        // A doubt about the frames outweighs one about the name.
         placed.sort_by_key(|(evidence, offer)| (offer.doubt.is_some(), Reverse(*evidence)));
         let Some((best, first)) = placed.first() else {
             let (index, _) = (known.iter())
@@ -264,8 +267,8 @@ impl Library {
         }
     }
 
-    /// Why the only video that fits may be the wrong one all the same. `is_named` tells whether any
-    /// video has the name in the list.
+    /// Why the only matching video might still be wrong. `is_named` is whether any video has the
+    /// name given in the list.
     fn doubted(
         &self,
         cut: &Cut,
@@ -284,7 +287,7 @@ impl Library {
             }
             (Named::No, reel) => {
                 let has_other_name = file.is_some() || is_named;
-                // Files that all begin at zero are no help in telling them apart.
+                // A matching timecode is weak evidence if it starts at zero, as many files do.
                 let is_vague = candidate.clock.start().frame() == 0 && self.candidates.len() > 1;
                 let is_part = reel < Reeled::File && !cut.files.is_empty();
                 (has_other_name || is_vague || is_part).then_some(Reason::OnlyReel)
@@ -293,7 +296,7 @@ impl Library {
         }
     }
 
-    /// Candidates that the names of a cut may mean.
+    /// The candidates that match any of an event's file or reel names.
     fn known(&self, names: &Names) -> Vec<(usize, Evidence)> {
         let mut found = BTreeSet::new();
         if self.is_chosen {
@@ -335,7 +338,7 @@ impl Library {
         }
     }
 
-    /// Of several that fit, those come first whose card or project has most of the other lines.
+    /// Sorts ambiguous matches by how many other events come from the same camera card or project.
     fn order(&self, found: &mut Match, lines: &BTreeMap<&str, usize>) {
         let Some(Reason::Several { likelier, .. }) = &mut found.reason else {
             return;
@@ -367,12 +370,12 @@ impl Library {
 }
 
 impl Candidate {
-    /// Where videos lie that one list uses together.
+    /// The video's camera card, or else its project. The videos in one list tend to share it.
     fn group(&self) -> &str {
         self.card.as_deref().unwrap_or(&self.project)
     }
 
-    /// All names under which lists may have its reel.
+    /// All reel names that a list could use for this video.
     fn reels(&self) -> impl Iterator<Item = String> {
         names::reels(&self.filename, &self.reel, self.card.as_deref())
     }

@@ -1,4 +1,4 @@
-//! Pure: makes one line of everything that a list has about one cut.
+//! Pure: merges the items of a list that describe the same event.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -6,10 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::names::{is_generated, is_sound};
 use super::{CUTS_MAX, Cut, Error, List, Note, Range};
 
-/// Each cut once, without those of sound files.
+/// Deduplicates the events, and drops those from audio files and generators.
 ///
-/// Pictures and sound of one cut are items of their own in most lists, and the sound may begin earlier
-/// or end later.
+/// Most formats have separate items for the video and audio of one event, and the audio can start
+/// earlier or end later.
 pub(super) fn merged(mut list: List) -> Result<List, Error> {
     let count = list.cuts.len();
     list.cuts
@@ -69,7 +69,7 @@ fn file(cut: &Cut) -> File {
     (cut.reel.clone(), cut.files.first().cloned())
 }
 
-/// Everything by which the list names the media.
+/// All the names that identify an event's media: reel, files and folders.
 fn names(cut: &Cut) -> (Option<String>, Vec<String>, Vec<String>) {
     (cut.reel.clone(), cut.files.clone(), cut.folders.clone())
 }

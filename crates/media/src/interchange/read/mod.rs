@@ -1,4 +1,4 @@
-//! Pure: reads the cut lists of edit software and of people, to find their pieces in the library.
+//! Pure: timeline import: reads EDLs, timelines and tables, and matches them to videos.
 
 mod ale;
 mod cells;
@@ -27,20 +27,20 @@ use roxmltree::{Document, ParsingOptions};
 
 use crate::text::{self, Legacy};
 
-/// Maximum number of cuts in a list.
+/// Maximum number of events in a list.
 pub const CUTS_MAX: usize = 10_000;
 
-/// The cuts of a list, and what it has beside them.
+/// A parsed EDL, timeline or table: its events, and counts of the skipped items.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct List {
     pub kind: Kind,
     pub title: Option<String>,
-    /// Each once, in the order of the list.
+    /// Deduplicated, in the order of the list.
     pub cuts: Vec<Cut>,
     pub left_out: LeftOut,
 }
 
-/// What a list was read as.
+/// The detected format of a list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     Ale,
@@ -51,43 +51,43 @@ pub enum Kind {
     Table,
 }
 
-/// Numbers of items that are no cuts of a video.
+/// Counts of the items that were skipped because they do not use a video.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct LeftOut {
-    /// Titles, colours and other items without a file.
+    /// Titles, colour mattes and other items without a file.
     pub titles: usize,
     pub disabled: usize,
-    /// Cuts of files that have only sound.
+    /// Events from audio-only files.
     pub sounds: usize,
-    /// Markers of a marker list.
+    /// Timeline markers, as in a marker EDL.
     pub markers: usize,
 }
 
-/// A piece of a media file in a cut list.
+/// An event: a range of a media file that a list uses.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Cut {
-    /// `None` if the list has only the name of the file.
+    /// The clip name; `None` if the list gives only the file name.
     pub name: Option<String>,
-    /// Names that the media file may have: some programs write a path or leave out the extension.
+    /// Possible names of the media file. Some NLEs write a path or omit the extension.
     pub files: Vec<String>,
     /// Folders of the file, if the list has its path.
     pub folders: Vec<String>,
     pub reel: Option<String>,
-    /// The shorter name that stands for the reel in this list.
+    /// The abbreviation that this list uses for the reel.
     pub short_reel: Option<String>,
     pub range: Range,
-    /// Length of the file, in the frames of `range`.
+    /// Length of the file, at the frame rate of `range`.
     pub media_frames: Option<u64>,
-    /// First frame of the file on a 24-hour clock, in the frames of `range`.
+    /// Start timecode of the file in frames since midnight, at the frame rate of `range`.
     pub media_timecode: Option<u64>,
     pub markers: Vec<Note>,
-    /// The list has markers here and no cut.
+    /// Whether this entry only carries markers and is not an edit.
     pub is_marker: bool,
-    /// The list uses only the sound.
+    /// Whether the event uses only the audio.
     pub is_sound: bool,
 }
 
-/// A marker on a cut.
+/// A marker on an event.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Note {
     pub text: String,
@@ -96,16 +96,16 @@ pub struct Note {
     pub place: Place,
 }
 
-/// Where a marker stands.
+/// The position of a marker.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Place {
-    /// As far after the in point as the second timecode of the sequence is after the first.
+    /// Offset from the in point by the distance between the record timecodes `start` and `marker`.
     After { start: String, marker: String },
-    /// In the media, like the cut itself.
+    /// A source range, in the same notation as the event's.
     In(Range),
 }
 
-/// Why a file cannot be read as a cut list.
+/// Why a file cannot be imported as a timeline.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     #[error(transparent)]
@@ -127,19 +127,21 @@ pub enum Error {
     TooMany,
 }
 
-/// Reads a cut list, which may have no cuts.
+/// Parses an EDL, timeline or table. The result can have no events.
 ///
 /// # Errors
-/// The bytes are not text, or in no known format.
+///
+/// The input is not text, or not in a supported format.
 pub fn parse(bytes: impl AsRef<[u8]>) -> Result<List, Error> {
     parse_as(bytes.as_ref(), Legacy::Windows1252)
 }
 
-/// Reads a cut list in each of the encodings that it may have. Only names differ: the right list is the
-/// one whose names are known.
+/// Parses a list once for each encoding that it could have. The results differ only in their names,
+/// so the correct one is the one whose names match known videos.
 ///
 /// # Errors
-/// As [`parse`].
+///
+/// The same as for [`parse`].
 pub fn parse_each(bytes: &[u8]) -> Result<Vec<List>, Error> {
     let usual = parse(bytes)?;
     let mut lists = vec![usual];
@@ -160,14 +162,14 @@ fn parse_as(bytes: &[u8], legacy: Legacy) -> Result<List, Error> {
         return Err(Error::Other { what, instead });
     }
     let text = text::decode(bytes, legacy)?;
-    // Some programs write a second byte-order mark.
+    // Some applications write a second byte-order mark.
     let text = text.trim_start_matches(|c: char| c.is_whitespace() || c == '\u{feff}');
     let list = if text.starts_with('{') {
         otio::read(text)?
     } else if text.starts_with('<') {
         match text::decode_xml(bytes) {
             Ok(declared) => of_xml(declared.trim_start_matches('\u{feff}'))?,
-            // Saved again in another encoding than the one that it declares.
+            // The file was re-saved in a different encoding than it declares.
             Err(_) => of_xml(text)?,
         }
     } else if ale::is_one(text) {
@@ -180,7 +182,7 @@ fn parse_as(bytes: &[u8], legacy: Legacy) -> Result<List, Error> {
     merge::merged(list)
 }
 
-/// Files that people take for cut lists, and what to do with them.
+/// Detects unsupported formats that users often try to import. Returns a description and advice.
 fn other(bytes: &[u8]) -> Option<(&'static str, &'static str)> {
     let has = |part: &[u8]| bytes.windows(part.len()).any(|window| window == part);
     let list = "export an EDL, FCPXML or the XML of Final Cut Pro 7";
@@ -199,7 +201,8 @@ fn other(bytes: &[u8]) -> Option<(&'static str, &'static str)> {
     })
 }
 
-/// What programs forget when they write names into XML: characters that it does not have, and `&`.
+/// Repairs XML from applications that do not escape names: removes illegal characters and escapes
+/// bare `&`.
 fn repaired(text: &str) -> String {
     let is_refused = |c: char| c.is_control() && !c.is_whitespace();
     let text = text.replace(is_refused, "").replace('\u{b}', "");
@@ -215,10 +218,10 @@ fn repaired(text: &str) -> String {
     repaired
 }
 
-/// An XML document of edit software.
+/// Parses an XML document from an NLE.
 fn xml(text: &str) -> Result<Document<'_>, Error> {
     let options = ParsingOptions {
-        // Such files name their document type, without definitions of their own.
+        // These files have a DOCTYPE declaration, though without definitions of their own.
         allow_dtd: true,
         ..ParsingOptions::default()
     };
@@ -277,7 +280,7 @@ impl List {
         }
     }
 
-    /// What the list has beside its cuts, in full sentences.
+    /// Warnings about the skipped items, as full sentences.
     pub fn remarks(&self) -> Vec<String> {
         let LeftOut {
             titles,
@@ -317,7 +320,7 @@ impl Default for Range {
 }
 
 impl Cut {
-    /// File or reel that the list names.
+    /// The file name or, failing that, the reel that the list gives.
     pub fn media(&self) -> &str {
         let media = self.files.first().or(self.reel.as_ref());
         media.map_or("", String::as_str)
@@ -325,7 +328,7 @@ impl Cut {
 }
 
 impl Note {
-    /// The frame of the marker on a video in which the cut begins at frame `start`.
+    /// The marker's frames in a video in which the event starts at frame `start`.
     pub fn on(&self, clock: &Clock, start: u64, length: u64) -> Option<FrameRange> {
         let range = match &self.place {
             Place::In(range) => return range.on(clock, length).map(|placed| placed.frames),
@@ -345,7 +348,7 @@ impl Note {
     }
 }
 
-/// Our colour that is nearest to a colour of edit software.
+/// Maps an NLE's marker colour to the nearest Reelmesh colour.
 fn colour(name: &str) -> Colour {
     match name.to_ascii_lowercase().as_str() {
         "yellow" | "orange" | "lemon" | "sand" | "cream" => Colour::Yellow,

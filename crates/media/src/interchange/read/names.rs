@@ -1,4 +1,4 @@
-//! Pure: names of files and reels as edit software writes them, in forms that can be compared.
+//! Pure: normalises the file and reel names that NLEs write, so that they can be compared.
 
 use std::collections::BTreeSet;
 
@@ -7,18 +7,18 @@ use protocol::name::folded;
 use super::Cut;
 use crate::interchange::Reel;
 
-/// Lengths to which programs cut the reels of an edit decision list.
+/// Lengths to which NLEs truncate reel names in an EDL.
 const REELS_CUT_TO: [usize; 5] = [7, 8, 16, 31, 32];
 
-/// What programs append to the name of a clip, before a number.
+/// Suffixes that NLEs append to a clip name, optionally followed by a number.
 const APPENDED: [&str; 7] = ["new", "copy", "sub", "sync", "proxy", "grp", "subclip"];
 
-/// Extensions of files that have only sound.
+/// Extensions of audio-only files.
 const SOUNDS: [&str; 12] = [
     "aac", "aif", "aiff", "bwf", "caf", "flac", "m4a", "mp3", "ogg", "opus", "wav", "wma",
 ];
 
-/// What programs call items that they make themselves, as [`key`] returns it.
+/// Names that NLEs give to generated clips, normalised by [`key`].
 const GENERATED: [&str; 12] = [
     "adjustmentlayer",
     "bars",
@@ -34,12 +34,12 @@ const GENERATED: [&str; 12] = [
     "solidcolor",
 ];
 
-/// The names of a whole list, to find the videos that it may mean.
+/// All names in a list, for preselecting the videos that it could refer to.
 #[derive(Debug)]
 pub struct Wanted {
     names: BTreeSet<String>,
     reels: BTreeSet<String>,
-    /// Lengths of the reels that may be cut.
+    /// Lengths of the reel names that may be truncated.
     lengths: BTreeSet<usize>,
 }
 
@@ -64,12 +64,12 @@ impl Wanted {
         wanted
     }
 
-    /// Whether a video has a name of the list.
+    /// Whether the list mentions this file name.
     pub fn has_name(&self, filename: &str) -> bool {
         self.names.contains(&key(filename))
     }
 
-    /// Whether a reel of the list may mean this video.
+    /// Whether a reel in the list could refer to this video.
     pub fn has_reel(&self, filename: &str, reel: &Reel, card: Option<&str>) -> bool {
         if self.reels.is_empty() {
             return false;
@@ -81,8 +81,8 @@ impl Wanted {
     }
 }
 
-/// All names under which lists may have the reel of a video. Many programs take the file name or the
-/// card for the reel.
+/// All reel names that a list could use for a video. Many NLEs use the file name or the camera
+/// card's name as the reel.
 pub(super) fn reels(
     filename: &str,
     reel: &Reel,
@@ -94,12 +94,12 @@ pub(super) fn reels(
     names.map(|name| key_of_reel(&name))
 }
 
-/// The names of a cut.
+/// The normalised names of an event.
 #[derive(Debug)]
 pub(super) struct Names {
     pub(super) files: Vec<Name>,
     pub(super) reels: Vec<ReelName>,
-    /// Of the path to the file.
+    /// The folders in the file's path.
     pub(super) folders: BTreeSet<String>,
 }
 
@@ -113,7 +113,7 @@ pub(super) struct Name {
 #[derive(Debug)]
 pub(super) struct ReelName {
     pub(super) key: String,
-    /// Whether it may be the beginning of a longer one.
+    /// Whether the name may be truncated.
     pub(super) is_cut: bool,
 }
 
@@ -142,13 +142,13 @@ impl Names {
     }
 }
 
-/// A file name as lists are compared: without folder and extension, in lower case.
+/// Normalises a file name for comparison: no folder, no extension, lower case.
 pub fn stem(path: &str) -> String {
     let name = path.rsplit(['/', '\\']).next().unwrap_or(path);
     folded(without_extension(name))
 }
 
-/// Whether a name is that of a file, and not a text such as `take 3`.
+/// Whether `name` has a file extension, unlike a label such as `take 3`.
 pub(super) fn is_file(name: &str) -> bool {
     without_extension(name).len() < name.len()
 }
@@ -179,8 +179,8 @@ fn without_extension(name: &str) -> &str {
     }
 }
 
-/// The form of a name that stays the same when edit software changes it: the letters and digits of its
-/// stem, without what is appended for copies, proxies and layers.
+/// A key that survives renaming by NLEs: the letters and digits of the stem, without the suffixes
+/// for copies, proxies and layers.
 pub(super) fn key(name: &str) -> String {
     let stem = stem(name);
     let mut rest = stem.as_str();
@@ -195,7 +195,7 @@ pub(super) fn key(name: &str) -> String {
     if key.is_empty() { stem } else { key }
 }
 
-/// The form of a reel that stays the same when marks and spaces are changed.
+/// A key for a reel name that ignores case, punctuation and spaces.
 pub(super) fn key_of_reel(reel: &str) -> String {
     let key = letters(&folded(reel));
     if key.is_empty() { folded(reel) } else { key }

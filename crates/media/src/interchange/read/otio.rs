@@ -1,4 +1,4 @@
-//! Pure: reads timelines of `OpenTimelineIO`.
+//! Pure: reads `OpenTimelineIO` timelines.
 
 use protocol::media::{FrameRange, FrameRate};
 use serde_json::Value;
@@ -6,10 +6,10 @@ use serde_json::Value;
 use super::range::converted;
 use super::{Cut, Error, Kind, List, Note, Place, Range, colour, parts};
 
-/// The clips of all tracks, also of nested ones.
+/// Reads the clips of all tracks, including nested ones.
 pub(super) fn read(text: &str) -> Result<List, Error> {
     let parsed = serde_json::from_str(text);
-    // Python writes numbers that JSON does not have.
+    // Python writes `NaN` and `Infinity`, which are not valid JSON.
     let parsed = parsed.or_else(|_| serde_json::from_str(&without_infinity(text)));
     let value: Value = parsed.map_err(|error| Error::Json(error.to_string()))?;
     if value["OTIO_SCHEMA"].as_str().is_none() {
@@ -22,7 +22,7 @@ pub(super) fn read(text: &str) -> Result<List, Error> {
     Ok(list)
 }
 
-/// Replaces `NaN` and `Infinity` outside texts.
+/// Replaces `NaN` and `Infinity` with `null` outside strings.
 fn without_infinity(text: &str) -> String {
     const NUMBERS: [&str; 6] = ["-Infinity", "Infinity", "-Inf", "Inf", "-NaN", "NaN"];
 
@@ -32,7 +32,7 @@ fn without_infinity(text: &str) -> String {
         let (part, after) = rest.split_at(at + 1);
         let slashes = part[..at].len() - part[..at].trim_end_matches('\\').len();
         parts.push((part, is_text));
-        // A mark after an odd number of backslashes does not end a text.
+        // A quote after an odd number of backslashes does not end a string.
         is_text = !is_text || slashes % 2 == 1;
         rest = after;
     }
@@ -47,7 +47,7 @@ fn without_infinity(text: &str) -> String {
 /// A part of an item, in frames.
 type Used = (FrameRange, FrameRate);
 
-/// Reads an item of which `window` is used, and returns how long it is.
+/// Reads the part of an item within `window`, and returns a range with the item's duration.
 fn walk(item: &Value, window: Option<Used>, is_sound: bool, list: &mut List) -> Option<Used> {
     let schema = item["OTIO_SCHEMA"].as_str().unwrap_or_default();
     let (kind, _) = schema.split_once('.').unwrap_or((schema, ""));
@@ -66,7 +66,7 @@ fn walk(item: &Value, window: Option<Used>, is_sound: bool, list: &mut List) -> 
         "Gap" | "Filler" | "Transition" => return own,
         _ => {}
     }
-    // What is used of this item, of which only a part may be seen.
+    // The item's own range, clipped to the window.
     let used = match (own, window) {
         (Some(own), Some(window)) => Some(within(own, window)),
         (own, window) => own.or(window),
@@ -77,7 +77,7 @@ fn walk(item: &Value, window: Option<Used>, is_sound: bool, list: &mut List) -> 
     let is_track = matches!(kind, "Track" | "Sequence");
     let (mut at, mut longest) = (None, None::<Used>);
     for child in children.chain(item.get("tracks")) {
-        // Whether and where the child is seen.
+        // The window in the child's local time; empty if the child is not visible.
         let seen = used.map(|(frames, rate)| {
             let begin = at.map_or(0, |at: Used| converted(at.0.end, at.1, rate));
             let frames = FrameRange {
@@ -110,7 +110,7 @@ fn walk(item: &Value, window: Option<Used>, is_sound: bool, list: &mut List) -> 
     own.or(longest)
 }
 
-/// The part `window`, counted from the beginning of `own`, in the time of `own`.
+/// Converts `window`, which is relative to the start of `own`, to the time of `own` and clips it.
 fn within((own, rate): Used, (window, from): Used) -> Used {
     let here = |frame| converted(frame, from, rate).saturating_add(own.start);
     let start = here(window.start).min(own.end);
@@ -136,7 +136,7 @@ fn text(value: &Value) -> Option<String> {
 
 fn cut(clip: &Value, window: Option<Used>, is_sound: bool, list: &mut List) {
     let media = media(clip);
-    // Titles and colours have no file.
+    // Titles and colour mattes have no file.
     let schema = media["OTIO_SCHEMA"].as_str().unwrap_or_default();
     if schema.starts_with("Generator") {
         list.left_out.titles += 1;
@@ -166,7 +166,7 @@ fn cut(clip: &Value, window: Option<Used>, is_sound: bool, list: &mut List) {
     let own_comments = comments(clip);
     let files = file.into_iter().chain(text(&media["name"]));
     let files = files.chain(own_comments.filter_map(|path| parts(&path).0));
-    // A sequence of images has the name without numbers.
+    // An image sequence is named by its prefix, without the frame number.
     let images = text(&media["name_prefix"]);
     let images = images.map(|prefix| prefix.trim_end_matches(['.', '_', '-']).to_owned());
     let markers = clip["markers"].as_array().into_iter().flatten();
@@ -211,7 +211,7 @@ fn cut(clip: &Value, window: Option<Used>, is_sound: bool, list: &mut List) {
     });
 }
 
-/// The names of files in the comments of an edit decision list that was converted.
+/// File names from the EDL comments of a timeline that was converted from an EDL.
 fn comments(clip: &Value) -> impl Iterator<Item = String> {
     let comments = clip["metadata"]["cmx_3600"]["comments"].as_array();
     let comments = comments.into_iter().flatten().filter_map(Value::as_str);
@@ -222,7 +222,7 @@ fn comments(clip: &Value) -> impl Iterator<Item = String> {
     })
 }
 
-/// The frames that a clip uses at another speed.
+/// The source frames that a clip uses, allowing for any speed change.
 fn retimed(clip: &Value, frames: FrameRange) -> FrameRange {
     let effects = clip["effects"].as_array().into_iter().flatten();
     let mut effects = effects.filter_map(|effect| {
@@ -243,7 +243,7 @@ fn retimed(clip: &Value, frames: FrameRange) -> FrameRange {
         .unwrap_or(u64::MAX)
         .max(1);
     if speed < 0 {
-        // The first frame that is shown is the last one of the range.
+        // In reverse, the first frame shown is the last of the source range.
         let end = frames.start.saturating_add(1);
         let start = end.saturating_sub(used);
         FrameRange { start, end }
@@ -286,7 +286,7 @@ fn whole(value: &Value) -> Option<u64> {
     (0.0..1e15).contains(&number).then_some(number as u64)
 }
 
-/// The fraction behind a rate such as 23.976.
+/// Converts a rate such as 23.976 to its exact fraction.
 fn rate(number: f64) -> Option<FrameRate> {
     #[expect(
         clippy::cast_possible_truncation,

@@ -1,4 +1,4 @@
-//! Pure: in and out points in the notation of a list, and the frames of a video that they mean.
+//! Pure: resolves the in and out points of a list to frames of a video.
 
 use protocol::media::timecode::{Error, Timecode};
 use protocol::media::{FrameRange, FrameRate};
@@ -9,28 +9,28 @@ use super::fcpxml::FLICKS;
 /// In and out point in the notation of the list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Range {
-    /// As people and edit decision lists write them.
+    /// Points as users type them and as EDLs write them.
     Points(Points),
-    /// Frames at `rate`, on the clock of the source or from `media_start` on.
+    /// Frames at `rate`, relative to either the source timecode or `media_start`.
     Frames {
         frames: FrameRange,
         rate: FrameRate,
-        /// The first frame of the media as the list has it. Programs differ in whether that is its
-        /// timecode.
+        /// The start of the media according to the list. Depending on the NLE, this may or may not
+        /// be its timecode.
         media_start: Option<u64>,
     },
 }
 
-/// Two points, each of which may be missing.
+/// An in point and an out point, both optional.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Points {
-    /// `None` is the first frame of the video.
+    /// `None` means the first frame of the video.
     pub start: Option<Point>,
-    /// `None` is the end of the video.
+    /// `None` means the end of the video.
     pub end: Option<Point>,
-    /// Whether `end` is the length.
+    /// Whether `end` is a duration.
     pub is_length: bool,
-    /// Frames that the timecodes count in a second, if the list tells.
+    /// The timecode rate in frames per second, if the list gives it.
     pub per_second: Option<u32>,
     pub speed: Option<Speed>,
 }
@@ -38,7 +38,7 @@ pub struct Points {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Point {
     Timecode(String),
-    /// A time from the first frame on, or on a 24-hour clock.
+    /// Either the time since the first frame or a time of day.
     Time {
         text: String,
         us: u64,
@@ -46,27 +46,27 @@ pub enum Point {
     /// A whole number without a unit.
     Number(u64),
     Frame(u64),
-    /// Something else.
+    /// Text that could not be parsed.
     Unreadable(String),
 }
 
-/// How fast an event of an edit decision list plays its source.
+/// The playback speed of an EDL event.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Speed {
-    /// Tenths of frames a second; negative ones play backwards.
+    /// In tenths of a frame per second; negative for reverse.
     pub tenths: i64,
     /// In and out point on the timeline.
     pub record: [String; 2],
 }
 
-/// The frames of a cut in a video.
+/// The frames of a video that an event resolves to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Placed {
     pub frames: FrameRange,
     pub doubt: Option<Doubt>,
 }
 
-/// Why frames may not be those that the list means.
+/// Why the resolved frames might not be the intended ones.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Doubt {
     #[error("{0} frames of the cut are outside the video")]
@@ -88,7 +88,8 @@ pub enum Doubt {
 }
 
 impl Range {
-    /// The frames of a video with this clock; `None` if the video does not have them.
+    /// Resolves the range in a video with this clock and length; `None` if it falls outside the
+    /// video.
     pub fn on(&self, clock: &Clock, length: u64) -> Option<Placed> {
         let (frames, rate, media_start) = match self {
             Self::Points(points) => return points.on(clock, length),
@@ -103,12 +104,12 @@ impl Range {
         let origins = origins
             .into_iter()
             .chain([i64::from(clock.start().frame())]);
-        // A frame at another rate may end within the last one.
+        // Allow one frame of rounding error if the rates differ.
         let spare = i64::from(rate != clock.rate());
         origins
             .filter_map(|origin| {
                 let (start, end) = (here(frames.start) - origin, here(frames.end) - origin);
-                // Shorter than a frame of the video.
+                // Extend a range that is shorter than one frame of the video.
                 within(start, end.max(start + 1), length, spare)
             })
             .min_by_key(|placed| placed.doubt.is_some())
@@ -135,7 +136,8 @@ impl Range {
         }
     }
 
-    /// Whether most of this range is in `other`. Both are of one list and one file.
+    /// Whether at least half of this range overlaps `other`. Both must refer to the same file in
+    /// the same list.
     pub(super) fn is_mostly_in(&self, other: &Self) -> bool {
         let (Some((start, end)), Some((from, to))) = (self.ticks(), other.ticks()) else {
             return self == other;
@@ -144,7 +146,7 @@ impl Range {
         common > 0 && 2 * common >= end.saturating_sub(start)
     }
 
-    /// Both points in a unit of the list, only to compare them.
+    /// Both points as numbers that are only meaningful for comparison within the list.
     fn ticks(&self) -> Option<(u64, u64)> {
         let of = |point: &Option<Point>| match point {
             Some(Point::Timecode(text)) => {
@@ -170,7 +172,7 @@ impl Points {
         }
     }
 
-    /// The point that is no timecode, time or number.
+    /// The text of the first point that could not be parsed, if any.
     pub(super) fn unreadable(&self) -> Option<&str> {
         let mut points = [&self.start, &self.end].into_iter().flatten();
         points.find_map(|point| match point {
@@ -189,7 +191,8 @@ impl Points {
             return (length > 0).then_some(Placed { frames, doubt });
         }
         let mut points = [&self.start, &self.end].into_iter().flatten();
-        // Timecodes are usually on the clock of the video, and times count from its first frame.
+        // Timecodes usually refer to the source timecode, whereas plain times count from the first
+        // frame.
         let is_on_clock = points.any(|point| matches!(point, Point::Timecode(_)));
         let usual = self.counted_from(is_on_clock, clock, length);
         if usual.as_ref().is_some_and(|placed| placed.doubt.is_none()) {
@@ -211,7 +214,8 @@ impl Points {
         }
     }
 
-    /// The frames if points are on the clock of the video, or else from its first frame on.
+    /// Resolves the points against the source timecode if `is_on_clock`, otherwise from the first
+    /// frame.
     fn counted_from(&self, is_on_clock: bool, clock: &Clock, length: u64) -> Option<Placed> {
         let mut doubts = Vec::new();
         let mut at = |point: &Point, is_on_clock: bool| {
@@ -232,7 +236,7 @@ impl Points {
             Some(speed) => {
                 let (frames, doubt) = self.retimed(speed, start, end, clock)?;
                 doubts.extend(doubt);
-                // Speeds are rounded.
+                // Allow two frames of error, because speeds are rounded.
                 (frames.0, frames.1, 2)
             }
             None => (start, end, 0),
@@ -244,7 +248,7 @@ impl Points {
         })
     }
 
-    /// Frames from the first one of the video on, which may be before it.
+    /// Converts a point to a frame number in the video; negative if it is before the first frame.
     fn frame(
         &self,
         point: &Point,
@@ -257,7 +261,7 @@ impl Points {
             }
             let day = i64::from(timecode.counting().frames_in_day());
             let after = i64::from(timecode.frame()) - i64::from(clock.start().frame());
-            // The nearest way around the clock.
+            // Wrap at midnight in the direction that gives the shorter distance.
             (after + day / 2).rem_euclid(day) - day / 2
         };
         let time = |us: u64| {
@@ -277,7 +281,8 @@ impl Points {
             Point::Timecode(text) => {
                 let fields = fields(text)?;
                 let counting = clock.start().counting();
-                // `00:00:12.40` of a video without drop-frame counting is no timecode.
+                // Unless the video is drop-frame, `00:00:12.40` is a decimal time and not a
+                // timecode.
                 if matches!(fields.mark, '.' | ',') && !counting.is_drop_frame() {
                     return Some((time(fields.as_time())?, None));
                 }
@@ -300,10 +305,10 @@ impl Points {
         }
     }
 
-    /// The frames that an event at another speed uses.
+    /// The source frames that a retimed event uses.
     ///
-    /// Most programs write as much source as the event lasts, whatever the speed, and others what is
-    /// used.
+    /// Most NLEs write a source range as long as the record range, regardless of speed. Others
+    /// write the range that is actually used.
     fn retimed(
         &self,
         speed: &Speed,
@@ -347,16 +352,16 @@ impl Point {
     }
 }
 
-/// The numbers of a timecode, and what stands before the last one.
+/// The four fields of a timecode, and the separator before the last one.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Fields {
     pub(super) numbers: [u32; 4],
     mark: char,
-    /// Digits of the last number.
+    /// Number of digits in the last field.
     digits: u32,
 }
 
-/// Reads `HH:MM:SS:FF` with whatever marks.
+/// Parses `HH:MM:SS:FF` with any of the usual separators.
 pub(super) fn fields(text: &str) -> Option<Fields> {
     const MARKS: [char; 4] = [':', ';', '.', ','];
 
@@ -377,14 +382,14 @@ pub(super) fn fields(text: &str) -> Option<Fields> {
 }
 
 impl Fields {
-    /// The last number as decimals of a second, in microseconds.
+    /// The time in microseconds, reading the last field as a decimal fraction of a second.
     fn as_time(self) -> u64 {
         let [hours, minutes, seconds, decimals] = self.numbers.map(u64::from);
         let whole = (hours * 60 + minutes) * 60 + seconds;
         whole * 1_000_000 + decimals * 10_u64.pow(6 - self.digits)
     }
 
-    /// The timecode of a video, from one that counts `per_second` frames.
+    /// Converts a timecode at `per_second` frames per second to the video's rate.
     fn on(self, clock: &Clock, per_second: Option<u32>) -> Option<(Timecode, Option<Doubt>)> {
         let counting = clock.start().counting();
         let own = counting.per_second();
@@ -426,8 +431,8 @@ pub(super) fn between(start: &str, end: &str, clock: &Clock) -> Option<u64> {
     u64::from(end.frame()).checked_sub(start.frame().into())
 }
 
-/// The part of a range that a video of `length` frames has, if it has most of it. `spare` frames more
-/// are no reason for doubt.
+/// Clips a range to a video of `length` frames; `None` if more than half of it is outside. Up to
+/// `spare` frames can be outside without raising a doubt.
 fn within(start: i64, end: i64, length: u64, spare: i64) -> Option<Placed> {
     let length = signed(length);
     let (first, last) = (start.max(0), end.min(length));
@@ -445,14 +450,14 @@ fn within(start: i64, end: i64, length: u64, spare: i64) -> Option<Placed> {
     })
 }
 
-/// No file has more frames than this can hold.
+/// Converts to a signed frame number, capped far above the length of any file.
 fn signed(frame: u64) -> i64 {
     i64::try_from(frame)
         .unwrap_or(i64::MAX / 4)
         .min(i64::MAX / 4)
 }
 
-/// The frame at `to` that is shown at the time of `frame` at `from`.
+/// Converts `frame` from rate `from` to the nearest frame at rate `to`.
 pub(super) fn converted(frame: u64, from: FrameRate, to: FrameRate) -> u64 {
     let ticks = u128::from(frame) * u128::from(from.den()) * u128::from(to.num());
     let scale = u128::from(from.num()) * u128::from(to.den());

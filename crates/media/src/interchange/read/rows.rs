@@ -1,9 +1,9 @@
-//! Pure: splits a table into rows and cells, also after a spreadsheet has saved it again.
+//! Pure: splits a table into rows and cells, even if a spreadsheet has re-saved it.
 
-/// Lines that tell how cells are separated.
+/// Number of lines inspected to detect the separator.
 const LOOKED_AT: usize = 20;
 
-/// The better one last.
+/// Candidate separators. Later ones win a tie.
 const SEPARATORS: [char; 4] = ['|', ',', ';', '\t'];
 
 /// Rows of a table with quoted cells (RFC 4180), separated by commas, semicolons, tabs or bars.
@@ -16,7 +16,7 @@ pub(super) fn rows(text: &str) -> impl Iterator<Item = Vec<String>> {
         while let Some(letter) = letters.next() {
             match letter {
                 '"' if is_quoted && letters.next_if_eq(&'"').is_some() => cell.push('"'),
-                // Elsewhere it stands for inches.
+                // In the middle of an unquoted cell, a quote is literal, such as an inch mark.
                 '"' if is_quoted || cell.is_empty() => is_quoted = !is_quoted,
                 '\n' if !is_quoted => break,
                 letter if letter == separator && !is_quoted => {
@@ -30,14 +30,14 @@ pub(super) fn rows(text: &str) -> impl Iterator<Item = Vec<String>> {
     })
 }
 
-/// Removes the apostrophe that `csv` writes against formulas.
+/// Removes the apostrophe that our CSV export adds to prevent formula injection.
 pub(super) fn without_apostrophe(cell: &str) -> &str {
     let formula = cell.strip_prefix('\'');
     let formula = formula.filter(|rest| rest.starts_with(['=', '+', '-', '@']));
     formula.unwrap_or(cell)
 }
 
-/// What separates the cells, and the text without the line in which Excel tells it.
+/// Detects the separator, and strips Excel's `sep=` line if there is one.
 fn separated(text: &str) -> (char, &str) {
     let (first, rest) = text.split_once('\n').unwrap_or((text, ""));
     if let Some(told) = first.trim().strip_prefix("sep=")
@@ -45,7 +45,8 @@ fn separated(text: &str) -> (char, &str) {
     {
         return (separator, rest);
     }
-    // That which most lines have equally often: texts have commas too.
+    // Pick the separator that occurs equally often on the most lines, because free text also
+    // contains commas.
     let agreeing = |separator: &char| {
         let lines = text.lines().filter(|line| !line.trim().is_empty());
         let counts = lines.take(LOOKED_AT);

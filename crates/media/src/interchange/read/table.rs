@@ -1,6 +1,6 @@
-//! Pure: reads tables of cuts: our own `csv`, those of programs, and those that people type.
+//! Pure: reads events from tables: our own CSV, NLE exports and hand-typed lists.
 //!
-//! Columns stand in any order, below a title or without a header.
+//! Columns can be in any order. The header can follow a title or be missing.
 
 use std::collections::BTreeMap;
 
@@ -13,10 +13,10 @@ use super::range::{Point, Points, Range};
 use super::rows::{rows, without_apostrophe};
 use super::{Cut, Kind, List, Note, Place, colour, parts};
 
-/// Rows above the header that may have a title.
+/// Number of rows searched for the header, which can follow a title.
 const TITLES_MAX: usize = 20;
 
-/// The cuts of a table; `None` if the text is none.
+/// Reads the events of a table; `None` if the text is not such a table.
 pub(super) fn read(text: &str) -> Option<List> {
     let rows: Vec<Vec<String>> = rows(text)
         .filter(|row| row.iter().any(|cell| !cell.trim().is_empty()))
@@ -41,7 +41,7 @@ fn filled(row: &[String]) -> usize {
     row.iter().filter(|cell| !cell.trim().is_empty()).count()
 }
 
-/// Which cells of a row have what.
+/// The roles of a table's columns.
 #[derive(Debug, Default)]
 struct Head {
     roles: Vec<(usize, Column)>,
@@ -65,16 +65,18 @@ impl Head {
         }
     }
 
-    /// A table of cuts has two points, or an in point and a length.
+    /// Whether this is a usable header: it has an in point, and an out point or a duration.
     fn is_one(&self) -> bool {
         let has = |role| self.best(role).is_some();
         has(Role::In) && (has(Role::Out) || has(Role::Duration))
     }
 
-    /// The columns of a table without a header: two with points, then a label, and perhaps a file.
+    /// Guesses the columns of a table without a header: two for the points, and optionally a label
+    /// and a file.
     fn guessed(rows: &[Vec<String>]) -> Option<Self> {
         let width = rows.iter().map(Vec::len).max()?;
-        // Nearly all cells that are not empty pass: there may be a title.
+        // Require only three quarters of the non-empty cells to pass, because there may be a title
+        // row.
         let all = |column: usize, passes: &dyn Fn(&str) -> bool| {
             let cells = rows.iter().filter_map(|row| row.get(column));
             let cells: Vec<_> = cells.filter(|cell| !cell.trim().is_empty()).collect();
@@ -97,10 +99,10 @@ impl Head {
             (label, Role::Name),
         ];
         let roles = roles.into_iter().filter_map(|(index, role)| {
-            // Such tables have seconds.
+            // Tables without a header give times in seconds.
             let column = Column {
                 role,
-                // A label is no name of a file.
+                // This rank keeps a label from being treated as a file name.
                 rank: 2,
                 unit: Unit::Seconds,
             };
@@ -126,7 +128,7 @@ impl Head {
     }
 
     fn read(&self, rows: &[Vec<String>], list: &mut List) {
-        // People write a file once, above the cuts that it has.
+        // Users often write a file name only on the first of its rows.
         let mut above: Option<Cut> = None;
         for row in rows {
             let Some(mut cut) = self.cut(row) else {
@@ -188,7 +190,7 @@ impl Head {
         let names = self.all(Role::Name);
         let mut names = names.iter();
         let name = names.find_map(|(index, column)| Some((cell(*index)?, column.rank)));
-        // `Name` may be that of the file, and `Title` is not.
+        // A `Name` column can hold the file name, but a `Title` column normally does not.
         let is_of_file = |rank: u8, name: &str| is_file(name) || (rank == 1 && files.is_empty());
         if let Some((name, rank)) = name
             && is_of_file(rank, name)
@@ -199,7 +201,7 @@ impl Head {
         if points.start.is_none() && points.end.is_none() && files.is_empty() {
             return None;
         }
-        // A title or a remark in a table without a header.
+        // Skip a title or free-text line in a table without a header.
         if row.len() == 1 && points.unreadable().is_some() {
             return None;
         }
@@ -224,7 +226,7 @@ impl Head {
     }
 }
 
-/// Frames that timecodes count in a second, from `29.97` or `30000/1001`.
+/// Parses a rate such as `29.97` or `30000/1001` into its nominal timecode rate.
 pub(super) fn rate(text: &str) -> Option<u32> {
     let number = text.to_ascii_lowercase().replace(',', ".");
     let number = number
@@ -235,7 +237,7 @@ pub(super) fn rate(text: &str) -> Option<u32> {
     Some(rate.num().div_ceil(rate.den()))
 }
 
-/// Numbers without a unit are seconds beyond doubt if others have decimals.
+/// Treats whole numbers as seconds, without raising a doubt, if other points have decimals.
 fn with_unit(cuts: &mut [Cut]) {
     let is_time = |point: &Option<Point>| matches!(point, Some(Point::Time { text, .. }) if !text.contains(':'));
     let has_times = cuts.iter().any(|cut| match &cut.range {

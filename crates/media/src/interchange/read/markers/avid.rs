@@ -21,7 +21,7 @@ pub(super) fn read(text: &str) -> Vec<Marker> {
                     },
                 });
             }
-            // Texts of several lines go on like this.
+            // A continuation line of a multi-line text.
             [more, rest @ ..] => {
                 if let Some(marker) = markers.last_mut() {
                     let text = format!("{}\n{more}", marker.text);

@@ -1,4 +1,4 @@
-//! Pure: reads the markers in the XML of Final Cut Pro 7, which Premiere and Resolve write too.
+//! Pure: reads markers from Final Cut Pro 7 XML, which Premiere and Resolve also write.
 
 use protocol::marker::Colour;
 use protocol::media::{FrameRange, FrameRate};
@@ -78,14 +78,14 @@ pub(super) fn read(document: &Document<'_>) -> List {
     }
 }
 
-/// The first frame of a sequence on a 24-hour clock.
+/// The start timecode of a sequence, in frames since midnight.
 fn begin(sequence: Node<'_, '_>) -> u64 {
     let timecode = child(sequence, "timecode");
     let frame = timecode.and_then(|timecode| number(timecode, "frame"));
     frame.unwrap_or(0)
 }
 
-/// Where frames of a clip are seen in its sequence; `None` if they are not.
+/// Maps frames of a clip to its sequence; `None` if the sequence does not use them.
 fn on_timeline(clip: Node<'_, '_>, start: u64, end: u64, rate: FrameRate) -> Option<Span> {
     let sequence = clip
         .ancestors()
@@ -94,7 +94,7 @@ fn on_timeline(clip: Node<'_, '_>, start: u64, end: u64, rate: FrameRate) -> Opt
     if !(first..last).contains(&start) {
         return None;
     }
-    // -1 stands for a clip under a transition.
+    // `start` is -1 for a clip under a transition, which yields `None`.
     let at = begin(sequence) + number(clip, "start")? + (start - first);
     let frames = FrameRange {
         start: at,

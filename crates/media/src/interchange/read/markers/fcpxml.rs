@@ -17,7 +17,7 @@ pub(super) fn read(document: &Document<'_>) -> List {
         let start = time(node, "start")?;
         let length = time(node, "duration").unwrap_or(0);
         let media = clip.attribute("ref").or_else(|| {
-            // Until version 1.5: a clip around its pictures.
+            // Up to version 1.5, a `clip` element wraps the `video` element.
             let video = clip.children().find(|child| child.has_tag_name("video"))?;
             video.attribute("ref")
         });
@@ -26,7 +26,8 @@ pub(super) fn read(document: &Document<'_>) -> List {
         let at = match (asset, on_timeline) {
             (Some(asset), on_timeline) => Place::Media {
                 files: asset.names.clone(),
-                // Programs differ in whether their clips have the timecode of the media.
+                // Depending on the NLE, clip times may or may not include the media's start
+                // timecode.
                 in_file: span(start.checked_sub(asset.start).unwrap_or(start), length),
                 on_timeline,
             },
@@ -63,14 +64,14 @@ pub(super) fn read(document: &Document<'_>) -> List {
     }
 }
 
-/// The time on the timeline at which `at` of this clip is seen; `None` if it is not.
+/// Maps time `at` of a clip to the project's timeline; `None` if the timeline does not use it.
 fn on_timeline(clip: Node<'_, '_>, mut at: u64) -> Option<u64> {
     for node in clip.ancestors() {
         if is_of_project(node) {
             return Some(at);
         }
         let Some(offset) = time(node, "offset") else {
-            // The main storyline has the time of its sequence.
+            // The primary storyline shares the time base of its sequence.
             if node.has_tag_name("spine") {
                 continue;
             }
@@ -85,7 +86,7 @@ fn on_timeline(clip: Node<'_, '_>, mut at: u64) -> Option<u64> {
     None
 }
 
-/// Compound clips have sequences too.
+/// Whether `node` is a project's sequence rather than that of a compound clip.
 fn is_of_project(node: Node<'_, '_>) -> bool {
     let is_project = |parent: Node<'_, '_>| parent.has_tag_name("project");
     node.has_tag_name("sequence") && node.parent_element().is_some_and(is_project)

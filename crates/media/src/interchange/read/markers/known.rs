@@ -1,7 +1,8 @@
-//! Pure: recognises markers that come back from edit software.
+//! Pure: recognises exported comments when they are re-imported from an NLE.
 //!
-//! Formats have no replies, few have authors, and some keep one marker for each frame. So a note comes
-//! back with replies, author or other notes in its text.
+//! Marker formats have no replies, few have authors, and some allow only one marker per frame. A
+//! comment therefore comes back with its replies, its author or other comments merged into its
+//! text.
 
 use std::collections::BTreeMap;
 
@@ -9,25 +10,26 @@ use protocol::name::folded;
 
 use crate::interchange::{Marker, Verdict};
 
-/// The texts under which the notes on a video may come back, by first frame.
+/// The texts that a video's comments can have after a round trip, by first frame.
 #[derive(Debug, Clone, Default)]
 pub struct Known(BTreeMap<u64, Frame>);
 
-/// The notes on one frame.
+/// The comments on one frame.
 #[derive(Debug, Clone, Default)]
 struct Frame {
     texts: Vec<String>,
-    /// All notes in sequence: without authors, with them, and with all but the first one.
+    /// All comments concatenated: without authors, with all authors, and with all authors but the
+    /// first.
     together: [String; 3],
 }
 
 impl Known {
-    /// Adds a verdict, which most formats have as a marker. Add verdicts first.
+    /// Adds an approval, which most formats export as a marker. Add approvals before comments.
     pub fn add_verdict(&mut self, verdict: &Verdict) {
         self.add(&verdict.marker(), &[]);
     }
 
-    /// Adds a note with its replies. Notes of one frame are added in the order of an export.
+    /// Adds a comment with its replies. Add the comments of a frame in export order.
     pub fn add(&mut self, marker: &Marker, replies: &[String]) {
         let frame = self.0.entry(marker.frames.start).or_default();
         let author = plain(&marker.author);
@@ -39,7 +41,7 @@ impl Known {
                 .extend([text.clone(), format!("{text}{author}")]);
         }
         let is_first = frame.together[0].is_empty();
-        // Programs name a marker without a text.
+        // A marker without text is exported or named as "Marker".
         if text.is_empty() {
             frame.texts.push(plain("Marker"));
         }
@@ -51,7 +53,7 @@ impl Known {
         }
     }
 
-    /// Whether a marker with this text on this frame is there already.
+    /// Whether a marker with this text on this frame matches an existing comment.
     pub fn has(&self, start: u64, text: &str) -> bool {
         let text = plain(text);
         let frame = self.0.get(&start);
@@ -59,7 +61,7 @@ impl Known {
     }
 }
 
-/// A text without what exports add or replace.
+/// Normalises a text by folding it and removing the whitespace and punctuation that exports change.
 fn plain(text: &str) -> String {
     let mut text = folded(text);
     text.retain(|letter| !letter.is_whitespace() && !"|/():".contains(letter));

@@ -1,6 +1,7 @@
-//! Pure: reads the marker lists of edit software, to put them onto the video of the same timeline.
+//! Pure: reads NLE marker lists, to import them onto the video rendered from that timeline.
 //!
-//! Lists give places on a timeline, whose first frame may have another timecode than the video.
+//! The lists give timeline positions, and the timeline's start timecode can differ from the
+//! video's.
 
 mod avid;
 mod fcp7xml;
@@ -19,14 +20,14 @@ use protocol::media::{FrameRange, FrameRate};
 use super::xml;
 use crate::text::{self, Legacy};
 
-/// Maximum number of markers in a list; a video holds fewer.
+/// Maximum number of markers in a list. The limit on a video's comments is lower.
 const MARKERS_MAX: usize = 10_000;
 
 /// The markers of one timeline.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct List {
     pub markers: Vec<Marker>,
-    /// Whether the list says that its timecodes count with drop-frame.
+    /// Whether the list declares drop-frame timecode.
     is_drop_frame: bool,
     /// The timeline itself, if the list describes it.
     timeline: Option<Timeline>,
@@ -35,30 +36,30 @@ pub struct List {
 /// A marker of a list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Marker {
-    /// May have several lines.
+    /// Can span several lines.
     pub text: String,
     pub author: String,
     pub colour: Colour,
     at: Place,
 }
 
-/// Where a marker stands.
+/// The position of a marker.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Place {
-    /// On the timeline.
+    /// A timecode on the timeline.
     Timecode { start: String, length: Length },
-    /// In a media file, and perhaps on the timeline.
+    /// A range in a media file, and on the timeline if it is used there.
     Media {
-        /// Names that the file may have.
+        /// Possible names of the file.
         files: Vec<String>,
         in_file: Span,
         on_timeline: Option<Span>,
     },
-    /// On the timeline, counted like its start.
+    /// A range on the timeline, in frames since midnight like the timeline's start.
     Timeline(Span),
 }
 
-/// How long a marker is.
+/// The duration of a marker.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Length {
     Frames(u64),
@@ -66,14 +67,14 @@ enum Length {
     Until(String),
 }
 
-/// Frames at a rate that need not be that of the video.
+/// A frame range at a rate that can differ from the video's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Span {
     frames: FrameRange,
     rate: FrameRate,
 }
 
-/// A timeline: its first frame on a 24-hour clock, and all that follow.
+/// The extent of a timeline, in frames since midnight.
 type Timeline = Span;
 
 /// Why markers cannot be read or placed.
@@ -101,10 +102,11 @@ pub enum Error {
     Ambiguous(String, String),
 }
 
-/// The markers of a list, in its order.
+/// Parses a marker list, keeping its order.
 ///
 /// # Errors
-/// The bytes are not text, or have no markers in a known form.
+///
+/// The input is not text, or has no markers in a supported format.
 pub fn parse(bytes: &[u8]) -> Result<List, Error> {
     let text = text::decode(bytes, Legacy::Windows1252)?;
     let list = if text.trim_start().starts_with('<') {
@@ -135,7 +137,7 @@ fn of_xml(text: &str) -> Result<List, Error> {
     }
 }
 
-/// Whether a cell is written like a timecode, whatever its rate.
+/// Whether a cell looks like a timecode at any frame rate.
 fn is_timecode(cell: &str) -> bool {
     let parts: Vec<&str> = cell.trim().split([':', ';', '.', ',']).collect();
     let is_number = |part: &&str| {
@@ -144,8 +146,8 @@ fn is_timecode(cell: &str) -> bool {
     parts.len() == 4 && parts.iter().all(is_number)
 }
 
-/// A name and a longer text as one text. Many programs repeat the beginning of the text as the name,
-/// or number the markers: `Marker 3`.
+/// Merges a marker's name and text. Drops a name that just repeats the start of the text or is a
+/// default such as `Marker 3`, as in many NLEs.
 fn joined(name: &str, text: &str) -> String {
     let (name, text) = (name.trim(), text.trim());
     let number = name.strip_prefix("Marker").map(str::trim);

@@ -1,4 +1,4 @@
-//! Pure: brings markers of a timeline to the frames of the video that was made from it.
+//! Pure: maps timeline markers to frames of the video rendered from that timeline.
 
 use protocol::media::timecode::{self, Counting, Timecode};
 use protocol::media::{FrameRange, FrameRate};
@@ -8,30 +8,30 @@ use super::super::range::converted;
 use super::super::stem;
 use super::{Error, Length, List, Marker, Place, Span};
 
-/// The video that gets the markers.
+/// The video that the markers are imported onto.
 #[derive(Debug, Clone, Copy)]
 pub struct Video<'a> {
     pub filename: &'a str,
     pub clock: Clock,
-    /// Otherwise its clock begins at zero for want of anything better.
+    /// If `false`, the clock starts at zero by default.
     pub has_timecode: bool,
     /// Length in frames.
     pub frames: u64,
 }
 
-/// The markers of a list on a video.
+/// The result of mapping a marker list onto a video.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Placed {
-    /// Timecode on the timeline that was taken for the first frame of the video; `None` if all
-    /// markers refer to the video itself.
+    /// The timeline timecode that was matched to the video's first frame; `None` if all markers
+    /// refer directly to the video.
     pub start: Option<Timecode>,
-    /// Length of the timeline at the rate of the video, if the list tells.
+    /// Length of the timeline in frames of the video, if the list gives it.
     pub timeline_frames: Option<u64>,
     /// In the order of the list.
     pub frames: Vec<Result<FrameRange, Missed>>,
 }
 
-/// Why a marker has no frame.
+/// Why a marker could not be mapped to a frame.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Missed {
     #[error("{0:?} is not a timecode")]
@@ -42,7 +42,7 @@ pub enum Missed {
     OtherFile(String),
 }
 
-/// A marker on the clock of the timeline, or on the video.
+/// A marker's position, either on the timeline or directly in the video.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Found {
     Video(FrameRange),
@@ -51,14 +51,15 @@ enum Found {
 }
 
 impl List {
-    /// The frames of `video` for each marker.
+    /// Maps each marker to frames of `video`.
     ///
-    /// `start` is the timecode of the timeline at the first frame of the video. If it is not told, it
-    /// is that of the timeline, if the list has it, and otherwise the one at which most markers fit:
-    /// that of the video, one hour or zero.
+    /// `start` is the timeline's timecode at the video's first frame. It defaults to the timeline's
+    /// start if the list gives one. Otherwise the video's own timecode, 01:00:00:00 and zero are
+    /// tried, and the one that fits the most markers wins.
     ///
     /// # Errors
-    /// The timecodes count another rate, or several starts fit equally well.
+    ///
+    /// The timecodes use a different frame rate, or several starts fit equally well.
     pub fn on(&self, video: &Video<'_>, start: Option<&str>) -> Result<Placed, Error> {
         let rate = video.clock.rate();
         let counting = self.counting(video)?;
@@ -104,7 +105,7 @@ impl List {
         })
     }
 
-    /// How the timeline counts. Programs write `;` before the frames of drop-frame timecodes.
+    /// The timeline's timecode mode. NLEs write `;` before the frames of a drop-frame timecode.
     fn counting(&self, video: &Video<'_>) -> Result<Counting, Error> {
         let timecodes = self.markers.iter().filter_map(|marker| match &marker.at {
             Place::Timecode { start, .. } => Some(start.as_str()),
@@ -115,7 +116,7 @@ impl List {
         let mut dropping = timecodes.filter(|timecode| timecode.contains(';'));
         let (rate, own) = (video.clock.rate(), video.clock.start().counting());
         match (first, dropping.next()) {
-            // All places are frames.
+            // No marker uses a timecode, so use the video's mode.
             (None, _) => Ok(own),
             (Some(first), dropping) => {
                 let is_drop_frame = self.is_drop_frame || dropping.is_some();
@@ -166,7 +167,8 @@ impl Marker {
             Place::Timecode { start, length } => {
                 let at = match parse(start, counting, rate) {
                     Ok(at) => at,
-                    // One frame number that does not exist means that all others are wrong too.
+                    // An out-of-range frame number means a different rate, so all other timecodes
+                    // are wrong too.
                     Err(timecode::Error::Range) => {
                         return Err(Error::Rate {
                             timecode: start.clone(),
@@ -188,7 +190,7 @@ impl Marker {
     }
 }
 
-/// The start at which most markers are on the video, of those that edit software gives to timelines.
+/// Picks the conventional timeline start that puts the most markers within the video.
 fn likely_start(
     video: &Video<'_>,
     counting: Counting,
@@ -220,7 +222,7 @@ fn likely_start(
     }
 }
 
-/// A timecode in the counting of the timeline, whatever stands before its frames.
+/// Parses a timecode in the timeline's mode, regardless of the separator before its frames.
 fn parse(text: &str, counting: Counting, rate: FrameRate) -> Result<Timecode, timecode::Error> {
     let text = text.trim();
     let (rest, frames) = text
@@ -230,13 +232,13 @@ fn parse(text: &str, counting: Counting, rate: FrameRate) -> Result<Timecode, ti
     Timecode::parse(&format!("{rest}{mark}{frames}"), rate)
 }
 
-/// Frames from one timecode to the next time that a clock shows the other.
+/// The number of frames from `start` to `at`, wrapping at midnight.
 fn after(start: Timecode, at: Timecode) -> u64 {
     let day = u64::from(start.counting().frames_in_day());
     (u64::from(at.frame()) + day - u64::from(start.frame())) % day
 }
 
-/// At least one frame, and none after the end of the video.
+/// A range of at least one frame, clipped to the end of the video.
 fn within(start: u64, length: u64, video: &Video<'_>) -> FrameRange {
     FrameRange {
         start,

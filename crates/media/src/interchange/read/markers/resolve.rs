@@ -1,7 +1,7 @@
 //! Pure: reads the EDL that Resolve writes for "Timeline Markers to EDL".
 //!
-//! Under the timecodes of each marker stands `note |C:ResolveColorRed |M:name |D:1`, where the note
-//! may be missing or have several lines.
+//! Each marker's timecodes are followed by `text |C:ResolveColorRed |M:name |D:1`. The text is
+//! optional and can span several lines.
 
 use super::super::colour;
 use super::{Length, List, Marker, Place, is_timecode, joined};

@@ -1,7 +1,7 @@
-//! Pure: reads markers in tables: those of Premiere's Markers panel, and of our own `csv`.
+//! Pure: reads markers from Premiere's Markers panel export and from our own CSV.
 //!
-//! Premiere separates its "CSV" by tabs, does not quote, and names the columns in the language of
-//! the program, so they are known by their order: name, description, in, out, duration, type.
+//! Premiere's "CSV" is tab-separated and unquoted, and its headings are localised. Its columns are
+//! therefore identified by position: name, description, in, out, duration, type.
 
 use protocol::media::{FrameRange, FrameRate};
 
@@ -9,7 +9,7 @@ use super::super::colour;
 use super::super::rows::{rows, without_apostrophe};
 use super::{Length, Marker, Place, Span, is_timecode, joined};
 
-/// Columns without which the table is not ours.
+/// The columns that identify our own CSV export.
 const NEEDED: [&str; 5] = ["video", "subclip", "in", "out", "kind"];
 
 pub(super) fn read(text: &str) -> Vec<Marker> {
@@ -17,7 +17,7 @@ pub(super) fn read(text: &str) -> Vec<Marker> {
         return own(text);
     }
     let quoted = premiere(rows(text));
-    // A quotation mark at the beginning of a text is no quoting in what Premiere wrote itself.
+    // Also try without quoting: in Premiere's own output, a leading quotation mark is literal text.
     let plain = text.lines().map(|line| {
         let cells = line.split('\t');
         cells.map(str::to_owned).collect::<Vec<_>>()
@@ -59,7 +59,7 @@ fn premiere(rows: impl Iterator<Item = Vec<String>>) -> Vec<Marker> {
     markers.collect()
 }
 
-/// Markers with the frames of the video that the table names.
+/// Reads our own CSV export, which gives each marker's video and frame numbers.
 fn own(text: &str) -> Vec<Marker> {
     let mut rows = rows(text);
     let head = rows.next().unwrap_or_default();

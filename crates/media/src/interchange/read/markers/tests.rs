@@ -1,4 +1,4 @@
-//! Tests of marker lists, as edit software and this project write them.
+//! Tests with marker lists as NLEs and Reelmesh write them.
 
 use proptest::prelude::*;
 use protocol::subclip::Clock;
@@ -36,7 +36,7 @@ fn check(list: &str, video: &Video<'_>, expected: &[(u64, u64, &str, &str)]) {
         (*start, *length, (*text).to_owned(), (*author).to_owned())
     };
     let expected: Vec<_> = expected.iter().map(owned).collect();
-    // As Windows programs save it, and with a byte-order mark.
+    // Also test UTF-16 with CRLF and a byte-order mark, as Windows applications save it.
     let utf16 = format!("\u{feff}{}", list.replace('\n', "\r\n"));
     let utf16: Vec<u8> = utf16.encode_utf16().flat_map(u16::to_le_bytes).collect();
     for form in [list.as_bytes(), &utf16] {
@@ -97,7 +97,7 @@ fn markers_of_premiere_are_known_by_the_order_of_their_columns() {
     check(saved_again, &video(PAL, "00:00:00:00", 250), &expected);
 }
 
-/// An hour differs by 108 frames between the two ways to count.
+/// Drop-frame and non-drop-frame timecode differ by 108 frames per hour.
 #[test]
 fn drop_frame_is_a_matter_of_the_timeline() {
     let list = "a\t01;01;00;02\tV1\tred\tx\t1\n";
@@ -168,7 +168,8 @@ fn a_list_of_another_rate_is_refused_as_a_whole() {
     assert!(matches!(error, Error::Rate { .. }));
 }
 
-/// Final Cut Pro writes markers in the time of their clips, which lie in clips of their own.
+/// Final Cut Pro writes markers in the local time of their clips, which can be nested in other
+/// clips.
 #[test]
 fn markers_of_final_cut_are_found_on_the_timeline_or_in_the_video() {
     let list = "<fcpxml version=\"1.9\"><resources>\
@@ -200,7 +201,7 @@ fn markers_of_final_cut_are_found_on_the_timeline_or_in_the_video() {
     assert_eq!(placed.timeline_frames, Some(250));
 }
 
-/// A source with its markers, some on one frame, and a verdict.
+/// A source with markers, some on the same frame, and an approval.
 fn source(drop_frame: bool) -> Source {
     let mut source = interchange::tests::source(30_000, 1001, drop_frame);
     source.markers.insert(
@@ -220,7 +221,7 @@ fn source(drop_frame: bool) -> Source {
 #[test]
 fn what_is_exported_is_known_when_it_comes_back() {
     let formats = Format::ALL.into_iter();
-    // These are cut lists, whose timelines are others than the video.
+    // These formats hold a sequence of subclips, whose timeline does not match the video.
     let formats = formats.filter(|format| !matches!(format, Format::Edl | Format::Otio));
     for (format, drop_frame) in formats.flat_map(|format| [(format, false), (format, true)]) {
         let mut source = source(drop_frame);

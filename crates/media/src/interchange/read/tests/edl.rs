@@ -1,4 +1,4 @@
-//! Tests of edit decision lists in the forms of several programs.
+//! Tests of the EDL variants that different NLEs write.
 
 use super::*;
 
@@ -30,7 +30,7 @@ fn events_are_found_by_reel_or_name() {
     );
 }
 
-/// Frames of `A001C003.mov`, which begins at 01:00:00:00, for one event with the comments below it.
+/// Checks that `events` resolve to these frames of `A001C003.mov`, which starts at 01:00:00:00.
 fn check(events: &str, expected: &[(u64, u64)]) {
     let found = found(&format!("TITLE: x\n{events}\n"));
     let frames: Vec<_> = found
@@ -61,7 +61,7 @@ fn comments_of_all_programs_name_the_file() {
     }
 }
 
-/// File 129 has long reels, some with spaces.
+/// The File 129 format has long reel names, some with spaces.
 #[test]
 fn long_and_cut_reels_are_known() {
     let videos = vec![
@@ -107,19 +107,19 @@ fn speeds_give_the_frames_that_are_used() {
     check(&format!("{event} 012.5 01:00:04:00"), &[(100, 125)]);
     check(&format!("{event} 000.0 01:00:04:00"), &[(100, 101)]);
     check(&format!("{event} -025.0 01:00:04:00"), &[(51, 101)]);
-    // Avid writes what is used itself.
+    // Avid writes the source range that is actually used.
     let event = "001  A001R1AB V C 01:00:04:00 01:00:08:00 01:00:00:00 01:00:02:00\nM2   A001R1AB";
     check(&format!("{event} 050.0 01:00:04:00"), &[(100, 200)]);
 }
 
-/// A list of a timeline at 25 frames a second has half of the frame numbers of a file with 50.
+/// An EDL of a 25 fps timeline has frame numbers half as large as those of a 50 fps source.
 #[test]
 fn timecodes_are_counted_as_the_timeline_does() {
     let mut fast = candidate("fast.mov", Some("FAST"), "01:00:00:00", 1000);
     fast.clock = Clock::starting(FrameRate::new(50, 1).unwrap(), "01:00:00:00").unwrap();
     let list = "001  FAST V C 01:00:00:20 01:00:01:05 00:00:00:00 00:00:00:10\n";
     assert_eq!(found_in(list, vec![fast.clone()])[0].2, (40, 60));
-    // Without an event that crosses a second the list does not tell its rate.
+    // The rate cannot be inferred unless an event crosses a second boundary.
     let list = "001  FAST V C 01:00:00:10 01:00:00:20 00:00:00:00 00:00:00:10\n";
     assert_eq!(found_in(list, vec![fast])[0].2, (10, 20));
     let mut film = candidate("film.mov", Some("FILM"), "01:00:00:00", 1000);

@@ -1,4 +1,4 @@
-//! Tests of how cuts are told apart whose files have the same name.
+//! Tests of matching events to videos, including videos with the same file name.
 
 use super::*;
 
@@ -78,7 +78,7 @@ fn files_of_one_name_are_told_apart() {
     check(&event(1, "B001", name, "01"), 1, "");
     check(&event(1, "AX", "/san/B001/CLIP/C0001.MP4", "01"), 1, "");
     check(&event(1, "AX", name, "01"), 0, "2 videos fit; compare");
-    // Other lines of the list make one likelier, and never sure.
+    // Other events in the list make one video more likely, but never make the match confident.
     let others = event(2, "AX", "C0002.MP4", "02") + &event(3, "AX", "C0003.MP4", "03");
     let likelier =
         "2 videos fit, and the one of the card \"B001\" is likelier because 2 other lines";
@@ -96,7 +96,7 @@ fn a_reel_alone_is_not_enough_for_a_file_of_another_name() {
             "only the reel and the timecodes agree".to_owned()
         )]
     );
-    // Names that people give to clips are no files.
+    // A user-assigned clip name is not a conflicting file name.
     assert_eq!(found(&event(1, "A001R1AB", "take 3", "01"))[0].1, 0);
 }
 
@@ -134,7 +134,7 @@ fn a_cut_that_does_not_quite_fit_is_doubtful() {
     );
 }
 
-/// A table of one video has no names of files.
+/// A table for a single video has no file names.
 #[test]
 fn a_list_can_be_for_a_chosen_video() {
     let chosen = || Library::of_one(candidate("talk.mp4", None, "00:00:00:00", 1000));
@@ -151,7 +151,8 @@ fn a_list_can_be_for_a_chosen_video() {
     );
 }
 
-/// Exports give files of one name different reels, which the full name would not tell apart.
+/// Exports give files with the same name different short reels, which the full reel name would not
+/// distinguish.
 #[test]
 fn files_of_one_name_are_found_by_the_reels_of_an_export() {
     let video = |id: &str| Candidate {

@@ -1,4 +1,4 @@
-//! Tests of cut lists, as edit software, people and this project write them.
+//! Tests of timeline import with lists as NLEs, users and Reelmesh write them.
 
 mod edl;
 mod find;
@@ -44,7 +44,7 @@ fn library(videos: Vec<Candidate>) -> Library {
 /// Name, video, frames, and first frames of the markers.
 type Found = (Option<String>, usize, (u64, u64), Vec<u64>);
 
-/// What is found for each cut, all of which have to be sure.
+/// Matches each event of `list`, and asserts that every match is confident.
 fn found(list: &str) -> Vec<Found> {
     found_in(list, videos())
 }
@@ -67,7 +67,7 @@ fn found_in(list: &str, videos: Vec<Candidate>) -> Vec<Found> {
     found.collect()
 }
 
-/// The index of the best video and its frames, and why it is not sure.
+/// The index and frames of the best video, and the reason if the match is not confident.
 type Told = (Option<(usize, u64, u64)>, String);
 
 fn told(list: &str, videos: Vec<Candidate>) -> Vec<Told> {
@@ -160,7 +160,7 @@ fn an_empty_list_says_so() {
     }
 }
 
-/// Line ends, encodings and marks by which Windows, old Macs and spreadsheets change a text.
+/// Windows, classic Mac OS and spreadsheets change line endings, encodings and byte-order marks.
 #[test]
 fn a_list_is_the_same_however_it_was_saved() {
     let list = "TITLE: café\n\
@@ -198,7 +198,7 @@ proptest! {
         check_any(&text)?;
     }
 
-    /// Numbers that no program writes.
+    /// Uses extreme numbers that no NLE would write.
     #[test]
     fn any_timeline_is_read(numbers in proptest::collection::vec("-?[0-9]{1,20}", 10), shape in 0..3) {
         let [a, b, c, d, e, f, g, h, i, j] = <&[String; 10]>::try_from(numbers.as_slice()).unwrap();

@@ -1,4 +1,4 @@
-//! Tests of tables that programs write and people type.
+//! Tests of tables that NLEs export and users type.
 
 use super::*;
 
@@ -55,7 +55,7 @@ fn times_are_read_in_every_notation() {
             &[(2, 50, 100)],
         );
     }
-    // Numbers alone may be seconds or frames.
+    // Bare numbers could be seconds or frames.
     let told = told("File,In,Out\nCafé.mov,2,4\n", videos());
     assert_eq!(told[0].0, Some((2, 50, 100)));
     assert!(told[0].1.contains("taken for seconds"));
@@ -90,7 +90,7 @@ fn a_log_exchange_file_is_read_with_its_rate() {
         found(list),
         [(Some("take 3".to_owned()), 0, (25, 50), vec![])]
     );
-    // After a spreadsheet.
+    // As re-saved by a spreadsheet.
     let list = "Heading;;;\nFIELD_DELIM;TABS;;\nFPS;25;;\nColumn;;;\nName;Source File;Start;Duration\nData;;;\n\
         take 3;/san/A001/A001C003.mov;01:00:01:00;00:00:01:00\n";
     assert_eq!(

@@ -1,8 +1,9 @@
-//! Tests of FCPXML, the XML of Final Cut Pro 7 and OTIO.
+//! Tests of FCPXML, Final Cut Pro 7 XML and OTIO.
 
 use super::*;
 
-/// Video and frames of each cut, and what is left out: titles, disabled cuts, sounds.
+/// Checks the video and frames of each event, and the counts of skipped titles, disabled clips and
+/// audio files.
 fn check(list: &str, expected: &[(usize, u64, u64)], left_out: [usize; 3]) {
     let found = found(list);
     let found = found
@@ -70,7 +71,7 @@ fn clips_inside_others_are_found_as_far_as_they_are_seen() {
         &[(0, 25, 50)],
         [1, 1, 0],
     );
-    // Until version 1.5.
+    // The structure used up to version 1.5.
     check(
         "<clip name=\"x\" offset=\"3600s\" start=\"3601s\" duration=\"1s\"><video ref=\"r1\" offset=\"3600s\" start=\"3600s\" duration=\"40s\">\
         <audio ref=\"r1\" lane=\"-1\" offset=\"3600s\" start=\"3600s\" duration=\"40s\"/></video></clip>",
@@ -160,7 +161,7 @@ fn retimed_items_give_the_frames_that_are_used() {
     let ticks =
         "<pproTicksIn>2032128000000</pproTicksIn><pproTicksOut>3048192000000</pproTicksOut>";
     check([0, 50, 100, 150], &speed("200"), ticks, (0, 200, 300));
-    // The frames of the file, although it plays at another speed.
+    // The in and out points are source frames, although the clip is retimed.
     check([0, 50, 100, 200], &speed("200"), "", (0, 100, 200));
     let reverse = "<parameter><parameterid>reverse</parameterid><value>TRUE</value></parameter>";
     check(
@@ -227,7 +228,7 @@ fn clips_of_otio_are_found_whatever_the_media_begins_with() {
     check(range(0, 2000, 50.0), range(20, 20, 50.0), (10, 20));
 }
 
-/// What `OpenTimelineIO` makes of an edit decision list.
+/// Uses the output of `OpenTimelineIO`'s EDL adapter.
 #[test]
 fn converted_lists_are_found_by_their_reel() {
     let clip = |start, length, effects: serde_json::Value| {
