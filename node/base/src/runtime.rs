@@ -1,4 +1,4 @@
-//! The machine's clock, work that blocks on the disk, and values that modules read of each other.
+//! Runtime helpers: the wall clock, blocking disk work, and values shared between modules.
 
 use std::fmt;
 use std::sync::Arc;
@@ -14,8 +14,7 @@ pub fn now() -> Timestamp {
     Timestamp::from_millis(i64::try_from(since.as_millis()).unwrap_or(i64::MAX))
 }
 
-/// Runs `work` on a thread that may block on the disk. It runs to its end even if the caller is
-/// dropped.
+/// Runs `work` on the blocking thread pool. It runs to completion even if the caller is dropped.
 pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
     join(tokio::task::spawn_blocking(work)).await
 }
@@ -32,7 +31,7 @@ pub async fn join<T>(task: tokio::task::JoinHandle<T>) -> T {
     }
 }
 
-/// A value of another module that can be read at any time.
+/// A shared getter for the current value of another module's state.
 pub struct Reading<T>(Arc<dyn Fn() -> T + Send + Sync>);
 
 impl<T> Reading<T> {

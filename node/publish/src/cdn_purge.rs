@@ -1,4 +1,4 @@
-//! Purges what was deleted from the CDN, by the command that the configuration names.
+//! Runs the configured purge command to remove deleted generations from the CDN.
 
 use std::collections::BTreeSet;
 use std::process::Stdio;
@@ -10,18 +10,18 @@ use protocol::id::{GenerationId, VideoId};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-/// Time between two checks of the state if nothing wakes the loop earlier.
+/// Polling interval when no catalogue change wakes the loop earlier.
 const TICK: Duration = Duration::from_mins(1);
 
 /// A purge command that runs longer is killed.
 const PURGE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Attempts for one purge, and the pause after the first failure; it doubles each time.
+/// Maximum attempts for one purge. The backoff starts at `PURGE_PAUSE` and doubles each time.
 const PURGE_TRIES: u32 = 4;
 const PURGE_PAUSE: Duration = Duration::from_secs(2);
 
-/// Largest number of retired generations to remember as purged; more have to wait until the
-/// catalogue forgets some.
+/// Maximum number of retired generations remembered as purged. Further purges wait until the
+/// catalogue forgets some of them.
 const PURGED_MAX: usize = 100_000;
 
 /// Runs `command` once for every generation that is removed.
@@ -40,7 +40,7 @@ pub async fn run(catalog: Handle, command: Vec<String>, shutdown: CancellationTo
                 .map(|generation| (generation.video, generation.id))
                 .collect()
         });
-        // Generations that the catalogue has forgotten are not purged again.
+        // Stop tracking generations that the catalogue has forgotten; they are never purged again.
         let known: BTreeSet<GenerationId> = retired.iter().map(|(_, id)| *id).collect();
         told.retain(|id| known.contains(id));
         if catalog.is_leader() {
@@ -53,7 +53,8 @@ pub async fn run(catalog: Handle, command: Vec<String>, shutdown: CancellationTo
                 }
             }
         } else {
-            // Another leader purges these; it is better to purge one twice than never.
+            // The leader purges these. If this node leads again, purging twice is better than not
+            // at all.
             told.clear();
         }
         tokio::select! {

@@ -1,5 +1,7 @@
-//! A store for tests that can fail at any call, and checks after each one that playlists refer only
-//! to existing objects.
+//! A fault-injecting object store for tests.
+//!
+//! It can fail at any call, and checks after each write that playlists refer only to existing
+//! objects.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
@@ -23,7 +25,7 @@ pub(super) enum Fault {
     Before,
     /// The store handles the request, but the response is lost.
     After,
-    /// Only a part of the object is stored, as by a store that is not atomic. Playlists are exempt,
+    /// Only part of the object is stored, as in a store without atomic puts. Playlists are exempt,
     /// because no order of puts could prevent that damage.
     Cut,
 }
@@ -50,7 +52,7 @@ impl Faulty {
         state.fails_at = Some((at, fault));
     }
 
-    /// Stops the failures. Returns whether there was one.
+    /// Stops injecting failures. Returns whether any call failed.
     pub(super) fn heal(&self) -> bool {
         let mut state = self.state.lock().unwrap();
         let failed = matches!(state.fails_at, Some((at, _)) if state.calls > at);
@@ -58,12 +60,12 @@ impl Faulty {
         failed
     }
 
-    /// All moments at which a playlist referred to a missing object.
+    /// One message for each time that a playlist referred to a missing object.
     pub(super) fn broken(&self) -> Vec<String> {
         self.state.lock().unwrap().broken.clone()
     }
 
-    /// Counts a call. Returns how it fails, if it does.
+    /// Counts a call and returns the failure to inject, if any.
     fn call(&self) -> Option<Fault> {
         let mut state = self.state.lock().unwrap();
         let number = state.calls;

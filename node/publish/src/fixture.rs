@@ -28,7 +28,7 @@ pub async fn library() -> Handle {
     announced(Handle::in_memory(ME)).await
 }
 
-/// Like [`library`], as a cluster of its own with its log in `folder`.
+/// Like [`library`], but a single-node Raft cluster with its log in `folder`.
 pub async fn cluster(folder: &Path) -> Handle {
     let options = raft::Options {
         cluster: Some(ClusterId::from_uuid(Uuid::from_u128(
@@ -118,7 +118,7 @@ pub async fn probed_as(
     (video, building.expect("a probed video has a generation"))
 }
 
-/// Completes all waiting units of `video`: writes files to the outbox and finishes the jobs.
+/// Completes all queued units of `video`: writes files to the outbox and finishes the jobs.
 pub async fn render(catalog: &Handle, video: VideoId, outbox: &Path) {
     render_some(catalog, video, outbox, |_| true).await;
 }
@@ -338,7 +338,7 @@ impl Files {
     }
 }
 
-/// Probe of a video of 30 seconds, which is rendered in four pieces.
+/// Probe result for a 30-second video, which is rendered in four pieces.
 pub fn long_probe() -> Probe {
     let mut probe = probe();
     probe.video.frames = 900;
@@ -347,7 +347,7 @@ pub fn long_probe() -> Probe {
     probe
 }
 
-/// Probe of two seconds of 1080p at 29.97 frames per second, with stereo sound.
+/// Probe result for two seconds of 1080p at 29.97 frames per second, with stereo audio.
 pub fn probe() -> Probe {
     let size = Resolution {
         width: 1920,

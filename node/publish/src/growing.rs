@@ -1,10 +1,10 @@
-//! Writes playlists of videos that are still being rendered to the origin, for players and CDNs
-//! that read the store directly.
+//! Writes the playlists of videos that are still being rendered to the origin.
 //!
-//! The leader writes them, media playlists before the multivariant one, and only while the
-//! catalogue, read again, still has the video as being rendered. If the store supports conditional
-//! puts, each put depends on the object that was there when the catalogue was read. So a leader
-//! that was replaced without noticing cannot overwrite a newer playlist with an older one.
+//! They serve players and CDNs that read the store directly. The leader writes them, media
+//! playlists before the multivariant one, and only after a fresh read of the catalogue confirms
+//! that the video is still being rendered. If the store supports conditional puts, each put is
+//! conditional on the object that existed before that read. A deposed leader therefore cannot
+//! overwrite a newer playlist with an older one.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -24,13 +24,13 @@ use tokio::time::Instant;
 use super::service::Error;
 use super::uploader;
 
-/// Time between two writes for one video; players do not poll more often.
+/// Minimum interval between writes for one video; players do not poll more often.
 const EVERY: Duration = Duration::from_secs(2);
 
-/// Number of videos whose segment lists are kept in memory; those of others are read again.
+/// Maximum number of videos whose manifests are cached in memory. Other manifests are read again.
 const KEPT_MAX: usize = 32;
 
-/// What was written for the videos that are being rendered.
+/// Tracks the playlists written for each video that is being rendered.
 #[derive(Debug, Default)]
 pub(super) struct Growing {
     of: BTreeMap<GenerationId, Grown>,
@@ -38,17 +38,17 @@ pub(super) struct Growing {
 
 #[derive(Debug, Default)]
 struct Grown {
-    /// Number of units in the playlists in the origin.
+    /// Number of units that the playlists in the origin list.
     listed: usize,
     at: Option<Instant>,
     manifests: BTreeMap<Unit, Manifest>,
-    /// Playlists in the origin, by name.
+    /// Hashes of the playlists in the origin, by name.
     written: BTreeMap<String, BlobHash>,
 }
 
 impl Growing {
-    /// Updates the playlists of `generation`. Returns when to call this again, if more has to be
-    /// written later.
+    /// Updates the playlists of `generation`. If the update has to be postponed, returns the delay
+    /// after which to call again.
     pub(super) async fn write(
         &mut self,
         generation: &Generation,
@@ -83,7 +83,7 @@ impl Growing {
         Ok(None)
     }
 
-    /// The segment list of a unit, if it is in memory.
+    /// The manifest of a unit, if it is cached.
     pub(super) fn manifest(&self, generation: GenerationId, unit: Unit) -> Option<&Manifest> {
         self.of.get(&generation)?.manifests.get(&unit)
     }
@@ -94,7 +94,7 @@ impl Growing {
     }
 }
 
-/// Reads the segment list of a unit from the origin.
+/// Reads the manifest of a unit from the origin.
 pub(super) async fn read(
     generation: &Generation,
     unit: Unit,
@@ -144,7 +144,7 @@ async fn put(
         };
         let done = origin.replace(&key, Bytes::from(text), headers, standing);
         if !done.await? {
-            // Another node writes them: read them again next time.
+            // Another node has written the playlists; check all of them again next time.
             written.clear();
             return Ok(false);
         }

@@ -19,7 +19,7 @@ use tracing::info;
 use super::growing;
 use super::service::Error;
 
-/// Parallel look-ups of published videos in an origin that was accepted.
+/// Number of published videos that are checked concurrently in a newly accepted origin.
 const LOOKS_AT_ONCE: usize = 16;
 
 /// Schedules new renders for everything missing from an origin that the operator has accepted.
@@ -63,7 +63,7 @@ pub(super) async fn render_missing(catalog: &Handle, origin: &Origin) -> Result<
     Ok(())
 }
 
-/// Like [`is_whole`], and returns the generation's id, for parallel checks.
+/// Like [`is_whole`], but also returns the generation's id, for concurrent checks.
 async fn whether_whole(
     origin: &Origin,
     generation: &Generation,

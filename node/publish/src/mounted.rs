@@ -1,5 +1,7 @@
-//! Checks that the origin is the one of this cluster. If its storage is not mounted, the folder is
-//! empty, and videos published into it would be hidden by the next mount.
+//! Checks that the origin belongs to this cluster.
+//!
+//! If the storage is not mounted, the mount point is an empty folder, and videos published into it
+//! would be hidden by the next mount.
 
 use catalog::render::generation::{Generation, Stage};
 use coordinator::raft::Handle;
@@ -19,7 +21,7 @@ struct Evidence {
     mark: Option<Uuid>,
     /// The newest marker that this node has seen at this address.
     remembered: Option<Uuid>,
-    /// How many published videos were looked up, and how many of them were found.
+    /// Number of published videos that were looked up; `found` is the number that exist.
     asked: usize,
     found: usize,
     /// Whether this node is the leader, or the leader has left its marker here.
@@ -29,8 +31,8 @@ struct Evidence {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Verdict {
     Ours,
-    /// It is the cluster's origin but has no marker yet, as in a new cluster or one whose nodes
-    /// have written none so far.
+    /// The origin belongs to the cluster but has no marker yet, because the cluster is new or none
+    /// of its nodes has written one.
     Unmarked,
     /// Nothing was published yet, and the leader has not started to publish here.
     TooEarly,
@@ -57,8 +59,8 @@ fn judge(evidence: Evidence) -> Verdict {
     }
 }
 
-/// Whether this node may publish to `origin` and delete from it. If not, the origin reports the
-/// reason.
+/// Whether this node can safely publish to `origin` and delete from it. If the origin is the wrong
+/// one, the reason is recorded on `origin`.
 ///
 /// # Errors
 /// The store fails.
@@ -101,14 +103,14 @@ fn doubt(url: &str) -> String {
     )
 }
 
-/// The warning if the leader has not published here, although it had enough time.
+/// The warning for an origin that the leader has still not published to after the grace period.
 pub(super) fn nobody_begins(url: &str) -> String {
     format!(
         "the origin at {url} is empty, and the leader of the cluster publishes to another one: is it mounted? Use the same [origin] on all nodes, or one folder that all of them can access"
     )
 }
 
-/// How many published videos were looked up, and how many of them were found.
+/// Looks up a sample of published videos. Returns the sample size and the number found.
 async fn look(catalog: &Handle, origin: &Origin) -> Result<(usize, usize), origin::Error> {
     let keys: Vec<String> = catalog.read(|catalog| {
         let sample = catalog.sample_of(Stage::Published, SAMPLE);
@@ -137,7 +139,7 @@ async fn is_leaders(
     }
 }
 
-/// Key of the object of a published generation that is written last.
+/// Key of the last object that is written when a generation is published.
 pub fn last_written(generation: &Generation) -> String {
     let name = match generation.units.keys().next() {
         Some(&unit) if generation.is_file() => names::unit_manifest(unit),
@@ -171,8 +173,8 @@ mod tests {
         check(None, Some(new), (0, 9), true, Verdict::Another);
         check(None, Some(new), (0, 0), true, Verdict::Another);
         check(None, None, (0, 9), true, Verdict::Another);
-        // A cluster with videos but without markers, and videos published into the folder beneath
-        // the mount.
+        // A cluster with videos but no markers: first the real origin, then a mount point that one
+        // video was published into by mistake.
         check(None, None, (9, 9), false, Verdict::Unmarked);
         check(None, None, (1, 9), true, Verdict::Another);
         // The folder beneath the mount has an older marker, because a new origin was accepted

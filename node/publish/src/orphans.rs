@@ -1,8 +1,7 @@
-//! Pure: decides which objects in the origin are unreferenced, and why; the mark phase of mark and
-//! sweep.
+//! Pure: finds unreferenced objects in the origin (the mark phase of mark and sweep).
 //!
-//! In doubt an object stays. An object whose name has another format is not ours, and a generation
-//! that is being rendered or deleted is handled elsewhere.
+//! When in doubt, an object is kept. Objects whose names have an unknown format are not ours, and
+//! generations that are being rendered or deleted are handled elsewhere.
 
 #![deny(
     clippy::disallowed_methods,
@@ -19,14 +18,14 @@ use protocol::media::manifest::Manifest;
 
 use media::hls::names;
 
-/// Why an object may be removed.
+/// Why an object can be removed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Reason {
     /// The catalogue has no generation with this id.
     NoGeneration,
-    /// No manifest of the generation lists it: it is left from a failed attempt.
+    /// No manifest of the generation lists the object; a failed attempt left it behind.
     NotNamed,
-    /// It is left from an interrupted `origin check`.
+    /// An interrupted `origin check` left the object behind.
     Check,
     /// An unfinished multipart upload.
     Unfinished,
@@ -40,7 +39,7 @@ impl Reason {
         Self::Unfinished,
     ];
 
-    /// Identifier for programs.
+    /// Machine-readable identifier.
     pub const fn code(self) -> &'static str {
         match self {
             Self::NoGeneration => "no_generation",
@@ -61,24 +60,24 @@ impl Reason {
     }
 }
 
-/// What to do with an object, as far as its key and the catalogue tell.
+/// Classification of an object, based only on its key and the catalogue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
     Keep,
-    /// Its name does not have a format of ours.
+    /// The name has an unknown format, so the object is not ours.
     Foreign,
     Orphan(Reason),
-    /// The manifests of that generation decide.
+    /// The object is needed only if the manifests of this generation list it.
     Ask(GenerationId),
 }
 
-/// Decides by the key of an object. `check` is the folder used by origin checks.
+/// Classifies an object by its key. `check` is the folder used by origin checks.
 pub fn judge(catalog: &Catalog, key: &str, check: &str) -> Verdict {
     let mut parts = key.splitn(4, '/');
     match (parts.next(), parts.next(), parts.next(), parts.next()) {
         (Some(folder), Some(_), Some(_), None) if folder == check => Verdict::Orphan(Reason::Check),
         (Some("hls"), Some(video), Some(id), Some(name)) if names::is_valid(name) => {
-            // Only the canonical form of an id is a name of ours.
+            // Our keys contain ids in canonical form only.
             let ids = (video.parse::<VideoId>(), id.parse::<GenerationId>());
             let (Ok(video_id), Ok(generation_id)) = ids else {
                 return Verdict::Foreign;

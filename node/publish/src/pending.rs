@@ -1,4 +1,4 @@
-//! Pure: finds out what the catalogue requires a node to publish or remove.
+//! Pure: determines from the catalogue which data a node must publish or remove.
 
 #![deny(
     clippy::disallowed_methods,

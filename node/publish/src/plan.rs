@@ -1,5 +1,4 @@
-//! Pure: compares desired and existing objects: what to write to the origin, and what to remove
-//! first.
+//! Pure: plans which objects to write to the origin, and in which order to remove them.
 
 #![deny(
     clippy::disallowed_methods,
@@ -13,10 +12,10 @@ use protocol::media::manifest::{Manifest, Object};
 
 use media::hls::names::{self, Kind};
 
-/// The objects of `manifest` that the origin lacks, each once, init segments first.
+/// The objects of `manifest` that the origin lacks, without duplicates, init segments first.
 ///
-/// `present` has names below the generation, with sizes. An object with a wrong size is written
-/// again.
+/// `present` maps names relative to the generation's folder to sizes. An object with the wrong size
+/// is written again.
 pub fn puts<'a>(manifest: &'a Manifest, present: &BTreeMap<String, u64>) -> Vec<&'a Object> {
     let mut seen = BTreeSet::new();
     manifest
@@ -26,17 +25,16 @@ pub fn puts<'a>(manifest: &'a Manifest, present: &BTreeMap<String, u64>) -> Vec<
         .collect()
 }
 
-/// What to remove of a retired generation: first all entry points for viewers, later the other
-/// objects.
+/// Removal order for a retired generation: the viewers' entry points first, other objects later.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Removal {
-    /// The multivariant playlist, then the others, and the indexes.
+    /// The multivariant playlist, followed by the other playlists and the indexes.
     pub playlists: Vec<String>,
     /// Players that have read a playlist may still request these for a while.
     pub rest: Vec<String>,
 }
 
-/// Groups the keys of a retired generation by the time of their removal.
+/// Splits the keys of a retired generation into those to remove now and those to remove later.
 pub fn removal(present: impl IntoIterator<Item = String>) -> Removal {
     let (mut playlists, rest): (Vec<String>, Vec<String>) = present.into_iter().partition(|key| {
         let name = key.rsplit('/').next().unwrap_or(key);

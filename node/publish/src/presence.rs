@@ -1,8 +1,8 @@
-//! Checks that all nodes publish to the same origin: each node writes a marker there and looks for
-//! those of the others.
+//! Checks that all nodes publish to the same origin.
 //!
-//! Otherwise a folder that is not shared, or a node with another bucket in its file, would only
-//! show as objects that are missing for some viewers.
+//! Each node writes a marker there and checks for the markers of the other nodes. Without this
+//! check, the only symptom of an unshared folder, or of a node configured with another bucket,
+//! would be missing objects for some viewers.
 
 use std::time::Duration;
 
@@ -17,8 +17,8 @@ use tracing::warn;
 /// Folder of the markers.
 const FOLDER: &str = "nodes";
 
-/// Time from the first check to the second. The first does not count, because the other nodes may
-/// still be starting.
+/// Delay between the first and second checks. The result of the first is ignored, because the other
+/// nodes may still be starting.
 const SECOND_AFTER: Duration = Duration::from_secs(30);
 
 /// Time between later checks.
@@ -30,7 +30,7 @@ const HEADERS: Headers = Headers {
     cache_control: "no-store",
 };
 
-/// What this node knows about the markers of the others.
+/// Tracks which other nodes have a marker in this node's origin.
 #[derive(Debug)]
 pub(super) struct Presence {
     looks: u32,
@@ -52,7 +52,7 @@ impl Presence {
         self.strangers.subscribe()
     }
 
-    /// Writes the marker and looks for the others, if a check is due.
+    /// Writes this node's marker and lists the other markers, if a check is due.
     pub(super) async fn look(
         &mut self,
         catalog: &Handle,

@@ -11,8 +11,8 @@ use tokio::time::Instant;
 
 use super::plan;
 
-/// When this process first saw each retired generation, which determines when its objects are
-/// removed. A restart only delays the removal.
+/// Records when this process first saw each retired generation, which starts its grace period. A
+/// restart only delays the removal.
 #[derive(Debug, Default)]
 pub(super) struct Waiting {
     since: BTreeMap<GenerationId, Instant>,
@@ -66,7 +66,7 @@ pub(super) async fn remove_folder(folder: &Path) -> io::Result<()> {
     }
 }
 
-/// Generations with a folder in the outbox, at most `max`.
+/// Lists up to `max` generations that have a folder in the outbox.
 pub(super) async fn outbox(folder: &Path, max: usize) -> io::Result<Vec<GenerationId>> {
     let mut found = Vec::new();
     let mut entries = match tokio::fs::read_dir(folder).await {

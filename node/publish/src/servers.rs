@@ -1,5 +1,6 @@
-//! Tests publishing to real servers, each killed and restarted while it works. `make store-test`
-//! installs the servers; without them these tests are skipped.
+//! Tests of publishing to real object store servers that are killed and restarted.
+//!
+//! `make store-test` installs the servers; without them these tests are skipped.
 
 use std::collections::BTreeMap;
 use std::io::Write as _;
@@ -25,12 +26,12 @@ use tokio_util::sync::CancellationToken;
 
 use super::{OnWritten, Options, Service, fixture, sweep};
 
-/// Default account of the emulator, with its published key.
+/// Default account of the Azurite emulator, with its publicly documented key.
 const ACCOUNT: &str = "devstoreaccount1";
 const ACCOUNT_KEY: &str =
     "Eby8vdM02xNOcqFlqUwJPLlmEtlCDXJ1OUzFT50uSRZ6IFsuFq2UVErCz4I6tq/K1SZFPTOtr/KBHBeksoGMGw==";
 
-/// How often each server is killed.
+/// Number of times that each server is killed.
 const KILLS: u64 = 12;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -49,7 +50,7 @@ struct Server {
 }
 
 impl Server {
-    /// Starts the server whose program is set in the environment.
+    /// Starts the server whose executable is named by an environment variable.
     async fn start(kind: Which) -> Self {
         drop(rustls::crypto::ring::default_provider().install_default());
         let variable = match kind {
@@ -111,8 +112,8 @@ impl Server {
     fn kill(&mut self) {
         if let Some(mut child) = self.running.take() {
             if self.kind == Which::Azurite {
-                // Use SIGTERM: unlike a real store, it keeps acknowledged data in memory for
-                // seconds.
+                // Use SIGTERM: unlike a real store, Azurite keeps acknowledged data only in memory
+                // for several seconds.
                 let child = rustix::process::Pid::from_child(&child);
                 rustix::process::kill_process(child, rustix::process::Signal::TERM).unwrap();
             } else {
@@ -186,8 +187,8 @@ fn environment(name: &str) -> Option<String> {
     Some(value.to_owned())
 }
 
-/// Checks that every object in the playlists below `base` exists, and that every file matches the
-/// hash in its name.
+/// Verifies that every object in the generation's playlists exists, and that every file matches the
+/// hash in its name. Returns the number of objects.
 async fn prove(origin: &Origin, video: VideoId, generation: GenerationId) -> usize {
     let base = names::folder(video, generation);
     let there: BTreeMap<String, u64> = origin.list(&base).await.unwrap();
@@ -216,7 +217,7 @@ async fn killed_in_the_middle(kind: Which) {
     let outbox = tempfile::tempdir().unwrap();
     let catalog = fixture::library().await;
     let mut videos = Vec::new();
-    // The emulator is slow, and is killed just as often.
+    // Azurite is slow, so it gets fewer videos for the same number of kills.
     let count = if kind == Which::Azurite { 6 } else { 20 };
     for number in 0..count {
         let name = format!("{number}.mov");
@@ -309,7 +310,7 @@ async fn passes_the_check(kind: Which, expect: &[(&str, Outcome)]) {
         .map(|step| (step.name, step.outcome))
         .collect();
     assert_eq!(odd, expect, "{report:#?}");
-    // Invalid keys must be refused, if the server checks them.
+    // Invalid keys must be refused, except by Moto, which does not check them.
     if kind != Which::Moto {
         let wrong = |name: &str| environment(name).map(|_| "d3Jvbmc=".to_owned());
         let report = check::run(&server.section(), Path::new("/"), &wrong, page).await;
@@ -358,7 +359,7 @@ async fn moto_passes_the_check() {
     passes_the_check(Which::Moto, &CORS).await;
 }
 
-/// A multipart upload interrupted by the death of its node is found by its id and aborted.
+/// A multipart upload interrupted by a node crash is found by its id and aborted.
 #[tokio::test]
 #[ignore = "wants moto: make store-test"]
 async fn an_abandoned_multipart_upload_is_removed() {

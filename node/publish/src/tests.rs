@@ -1,5 +1,4 @@
-//! Tests of publishing to a store in memory: what is written, in which order, and how crashes are
-//! handled.
+//! Tests of publishing to an in-memory store: objects, write order and crash recovery.
 
 use std::time::Duration;
 
@@ -118,7 +117,7 @@ async fn published_files_are_added_to_the_viewer_cache() {
     let base = names::folder(setup.video, setup.generation);
     let first = format!("{base}/1080p/000000-");
     assert!(kept.iter().any(|key| key.starts_with(&first)));
-    // Manifests may be written by several nodes until the catalogue accepts one.
+    // Manifests are not cached: several nodes can write one until the catalogue accepts a result.
     let hashed = |key: &String| names::hash_in(key).is_some();
     assert!(kept.iter().all(hashed), "{kept:?}");
 }
@@ -292,8 +291,8 @@ async fn live(
     panic!("it does not finish");
 }
 
-/// Kills a node at every call to the store in three ways, and starts another. No playlist ever
-/// refers to a missing object, and in the end everything is published.
+/// Injects each of three failure modes at every call to the store, then restarts the node. No
+/// playlist ever refers to a missing object, and everything is eventually published.
 #[tokio::test(start_paused = true)]
 async fn publishing_continues_after_a_kill_at_any_call_and_playlists_stay_valid() {
     // The full 30 seconds of the fixture would take half a minute to test.
@@ -322,7 +321,7 @@ async fn publishing_continues_after_a_kill_at_any_call_and_playlists_stay_valid(
             live(&catalog, video, outbox.path(), &origin, ready).await;
             let failed = store.heal();
             assert!(live(&catalog, video, outbox.path(), &origin, ready).await);
-            // The same while the video is deleted.
+            // Inject the same failure while the video is being deleted.
             let delete = Command::DeleteVideo { video };
             catalog.propose(Caller::Node, delete).await.unwrap();
             let gone = |c: &catalog::Catalog| c.generation(generation).is_none();

@@ -42,7 +42,8 @@ impl Node {
         (service, origin)
     }
 
-    /// Moves the shared folder to `to`, and the folder `from` in its place.
+    /// Simulates a mount: renames the shared folder to `to`, and puts the folder `from` in its
+    /// place.
     fn mount(&self, from: &str, to: &str) {
         std::fs::rename(self.path("shared"), self.path(to)).unwrap();
         let from = self.path(from);
@@ -138,7 +139,7 @@ async fn an_origin_without_a_marker_is_recognised_by_its_videos() {
     let video = node.video(1).await;
     let (mut service, _) = node.start();
     rounds(&mut service).await;
-    // Simulate a node of a version without markers.
+    // Simulate an origin written by a version that had no markers.
     std::fs::remove_dir_all(node.path("shared/nodes")).unwrap();
     std::fs::remove_file(node.path("origin.json")).unwrap();
     let (mut service, origin) = node.start();
@@ -179,7 +180,7 @@ async fn everything_is_rendered_again_for_an_accepted_origin() {
         assert!(plays(&origin, video).await);
     }
     assert!(missing::is_whole(&origin, &generation).await.unwrap());
-    // One missing file is enough.
+    // A single missing file makes the generation incomplete.
     let base = names::folder(published.0, published.1);
     let list = origin.list(&base).await.unwrap();
     let segment = list.keys().find(|key| key.contains(".m4s")).unwrap();

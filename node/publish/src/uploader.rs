@@ -1,7 +1,7 @@
 //! Publishes one finished unit from the outbox to the origin: its files, then its manifest.
 //!
-//! Every call starts with a comparison, so a crash at any point costs only the requests in
-//! progress.
+//! Every call first checks which objects already exist, so a crash at any point loses only the
+//! requests in flight.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -21,11 +21,11 @@ use protocol::media::manifest::{Manifest, Object};
 use super::plan;
 
 /// Number of objects of one unit written in parallel. Each is held in memory unless it is larger
-/// than a part.
+/// than one part of a multipart upload.
 const CONCURRENCY: usize = 4;
 
-/// Called with every file whose name contains its hash, and with its key, after the file was
-/// written. So viewers of this node need not fetch it from the origin.
+/// Callback that receives the key and bytes of each content-addressed file after it is written. It
+/// fills this node's cache, so that its viewers need not fetch the file from the origin.
 #[derive(Clone)]
 pub struct OnWritten(Arc<OnWrittenFn>);
 
@@ -56,7 +56,7 @@ impl std::fmt::Debug for OnWritten {
 /// Why a unit could not be published.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Error {
-    /// The files do not match their manifest; only another render helps.
+    /// The files do not match their manifest, so the unit must be rendered again.
     #[error("the outbox of this unit is lost: {0}")]
     Lost(String),
     #[error("cannot read {path}: {source}")]
@@ -114,9 +114,10 @@ pub(super) async fn upload(
     Ok(manifest)
 }
 
-/// The objects of the unit that are in the origin already. Looks up single objects, because a
-/// listing would include all other units. If only init segments exist, which units share, no upload
-/// of this unit was started.
+/// Returns the objects of the unit that are already in the origin.
+///
+/// Objects are looked up individually, because a listing would include all other units. Units share
+/// their init segments, so if only those exist, no upload of this unit has started.
 async fn present(
     origin: &Origin,
     base: &str,
@@ -215,9 +216,9 @@ async fn put_large(
     arrived(origin, key, object.size_bytes, object.blake3, &written).await
 }
 
-/// Verifies that the store has what was sent, by the size and the entity tag of the put.
+/// Verifies a put by comparing the stored object's size and entity tag.
 ///
-/// If the tag differs, another node wrote the same object at the same time, which is fine if the
+/// If the tag differs, another node wrote the same object concurrently. That is accepted if the
 /// content is the same.
 async fn arrived(
     origin: &Origin,

@@ -1,5 +1,6 @@
-//! Task of the leader: raises the level of the cluster once all nodes have run a program that
-//! supports the next one for a while.
+//! Leader task that raises the cluster's format level after an upgrade.
+//!
+//! The format level rises once all nodes have supported the next one for the configured delay.
 
 use std::time::Duration;
 
@@ -12,11 +13,12 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
-/// Longest pause between two checks.
+/// Maximum interval between checks.
 const PAUSE: Duration = Duration::from_secs(2);
 
-/// When the next level begins by itself: `after` has passed since all nodes support it. `None` if
-/// some do not, or if it is only raised by command.
+/// When the next format level takes effect automatically: `after` from the time at which all nodes
+/// support it, or immediately in an unused cluster. `None` if some nodes do not support it, or if
+/// it can only be raised manually.
 pub fn begins_at(catalog: &Catalog, after: Option<Span>) -> Option<Timestamp> {
     let next = catalog.level().next();
     if next > Level::NEWEST {
@@ -29,8 +31,8 @@ pub fn begins_at(catalog: &Catalog, after: Option<Span>) -> Option<Timestamp> {
     Some(since + after?)
 }
 
-/// Waits until the next check. Every change is a reason for one while the cluster is unused: only then
-/// does the level rise without a delay.
+/// Waits for the next check. In an unused cluster every catalogue change triggers one, because only
+/// there does the format level rise without a delay.
 async fn pause(catalog: &Handle, changes: &mut watch::Receiver<u64>) {
     let is_new = catalog.read(|catalog| catalog.level() < Level::NEWEST && is_unused(catalog));
     if is_new && matches!(timeout(PAUSE, changes.changed()).await, Ok(Ok(())) | Err(_)) {
@@ -39,8 +41,8 @@ async fn pause(catalog: &Handle, changes: &mut watch::Receiver<u64>) {
     tokio::time::sleep(PAUSE).await;
 }
 
-/// Raises the format level to the newest that all nodes support. The delay applies once: a restart or
-/// a first upload between two steps must not start it again.
+/// Raises the format level to the newest that all nodes support. The delay applies only once: a
+/// restart or a first upload between two steps must not reset it.
 async fn raise_fully(catalog: &Handle) -> Result<(), Error> {
     loop {
         catalog.raise_level(catalog.level().next()).await?;
@@ -50,7 +52,8 @@ async fn raise_fully(catalog: &Handle) -> Result<(), Error> {
     }
 }
 
-/// Runs until `shutdown`. Without `after`, only a command raises the level.
+/// Runs until `shutdown`. If `after` is `None`, a cluster in use only changes its format level on
+/// command.
 pub async fn run(catalog: Handle, after: Option<Span>, shutdown: CancellationToken) {
     let work = async {
         let mut announced = None;

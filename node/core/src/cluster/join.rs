@@ -1,5 +1,4 @@
-//! Joining the cluster: a machine with a join token gets a node number and a certificate, and the
-//! token is used up.
+//! Joining a cluster: a machine trades a single-use token for a node id and a certificate.
 
 use std::fmt;
 use std::path::Path;
@@ -25,9 +24,9 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 use transport::{DialError, Handler, Pool, bind_client, stream};
 
-/// Time limit for a frame. Long, because the answer waits for the catalogue.
+/// Timeout for a frame. It is long because the response waits for a catalogue commit.
 const FRAME_WITHIN: Duration = Duration::from_secs(30);
-/// Time for the machine to read the answer before the connection is closed.
+/// Time for the machine to read the response before the connection is closed.
 const LINGER: Duration = Duration::from_secs(5);
 
 /// Admits machines to the cluster.
@@ -65,7 +64,7 @@ impl Server {
                 .await
                 .ok()?;
             send.finish().ok()?;
-            // The machine closes the connection once it has read the answer.
+            // The machine closes the connection once it has read the response.
             drop(tokio::time::timeout(LINGER, connection.closed()).await);
             Some(())
         };
@@ -74,7 +73,7 @@ impl Server {
 
     async fn admit(&self, request: Request) -> Result<Admission, String> {
         check_clocks(self.catalog.time_of_day(), request.at)?;
-        // Before the token is used up, so that a failure does not waste it.
+        // Check the keys before consuming the token, so that a failure does not waste it.
         self.identity
             .authority_key_pem()
             .map_err(|error| error.to_string())?;
@@ -85,7 +84,7 @@ impl Server {
             name: request.name,
             site: request.site,
             address: request.address,
-            // The command has no such field at the first level, at which every program can join.
+            // The command lacks this field at format level 1, where every version can join.
             levels: Since(if self.catalog.level() > Level::FIRST {
                 request.levels.0
             } else {
@@ -128,7 +127,7 @@ impl Server {
     }
 }
 
-/// A wrong clock breaks leases, and makes logs hard to compare.
+/// Rejects excessive clock skew, which breaks leases and makes logs hard to compare.
 fn check_clocks(ours: Timestamp, theirs: Timestamp) -> Result<(), String> {
     let (ahead, behind) = (theirs.since(ours), ours.since(theirs));
     let differ = ahead.max(behind);
@@ -173,8 +172,8 @@ pub struct Machine {
     pub address: String,
 }
 
-/// Asks the nodes that `token` lists in turn, and stores the received identity in `tls`. Returns it
-/// with the level of the cluster.
+/// Tries each node that `token` lists, and stores the received identity in `tls`. Returns the
+/// identity and the cluster's format level.
 ///
 /// # Errors
 /// No node responds, or the cluster refuses; the message says what to do.

@@ -1,4 +1,4 @@
-//! Task of the leader: changes the Raft membership step by step until it matches the catalogue.
+//! Leader task that reconciles the Raft membership with the catalogue, one step at a time.
 //!
 //! The catalogue holds the desired membership, so a new leader continues where the last one
 //! stopped.
@@ -13,10 +13,10 @@ use protocol::id::NodeId;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
-/// Pause between two steps, and between two checks.
+/// Interval between steps, and between checks.
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// Largest number of times that the record of a node with a new address is written again.
+/// Maximum number of times that a node's record is rewritten after its address changed.
 const WRITES_AFTER_MOVE: u32 = 5;
 
 pub async fn run(catalog: Handle, shutdown: CancellationToken) {
@@ -50,8 +50,8 @@ pub async fn run(catalog: Handle, shutdown: CancellationToken) {
     shutdown.run_until_cancelled(work).await;
 }
 
-/// A node with a new address receives missed entries only with the next entry, which may take long.
-/// So its own record is written again until it responds.
+/// Rewrites the record of a node whose address changed until the node responds. It only receives
+/// missed log entries together with the next new entry, which could otherwise be a long time away.
 async fn write_after_move(catalog: &Handle, node: NodeId) {
     for _ in 0..WRITES_AFTER_MOVE {
         tokio::time::sleep(2 * PAUSE).await;

@@ -16,14 +16,15 @@ pub struct Peers {
 }
 
 impl Peers {
-    /// Returns the node at the other end. A node that is not a member gets the reason, and the
-    /// connection is closed.
+    /// Returns the id of the peer. If it is not a member, closes the connection with the reason and
+    /// returns `None`.
     pub fn admit(&self, connection: &Connection) -> Option<NodeId> {
         let judged = self.identify(connection);
         turn_away(connection, judged.and_then(|node| self.judge(node)))
     }
 
-    /// Whether `node`, admitted earlier on this connection, is still a member; otherwise as above.
+    /// Whether `node`, admitted earlier on this connection, is still a member. If not, closes the
+    /// connection with the reason.
     pub fn keep(&self, connection: &Connection, node: NodeId) -> bool {
         turn_away(connection, self.judge(node)).is_some()
     }

@@ -1,4 +1,4 @@
-//! Sends Raft requests to peers, each on a stream of its own, so that none waits for another.
+//! Sends Raft requests to peers, one stream per request to avoid head-of-line blocking.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -16,10 +16,10 @@ use tracing::error;
 use transport::pool::refusal;
 use transport::{DialError, Pool, stream};
 
-/// Why the cluster refuses this node; `None` while it does not.
+/// The reason why the cluster refuses this node, or `None` if it does not.
 pub type RefusalReason = watch::Receiver<Option<String>>;
 
-/// Stands for whichever node of the cluster has an address.
+/// Wildcard id that matches any node of the cluster at the given address.
 pub const ANY: NodeId = NodeId(0);
 
 /// Client for all peers. Cheap to clone.

@@ -1,4 +1,4 @@
-//! Answers Raft requests of peers.
+//! Serves Raft requests from peers.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use super::Peers;
 use transport::router::CLOSE_SHUTDOWN;
 use transport::{Handler, stream};
 
-/// Time limit for a request and its answer; peers send and read without delay.
+/// Timeout for reading a request or writing a response; peers send and read without delay.
 const FRAME_WITHIN: Duration = Duration::from_secs(10);
 
 /// Serves the nodes of the cluster.
@@ -78,7 +78,7 @@ impl Handler for Server {
         let Some(raft) = self.peers.catalog.runtime() else {
             return Box::pin(self.serve(connection, shutdown));
         };
-        // On Raft's own runtime, where no other work delays the answer.
+        // Serve on Raft's dedicated runtime, where other work cannot delay the response.
         let server = self.clone();
         let serving = raft.spawn(async move { server.serve(connection, shutdown).await });
         Box::pin(async move { drop(serving.await) })

@@ -1,7 +1,7 @@
-//! Task of the leader: restarts the nodes whose program was replaced, one after another.
+//! Leader task for rolling upgrades: restarts nodes with a new binary, one at a time.
 //!
-//! It keeps no state that another leader would need: a node that does not come back does not answer,
-//! and then no other one is restarted.
+//! It keeps no state that another leader would need. If a node does not come back, it counts as
+//! unhealthy, which blocks further restarts.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,11 +18,11 @@ use tracing::{info, warn};
 
 use crate::node_status::Table;
 
-/// Pause between two checks.
+/// Interval between checks.
 const PAUSE: Duration = Duration::from_secs(2);
-/// How long a node must have run well before the next one is restarted.
+/// How long a node must have been up and healthy before the next one is restarted.
 const SETTLED_AFTER: Span = Span::from_secs(20);
-/// How long a node may finish work that would have to begin anew.
+/// How long a restart waits for jobs that it would force to start over.
 const PATIENCE: Duration = Duration::from_mins(10);
 
 /// Runs until `shutdown`.
@@ -74,14 +74,14 @@ pub async fn run(catalog: Handle, fleet: watch::Receiver<Table>, shutdown: Cance
     shutdown.run_until_cancelled(work).await;
 }
 
-/// The node to restart next. The leader is the last, so that leadership moves only once.
+/// The node to restart next. The leader goes last, so that leadership moves only once.
 fn next(fleet: &Table, leader: NodeId) -> Option<NodeId> {
     let waiting = fleet.values().filter(|report| report.installed.is_some());
     let waiting = waiting.map(|report| report.node);
     waiting.min_by_key(|&node| (node == leader, node))
 }
 
-/// Whether the node does work that takes long and would have to begin anew.
+/// Whether the node is running a long job that would have to start over after a restart.
 fn is_busy(catalog: &Catalog, node: NodeId) -> bool {
     let mut jobs = catalog.jobs_running_on(node);
     jobs.any(|job| matches!(job.kind.work(), Work::Clip | Work::Proxy))

@@ -1,5 +1,6 @@
-//! Writes log lines to standard error: text on a terminal, JSON otherwise. Under systemd they go to
-//! the journal, with a priority and fields.
+//! Sets up logging to standard error: text on a terminal, JSON otherwise.
+//!
+//! Under systemd, logs go to the journal instead, with a priority and structured fields.
 
 use std::io::IsTerminal;
 use std::os::fd::AsFd;
@@ -15,15 +16,16 @@ pub const FILTER_VAR: &str = "REELMESH_LOG";
 
 /// Default filter; libraries log only warnings and errors.
 ///
-/// `raft_inner` logs an error for each request that finds Raft stopped, as at every orderly stop. Its
-/// callers get the same error, and `openraft::core` logs why Raft stopped.
+/// `raft_inner` is silenced because it logs an error for each request made after Raft has stopped,
+/// which happens in every graceful shutdown. Its callers get the same error, and `openraft::core`
+/// logs why Raft stopped.
 const DEFAULT_FILTER: &str =
     "warn,openraft=error,openraft::raft::raft_inner=off,node=info,coordinator=info,reelmesh=info";
 
 /// Format of log lines.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Format {
-    /// Text on a terminal, entries of the journal under systemd, JSON elsewhere.
+    /// Text on a terminal, journal entries under systemd, JSON elsewhere.
     #[default]
     Auto,
     Human,
@@ -51,7 +53,8 @@ pub fn init(format: Format, filter: Option<&str>) -> Result<(), Error> {
     let stream = std::env::var("JOURNAL_STREAM").ok();
     if format == Format::Auto
         && is_journal(stream.as_deref(), std::io::stderr())
-        // Fails if the unit hides the journal's socket; JSON still arrives there.
+        // Fails if the systemd unit hides the journal's socket; JSON on stderr still reaches the
+        // journal.
         && let Ok(journal) = tracing_journald::layer()
     {
         let journal = journal

@@ -1,6 +1,6 @@
 //! Defines all metrics with name, unit and help text, and the functions that record them.
 //!
-//! Labels have few possible values, so an id or a path is never a label.
+//! Labels must have low cardinality, so an id or a path is never a label.
 
 use std::time::Duration;
 
@@ -57,12 +57,12 @@ pub enum EdgeSource {
     Origin,
 }
 
-/// How an attempt at a job ended on this node.
+/// Outcome of a job attempt on this node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AttemptEnd {
     Done,
     Failed,
-    /// Stopped by the node, which is no fault of the job.
+    /// Stopped by the node; the job itself did not fail.
     Stopped,
 }
 
@@ -271,7 +271,8 @@ fn describe() {
     describe_gauge!(WORKER_SLOTS_BUSY, "Jobs running on this node.");
     gauge!(BUILD_INFO, "version" => env!("CARGO_PKG_VERSION")).set(1);
     gauge!(BACKUP_TIME).set(0);
-    // A counter that begins with its first event hides that event from `rate` and `increase`.
+    // Initialise the counters to zero: `rate` and `increase` miss the first event of a series that
+    // starts at 1.
     for work in [
         Work::Probe,
         Work::Piece,
@@ -298,7 +299,7 @@ pub fn publish_waiting(units: usize) {
     gauge!(PUBLISH_WAITING).set(u32::try_from(units).unwrap_or(u32::MAX));
 }
 
-/// Records a request to the origin; `fine` if there was a response, whatever it was.
+/// Records a request to the origin. `fine` is true if there was any response.
 pub fn origin(kind: &'static str, fine: bool, took: Duration) {
     histogram!(ORIGIN_DURATION, "kind" => kind).record(took);
     if !fine {
@@ -338,7 +339,7 @@ pub fn http_answered(route: &str, method: &'static str, status: u16, took: Durat
         .record(took);
 }
 
-/// The current contents of the catalogue. Includes all states, so that the gauge of an empty state
+/// Counts of the items in the catalogue. Includes all states, so that the gauge of an empty state
 /// falls to zero instead of keeping its last value.
 #[derive(Debug)]
 pub struct Counts {
@@ -363,13 +364,13 @@ pub fn originals_damaged(count: usize) {
     gauge!(ORIGINALS_DAMAGED).set(float(count as u64));
 }
 
-/// Records the level of the cluster, and the newest one that this program supports.
+/// Records the cluster's format level, and the newest one that this binary supports.
 pub fn levels(cluster: Level, program: Level) {
     gauge!(CLUSTER_LEVEL).set(cluster.number());
     gauge!(PROGRAM_LEVEL).set(program.number());
 }
 
-/// Records whether this node should get requests.
+/// Records whether this node is ready to serve requests.
 pub fn ready(is_ready: bool) {
     gauge!(READY).set(u32::from(is_ready));
 }

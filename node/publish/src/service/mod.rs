@@ -1,5 +1,7 @@
-//! The publishing loop: publishes this node's units, and on the leader also writes playlists and
-//! removes old generations.
+//! The publishing loop.
+//!
+//! Every node publishes its own units. The leader also writes playlists and removes retired
+//! generations.
 
 mod playlists;
 
@@ -36,21 +38,20 @@ const UNITS_AT_ONCE: usize = 2;
 /// Time between two rounds if nothing wakes the loop earlier.
 const TICK: Duration = Duration::from_secs(10);
 
-/// Pause after a round with a failure; it doubles with each further one.
+/// Initial backoff after a failed round; it doubles with each further failure.
 const BACKOFF: Duration = Duration::from_secs(2);
 
-/// Longest pause while nothing changes, and so the longest delay until a restored origin is
-/// noticed.
+/// Maximum backoff, and therefore the longest time until a recovered origin is noticed.
 const BACKOFF_MAX: Duration = Duration::from_secs(15);
 
-/// Check the availability of the origin if there was no request for this long.
+/// Interval between availability probes while the origin is healthy.
 const PROBE_EVERY: Duration = Duration::from_secs(30);
 
-/// In a new cluster the leader publishes first. If it has not done so here after this time, warn
-/// that it uses another origin.
+/// In a new cluster the leader publishes first. If it has not published to this origin after this
+/// time, the node warns that the leader uses another one.
 const EARLY: Duration = Duration::from_secs(30);
 
-/// Largest number of outbox folders to check in one round.
+/// Maximum number of outbox folders to check in one round.
 const OUTBOX_MAX: usize = 10_000;
 
 /// Options of the publishing loop.
@@ -96,7 +97,7 @@ pub struct Service {
     /// When this process wrote the playlists of complete videos.
     written_at: BTreeMap<GenerationId, Instant>,
     probed_at: Option<Instant>,
-    /// Since when the configured origin has not been the cluster's.
+    /// When the configured origin was first found not to be the cluster's.
     unmounted_since: Option<Instant>,
     presence: Presence,
 }
@@ -140,7 +141,7 @@ impl Service {
     /// Runs a round on every change of the catalogue until `shutdown`.
     pub async fn run(mut self, shutdown: CancellationToken) {
         let mut changes = self.catalog.changes();
-        // Check for files of an earlier process at once, then at every tick.
+        // Clean up files left by an earlier process immediately, then at every tick.
         let mut clean_at = Instant::now();
         let mut backoff = BACKOFF;
         loop {
@@ -208,8 +209,8 @@ impl Service {
             }
         }
         {
-            // Collect these first: a closure inside the stream would not be general enough for
-            // `spawn`.
+            // Collect the futures first: with a closure inside the stream, `spawn` fails to compile
+            // ("not general enough").
             let units: Vec<_> = (pending.units.iter())
                 .map(|(generation, unit, epoch)| self.publish_unit(generation, *unit, *epoch))
                 .collect();
@@ -246,16 +247,18 @@ impl Service {
         round
     }
 
-    /// Sends a small request if the origin was unavailable or idle. So its state is known before
-    /// many units are tried, and to the health check of this node. Returns whether the origin
-    /// belongs to the cluster.
+    /// Probes the origin with a small request if it was unavailable or a probe is due. Returns
+    /// whether the origin belongs to the cluster.
+    ///
+    /// The probe detects an outage before many units are tried, and keeps this node's health check
+    /// up to date.
     async fn check_origin(&mut self) -> Result<bool, origin::Error> {
         let away = self.origin.trouble().borrow().is_some() || self.origin.doubt().is_some();
         if !away && self.probed_at.is_some_and(|at| at.elapsed() < PROBE_EVERY) {
             return Ok(true);
         }
         self.probed_at = None;
-        // Any response will do, even that the object does not exist.
+        // Any response shows that the origin is up, even "not found".
         match self.origin.size("hls/probe").await {
             Err(error) if error.is_outage() => return Err(error),
             _ => {}
@@ -269,7 +272,7 @@ impl Service {
             return Ok(false);
         }
         if self.unmounted_since.take().is_some() {
-            // This may be another origin now, so everything read from the old one is void.
+            // This may be a different origin now, so discard everything cached from the old one.
             self.growing = Growing::default();
         }
         self.probed_at = Some(Instant::now());
@@ -369,7 +372,7 @@ impl Service {
         match self.catalog.propose(Caller::Node, command).await {
             Ok(_) => {}
             // Another node's result was accepted, or the video was deleted. The folder may already
-            // belong to a newer attempt, so it stays until the generation is finished.
+            // belong to a newer attempt, so keep it until the generation is finished.
             Err(raft::Error::Rejected(rejection)) => {
                 debug!(%video, generation = %id, %unit, %rejection, "the unit is no longer needed");
                 return UnitOutcome::Done;
@@ -447,8 +450,8 @@ impl Service {
     }
 }
 
-/// A random time between half of `pause` and all of it, so that nodes that lost the origin together
-/// do not retry together.
+/// Adds jitter: returns a random duration between half of `pause` and all of it, so that nodes do
+/// not retry in lockstep after an outage.
 fn jittered(pause: Duration) -> Duration {
     let random = uuid::Uuid::now_v7().as_u128() % 1000;
     pause / 2 + pause * u32::try_from(random).unwrap_or(0) / 2000

@@ -20,8 +20,8 @@ use tracing::{debug, info, warn};
 use super::{Error, Service};
 use crate::{growing, uploader};
 
-/// Time until the playlists of a complete video are checked again, if the store cannot reject a
-/// delayed put of an older version.
+/// Delay before the playlists of a complete video are checked again. Applies to stores without
+/// conditional puts, which cannot reject a delayed write of an older version.
 const RESTORE_AFTER: Duration = Duration::from_mins(2);
 
 impl Service {
@@ -57,7 +57,7 @@ impl Service {
         }
     }
 
-    /// Renders all units again that were published to an origin that is lost.
+    /// Schedules a new render of all units of a generation whose files in the origin are lost.
     async fn render_again(
         &self,
         generation: &Generation,
@@ -65,7 +65,7 @@ impl Service {
     ) -> Result<(), Error> {
         let id = generation.id;
         warn!(video = %generation.video, generation = %id, %error, "the published files of a video are lost, rendering it again");
-        // The catalogue only reverts generations that are published completely.
+        // The catalogue can only revert a fully published generation, so publish it first.
         let lose = DeliveryCommand::LoseGeneration { generation: id };
         for command in [
             Command::PublishGeneration { generation: id },
@@ -114,8 +114,7 @@ impl Service {
         Ok(())
     }
 
-    /// Checks playlists again that a replaced leader may have overwritten with older ones, and
-    /// restores them.
+    /// Restores playlists that a deposed leader may have overwritten with older versions.
     pub(super) async fn restore_playlists(&mut self) -> Result<(), Error> {
         let due = |at: &Instant| at.elapsed() >= RESTORE_AFTER;
         let due: Vec<GenerationId> = (self.written_at.iter())

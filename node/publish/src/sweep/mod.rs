@@ -1,8 +1,8 @@
-//! Removes unreferenced objects from the origin; the sweep phase of mark and sweep.
+//! Removes unreferenced objects from the origin (the sweep phase of mark and sweep).
 //!
 //! Only objects older than the grace period are considered. Each is checked against an up-to-date
 //! catalogue after it was listed and right before its removal. This is safe because ids are never
-//! reused: an object that nothing refers to then will never be referred to later.
+//! reused: an object that is unreferenced at that point can never be referenced again.
 
 mod sweeper;
 
@@ -25,7 +25,7 @@ use super::{growing, service};
 /// Number of objects checked with one read of the catalogue.
 const BATCH: usize = 1000;
 
-/// Largest number of objects listed in a report; the others are only counted.
+/// Maximum number of objects listed in a report; the others are only counted.
 pub const LISTED_MAX: usize = 10_000;
 
 /// Options of a sweep.
@@ -33,16 +33,18 @@ pub const LISTED_MAX: usize = 10_000;
 pub struct Options {
     /// Minimum age of objects to remove.
     pub grace: Duration,
-    /// Only report what would be removed.
+    /// Report the removable objects without removing them.
     pub dry_run: bool,
     /// Number of objects to list in the report.
     pub list_max: usize,
-    /// Time between two sweeps, if this is a regular one. It reads the manifests only where objects are
-    /// new to it, and those of other generations in turns: a million videos have ten million.
+    /// Interval between sweeps, if this is a scheduled one.
+    ///
+    /// A scheduled sweep always reads the manifests for recently modified objects, and rotates
+    /// through those of the other generations, because a million videos have ten million manifests.
     pub every: Option<Duration>,
 }
 
-/// Regular sweeps in which the manifests of all generations are read once.
+/// Number of scheduled sweeps that it takes to read the manifests of all generations once.
 const TURNS: i64 = 32;
 
 /// Why a sweep ended early. Objects removed before that stay removed.
@@ -85,12 +87,12 @@ pub struct Report {
     pub needed: Sum,
     /// Unreferenced objects younger than the grace period.
     pub young: Sum,
-    /// Objects that are not ours, which are left alone.
+    /// Objects that are not ours and are left alone.
     pub foreign: Sum,
     pub gone: BTreeMap<Reason, Sum>,
-    /// The first objects of `gone`.
+    /// The first of the objects counted in `gone`.
     pub listed: Vec<Listed>,
-    /// Whole sentences about objects that could not be checked.
+    /// Warnings, as full sentences, about objects that could not be checked.
     pub remarks: Vec<String>,
 }
 
@@ -131,8 +133,8 @@ struct Sweep<'a> {
     options: Options,
     now_ms: i64,
     report: Report,
-    /// The generation checked last, with the objects it needs. Objects are listed generation by
-    /// generation.
+    /// Caches the most recently checked generation and the objects it needs. One entry is enough,
+    /// because the listing is grouped by generation.
     needed: Option<(GenerationId, Option<BTreeSet<String>>)>,
 }
 
@@ -198,7 +200,7 @@ impl Sweep<'_> {
         let Some(every) = self.options.every else {
             return true;
         };
-        // Two intervals, since a change of the leader may put a sweep off.
+        // Allow two intervals, because a leader change can delay a sweep.
         let is_new = self.age_ms(modified_ms) < millis(self.options.grace + 2 * every);
         let hash = BlobHash::of(id.to_string().as_bytes());
         let turn = self.now_ms / millis(every).max(1);

@@ -1,4 +1,4 @@
-//! Runs sweeps in the background, one at a time: regularly on the leader, and on request.
+//! Runs sweeps in the background, one at a time: periodically on the leader, and on request.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -11,10 +11,10 @@ use tracing::{info, warn};
 
 use super::{Error, Options, Report, run};
 
-/// Delay after a node has become the leader, when other work is more important.
+/// Delay before a new leader's first sweep, so that more urgent work runs first.
 const FIRST_AFTER: Duration = Duration::from_mins(15);
 
-/// Time between two checks whether a sweep is due.
+/// Interval between checks for a due sweep.
 const LOOK_EVERY: Duration = Duration::from_mins(1);
 
 /// Runs one sweep at a time on this node, and keeps the last result.
@@ -71,7 +71,7 @@ impl Sweeper {
     }
 }
 
-/// Records at the end that no sweep is running any more.
+/// Guard that marks the sweep as no longer running when it is dropped.
 struct Running<'a>(&'a Sweeper);
 
 impl Drop for Running<'_> {

@@ -1,4 +1,4 @@
-//! Tests of sweeps of an origin in memory.
+//! Tests of sweeping an in-memory origin.
 
 use bytes::Bytes;
 use catalog::Command;
@@ -106,7 +106,7 @@ async fn nothing_is_removed_if_manifests_cannot_be_read() {
         report.gone.is_empty() && report.remarks.len() == 1,
         "{report:?}"
     );
-    // Retired generations are left to the code that removes them in order.
+    // The sweep skips retired generations; the publishing loop removes them, playlists first.
     catalog
         .propose(Caller::Node, Command::DeleteVideo { video })
         .await
