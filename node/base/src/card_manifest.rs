@@ -28,10 +28,10 @@ const THUMBNAIL_FOLDERS: [&str; 2] = ["icon", "thmbnl"];
 pub struct CardManifest {
     /// Name of the folder.
     pub name: String,
-    /// Project of the upload; by default the one that uploads go to.
+    /// Project to upload to. Defaults to your default project for uploads.
     #[serde(default)]
     pub project: Option<ProjectId>,
-    /// All files of the folder that are not empty.
+    /// All non-empty files in the folder.
     pub files: Vec<ManifestFile>,
 }
 
@@ -39,11 +39,11 @@ pub struct CardManifest {
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ManifestFile {
-    /// Relative to the folder, separated by `/`.
+    /// Path relative to the folder, with `/` as the separator.
     pub path: String,
     pub size_bytes: u64,
-    /// BLAKE3 hash of the first 32 KiB followed by the last 32 KiB. A shorter file is hashed twice
-    /// in a row.
+    /// BLAKE3 hash of the first 32 KiB followed by the last 32 KiB. For a shorter file, hash its
+    /// whole content followed by its whole content again.
     #[schema(value_type = String)]
     pub sample: BlobHash,
 }
@@ -51,9 +51,9 @@ pub struct ManifestFile {
 /// The card that a folder belongs to.
 #[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct CardMatch {
-    /// The id that the card has, or will have after its first file.
+    /// Id of the card. A new card is created with this id when its first file is uploaded.
     pub id: CardId,
-    /// Use it as `card` in the tus metadata, and as `key` in `POST /api/v1/cards`.
+    /// Card key. Pass it as `card` in the tus metadata, and as `key` in `POST /api/v1/cards`.
     pub key: String,
     /// Paths of the folder's recordings that are already on the card.
     pub stored_paths: Vec<String>,

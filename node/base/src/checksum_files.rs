@@ -1,4 +1,4 @@
-//! Media hash lists of a folder, against which its files are verified.
+//! Verifies the files in a watched folder against its checksum files (MHL).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -14,30 +14,32 @@ use protocol::name::composed;
 /// Bytes hashed at once.
 const READ_BYTES: usize = 1 << 20;
 
-/// Most files that a message names.
+/// Maximum number of files that one message names.
 const NAMED_MAX: usize = 5;
 
-/// All hash lists that were read, each with its file attributes at that time.
+/// All parsed checksum files, each with its file attributes at the time it was read.
 #[derive(Debug, Default)]
 pub struct Lists {
     read: BTreeMap<PathBuf, (Look, Files)>,
 }
 
-/// The files of a list, by their composed paths: systems differ in how they store accents.
+/// Entries of a checksum file, keyed by path in Unicode NFC, because systems differ in how they
+/// store accents.
 type Files = BTreeMap<String, Listed>;
 
 /// Expected size and hash of one file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Wanted {
-    /// Path of the list in the folder.
+    /// Path of the checksum file within the watched folder.
     pub list: PathBuf,
     pub size_bytes: Option<u64>,
-    /// `None` if the list has no hash that can be compared.
+    /// `None` if the entry has no supported hash.
     pub hash: Option<(Algorithm, String)>,
 }
 
 impl Wanted {
-    /// What is compared: the name of a hash, `size`, or `None` for nothing.
+    /// The property that is verified: the name of a hash algorithm, `size`, or `None` if there is
+    /// none.
     pub fn compared(&self) -> Option<&'static str> {
         let hash = self.hash.as_ref();
         hash.and_then(|(algorithm, _)| mhl::name(*algorithm))
@@ -45,7 +47,8 @@ impl Wanted {
     }
 }
 
-/// Returns the folder that the list at `path` describes, or `None` if `path` is not a hash list.
+/// Returns the folder that the checksum file at `path` describes, or `None` if `path` is not a
+/// checksum file.
 pub fn base(path: &Path) -> Option<&Path> {
     if !path
         .extension()
@@ -54,7 +57,7 @@ pub fn base(path: &Path) -> Option<&Path> {
         return None;
     }
     let folder = path.parent()?;
-    // ASC MHL keeps its lists in a separate folder.
+    // ASC MHL keeps its checksum files in a subfolder.
     if folder.file_name().is_some_and(|name| name == "ascmhl") {
         folder.parent()
     } else {
@@ -63,8 +66,8 @@ pub fn base(path: &Path) -> Option<&Path> {
 }
 
 impl Lists {
-    /// Reads new and changed lists. Returns messages about unusable lists, about files whose hash
-    /// cannot be compared, and about listed files that do not exist. Blocks on the disk.
+    /// Reads new and changed checksum files. Returns warnings about unusable ones, about entries
+    /// without a supported hash, and about listed files that do not exist. Blocks on the disk.
     pub fn refresh(&mut self, root: &Path, all: &BTreeMap<PathBuf, Look>) -> Vec<String> {
         let mut sentences = Vec::new();
         self.read.retain(|path, _| all.contains_key(path));
@@ -110,10 +113,10 @@ impl Lists {
         sentences
     }
 
-    /// Returns the entry for a file in the newest list that contains a hash of it, or else in the
-    /// newest one that names it.
+    /// Returns the entry for a file from the newest checksum file that has a hash for it, or else
+    /// from the newest one that lists it.
     pub fn wanted(&self, path: &Path) -> Option<Wanted> {
-        // ASC MHL numbers its generations, so the last list by name is the newest.
+        // ASC MHL numbers its generations, so the last checksum file by name is the newest.
         let entries = self.read.iter().rev().filter_map(|(list, (_, files))| {
             let relative = path.strip_prefix(base(list)?).ok()?.to_str()?;
             let file = files.get(&*composed(relative))?;
@@ -129,7 +132,7 @@ impl Lists {
     }
 }
 
-/// Says which files of a list have no hash that can be compared.
+/// Returns a warning about the entries of a checksum file that have no supported hash, if any.
 fn uncompared(list: &Path, files: &Files) -> Option<String> {
     let without: Vec<&Listed> = files
         .values()
@@ -156,7 +159,7 @@ fn uncompared(list: &Path, files: &Files) -> Option<String> {
     ))
 }
 
-/// The first names of a list that may be long.
+/// Joins the first few names, with an ellipsis if there are more.
 fn first(names: &[&str]) -> String {
     let more = if names.len() > NAMED_MAX { ", ..." } else { "" };
     format!("{}{more}", names[..names.len().min(NAMED_MAX)].join(", "))
@@ -167,14 +170,14 @@ fn is_ignored(path: &str) -> bool {
     path.split('/').any(is_unfinished)
 }
 
-/// Whether a file was imported and put away before this process started.
+/// Whether a file was imported and moved away before this process started.
 fn was_taken(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default();
     let folder = path.parent().unwrap_or(path).join(TAKEN);
     folder.join(name).exists()
 }
 
-/// Folders whose hash lists are still changing. Their files cannot be verified yet, so none is
+/// Folders whose checksum files are still changing. Their files cannot be verified yet, so none is
 /// imported.
 pub fn unsettled<'a>(
     all: &'a BTreeMap<PathBuf, Look>,
@@ -272,7 +275,7 @@ mod tests {
     use super::*;
     use crate::listing::deliveries::Deliveries;
 
-    /// Writes files and one list, and returns the messages and what is compared for each file.
+    /// Writes `files` and one checksum file. Returns the warnings and the entry for each file.
     fn check(files: &[&str], entries: &str) -> (Vec<String>, Vec<Option<Wanted>>) {
         let dir = tempfile::tempdir().unwrap();
         for file in files {

@@ -19,8 +19,8 @@ use super::handover;
 use super::session::{Meta, Record, Session, Stage};
 use super::spool::Folder;
 
-/// Commits of one upload that may wait for the disk. Further senders block, which applies back
-/// pressure to the network.
+/// Maximum number of commits of one upload that are queued for the disk. Further senders block,
+/// which applies backpressure to the network.
 const COMMITS_WAITING_MAX: usize = 64;
 
 /// An upload that is open on this node.
@@ -42,8 +42,8 @@ pub struct ActiveUpload {
     pub(super) finishing: tokio::sync::Mutex<()>,
     /// Held while the parts of a file are joined.
     pub(super) joining: tokio::sync::Mutex<()>,
-    /// Chunks that an earlier process wrote. Their hashes were not computed by this process, so
-    /// they are read back before the upload is finished.
+    /// Chunks written before the last restart. This process did not hash them, so they are read
+    /// back and verified before the upload is finished.
     inherited: BTreeSet<u32>,
     /// Bytes of the whole file that have been verified.
     pub(super) verified_bytes: AtomicU64,
@@ -55,7 +55,7 @@ struct State {
     folder: Folder,
     meta: Mutex<Meta>,
     session: Mutex<Session>,
-    /// A failed sync leaves unknown what is on disk, so nothing more is acknowledged.
+    /// Set after a failed sync. The state on disk is then unknown, so nothing more is acknowledged.
     poisoned: AtomicBool,
 }
 
@@ -160,7 +160,7 @@ impl ActiveUpload {
         self.state.meta.lock().expect("no holder panics").length()
     }
 
-    /// Whether only this node knows the upload.
+    /// Whether the upload is local to this node, i.e. not registered in the catalogue.
     pub fn is_private(&self) -> bool {
         let meta = self.state.meta.lock().expect("no holder panics");
         meta.shape.is_private()
@@ -195,7 +195,7 @@ impl ActiveUpload {
         self.submit(record).await?.wait().await
     }
 
-    /// As [`Self::commit`], but returns at once with a handle to wait on.
+    /// Like [`Self::commit`], but returns immediately with a handle to wait on.
     pub(super) async fn submit(self: &Arc<Self>, record: Record) -> Result<Pending, Error> {
         let (done, result) = oneshot::channel();
         self.commits
@@ -209,8 +209,8 @@ impl ActiveUpload {
         Ok(Pending { result, copy })
     }
 
-    /// Makes the caller the only writer. The previous writer is told to stop, and this returns once
-    /// it has.
+    /// Makes the caller the only writer. Cancels the previous writer and waits until it has
+    /// stopped.
     pub async fn take_over(&self) -> Result<WriterToken, Error> {
         self.writer_lock.take_over().await
     }
@@ -220,7 +220,7 @@ impl ActiveUpload {
         self.writer_lock.enter(ticket).await
     }
 
-    /// Starts one short write operation beside the current writer, without replacing it.
+    /// Starts one short write operation alongside the current writer, without replacing it.
     pub(super) async fn enter_beside(&self) -> Result<OwnedRwLockReadGuard<()>, Error> {
         self.writer_lock.enter_beside().await
     }
@@ -256,12 +256,12 @@ impl ActiveUpload {
         self.writer_lock.close().await;
     }
 
-    /// Compares every chunk that an earlier process wrote with its recorded hash; returns the
-    /// damaged ones. Blocks.
+    /// Verifies the chunks written before the last restart against their recorded hashes, and
+    /// returns the damaged ones. Blocks.
     ///
     /// Chunks that this process hashed, wrote and synced are not read again: the bytes would come
-    /// from the page cache and prove nothing about the disk. `blob/scrub` reads the whole file from
-    /// disk soon after.
+    /// from the page cache and say nothing about the disk. The blob scrubber reads the whole file
+    /// from disk soon afterwards.
     pub(super) fn verify(&self) -> Result<Vec<u32>, Error> {
         let chunks: Vec<(u32, ChunkHash)> = self
             .session()
@@ -291,7 +291,7 @@ impl ActiveUpload {
     }
 }
 
-/// Is told of every chunk that is written and about to be synced.
+/// Receives a notification for every chunk that is written and about to be synced.
 pub(super) trait ChunkListener: std::fmt::Debug + Send + Sync {
     /// The chunk is acknowledged only after the returned task has ended. The task resolves to
     /// whether a second node has the chunk.
@@ -325,7 +325,7 @@ impl Pending {
     }
 }
 
-/// Group commit: takes all waiting commits, syncs once and answers all.
+/// Group commit: takes all queued commits, syncs once, and acknowledges all of them.
 async fn commit_loop(state: Arc<State>, mut waiting: mpsc::Receiver<Commit>, changed: Changed) {
     let mut batch = Vec::new();
     while waiting.recv_many(&mut batch, COMMITS_WAITING_MAX).await > 0 {
@@ -350,7 +350,7 @@ async fn commit_loop(state: Arc<State>, mut waiting: mpsc::Receiver<Commit>, cha
                 };
                 changed(received_bytes);
                 for commit in batch.drain(..) {
-                    // The sender may have disconnected; its chunk counts nevertheless.
+                    // The sender may have disconnected; its chunk is still recorded.
                     drop(commit.done.send(Ok(())));
                 }
             }

@@ -22,9 +22,9 @@ use super::shape::Shape;
 /// A client's request to upload a file.
 #[derive(Debug, Clone, Default)]
 pub struct Begin<'a> {
-    /// Finds an earlier upload with the same key.
+    /// Identifies an earlier upload of the same file to resume.
     pub key: Option<FileKey>,
-    /// Hash of the first chunk: finds an upload that was begun without a key.
+    /// Hash of the first chunk, used to find an upload that was started without a key.
     pub first: Option<ChunkHash>,
     /// File name as the client sent it.
     pub filename: &'a str,
@@ -49,7 +49,7 @@ pub struct Begin<'a> {
 #[derive(Debug)]
 pub struct Opened {
     pub live: Arc<ActiveUpload>,
-    /// Permission to write; `None` if nothing is left to write.
+    /// Write token; `None` if nothing is left to write.
     pub ticket: Option<WriterToken>,
     /// Hash of the original if the upload is already complete.
     pub finished: Option<BlobHash>,
@@ -134,7 +134,7 @@ impl Handle {
     /// [`Error::NotFound`], or [`Error::Superseded`] if a newer writer took over meanwhile.
     pub async fn take_over(&self, upload: UploadId) -> Result<Opened, Error> {
         match self.find(upload) {
-            // It was finished on another node, and the copy here is about to be removed.
+            // The upload was finished on another node, and the local copy is about to be removed.
             Ok(live)
                 if live.meta().stage == Stage::Receiving
                     && !live.is_private()
@@ -173,7 +173,8 @@ impl Handle {
         self.resume(live).await
     }
 
-    /// Resumes an upload that has no data on this node, unless a node that holds some of it is up.
+    /// Moves an upload that has no local data to this node. Unless `is_here` is set, redirects the
+    /// client instead if a node that holds its chunks is up.
     async fn bring(&self, open: &Upload, is_here: bool) -> Result<Opened, Error> {
         if !is_here && let Some(elsewhere) = self.holder(open) {
             return Err(elsewhere);
@@ -234,8 +235,8 @@ impl Handle {
         if !matches!(meta.shape, Shape::Joined { .. }) {
             self.check_space(size_bytes)?;
         }
-        // In a task of its own: the client may disconnect half-way, and an upload that is on disk
-        // by then must still be registered.
+        // Spawn a task: the client may disconnect halfway, and an upload that is on disk by then
+        // must still be registered.
         let handle = self.clone();
         let task = tokio::spawn(async move { handle.make(caller, meta, layout).await });
         task.await.unwrap_or(Err(Error::ShuttingDown))
@@ -250,8 +251,8 @@ impl Handle {
     ) -> Result<Arc<ActiveUpload>, Error> {
         let (spool, on_disk) = (self.inner().spool.clone(), meta.clone());
         let folder = blocking(move || spool.create(&on_disk)).await?;
-        // Disk first, catalogue second: the reconciler gives up catalogue entries that have no data
-        // on any node.
+        // Disk first, catalogue second: the reconciler aborts uploads in the catalogue that have no
+        // data on any node.
         let session = Session::new(layout, meta.created_at);
         let live = self.insert(meta.clone(), session, folder, false);
         if meta.shape.is_private() {
@@ -267,7 +268,7 @@ impl Handle {
         Ok(live)
     }
 
-    /// Registers the upload in the catalogue; doing so again has no effect.
+    /// Registers the upload in the catalogue. Idempotent.
     pub(super) async fn announce(&self, caller: Caller, meta: &Meta) -> Result<(), Error> {
         let (upload, video, filename) = (meta.upload, meta.video, meta.filename.clone());
         let (size_bytes, node) = (meta.size_bytes, self.inner().catalogue.node());
@@ -295,9 +296,9 @@ impl Handle {
             })
     }
 
-    /// Finds an upload that was begun over HTTP with the same name, length and first chunk, and
-    /// gives it this key. If it is a different file after all, the hash of the whole file shows
-    /// that at the end.
+    /// Finds an upload that was started over HTTP with the same name, length and first chunk, and
+    /// assigns it this key. If it turns out to be a different file, the final hash check detects
+    /// that.
     async fn keyless(
         &self,
         begin: &Begin<'_>,
@@ -324,8 +325,8 @@ impl Handle {
         Ok(Some(live))
     }
 
-    /// Whether an earlier upload of the same file no longer counts: its video has been deleted, its
-    /// original is damaged, or it was given up or finished on another node.
+    /// Whether an earlier upload of the same file is obsolete: its video was deleted, its original
+    /// is damaged, or it was aborted or finished on another node.
     async fn is_stale(&self, live: &ActiveUpload) -> Result<bool, Error> {
         let catalogue = &self.inner().catalogue;
         let is_gone = || match live.meta().stage {
@@ -340,7 +341,7 @@ impl Handle {
         if !is_gone() {
             return Ok(false);
         }
-        // Absence from a stale replica of the catalogue proves nothing.
+        // The local replica of the catalogue may be stale, so confirm with a linearizable read.
         catalogue.linearize().await?;
         Ok(is_gone())
     }

@@ -1,7 +1,7 @@
-//! Shared pool of receive buffers, limited for the whole node regardless of the number of clients.
+//! Node-wide pool of receive buffers, whose size does not depend on the number of clients.
 //!
-//! A writer that has to wait for its sender writes what it has and returns its buffer, so slow
-//! senders do not starve fast ones.
+//! A writer that has to wait for its sender flushes and returns its buffer, so slow senders do not
+//! starve fast ones.
 
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use bytes::BytesMut;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// Bytes gathered before they are hashed and written: packets are small, while BLAKE3 and the disk
+/// Bytes buffered before they are hashed and written: packets are small, while BLAKE3 and the disk
 /// are faster with large blocks.
 pub(super) const BUFFER_BYTES: usize = 256 << 10;
 
@@ -20,10 +20,11 @@ const BUFFERS_MAX: usize = 192;
 /// Number of unused buffers that stay allocated.
 const SPARE_MAX: usize = 32;
 
-/// After a pause of this length in a stream, its buffered bytes are written at once.
+/// A stream's buffer is flushed after the stream has been idle for this long.
 pub(super) const PAUSE_MAX: Duration = Duration::from_millis(50);
 
-/// Longest time to fill one buffer; without it a few very slow senders would block all others.
+/// Maximum time to fill one buffer. Without this limit, a few very slow senders would block all
+/// others.
 const HELD_MAX: Duration = Duration::from_secs(1);
 
 /// Pool of buffers, and the limit on concurrent hashing and writing.

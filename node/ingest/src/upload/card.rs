@@ -1,4 +1,4 @@
-//! Files of camera cards: registers the path of each file on its card once the upload exists.
+//! Registers the path of each uploaded file on its camera card.
 
 use catalog::Command;
 use catalog::access::caller::Caller;
@@ -11,7 +11,7 @@ use super::Error;
 use super::card_identity::{Incoming, Matcher, file_at, stored_id};
 use super::registry::Handle;
 
-/// Longest name of a card in characters.
+/// Maximum length of a card name, in characters.
 const NAME_CHARS_MAX: usize = 255;
 
 impl Handle {
@@ -32,7 +32,8 @@ impl Handle {
         }
     }
 
-    /// Where an upload goes so that it displaces no recording; see [`Matcher::destination`].
+    /// Chooses a card for an upload such that no existing recording is replaced; see
+    /// [`Matcher::destination`].
     pub(super) async fn destination(
         &self,
         video: VideoId,
@@ -51,10 +52,10 @@ impl Handle {
         self.matcher(*stored.project).destination(place, file).await
     }
 
-    /// Registers the path of a file on its card; doing so again has no effect.
+    /// Registers the path of a file on its card. Idempotent.
     ///
     /// # Errors
-    /// The place is impossible, the card is full, or the catalogue cannot be reached.
+    /// The path or card name is invalid, the card is full, or the catalogue is unavailable.
     pub async fn file(
         &self,
         caller: Caller,
@@ -91,7 +92,7 @@ impl Handle {
     /// upload.
     ///
     /// # Errors
-    /// As for uploads.
+    /// The same as for an upload.
     pub async fn file_empty(
         &self,
         caller: Caller,

@@ -1,7 +1,8 @@
-//! Decides by content which card a folder, or a single file of it, belongs to.
+//! Matches a folder, or a single file in it, to a camera card by content.
 //!
-//! A folder belongs to a stored card if both have the same name, share a recording, and have no path
-//! with different recordings. Clients that choose their own card key get a check per file instead.
+//! A folder belongs to a stored card if both have the same name, share a recording, and have no
+//! path with different recordings. If a client chooses its own card key, each file is checked
+//! separately instead.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -43,15 +44,16 @@ pub fn file_at(catalog: &Catalog, card: CardId, path: &str) -> Option<Arc<Video>
     found.map(|(_, file)| Arc::clone(file))
 }
 
-/// The id that is used when `card` is taken by other recordings.
+/// The fallback id to use when `card` already holds different recordings.
 fn successor(card: CardId) -> CardId {
     CardId::of_key(&format!("after {card}"))
 }
 
-/// What a watched folder knows about a card beyond its manifest.
+/// Extra information about a card from a watched folder's journal.
 #[derive(Debug, Default)]
 pub struct History {
-    /// Cards that are candidates under any name, because the folder may have been renamed.
+    /// Cards that are candidates regardless of their name, because the folder may have been
+    /// renamed.
     pub renamed: BTreeSet<CardId>,
     /// A card that matches without a shared recording, because its files were just moved away.
     pub continued: Option<CardId>,
@@ -59,7 +61,7 @@ pub struct History {
     pub incomplete: BTreeSet<BlobHash>,
 }
 
-/// What is known about a file that is being added to a card.
+/// Known properties of a file that is being added to a card.
 #[derive(Debug, Clone, Copy)]
 pub struct Incoming {
     pub video: Option<VideoId>,
@@ -108,7 +110,7 @@ impl Matcher<'_> {
         }
     }
 
-    /// Returns where a file goes so that it displaces no recording: `place`, or the same path on a
+    /// Chooses a location that replaces no existing recording: `place`, or the same path on a
     /// successor of its card. Returns `None` if the card already has this content as another video.
     pub async fn destination(&self, place: Place, file: Incoming) -> Option<Place> {
         let is_protected = is_recording(&place.path);
@@ -183,7 +185,7 @@ impl Matcher<'_> {
             }
             // An unfinished upload can only be compared by its size.
             let Some(blob) = video.blob else { continue };
-            // So can an original whose node is down; `destination` still protects it.
+            // The same applies to an original whose node is down; `destination` still protects it.
             let sample = self.read(blob, sample_ranges(file.size_bytes)).await;
             if sample.is_some_and(|bytes| BlobHash::of(&bytes) != file.sample) {
                 return None;
@@ -203,7 +205,7 @@ impl Matcher<'_> {
         }
     }
 
-    /// Whether `occupant` has the content of `file`. Content that cannot be compared is different.
+    /// Whether `occupant` has the content of `file`. Returns false if the two cannot be compared.
     async fn has_content(&self, occupant: &Video, file: Incoming) -> bool {
         if occupant.size_bytes != file.size_bytes {
             return false;

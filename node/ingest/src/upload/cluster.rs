@@ -29,7 +29,7 @@ pub struct Peers {
     /// Latest status report of every node.
     pub fleet: watch::Receiver<node_status::Table>,
     pub originals: Fetcher,
-    /// HTTP port of this node's web page.
+    /// HTTP port of this node's web UI.
     pub http_port: u16,
 }
 
@@ -82,8 +82,8 @@ impl Handle {
                 cpu_permille: load.unwrap_or(0),
                 is_closed: node.is_some_and(|node| node.draining || node.role == Role::Worker),
                 http_port: inner.peers.as_ref().map_or(0, |peers| peers.http_port),
-                // The client has not shown a token yet, and the contents of the library are not
-                // disclosed without one.
+                // The client has not authenticated yet, so do not disclose the contents of the
+                // library if accounts are required.
                 has_twin: !self.requires_account() && catalogue.has_original_of_size(size_bytes),
                 peers,
             }
@@ -100,7 +100,8 @@ impl Handle {
         })
     }
 
-    /// Whether an upload that has data on this node continues here and not on another node.
+    /// Whether this node, rather than another one, is responsible for an upload that has local
+    /// data.
     pub fn is_at_home(&self, upload: UploadId) -> bool {
         let catalogue = &self.inner().catalogue;
         catalogue.read(|all| {
@@ -154,7 +155,7 @@ impl Handle {
         heard.is_some_and(|vitals| now().since(vitals.at) < AWAY)
     }
 
-    /// Returns an error that names another node, if one is up and has the chunks of `open`.
+    /// Returns a redirect error if another node is up and has the chunks of `open`.
     pub(super) fn holder(&self, open: &Upload) -> Option<Error> {
         let catalogue = &self.inner().catalogue;
         let me = catalogue.node();

@@ -1,5 +1,4 @@
-//! Finishes an upload: verifies it, moves it into the blob store, and registers it in the
-//! catalogue.
+//! Finishes an upload: verifies it, moves it to the blob store and updates the catalogue.
 //!
 //! Every step is idempotent, so after a crash all of them are simply repeated.
 
@@ -17,7 +16,7 @@ use super::active_upload::ActiveUpload;
 use super::registry::{Handle, is_not_found};
 use super::session::{Record, Stage};
 
-/// Does the remaining steps of an upload whose chunks have all been received.
+/// Runs the remaining steps of an upload whose chunks have all been received.
 pub(super) async fn finish(
     handle: &Handle,
     live: &Arc<ActiveUpload>,
@@ -100,7 +99,8 @@ async fn adopt(handle: &Handle, live: &Arc<ActiveUpload>, hash: BlobHash) -> Res
             blobs.adopt(&from, &hash)?;
             shared.keep_chunk_hashes(&blobs, &hash);
         }
-        // Missing in both places: the file was removed by hand.
+        // Fails if the file is in neither the spool nor the blob store, i.e. it was removed
+        // manually.
         blobs.size(&hash)?;
         Ok(())
     })

@@ -1,10 +1,9 @@
-//! Moves an upload here from a node that is still up: its chunks are fetched from that node, and
-//! the client does not send them again.
+//! Moves an upload to this node by fetching its chunks from a node that is still up.
 //!
-//! The other node first lists the chunks that it has. They count as received from then on, so that
-//! the client sends only the rest, while this module fetches them one by one. If fetching fails,
-//! they are missing again. Meanwhile the catalogue names the other node as donor, which keeps that
-//! node from deleting its chunks.
+//! The other node first lists its chunks. They count as received from then on, so the client sends
+//! only the rest while this module fetches them one by one. If fetching fails, they count as
+//! missing again. During the transfer the catalogue records the other node as the donor, which
+//! keeps it from deleting its chunks.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -28,20 +27,20 @@ use super::active_upload::ActiveUpload;
 use super::registry::Handle;
 use super::session::Record;
 
-/// Time limit for the list of chunks. Short, because a client waits for it.
+/// Timeout for listing the chunks. It is short because a client is waiting.
 const LIST_WITHIN: Duration = Duration::from_secs(5);
-/// Time limit for one chunk.
+/// Timeout for fetching one chunk.
 const FETCH_WITHIN: Duration = Duration::from_secs(30);
 const FRAME_WITHIN: Duration = Duration::from_secs(10);
 
-/// Chunks fetched at once.
+/// Number of chunks fetched concurrently.
 const AT_ONCE: usize = 4;
 
-/// Attempts to fetch one chunk; the delay between them grows.
+/// Maximum attempts to fetch one chunk, with quadratic backoff between them.
 const ATTEMPTS: u32 = 5;
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// Time before a donor that failed is asked again.
+/// Cooldown before a donor that failed is tried again.
 const SPARED_FOR: Duration = Duration::from_secs(30);
 
 /// Progress of the transfer for one upload.
@@ -169,7 +168,8 @@ impl Handle {
             };
             let is_last = some.len() < LISTED_MAX;
             for (index, hash) in some {
-                // Indexes must ascend and lie within the file, so this loop ends.
+                // Indexes must be ascending and within the file, which guarantees that this loop
+                // ends.
                 let is_next = chunks.last().is_none_or(|&(last, _)| index > last);
                 if !is_next || index >= live.layout().chunks() {
                     return Err(Failed::Wrong);
@@ -246,7 +246,7 @@ impl Handle {
     ) -> Result<(), Failed> {
         let mut attempt = 1;
         loop {
-            // Fails if the upload was given up, finished or moved to another node meanwhile.
+            // Fails if the upload was aborted, finished or moved to another node in the meantime.
             self.find(live.upload())?;
             let once =
                 tokio::time::timeout(FETCH_WITHIN, self.fetch_once(live, donor, index, hash));
@@ -284,7 +284,7 @@ impl Handle {
         }
     }
 
-    /// Sends one request; returns the answer and the data that follows it.
+    /// Sends one request. Returns the response and the data that follows it.
     async fn ask(&self, donor: &Donor, request: Request) -> Result<(Answer, Vec<u8>), Failed> {
         let Some(peers) = &self.inner().peers else {
             return Err(Failed::Wrong);
@@ -301,7 +301,7 @@ impl Handle {
     }
 }
 
-/// Writes a chunk beside the current writer, unless it has been received meanwhile.
+/// Writes a chunk alongside the current writer, unless it was received in the meantime.
 async fn place(
     live: &Arc<ActiveUpload>,
     index: u32,

@@ -1,4 +1,4 @@
-//! Detects files that the cluster already has, so that they need not be sent again.
+//! Deduplication: detects files that the cluster already has, so that they need not be sent.
 
 use std::os::unix::fs::FileExt;
 use std::sync::Arc;
@@ -21,12 +21,12 @@ use super::Error;
 use super::card_identity::Incoming;
 use super::registry::Handle;
 
-/// Ranges of an original that are requested from another node at once.
+/// Number of ranges of an original that are requested from another node concurrently.
 const PARTS_AT_ONCE: usize = 8;
 
 impl Handle {
-    /// Creates a video from an original that the cluster already has, for a client that proves that
-    /// it has the file too.
+    /// Creates a video from an original that the cluster already has, if the client presents a
+    /// valid proof of possession.
     ///
     /// `secret` is known only to the two ends of the connection. Returns `None` both for an unknown
     /// hash and for a wrong proof, so that a client cannot tell which hashes exist.
@@ -38,7 +38,7 @@ impl Handle {
         known: &Known,
         secret: &[u8; 32],
     ) -> Result<Option<(VideoId, bool)>, Error> {
-        // The client has not shown a token yet. It will upload with `Open`, which carries one.
+        // This request is unauthenticated. The client falls back to `Open`, which carries a token.
         if self.requires_account() {
             return Ok(None);
         }
@@ -71,8 +71,8 @@ impl Handle {
             .await
     }
 
-    /// Whether the cluster has this original, and this node has no damaged copy: storing the file
-    /// again repairs that.
+    /// Whether the cluster has this original. Returns false if this node's copy is damaged, because
+    /// storing the file again repairs it.
     fn has_original(&self, hash: &BlobHash, size_bytes: u64) -> bool {
         let inner = self.inner();
         let exists = inner.catalogue.read(|catalogue| {
@@ -82,9 +82,10 @@ impl Handle {
         exists && !inner.blobs.is_damaged(hash)
     }
 
-    /// Returns the video of a file on this machine if the cluster has the original, and whether the
-    /// video was there before: under a name that has these bytes already it is that video, otherwise
-    /// a new one. `None` if the file has to be stored.
+    /// Finds or creates the video for an original that the cluster already has.
+    ///
+    /// A video with the same name and content is reused; otherwise a new one is created. Returns
+    /// the video and whether it already existed, or `None` if the file has to be stored.
     pub async fn adopt(
         &self,
         caller: Caller,
@@ -98,11 +99,11 @@ impl Handle {
         }
         let filename = display_name(filename, self.options().filename_chars as usize)?;
         let catalogue = &self.inner().catalogue;
-        // The catalogue compares names byte by byte, so take the spelling that it has.
+        // The catalogue compares names byte by byte, so use its spelling of the name.
         let filename = catalogue.read(|catalogue| {
             let alike = |video: &&Arc<Video>| is_same(&video.filename, &filename);
             let alike = catalogue.videos_of_blob(&blob).filter(alike);
-            // An equal name first.
+            // Prefer an exact match.
             let known = alike.max_by_key(|video| video.filename == filename);
             known.map_or_else(|| filename.clone(), |video| video.filename.clone())
         });
@@ -120,8 +121,8 @@ impl Handle {
         };
         if let Some(place) = place {
             match self.file(caller, Some(made), place).await {
-                // Every card of some cameras has the same small files, more than one record may be
-                // on.
+                // Some cameras write identical small files to every card, which can exceed the
+                // number of cards that one video can be on. Store a separate copy instead.
                 Err(Error::Catalogue(raft::Error::Rejected(Rejection::Limit { .. })))
                     if made != video =>
                 {

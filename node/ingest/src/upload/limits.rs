@@ -47,7 +47,7 @@ impl Handle {
         }
     }
 
-    /// Bytes on this disk that uploads may still use.
+    /// Bytes on this disk that are still available for uploads.
     pub(super) fn free_bytes(&self) -> Result<u64, Error> {
         let space = self.inner().blobs.space()?;
         let reserve_bytes = self.inner().options.reserve_bytes;
@@ -79,7 +79,8 @@ impl Handle {
             return Ok(());
         }
         match self.elsewhere(begin.size_bytes) {
-            // A QUIC client goes to the named node by itself, unless that node has sent it here.
+            // A QUIC client follows the redirect automatically, unless that node redirected it
+            // here.
             Some(node) if begin.key.is_some() && !begin.is_here && !node.address.is_empty() => {
                 Err(Error::Elsewhere {
                     node: node.name,
@@ -92,7 +93,7 @@ impl Handle {
         }
     }
 
-    /// The node with the most free space that takes uploads and has at least `size_bytes` free.
+    /// The node with the most free space that accepts uploads and has at least `size_bytes` free.
     fn elsewhere(&self, size_bytes: u64) -> Option<Node> {
         let fleet = self.inner().fleet.get()?.borrow().clone();
         let reserve_bytes = self.inner().options.reserve_bytes;
@@ -118,7 +119,8 @@ impl Handle {
         drop(self.inner().fleet.set(fleet));
     }
 
-    /// The hash that identifies the token of a client. That of an invalid secret belongs to no token.
+    /// The hash that identifies a client's token. For an invalid secret, returns a hash that
+    /// matches no token.
     pub(super) fn token_of(&self, secret: &Secret) -> BlobHash {
         let (hash, now) = (secret.hash(), self.inner().catalogue.now());
         let found =
@@ -126,7 +128,7 @@ impl Handle {
                 .catalogue
                 .read(|catalogue| match catalogue.authenticate(&hash, now) {
                     Some(token) => Some(token),
-                    // An expired secret must not lead to its token.
+                    // An expired secret must not resolve to its token.
                     None => catalogue
                         .api_token(&hash)
                         .map(|_| BlobHash::of(hash.as_bytes())),
@@ -134,14 +136,16 @@ impl Handle {
         found.unwrap_or(hash)
     }
 
-    /// Whether every upload needs an API token or a person.
+    /// Whether every upload needs an API token or a signed-in user.
     pub(super) fn requires_account(&self) -> bool {
         let inner = self.inner();
         inner.options.require_token || inner.catalogue.read(Catalog::has_people)
     }
 
-    /// Who asks for an upload over QUIC, and for which project. `None` for the library while nobody
-    /// has to sign in.
+    /// Resolves the caller and the target project of an upload over QUIC.
+    ///
+    /// Without a project, the upload goes to the caller's default project, or to the library if the
+    /// cluster has no users.
     pub(super) fn caller(
         &self,
         owner: Option<BlobHash>,

@@ -41,20 +41,20 @@ pub use cluster::Peers;
 pub use reconcile::Service;
 pub use registry::{Handle, Progress};
 
-/// Settings of the operator.
+/// Upload settings from the node's configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Options {
     /// Largest file that is accepted.
     pub size_max_bytes: u64,
     /// An upload without activity for this long is removed.
     pub expiry: Span,
-    /// Longer file names are cut to this many characters.
+    /// Longer file names are truncated to this many characters.
     pub filename_chars: u32,
     /// Free space that an upload must leave on the disk.
     pub reserve_bytes: u64,
     /// Number of nodes that must store a chunk before it is acknowledged: 1 or 2.
     pub copies: u8,
-    /// Web origins other than the node's own that may upload over tus, such as
+    /// CORS origins, besides the node's own, that can upload over tus, such as
     /// `https://review.example.org`.
     pub cors_origins: Vec<String>,
     /// Whether every upload needs an API token.
@@ -199,7 +199,7 @@ impl Error {
         let first = chars.next().map(|c| c.to_ascii_uppercase());
         let said: String = first.into_iter().chain(chars).collect();
         match self.code() {
-            // The reason says it all.
+            // The reason is sufficient, so no advice is appended.
             ErrorCode::Refused => format!("{said}."),
             code => format!("{said}. {}", code.advice()),
         }

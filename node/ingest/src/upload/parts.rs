@@ -21,7 +21,7 @@ use super::shape::{PARTS_MAX, Shape};
 use super::writer::{self, GrowthLimit};
 use super::{Error, finish, spool};
 
-/// Uploads on this node that are not registered in the catalogue.
+/// Maximum number of uploads on this node that are not registered in the catalogue.
 const PRIVATE_MAX: usize = 10_000;
 
 /// Bytes of a part read at once.
@@ -43,7 +43,7 @@ impl Handle {
         Ok(())
     }
 
-    /// How far an upload of unknown length may grow.
+    /// Returns the size limit for an upload of unknown length.
     ///
     /// # Errors
     /// The free space on disk cannot be read.
@@ -61,11 +61,11 @@ impl Handle {
         })
     }
 
-    /// Sets the length of an upload that was begun without one. The previous writer has stopped
+    /// Sets the length of an upload that was started without one. The previous writer has stopped
     /// when this returns.
     ///
     /// # Errors
-    /// The length is not possible, or the catalogue refuses the file.
+    /// The length is invalid, or the catalogue refuses the file.
     pub async fn measure(
         &self,
         caller: Caller,
@@ -73,8 +73,7 @@ impl Handle {
         size_bytes: u64,
     ) -> Result<Opened, Error> {
         let handle = self.clone();
-        // In a task of its own: it replaces the upload in memory, and must not be cancelled
-        // half-way.
+        // Spawn a task: this replaces the upload in memory and must not be cancelled halfway.
         let task =
             tokio::spawn(async move { handle.measure_now(caller, upload, size_bytes).await });
         task.await.unwrap_or(Err(Error::ShuttingDown))
@@ -129,8 +128,8 @@ impl Handle {
             shape: Shape::Whole,
             ..live.meta()
         };
-        // Catalogue first: the length on disk is still unknown, so a client that gets no answer
-        // sends the length again, and the catalogue accepts the repetition.
+        // Update the catalogue first. The length on disk is still unknown, so a client that gets no
+        // response sends the length again, and the command is idempotent.
         self.announce(caller, &meta).await?;
         live.close().await;
         let spool = self.inner().spool.clone();
@@ -189,7 +188,7 @@ impl Handle {
             size_bytes = size_bytes.saturating_add(meta.size_bytes);
         }
         if let Some(&Some(whole)) = joined.first() {
-            // The client repeats the request because it did not get the first answer.
+            // The client is retrying because it did not get the first response.
             let live = self.find(whole)?;
             if matches!(&live.meta().shape, Shape::Joined { parts: known } if *known == parts) {
                 return Ok(live);
@@ -268,7 +267,7 @@ impl Handle {
         task.await.unwrap_or(Err(Error::ShuttingDown))
     }
 
-    /// As [`Self::join`], but in the background, and only if no join of this file is running.
+    /// Like [`Self::join`], but in the background, and only if no join of this file is running.
     pub fn join_behind(&self, live: &Arc<ActiveUpload>) {
         if live.joining.try_lock().is_err() {
             return;
@@ -321,8 +320,8 @@ impl Handle {
         Ok(hash)
     }
 
-    /// Removes the parts of a file that is given up. They are unusable, since some of their bytes
-    /// have already moved into the file.
+    /// Removes the parts of an aborted file. They are unusable, since some of their bytes have
+    /// already moved into the file.
     pub(super) async fn remove_parts(&self, live: &ActiveUpload) -> Result<(), Error> {
         let meta = live.meta();
         let Shape::Joined { parts } = &meta.shape else {

@@ -25,19 +25,19 @@ use super::{Error, writer};
 use transport::stream::{read_frame, write_frame_at};
 use transport::{Handler, level};
 
-/// Time limit for a client to send its request, and to read the answer.
+/// Timeout for a client to send its request, and to read the response.
 const FRAME_DEADLINE: Duration = Duration::from_secs(30);
 
 /// Interval of progress messages while a file is verified.
 const VERIFYING_EVERY: Duration = Duration::from_millis(500);
 
-/// Uploads that one connection may have open; a client sends a few files in parallel.
+/// Maximum number of open uploads per connection; a client sends a few files in parallel.
 const UPLOADS_MAX: usize = 64;
 
-/// Files that one connection may look up by hash.
+/// Maximum number of lookups by hash per connection.
 const KNOWN_MAX: u32 = 10_000;
 
-/// Stream slices taken at once; each holds the data of one packet.
+/// Number of stream slices read at once; each holds the data of one packet.
 const PIECES_AT_ONCE: usize = 64;
 
 /// Accepts upload connections.
@@ -96,7 +96,7 @@ impl Handler for Server {
 struct Peer {
     handle: Handle,
     connection: Connection,
-    /// Uploads that this connection has opened, with its permission to write.
+    /// Uploads that this connection has opened, with their write tokens.
     uploads: Mutex<BTreeMap<UploadId, (Arc<ActiveUpload>, WriterToken)>>,
     /// Number of files looked up by hash.
     known: AtomicU32,

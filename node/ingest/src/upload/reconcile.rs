@@ -1,5 +1,7 @@
-//! Reconciles the spool with the catalogue: after a crash, when a video is deleted during its
-//! upload, and when an upload expires.
+//! Reconciles the spool with the catalogue.
+//!
+//! This cleans up after a crash, after a video is deleted during its upload, and after an upload
+//! expires.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -22,14 +24,14 @@ use super::registry::Handle;
 use super::session::Stage;
 use super::shape::Shape;
 
-/// Interval without a change in the catalogue; needed because uploads expire without an event.
+/// Polling interval while the catalogue does not change; uploads expire without an event.
 const TICK: Duration = Duration::from_mins(1);
 
 /// Minimum time between two runs, however often the catalogue changes.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// Interval of the search for idle uploads; one that is idle for one to two intervals has its files
-/// closed.
+/// Interval between scans for idle uploads. An upload's files are closed after it has been idle for
+/// one to two intervals.
 const REST: Duration = Duration::from_secs(5);
 
 /// Background task that reconciles uploads while the node runs.
@@ -89,8 +91,8 @@ impl Service {
     pub async fn reconcile(&self) -> Result<(), Error> {
         let inner = self.handle.inner();
         inner.catalogue.linearize().await?;
-        // List the local uploads first, then read the catalogue: an upload that is opened in
-        // between is in the second list only, and is looked up again before it is given up.
+        // List the local uploads first, then read the catalogue. An upload that is opened in
+        // between is only in the second list, and is looked up again before it is aborted.
         let here = self.handle.announced();
         let node = inner.catalogue.node();
         let (theirs, kept): (BTreeSet<UploadId>, BTreeSet<UploadId>) =
@@ -138,7 +140,8 @@ impl Service {
             }
         }
         for upload in theirs {
-            // Look again: an upload that was just being opened is registered by now.
+            // Check again: an upload that was being opened during the first listing is registered
+            // by now.
             if self.handle.find(upload).is_err() {
                 info!(%upload, "gave up an upload whose data is gone");
                 match self
@@ -146,7 +149,8 @@ impl Service {
                     .propose(Caller::Node, Command::AbortUpload { upload })
                     .await
                 {
-                    // It was finished or given up after the catalogue was read.
+                    // A rejection means that the upload was finished or aborted after the catalogue
+                    // was read.
                     Err(Error::Catalogue(coordinator::raft::Error::Rejected(_))) | Ok(()) => {}
                     Err(error) => return Err(error),
                 }
@@ -224,7 +228,8 @@ impl Service {
             if !shared.verify()?.is_empty() {
                 return Ok::<_, Error>(false);
             }
-            // A worker that reads the file could not go on with another one.
+            // Do not replace an intact copy: a worker that is reading it could not continue with a
+            // new file.
             if !blobs.contains(&blob) || blobs.is_damaged(&blob) {
                 blobs.adopt(&shared.folder().data_path(), &blob)?;
                 shared.keep_chunk_hashes(&blobs, &blob);

@@ -1,4 +1,4 @@
-//! Registry of all uploads on this node, by id and by file key; finishes uploads or gives them up.
+//! Registry of this node's uploads, by id and by file key; also finishes and aborts them.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
@@ -21,7 +21,7 @@ use super::session::{Meta, Session, Stage};
 use super::spool::Spool;
 use super::{Error, Options, finish};
 
-/// Files that are read back and verified at once.
+/// Number of files that are read back and verified concurrently.
 const VERIFIED_AT_ONCE: usize = 2;
 
 /// Progress of an upload.
@@ -44,7 +44,7 @@ pub struct Inner {
     pub(super) spool: Spool,
     pub(crate) blobs: blob::Store,
     pub(super) catalogue: coordinator::raft::Handle,
-    /// `None` on a node without others.
+    /// `None` on a standalone node.
     pub(super) peers: Option<Peers>,
     /// Latest disk reports of the nodes.
     pub(super) fleet: OnceLock<watch::Receiver<node_status::Table>>,
@@ -68,8 +68,8 @@ struct Uploads {
 #[derive(Debug)]
 struct Entry {
     live: Arc<ActiveUpload>,
-    /// Set once the catalogue has acknowledged the upload; before that, its absence there means
-    /// nothing.
+    /// Set once the catalogue has acknowledged the upload. Until then, the reconciler must not
+    /// treat its absence from the catalogue as a deletion.
     is_announced: bool,
 }
 
@@ -88,7 +88,7 @@ impl Handle {
         Self::open_among(None, options, spool, blobs, catalogue)
     }
 
-    /// As [`Self::open`], for a node in a cluster with others.
+    /// Like [`Self::open`], for a node with peers.
     ///
     /// # Errors
     /// The spool cannot be read.
@@ -173,7 +173,7 @@ impl Handle {
         task.await.unwrap_or(Err(Error::ShuttingDown))
     }
 
-    /// Gives an upload up: its data and its video are deleted when this returns.
+    /// Aborts an upload and deletes its data and its video.
     ///
     /// # Errors
     /// [`Error::NotFound`]; the catalogue or the disk fails.
@@ -210,15 +210,15 @@ impl Handle {
         self.find(upload).is_err() && catalogue.read(|catalogue| catalogue.upload(upload).is_some())
     }
 
-    /// API token whose quota the upload counts against, on whichever node it is, and whether the
-    /// upload is complete.
+    /// Returns the API token whose quota the upload counts against. The upload can be on any node,
+    /// and can be open or complete.
     ///
     /// # Errors
     /// [`Error::NotFound`].
     pub async fn owner_of(&self, upload: UploadId) -> Result<Option<BlobHash>, Error> {
         match self.known_owner(upload) {
-            // It may just have been opened on another node: absence from a stale replica of the
-            // catalogue proves nothing, and a client that gets "not found" starts over.
+            // The upload may just have been opened on another node. Confirm with a linearizable
+            // read, because a client that gets "not found" starts over.
             Err(Error::NotFound(_)) => {
                 self.inner.catalogue.linearize().await?;
                 self.known_owner(upload)
@@ -256,7 +256,7 @@ impl Handle {
             .collect()
     }
 
-    /// Uploads that only this node knows.
+    /// Uploads that are local to this node, i.e. not registered in the catalogue.
     pub(super) fn private(&self) -> Vec<Arc<ActiveUpload>> {
         let entries = self.uploads();
         let all = entries.by_id.values().map(|entry| Arc::clone(&entry.live));
@@ -308,7 +308,7 @@ impl Handle {
         is_announced: bool,
     ) -> Arc<ActiveUpload> {
         let (upload, key) = (meta.upload, meta.key);
-        // The web page shows only uploads that are in the catalogue.
+        // The web UI shows only uploads that are in the catalogue.
         let is_shown = !matches!(meta.stage, Stage::Finished(_)) && !meta.shape.is_private();
         // A weak reference: the handle owns the upload, so a strong one would form a cycle.
         let inner = Arc::downgrade(&self.inner);
@@ -353,7 +353,7 @@ impl Handle {
         });
     }
 
-    /// Makes an upload that had no key findable by this one.
+    /// Indexes an upload that had no key under `key`.
     pub(super) fn know_by(&self, key: FileKey, upload: UploadId) {
         self.uploads().by_key.insert(key, upload);
     }

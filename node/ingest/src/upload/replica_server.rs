@@ -1,5 +1,6 @@
-//! Serves `replicate` and `handover` of other nodes: stores replicas of their chunks, and sends
-//! chunks to the node to which an upload has moved.
+//! Serves chunk replication and handover requests from other nodes.
+//!
+//! It stores replicas of their chunks, and sends chunks to the node that an upload has moved to.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -116,8 +117,8 @@ impl PeerSession {
             return Err(Error::Superseded);
         }
         if from == 0 {
-            // Stop the local writer first: chunks that it still wrote would be acknowledged, but
-            // missing from the list.
+            // Stop the local writer first: any further chunks that it wrote would be acknowledged
+            // but missing from the list.
             live.take_over().await?;
             self.handle.forget_progress(upload);
         }
@@ -175,7 +176,7 @@ impl PeerSession {
         } else {
             let live = self.handle.copy_session(&open).await?;
             self.handle.mark_announced(upload);
-            // Replicated uploads make no progress of their own here.
+            // Only the node that holds an upload reports its progress.
             self.handle.forget_progress(upload);
             live
         };

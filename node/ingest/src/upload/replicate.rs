@@ -1,10 +1,10 @@
-//! Replicates chunks to a second node before they are acknowledged, so that the loss of one node
-//! does not force the client to send them again.
+//! Replicates chunks to a second node before they are acknowledged.
 //!
-//! The node that holds an upload chooses the second node, preferably of its own site, and names it
-//! in the catalogue. Every chunk is sent there while it is synced here. The second node keeps an
-//! ordinary session and resumes it when a client connects there. If the second node fails, it is
-//! replaced; if no other is available, the upload continues with one copy and reports so.
+//! If one node is lost, the client does not have to send them again. The node that holds an upload
+//! chooses the second node, preferably at its own site, and records it in the catalogue. Every
+//! chunk is sent there while it is synced here. The second node keeps an ordinary session and
+//! resumes it when a client connects there. If the second node fails, it is replaced; if no other
+//! is available, the upload continues with one copy and reports that to the client.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
@@ -30,20 +30,20 @@ use super::Error;
 use super::active_upload::{ActiveUpload, ChunkListener};
 use super::registry::{Handle, Inner};
 
-/// Time limit for one chunk; waiting longer for a slow node costs more than the replica is worth.
+/// Timeout for one chunk; waiting longer for a slow node costs more than the replica is worth.
 const COPY_WITHIN: Duration = Duration::from_secs(10);
 const FRAME_WITHIN: Duration = Duration::from_secs(10);
 
-/// Time before a node that failed as second node is chosen again.
+/// Cooldown before a node that failed can be chosen as the second node again.
 const SPARED_FOR: Duration = Duration::from_secs(30);
 
-/// Earlier chunks that are replicated at once after a second node was chosen.
+/// Number of earlier chunks that are backfilled concurrently after a second node is chosen.
 const BACKFILL_AT_ONCE: usize = 2;
 
 /// Bytes handed to a stream at once.
 const PIECE_BYTES: usize = 256 << 10;
 
-/// Largest answer in bytes.
+/// Maximum size of a response, in bytes.
 const ANSWER_MAX: usize = 4 << 10;
 
 /// Replicates the chunks of one upload.
@@ -143,7 +143,7 @@ impl Replicator {
         Some(chosen)
     }
 
-    /// Drops `second`; the next chunk chooses another node.
+    /// Marks `second` as failed, so that another node is chosen for the next chunk.
     async fn give_up(&self, inner: &Inner, live: &ActiveUpload, second: &SecondNode) {
         let mut state = self.state.lock().await;
         if state.at.as_ref() != Some(second) {
@@ -182,7 +182,7 @@ impl Replicator {
 }
 
 impl ChunkListener for Replicator {
-    /// Starts to replicate the chunk; `None` if replicas are off.
+    /// Starts replicating the chunk. Returns `None` if replication is disabled.
     fn written(
         self: Arc<Self>,
         live: &Arc<ActiveUpload>,
@@ -224,8 +224,8 @@ impl Handle {
     }
 }
 
-/// Chooses the second node: nodes of the same site first, since every chunk waits for it, then by a
-/// hash that spreads uploads over the nodes.
+/// Chooses the second node. Nodes at the same site come first, since every chunk waits for the
+/// replica. Among those, rendezvous hashing spreads the uploads.
 fn choose(
     handle: &Handle,
     live: &ActiveUpload,

@@ -49,7 +49,7 @@ impl Meta {
     }
 }
 
-/// Stage of an upload. Append only.
+/// Stage of an upload. Stored on disk, so new variants must be appended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum Stage {
@@ -61,7 +61,8 @@ pub enum Stage {
     Finished(BlobHash) = 2,
 }
 
-/// A change of a session. Append only: the spool's log stores the numbers.
+/// A change to a session. The chunk log stores the variant numbers, so new variants must be
+/// appended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Record {
     /// The chunk is on disk.
@@ -76,7 +77,7 @@ pub enum Record {
     Lost { index: u32 },
 }
 
-/// Which bytes of one upload have been received.
+/// Tracks which bytes of one upload have been received.
 #[derive(Debug, Clone)]
 pub struct Session {
     layout: Layout,
@@ -111,7 +112,7 @@ impl Session {
         }
     }
 
-    /// Applies `record`; returns false and changes nothing if it is impossible for this file.
+    /// Applies `record`. Returns false and changes nothing if it is invalid for this file.
     pub fn apply(&mut self, record: Record) -> bool {
         match record {
             Record::Chunk { index, hash } => {
@@ -160,7 +161,7 @@ impl Session {
         wanted
     }
 
-    /// Counts promised chunks that did not arrive as missing again.
+    /// Marks promised chunks that did not arrive as missing again.
     pub fn break_promises(&mut self) {
         if let Some((&first, _)) = self.promised.first_key_value() {
             self.promised.clear();
@@ -223,7 +224,8 @@ impl Session {
         self.layout.chunks().saturating_sub(there)
     }
 
-    /// Received bytes without a gap from the start: the offset of an upload that is sent in order.
+    /// Number of contiguous bytes received from the start, which is the offset of an in-order
+    /// upload.
     pub fn offset(&self) -> u64 {
         let whole = self
             .layout
@@ -232,7 +234,7 @@ impl Session {
         whole + self.tail.map_or(0, |tail| u64::from(tail.length))
     }
 
-    /// As [`Self::offset`], but without chunks that are still on another node.
+    /// Like [`Self::offset`], but without chunks that are still on another node.
     pub fn readable_bytes(&self) -> u64 {
         match self.promised.first_key_value() {
             Some((&first, _)) => self.layout.offset(first).min(self.offset()),

@@ -1,5 +1,7 @@
-//! Pure: kinds of uploads: a file of known length, one whose length is set later, a part of a file,
-//! and a file joined from parts.
+//! Pure: the kinds of upload.
+//!
+//! An upload is a file of known length, a file whose length is set later, a part of a file, or a
+//! file joined from parts.
 
 #![deny(
     clippy::disallowed_methods,
@@ -11,10 +13,10 @@ use bincode::{Decode, Encode};
 use protocol::id::UploadId;
 use protocol::upload::{FILE_SIZE_MAX, Layout};
 
-/// Most parts of one file.
+/// Maximum number of parts of one file.
 pub const PARTS_MAX: usize = 256;
 
-/// Kind of an upload. Append only.
+/// Kind of an upload. Stored on disk, so new variants must be appended.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum Shape {
@@ -34,8 +36,8 @@ pub enum Shape {
 }
 
 impl Shape {
-    /// Whether only this node knows the upload. Files are registered in the catalogue once their
-    /// length is known, parts never.
+    /// Whether the upload is local to this node. Files are registered in the catalogue once their
+    /// length is known; parts never are.
     pub const fn is_private(&self) -> bool {
         matches!(self, Self::Unmeasured | Self::Part { .. })
     }
@@ -54,8 +56,8 @@ impl Shape {
     }
 
     /// How the file is divided into chunks. A private upload uses the layout of the largest
-    /// possible file: its chunk hashes then are valid for any longer file that it becomes, except
-    /// for a file of a single chunk.
+    /// possible file, so that its chunk hashes stay valid for any final length of more than one
+    /// chunk.
     pub const fn layout(&self, size_bytes: u64) -> Option<Layout> {
         if self.is_private() {
             Layout::new(FILE_SIZE_MAX)

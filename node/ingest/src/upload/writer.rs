@@ -1,8 +1,8 @@
-//! Writes bytes from the network into the spool: hashed and written as they arrive, recorded once a
-//! chunk is complete.
+//! Writes bytes from the network into the spool.
 //!
-//! A writer uses one or two buffers of the pool in `buffers`, never a whole chunk, and none while
-//! it waits for its sender.
+//! Bytes are hashed and written as they arrive, and recorded once a chunk is complete. A writer
+//! holds one or two buffers from the pool, never a whole chunk, and none while it waits for its
+//! sender.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -21,18 +21,17 @@ use super::buffers::{Buffer, PAUSE_MAX};
 use super::session::Record;
 use super::{Error, spool};
 
-/// Complete chunks of one in-order upload that may wait for the disk while the next is received.
-/// A sync is expensive whatever its size, so several chunks share one.
+/// Maximum number of complete chunks of one in-order upload that are queued for the disk while the
+/// next is received. A sync is expensive regardless of its size, so several chunks share one.
 const COMMITS_AHEAD_MAX: usize = 16;
 
 /// A sender that sends nothing for this long counts as disconnected, even if its socket stays open.
 const SILENCE_MAX: Duration = Duration::from_mins(1);
 
-/// Permission to write, held by every operation that is still running: a new writer waits until the
-/// last of them has ended.
+/// Guard held by every running write operation. A new writer waits until all of them are dropped.
 type WritePermit = Arc<OwnedRwLockReadGuard<()>>;
 
-/// Writes one chunk. Its bytes count only after a commit.
+/// Writes one chunk. Its bytes count as received only after a commit.
 ///
 /// The next buffer is filled while the previous one is hashed and written.
 #[derive(Debug)]
@@ -41,7 +40,8 @@ pub struct ChunkWriter {
     index: u32,
     /// Bytes of the chunk that are hashed and written, or queued for it.
     written: u32,
-    /// `None` while a task is hashing. Boxed: it has two kilobytes and moves between tasks.
+    /// `None` while a task is hashing. Boxed because it is two kilobytes large and moves between
+    /// tasks.
     hasher: Option<Box<ChunkHasher>>,
     buffer: Option<Buffer>,
     /// Task that hashes and writes the previous buffer.
@@ -157,7 +157,7 @@ impl ChunkWriter {
 }
 
 /// Receives chunk `index` from `bytes` and makes it durable. Returns the number of nodes that have
-/// it. Browsers announce no hash.
+/// it. `announced` is optional because browsers send no hash.
 ///
 /// # Errors
 /// [`Error::ChunkMismatch`] if the bytes do not match the announced hash; nothing is recorded then.
@@ -216,11 +216,11 @@ where
     Ok(())
 }
 
-/// Limit and check of an in-order transfer.
+/// Parameters of an in-order transfer: start offset, size limit and optional check.
 #[derive(Debug)]
 pub struct Append {
     pub offset: u64,
-    /// How far the upload may grow while its length is unknown.
+    /// Size limit while the upload's length is unknown.
     pub room: GrowthLimit,
     /// Bytes are recorded only after this check has succeeded.
     pub check: Option<Box<dyn Check>>,
@@ -235,7 +235,7 @@ pub enum GrowthLimit {
     Disk { free_bytes: u64, end: u64 },
 }
 
-/// Checks bytes as they arrive, such as against a checksum of the request.
+/// Verifies bytes as they arrive, for example against the checksum in a request.
 pub trait Check: Send + std::fmt::Debug {
     fn update(&mut self, bytes: &[u8]);
 
@@ -244,10 +244,10 @@ pub trait Check: Send + std::fmt::Debug {
     fn finish(&mut self) -> Result<(), Error>;
 }
 
-/// As [`append_with`], for an upload of known length.
+/// Like [`append_with`], for an upload of known length.
 ///
 /// # Errors
-/// As there.
+/// See [`append_with`].
 pub async fn append<S, E>(
     live: &Arc<ActiveUpload>,
     ticket: &WriterToken,

@@ -16,7 +16,7 @@ use super::known::Known;
 use super::{Service, folder};
 use crate::upload::card_identity::History;
 
-/// How long after a card's files were moved away further files count as the rest of the same copy.
+/// After a card's files are moved away, new files within this time count as part of the same copy.
 const CONTINUED_WITHIN: Span = Span::from_secs(3600);
 
 /// The card of a folder, with the files from which it was identified.
@@ -89,7 +89,7 @@ impl Service {
     }
 }
 
-/// What the journal says about the card in `folder`, which now contains `files`.
+/// Collects the journal's information about the card in `folder`, which now contains `files`.
 fn history(
     folder: &Path,
     files: &BTreeMap<PathBuf, Look>,

@@ -1,4 +1,4 @@
-//! File access for a watched folder: finds open writers, and moves taken files away.
+//! File access for a watched folder: finds open writers, and moves imported files away.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -71,7 +71,7 @@ pub fn put_away(path: &Path) -> io::Result<PathBuf> {
         } else {
             folder.join(fitted(&format!("{number}-{stem}"), ending))
         };
-        // A hard link first: unlike a rename, it never replaces an existing file.
+        // Try a hard link first: unlike a rename, it never replaces an existing file.
         match fs::hard_link(path, &target) {
             Ok(()) => {
                 fs::remove_file(path)?;
@@ -89,8 +89,8 @@ pub fn put_away(path: &Path) -> io::Result<PathBuf> {
     Err(io::Error::other("too many files have this name"))
 }
 
-/// Whether `part` is an unfinished copy of `whole`: its bytes are the same where they are not still
-/// zero. Programs that copy reserve the whole size first, or write the end before the middle.
+/// Whether `part` is an unfinished copy of `whole`, i.e. all its non-zero bytes match. Zeros are
+/// ignored because some copy tools preallocate the file or write the end before the middle.
 ///
 /// # Errors
 /// One of the files cannot be read.

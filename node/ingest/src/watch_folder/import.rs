@@ -1,5 +1,6 @@
-//! Takes one file of a watched folder: finds its video by its content, or copies it into the
-//! cluster.
+//! Imports one file from a watched folder.
+//!
+//! The file is matched to an existing video by content, or else copied into the cluster.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -37,30 +38,31 @@ const READ_BYTES: usize = 1 << 20;
 /// Bytes that are hashed before a pause.
 const HASHED_BYTES: u64 = 64 << 20;
 
-/// A file that is ready to be taken.
+/// A file that is ready to be imported.
 #[derive(Debug)]
 pub(super) struct Ready {
-    /// Relative to the watched folder.
+    /// Path relative to the watched folder.
     pub(super) path: PathBuf,
-    /// The whole path.
+    /// Full path.
     pub(super) whole: PathBuf,
     pub(super) look: Look,
-    /// Its entry in a media hash list.
+    /// The file's entry in a checksum file (MHL).
     pub(super) wanted: Option<Wanted>,
     pub(super) place: Option<Place>,
-    /// Whether a file of this size was taken, or is in the library: the content may be the same.
+    /// Whether a file of this size was imported before or is in the library, so that this one may
+    /// be a duplicate.
     pub(super) may_be_known: bool,
 }
 
-/// A file that is in the library.
+/// Result of importing a file.
 #[derive(Debug)]
 pub(super) struct Taken {
     pub(super) content: BlobHash,
     pub(super) video: Option<VideoId>,
     pub(super) card: Option<CardId>,
-    /// Whether the video was made from this file just now.
+    /// Whether this import created the video.
     pub(super) is_new: bool,
-    /// The path from which it was moved.
+    /// The file's previous path, if it was moved.
     pub(super) from: Option<PathBuf>,
 }
 
@@ -72,7 +74,8 @@ impl Service {
             || catalogue.read(|all| all.has_original_of_size(look.size_bytes))
     }
 
-    /// Returns the video of a file, which is read only once if its content is new.
+    /// Finds or creates the video of a file. A file that cannot be a duplicate is not hashed in
+    /// advance.
     async fn take(
         &self,
         known: &Known,
@@ -83,7 +86,8 @@ impl Service {
             path, look, place, ..
         } = file;
         let card = place.as_ref().map(|place| place.card);
-        // Cards have sidecars in common, so a known one may have to be added to another card.
+        // Different cards can have identical sidecars, so a known one may have to be added to
+        // another card.
         let is_sidecar = place.as_ref().is_some_and(|at| !is_recording(&at.path));
         let is_filed = |before: &known::File| !is_sidecar || before.card == card;
         let mut content = None;
@@ -146,8 +150,8 @@ impl Service {
         })
     }
 
-    /// Like `take`, and gives the video of a new file the tags of the folder. Until that has
-    /// worked, the file counts as not imported.
+    /// Imports a file and applies the folder's tags to its video if the file is new. The file
+    /// counts as imported only once both have succeeded.
     pub(super) async fn take_and_tag(
         &self,
         known: &Known,
@@ -230,8 +234,8 @@ impl Service {
         Ok((live.video(), content))
     }
 
-    /// Removes the video that was made of the unfinished copy `half` of a file, now that the whole
-    /// file is there.
+    /// Moves the video imported from the unfinished copy `half` to the trash, now that the complete
+    /// file has been imported. Warns instead if that video is in use.
     pub(super) async fn replace_half(&self, path: &Path, half: &known::File, whole: BlobHash) {
         let (Some(video), Some(content)) = (half.video, half.content) else {
             return;
@@ -249,7 +253,7 @@ impl Service {
             );
             folder::is_unfinished_copy(&half, &whole).ok()
         };
-        // Without both originals on this node nothing is certain.
+        // Keep the video unless both originals are on this node and confirm an unfinished copy.
         if blocking(compare).await != Some(true) {
             return;
         }
@@ -304,7 +308,7 @@ async fn check_unchanged(file: Arc<File>, look: Look) -> Result<(), Error> {
     Err(Error::Gone("the file changed while it was read".to_owned()))
 }
 
-/// Hash of a file. With `is_paced` it takes twice as long, to leave the disk to other work.
+/// Hashes a file. `is_paced` throttles it to half speed, to leave disk bandwidth for other work.
 async fn hash(path: &Path, look: Look, is_paced: bool) -> Result<BlobHash, Error> {
     let path = path.to_owned();
     let file = blocking(move || File::open(path))

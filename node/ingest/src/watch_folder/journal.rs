@@ -1,8 +1,8 @@
-//! The journal of a watched folder: which files were taken, so that a restart takes nothing twice.
+//! Journal of the files imported from a watched folder, so that none is imported twice.
 //!
-//! It has one line of JSON for each change; the newest line of a path counts. Before it, programs of
-//! level 1 kept a list of paths and attributes, which is still written for them while the cluster has
-//! that level.
+//! Each change is one line of JSON, and the last line for a path wins. Versions at format level 1
+//! use a legacy list of paths and attributes instead, which is also written while the cluster is at
+//! that format level.
 
 use std::ffi::OsString;
 use std::fs::{self, File as Disk};
@@ -20,19 +20,18 @@ use super::known::{Change, File, Known};
 /// Largest journal that is read.
 const BYTES_MAX: u64 = 1 << 30;
 
-/// Lines for each file above which the journal is written anew when it is opened.
+/// The journal is compacted on opening if it has more than this many lines per file.
 const LINES_MAX: usize = 4;
 
-/// Size up to which files are put into the list for programs of level 1, which must fit into one
-/// record.
+/// Size limit of the legacy list for format level 1, which must fit into one record.
 const OLD_BYTES_MAX: usize = codec::RECORD_MAX - 1024;
 
-/// The journal on disk, and what it says.
+/// The journal file and its replayed state.
 #[derive(Debug)]
 pub struct Journal {
     log: Disk,
     known: Known,
-    /// Path of the list for programs of level 1; `None` once it is removed.
+    /// Path of the legacy list for format level 1; `None` once it is removed.
     old: Option<PathBuf>,
     is_old_outdated: bool,
 }
@@ -43,7 +42,7 @@ struct Line {
     file: Option<File>,
 }
 
-/// A path, which need not be text.
+/// A path, which need not be valid UTF-8.
 #[derive(Serialize, Deserialize)]
 #[serde(untagged)]
 enum Name {
@@ -51,7 +50,7 @@ enum Name {
     Bytes(Vec<u8>),
 }
 
-/// An entry of the list for programs of level 1.
+/// An entry of the legacy list for format level 1.
 #[derive(Encode, Decode)]
 struct OldEntry {
     path: String,
@@ -59,7 +58,7 @@ struct OldEntry {
 }
 
 impl Journal {
-    /// Opens the journal beside `old`, the path of the list for programs of level 1.
+    /// Opens the journal next to `old`, the path of the legacy list for format level 1.
     ///
     /// # Errors
     /// The journal exists but cannot be read: stopping is better than importing files again.
@@ -75,7 +74,7 @@ impl Journal {
             let path = path.into();
             known.apply(Change { path, file });
         }
-        // A program of level 1 may have run in between.
+        // Merge the legacy list: an older version may have run since the journal was written.
         let mut is_changed = false;
         for OldEntry { path, look } in old_entries(&old)? {
             let path = PathBuf::from(path);
@@ -117,7 +116,7 @@ impl Journal {
     /// Records changes on disk.
     ///
     /// # Errors
-    /// The disk fails. The changes hold until the next restart.
+    /// The disk fails. The changes still apply in memory until the next restart.
     pub fn record(&mut self, changes: Vec<Change>) -> io::Result<()> {
         if changes.is_empty() {
             return Ok(());
@@ -134,13 +133,14 @@ impl Journal {
         let end = self.log.metadata()?.len();
         let stored = (self.log.write_all(&lines)).and_then(|()| self.log.sync_data());
         if stored.is_err() {
-            // Half a line would make the next one unreadable.
+            // Truncate: a partial line would make the next one unreadable.
             self.log.set_len(end)?;
         }
         stored
     }
 
-    /// Writes the list for programs of level 1, or removes it once none can open this data folder.
+    /// Writes the legacy list for format level 1, or removes it once older versions can no longer
+    /// open this data folder.
     ///
     /// # Errors
     /// The disk fails.
@@ -170,7 +170,8 @@ impl Journal {
                 path: path.to_string_lossy().into_owned(),
                 look: file.look,
             })
-            // The newest ones, if there are too many: length, size, time and inode.
+            // Keep the newest entries that fit. The constants are the maximum encoded sizes of the
+            // path length, size, time and inode.
             .take_while(|entry| {
                 size_bytes += entry.path.len() + 9 + 9 + 17 + 9;
                 size_bytes < OLD_BYTES_MAX
@@ -295,7 +296,7 @@ mod tests {
     fn programs_of_the_first_level_read_and_write_their_own_list() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("journal");
-        // Level 1, one entry: its path, size, time and inode.
+        // Format level 1, one entry: its path, size, time and inode.
         let old = [1, 1, 1, b'a', 5, 13, 3];
         fs::write(&path, old).unwrap();
         let mut journal = Journal::open(path.clone()).unwrap();
@@ -309,7 +310,7 @@ mod tests {
         journal.record(change("a", Some(same))).unwrap();
         journal.write_old(true).unwrap();
         assert_eq!(fs::read(&path).unwrap(), old);
-        // More than fit into one record: the newest are kept.
+        // If the entries do not fit into one record, the newest are kept.
         let many = (0..4000).map(|number| Change {
             path: format!("{number:0300}").into(),
             file: Some(file(1)),

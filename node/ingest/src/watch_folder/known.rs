@@ -1,8 +1,8 @@
-//! Pure: remembers the files that were taken from a watched folder, and follows them when they are
-//! moved or get new attributes.
+//! Pure: tracks files imported from a watched folder across moves and attribute changes.
 //!
-//! A file is known by its content. Its path and attributes only save reading it again: a share that
-//! is mounted again has other inodes, and a copy or a backup may bring other times.
+//! A file is identified by its content. Its path and attributes only serve to avoid reading it
+//! again: a remounted share has different inodes, and a copy or a restored backup can have
+//! different timestamps.
 
 #![deny(
     clippy::disallowed_methods,
@@ -20,33 +20,33 @@ use serde::{Deserialize, Serialize};
 
 /// How long a file is remembered after it was removed from the folder.
 const GONE_KEPT: Span = Span::from_secs(30 * 86_400);
-/// Most removed files that are remembered.
+/// Maximum number of removed files that are remembered.
 const GONE_MAX: usize = 20_000;
 
-/// A file that was taken.
+/// An imported file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct File {
     pub look: Look,
-    /// Hash of its content; `None` if an older version took it, like the video.
+    /// Content hash. This and `video` are `None` if an older version imported the file.
     pub content: Option<BlobHash>,
     pub video: Option<VideoId>,
     /// The card that it belongs to.
     pub card: Option<CardId>,
-    /// When it was removed from the folder, while other files stayed.
+    /// When the file was removed from the folder. Not set if all files disappeared at once.
     pub gone_since: Option<Timestamp>,
-    /// Where it was moved once it was taken.
+    /// Where the file was moved after its import.
     #[serde(default)]
     pub aside: Option<PathBuf>,
 }
 
-/// A changed entry; without a file it is dropped.
+/// A change to the entry for `path`; a `file` of `None` deletes the entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Change {
     pub path: PathBuf,
     pub file: Option<File>,
 }
 
-/// The files that were taken, by path.
+/// The imported files, by path.
 #[derive(Debug, Default)]
 pub struct Known {
     files: BTreeMap<PathBuf, File>,
@@ -72,7 +72,7 @@ impl Known {
         self.files.get(path)
     }
 
-    /// Whether this file was taken and is unchanged.
+    /// Whether this file was imported and is unchanged.
     pub fn has(&self, path: &Path, look: &Look) -> bool {
         let file = self.files.get(path);
         file.is_some_and(|file| file.look == *look && file.gone_since.is_none())
@@ -86,11 +86,12 @@ impl Known {
             .filter_map(|(_, path)| Some((path.as_path(), self.files.get(path)?)))
     }
 
-    /// Compares the files with a listing of the folder: follows those that were moved or whose inode
-    /// is new, and notes those that were removed. A removed file that comes back is the same one only
-    /// if its video `exists`.
+    /// Compares the known files with a listing of the folder and returns the changes: files that
+    /// were moved, have a new inode, or were removed. A removed file that reappears counts as the
+    /// same file only if its video `exists`.
     ///
-    /// If none of the files is left, the share is away rather than all of its files removed.
+    /// If none of the files is left, the share is assumed to be unmounted, and nothing is marked as
+    /// removed.
     pub fn listed(
         &self,
         all: &BTreeMap<PathBuf, Look>,
@@ -108,8 +109,8 @@ impl Known {
             if before.is_some_and(|file| file.look == *look && file.gone_since.is_none()) {
                 continue;
             }
-            // The path counts more than the inode: files of one size and time, such as the sidecars of
-            // a card, may have got each other's inodes.
+            // The path takes precedence over the inode: files with the same size and time, such as
+            // the sidecars of a card, may have swapped inodes.
             let back = before.filter(|file| file.look.is_like(look) && is_valid(file));
             let moved = if back.is_none() {
                 displaced.get(look).copied()
@@ -159,8 +160,8 @@ impl Known {
         changes.into_iter().map(change).collect()
     }
 
-    /// The file with this content that a user has moved to `path`: one that is no longer at its own
-    /// path.
+    /// Finds the known file that was moved to `path`: one that has this content and is no longer at
+    /// its recorded path.
     pub fn moved_to<'a>(
         &'a self,
         path: &Path,
@@ -191,7 +192,7 @@ mod tests {
         VideoId::derived(Timestamp::default(), number, 0)
     }
 
-    /// Files `a`, `b` and `card/c`, each with the number of its size, inode and video.
+    /// Files `a`, `b` and `card/c`, which use 1, 2 and 3 as their size, inode and video number.
     fn known() -> (Known, BTreeMap<PathBuf, Look>) {
         let (mut known, mut all) = (Known::default(), BTreeMap::new());
         for (number, path) in (1..).zip(["a", "b", "card/c"]) {

@@ -40,18 +40,18 @@ use tracing::{info, warn};
 use super::upload::Error;
 use crate::upload::registry::Handle;
 
-/// Time for files that may be known already, before the folder is polled again: new ones come
-/// first.
+/// Time budget per poll for possible duplicates, so that they do not delay new files.
 const KNOWN_WITHIN: Duration = Duration::from_secs(10);
 
 /// How long a file that was moved away is watched for more data from a writer on another machine.
 const ASIDE_WATCHED: Span = Span::from_secs(3600);
 
-/// Delay before a failed file is tried again. It doubles with each failure, up to one day.
+/// Initial backoff before a failed file is retried. It doubles with each failure, up to about 17
+/// hours.
 const RETRY_MIN: Span = Span::from_secs(60);
 const RETRY_DOUBLINGS_MAX: u32 = 10;
 
-/// Most problems that the status keeps.
+/// Maximum number of problems kept in the status.
 const PROBLEMS_MAX: usize = 20;
 
 /// Settings of one watched folder.
@@ -63,15 +63,15 @@ pub struct Options {
     pub rescan: Duration,
     pub cards: bool,
     pub put_away: bool,
-    /// Name of the project of the videos; the library if there is none.
+    /// Name of the project to import into; `None` means the library.
     pub project: Option<String>,
-    /// Tags of the videos.
+    /// Tags to apply to imported videos.
     pub tags: Vec<String>,
     /// Path of the journal of imported files.
     pub journal: PathBuf,
 }
 
-/// Status of a watched folder, for the web page and the command line.
+/// Status of a watched folder, for the web UI and the CLI.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Status {
     pub path: String,
@@ -94,12 +94,12 @@ pub struct Service {
     deliveries: Deliveries,
     /// The folders that are cards; `None` until the first of their files is ready.
     cards: BTreeMap<PathBuf, Option<Identified>>,
-    /// Skipped files that were reported.
+    /// Skipped files that have already been logged.
     skipped: BTreeMap<PathBuf, Reason>,
-    /// Files that failed: their attributes at that time, number of attempts, and time of the next
-    /// one.
+    /// Files whose import failed: their attributes at that time, the number of attempts, and the
+    /// time of the next retry.
     failed: BTreeMap<PathBuf, (Look, u32, Timestamp)>,
-    /// The node, in the project of the folder; set before each poll.
+    /// This node, acting in the folder's project. Set before each poll.
     caller: Caller,
 }
 
@@ -304,10 +304,11 @@ impl Service {
         self.write_old(journal);
     }
 
-    /// Follows files that were moved within the folder, and takes back those that were moved away
-    /// before they were complete.
+    /// Tracks files that were moved within the folder, and moves imported files back into it if
+    /// they were still being written.
     async fn follow(&self, journal: &mut Journal, all: &BTreeMap<PathBuf, Look>, now: Timestamp) {
-        // Where taken files are moved away, every file in the folder was put there on purpose.
+        // If imported files are moved away, a file that reappears was put there deliberately and is
+        // imported again.
         let exists = |video| !self.options.put_away && self.exists(video);
         let changes = journal.known().listed(all, now, exists);
         self.record(journal, changes);

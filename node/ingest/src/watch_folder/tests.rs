@@ -1,5 +1,6 @@
-//! Tests of watched folders with a real folder, spool and catalogue; the time is passed in, so no
-//! test waits.
+//! Tests of watched folders with a real folder, spool and catalogue.
+//!
+//! The time is passed in, so no test has to wait.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -88,8 +89,8 @@ impl World {
         std::fs::write(path, content).unwrap();
     }
 
-    /// Writes the file anew, as a backup or another mount gives it: other inode, perhaps other
-    /// times.
+    /// Simulates a restore or a remount: gives the file a new inode and, optionally, a new
+    /// modification time.
     fn renew(&self, name: &str, modified_secs: Option<u64>) {
         let (path, copy) = (self.path(name), self.dir.path().join("copy"));
         let modified = std::fs::metadata(&path).unwrap().modified().unwrap();
@@ -102,7 +103,8 @@ impl World {
         std::fs::rename(copy, path).unwrap();
     }
 
-    /// Starts a node after `limits.upload_expiry`: the finished uploads are forgotten.
+    /// Starts a node as if `limits.upload_expiry` had passed, so that finished uploads are
+    /// forgotten.
     fn start_later(&self, change: impl FnOnce(&mut Options)) -> Node {
         std::fs::remove_dir_all(self.dir.path().join("spool")).unwrap();
         self.start(change)
@@ -142,7 +144,7 @@ impl World {
 }
 
 impl Node {
-    /// Polls until a file that lies there since `second` is stable.
+    /// Polls until a file that appeared at `second` is stable.
     async fn settle(&mut self, second: i64) {
         self.look(second).await;
         self.look(second + 10).await;
@@ -195,7 +197,7 @@ async fn videos_get_the_tags_of_their_folder_once() {
     let mut node = world.start(tagged);
     world.write("a.mov", "half\0\0");
     node.settle(0).await;
-    // The unfinished copy has only tags of the folder, so nobody uses it.
+    // The video of the unfinished copy has only the folder's tags, so it counts as unused.
     world.write("a.mov", "half a");
     node.settle(100).await;
     let tags = || {
@@ -418,7 +420,7 @@ async fn files_are_known_by_their_content() {
     let left = ["1.mov", "3.mov"];
     assert_eq!(world.videos(), left);
 
-    // The share is away for a while, and comes back with other inodes.
+    // The share is unmounted for a while, and comes back with different inodes.
     let (root, aside) = (world.path(""), world.dir.path().join("aside"));
     std::fs::rename(&root, &aside).unwrap();
     std::fs::create_dir(&root).unwrap();
@@ -435,14 +437,14 @@ async fn files_are_known_by_their_content() {
         (left.map(str::to_owned).to_vec(), 0)
     );
 
-    // A backup brings other times too.
+    // Restoring a backup also changes the modification times.
     for name in ["A/1.mov", "A/2.mov"] {
         world.renew(name, Some(1_000_000));
     }
     node.settle(3000).await;
     assert_eq!(world.videos(), left);
 
-    // A renamed folder, at once or with other times.
+    // Rename a folder, then move a file and change its modification time as well.
     std::fs::rename(world.path("A"), world.path("C")).unwrap();
     node.settle(4000).await;
     std::fs::rename(world.path("B/3.mov"), world.path("C/4.mov")).unwrap();
@@ -465,7 +467,7 @@ async fn a_copy_is_the_same_video_unless_it_has_another_name() {
     let mut node = world.start_later(|_| {});
     node.settle(100).await;
     assert_eq!(world.videos(), ["a.mov", "again.mov"]);
-    // Whoever removes the file and its video, and copies the file again, wants it back.
+    // A file that is copied in again after it and its video were deleted is imported again.
     std::fs::remove_file(world.path("again.mov")).unwrap();
     world.delete("again.mov").await;
     node.look(200).await;
@@ -486,7 +488,7 @@ async fn a_whole_copy_replaces_its_half() {
     node.settle(100).await;
     assert_eq!(world.videos(), ["other.mov", "other.mov", "slow.mov"]);
 
-    // Where files are moved away, the writer goes on in the moved file.
+    // If imported files are moved away, the writer keeps writing to the moved file.
     let world = World::new();
     let mut node = world.start(|options| options.put_away = true);
     world.write("slow.mov", "half");

@@ -40,7 +40,7 @@ pub struct Folder {
 struct Open {
     data: Option<Arc<File>>,
     log: Option<Arc<Log>>,
-    /// Used since the last call of `rest`.
+    /// Whether the files were used since the last call to `close_idle`.
     is_used: bool,
     /// The data has moved into the blob store, or is about to, and must not be opened here again.
     is_adopted: bool,
@@ -98,7 +98,7 @@ impl Folder {
             .map_err(Error::io("cannot sync", &self.dir))
     }
 
-    /// Writes `bytes` at `offset` of the data file. They count only after a commit.
+    /// Writes `bytes` at `offset` of the data file. They count as received only after a commit.
     ///
     /// # Errors
     /// The disk fails, or the file has moved into the blob store.
@@ -109,7 +109,7 @@ impl Folder {
             .map_err(Error::io("cannot write", &self.dir))
     }
 
-    /// Reserves disk space for `range`, which may lie beyond the end of the file.
+    /// Reserves disk space for `range`, which can extend beyond the end of the file.
     ///
     /// # Errors
     /// [`Error::NoSpace`]; the disk fails.
@@ -150,8 +150,8 @@ impl Folder {
         Ok(bytes)
     }
 
-    /// Frees the disk space of the first `length` bytes, which read as zeros afterwards. Has no
-    /// effect on file systems without support for it.
+    /// Punches a hole over the first `length` bytes to free their disk space; they read as zeros
+    /// afterwards. Has no effect on file systems without hole punching.
     pub fn give_back(&self, length: u64) {
         let flags = FallocateFlags::PUNCH_HOLE | FallocateFlags::KEEP_SIZE;
         if length > 0
@@ -178,10 +178,10 @@ impl Folder {
     }
 
     /// Syncs the data first, then appends and syncs the records that refer to it. When this
-    /// returns, the records may be acknowledged.
+    /// returns, the records can be acknowledged.
     ///
     /// # Errors
-    /// The disk fails. What is on disk is then unknown until the folder is loaded again.
+    /// The disk fails. The state on disk is then unknown until the folder is loaded again.
     pub fn commit(&self, records: &[Record]) -> Result<(), Error> {
         self.data()?
             .sync_data()

@@ -17,7 +17,7 @@ use crate::upload::session::Record;
 /// Magic number with the format version.
 const MAGIC: &[u8; 8] = b"RMCHUNK1";
 
-/// Kind, index, length, hash, checksum.
+/// Size of a record: kind, index, length, hash and checksum.
 const RECORD_BYTES: usize = 1 + 4 + 4 + 32 + 4;
 
 /// Chunk log of one upload, open for appending.

@@ -1,9 +1,8 @@
-//! On-disk storage of unfinished uploads, with the files `data`, `chunks` and `session` in one
-//! folder per upload.
+//! On-disk storage of unfinished uploads, one folder per upload.
 //!
-//! `data` is the uploaded file, with disk space reserved for all of it. `chunks` logs the received
-//! chunks; see `log`. `session` holds the metadata and the stage of completion, and is replaced by
-//! rename.
+//! Each folder has three files. `data` is the uploaded file, with disk space reserved for all of
+//! it. `chunks` logs the received chunks. `session` holds the metadata and the stage of completion,
+//! and is replaced by an atomic rename.
 
 mod folder;
 mod log;
@@ -159,7 +158,7 @@ fn fill(dir: &Path, meta: &Meta) -> Result<(), Error> {
         Shape::Whole | Shape::Part { .. } if meta.size_bytes > 0 => {
             folder::reserve(&data, &path, FallocateFlags::empty(), 0..meta.size_bytes)?;
         }
-        // Reserved step by step, because the final length is unknown.
+        // Space is reserved incrementally, because the final length is unknown.
         Shape::Whole | Shape::Part { .. } | Shape::Unmeasured => {}
     }
     data.sync_all().map_err(Error::io("cannot sync", &path))?;
@@ -198,8 +197,8 @@ fn load(dir: &Path) -> Result<(Meta, Session, Folder), Error> {
     })?;
     let layout = meta.layout().ok_or(Error::Size { path })?;
 
-    // Moved into the blob store, or about to be: the store makes a file read-only before it moves
-    // it.
+    // A missing or read-only data file has moved into the blob store, or is about to: the store
+    // makes a file read-only before moving it.
     let path = dir.join("data");
     let whole_bytes = match fs::metadata(&path) {
         Ok(found) if meta.stage == Stage::Receiving || !found.permissions().readonly() => {

@@ -17,7 +17,7 @@ fn place(path: &str) -> Place {
 }
 
 /// Regression: cameras write the same small file into several folders, and the uploads of two such
-/// files took over each other endlessly.
+/// files kept superseding each other.
 #[tokio::test]
 async fn equal_files_of_a_card_have_separate_uploads() {
     let world = World::new();
@@ -68,8 +68,8 @@ async fn equal_files_of_a_card_have_separate_uploads() {
     node.stop().await;
 }
 
-/// Uploads a folder as the card `A001`, and returns the id of the card that was asked for. A released
-/// client uses a key of its own instead of asking the node.
+/// Uploads a folder as the card `A001`, and returns the requested card id. `is_released` simulates
+/// an older, released client, which chooses its own key instead of asking the node.
 async fn upload_card(node: &Node, files: &[(&str, &str)], is_released: bool) -> CardId {
     let dir = tempfile::tempdir().unwrap();
     let sampled = files.iter().map(|(path, content)| {

@@ -26,7 +26,8 @@ fn report(node: NodeId) -> Vitals {
     }
 }
 
-/// Regression: `nodes remove` was refused until uploads that had arrived since were copied.
+/// Regression: a draining node kept accepting uploads, which blocked `nodes remove` until they were
+/// copied.
 #[tokio::test]
 async fn a_draining_node_refuses_new_uploads_and_finishes_current_ones() {
     let world = World::new();
@@ -80,7 +81,7 @@ async fn a_draining_node_refuses_new_uploads_and_finishes_current_ones() {
         sentence.contains("send the file to node \"n2\""),
         "{sentence}"
     );
-    // A QUIC client goes to the other node by itself, unless that node has sent it here.
+    // A QUIC client is redirected to the other node, unless that node redirected it here.
     let hash = ChunkHash::from_bytes([0; 32]);
     let by_key = |is_here| Begin {
         key: Some(FileKey::new("after.mov", 5, now(), &hash, &hash)),

@@ -1,5 +1,6 @@
-//! Tests of whole uploads in one process, with a real QUIC endpoint, spool and store. The catalogue
-//! is in memory, but outlives the node as a durable one would.
+//! End-to-end upload tests in one process, with a real QUIC endpoint, spool and store.
+//!
+//! The catalogue is in memory, but outlives the node as a durable one would.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -286,7 +287,7 @@ async fn a_second_upload_of_the_same_file_sends_nothing() {
     let first = node.upload(&path).await.unwrap();
     let second = node.upload(&path).await.unwrap();
     assert_eq!((second.video, second.was_there), (first.video, true));
-    // Also after a restart, and until the video is deleted.
+    // The same holds after a restart, until the video is deleted.
     node.stop().await;
     let node = world.start();
     assert!(node.upload(&path).await.unwrap().was_there);
@@ -785,9 +786,9 @@ async fn chunks_with_a_wrong_hash_are_refused_and_the_upload_continues() {
     node.stop().await;
 }
 
-/// Benchmark, not a test: prints the upload speed on this machine. `cargo test --release -p
-/// reelmesh
-/// --lib -- --ignored --nocapture loopback_speed`
+/// Benchmark, not a test: prints the upload speed on this machine.
+///
+/// Run it with `cargo test --release -p reelmesh --lib -- --ignored --nocapture loopback_speed`.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "a measurement"]
 async fn loopback_speed() {

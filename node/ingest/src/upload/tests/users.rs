@@ -1,4 +1,4 @@
-//! Tests of uploads over QUIC once there are people.
+//! Tests of uploads over QUIC in a cluster with user accounts.
 
 use catalog::Command;
 use catalog::access::caller::Caller;
@@ -19,7 +19,7 @@ impl World {
         self.catalogue.propose(Caller::Node, command).await.unwrap();
     }
 
-    /// Adds an editor of a project of their own, who is signed in.
+    /// Adds a signed-in user with the editor role in a project of their own.
     async fn editor(&self, number: u8) -> Secret {
         let at = Timestamp::from_millis(1);
         let person = PersonId::derived(at, number.into(), 1);
@@ -111,7 +111,7 @@ async fn nobody_goes_on_with_the_upload_of_somebody_else() {
     assert_ne!(second.video, third.video);
     assert_eq!(open(ana).await.upload, first.upload, "her own one");
 
-    // A finished one is no reason to skip the file either.
+    // Another user's finished upload does not let the client skip the file either.
     let upload = async |secret| {
         let source = source(&path, Some(secret));
         let sent = upload_client::upload(
