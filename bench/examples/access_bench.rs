@@ -1,5 +1,7 @@
-//! How long a page of the library takes over HTTP for somebody who sees only some projects, out of 100 000
-//! videos in 100 projects, beside an administrator who sees all: `access_bench [VIDEOS]`.
+//! Benchmarks listing videos over HTTP with restricted project access.
+//!
+//! It compares tokens that can see only some projects with an administrator's, by default with 100
+//! 000 videos in 100 projects. Usage: `access_bench [VIDEOS]`.
 
 #![allow(clippy::print_stdout, reason = "that is what it is for")]
 
@@ -32,7 +34,7 @@ use tokio::net::{TcpListener, TcpStream};
 
 const ME: NodeId = NodeId(1);
 const PROJECTS: u64 = 100;
-/// Pages asked for per line.
+/// Number of page requests per row of output.
 const PAGES: usize = 2000;
 const QUERIES: [&str; 4] = [
     "limit=50",
@@ -52,7 +54,7 @@ fn project(number: u64) -> ProjectId {
     ProjectId::derived(Timestamp::from_millis(1), number, 1)
 }
 
-/// A secret that sees the first `projects` projects.
+/// The secret of the token that has access to the first `projects` projects.
 fn secret(projects: u64) -> Secret {
     let mut bytes = [1; 32];
     bytes[..8].copy_from_slice(&projects.to_be_bytes());

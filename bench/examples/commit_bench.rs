@@ -1,4 +1,4 @@
-//! Commits per second through a node alone, for one and for 64 proposers at a time.
+//! Benchmarks commits per second on a single node, with 1 and 64 concurrent proposers.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -18,8 +18,8 @@ fn now() -> Timestamp {
     Timestamp::from_millis(millis.ok().and_then(|m| i64::try_from(m).ok()).unwrap_or(0))
 }
 
-/// Proposes until the time is up; how long each commit took. The catalogue refuses the command,
-/// which costs the log the same.
+/// Proposes commands until `end`, and returns the latency of each commit. The catalogue rejects the
+/// command, but it costs as much to log as an accepted one.
 async fn propose(handle: Handle, end: Instant) -> Vec<Duration> {
     let video = VideoId::derived(Timestamp::default(), 0, 0);
     let mut took = Vec::new();

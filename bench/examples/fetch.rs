@@ -1,8 +1,9 @@
-//! Fetches one URL again and again over HTTP/2 or HTTP/3 and says how often it could.
+//! Load generator that repeatedly fetches one URL over HTTP/2 or HTTP/3.
 //!
-//! `fetch h2|h3 URL CONNECTIONS SECONDS CERTIFICATE`: each connection has one request under way, as
-//! a player has; both protocols are measured by this one program, since no ready-made one speaks
-//! both. `CERTIFICATE` is the server's, as PEM, which it trusts.
+//! Usage: `fetch h2|h3 URL CONNECTIONS SECONDS CERTIFICATE`. It prints the request rate and
+//! latency. Each connection has one request in flight, like a player. `CERTIFICATE` is the server
+//! certificate to trust, in PEM format. This tool exists because no off-the-shelf one supports both
+//! protocols.
 
 #![expect(clippy::print_stdout, reason = "a line of JSON is its result")]
 
@@ -25,13 +26,13 @@ use socket2::{Domain, Protocol, Socket, Type};
 use tokio::sync::Barrier;
 use tokio_rustls::TlsConnector;
 
-/// What a browser grants as well: a segment never waits for it.
+/// Flow control window. Like a browser's, it is large enough never to stall a segment.
 const WINDOW_BYTES: u32 = 8 << 20;
 
-/// What Chromium asks of the kernel for a QUIC socket.
+/// The receive buffer size that Chromium requests for a QUIC socket.
 const RECEIVE_BUFFER_BYTES: usize = 1 << 20;
 
-/// Requests before the clock starts, on each connection.
+/// Number of warm-up requests on each connection before the measurement starts.
 const WARM: usize = 3;
 
 #[derive(Debug, Clone)]
@@ -42,7 +43,7 @@ struct Target {
     tls: ClientConfig,
 }
 
-/// How long each request took, and how many bytes came.
+/// The latency of each request, and the total bytes received.
 #[derive(Debug, Default)]
 struct Tally {
     took: Vec<Duration>,
@@ -67,7 +68,7 @@ async fn main() -> anyhow::Result<()> {
             _ => tokio::spawn(http3(target, start, stop)),
         });
     }
-    // A connection that fails would leave the others waiting.
+    // Use a timeout, because a failed connection would leave the others waiting at the barrier.
     tokio::time::timeout(Duration::from_mins(1), start.wait())
         .await
         .context("not every connection came to be")?;
@@ -164,8 +165,8 @@ async fn http2(
     Ok(tally)
 }
 
-/// A socket for one viewer, with room for a burst, as browsers ask for, and datagrams as large as
-/// the path has them: TCP uses all of it too.
+/// Creates the endpoint for one viewer. Its receive buffer absorbs bursts, like a browser's, and
+/// datagrams can use the full path MTU, as TCP does.
 fn endpoint() -> anyhow::Result<quinn::Endpoint> {
     let socket = Socket::new(Domain::IPV4, Type::DGRAM, Some(Protocol::UDP))?;
     socket.set_recv_buffer_size(RECEIVE_BUFFER_BYTES)?;

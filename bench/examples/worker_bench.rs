@@ -1,8 +1,8 @@
-//! Does one task of a media worker in this process and prints how long it took, as JSON.
+//! Runs one media worker task in this process and prints its timings as JSON.
 //!
 //! - `worker_bench stills FILE`: posters in three sizes, each as JPEG and as WebP
-//! - `worker_bench ladder FILE`: a ladder of one small rung
-//! - `worker_bench cells FILE`: the same with its small pictures for scrubbing
+//! - `worker_bench ladder FILE`: a ladder with one small rendition
+//! - `worker_bench cells FILE`: the same ladder with its scrubbing thumbnails
 
 use std::path::Path;
 use std::time::Instant;
@@ -14,7 +14,7 @@ use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::worker::{Encoder, LadderTask, Output, Request, StillsTask, Task};
 
-/// The longest time between two key pictures of the small rung.
+/// Maximum keyframe interval of the small rendition.
 const GOP_MS: u64 = 2000;
 const SEGMENT_MS: u64 = 4000;
 

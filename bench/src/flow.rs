@@ -1,5 +1,7 @@
-//! Both ends of a flow, each a process of its own in its namespace: QUIC as uploads use it, and
-//! TCP with a named congestion control.
+//! The sender and receiver of a flow, each a separate process in its network namespace.
+//!
+//! A flow is either QUIC, configured as for uploads, or TCP with a given congestion control
+//! algorithm.
 
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -17,18 +19,19 @@ use socket2::{Domain, Socket, Type};
 
 use crate::link::FAR;
 
-/// Says where the receiver listens, unless it is the far end of the link.
+/// Environment variable that overrides the receiver's address, which defaults to the far end of the
+/// link.
 pub(crate) const FAR_VARIABLE: &str = "LINKS_FAR";
 
 const TCP_PORT: u16 = 5_000;
 const QUIC_PORT: u16 = 5_001;
 
-/// As the upload client has it.
+/// These values match the upload client's.
 const STREAMS: usize = 12;
 const CHUNK_BYTES: usize = 4 << 20;
 const PIECE_BYTES: usize = 512 << 10;
 
-/// Receives one flow of TCP or QUIC for `seconds`, and prints what arrived.
+/// Receives one TCP or QUIC flow for `seconds`, and prints the number of bytes received.
 pub(crate) fn receive(kind: &str, seconds: u64, keys: &Path) -> anyhow::Result<()> {
     let length = Duration::from_secs(seconds);
     let bytes = if kind == "quic" {
@@ -40,7 +43,7 @@ pub(crate) fn receive(kind: &str, seconds: u64, keys: &Path) -> anyhow::Result<(
     Ok(())
 }
 
-/// Sends one flow for `seconds`, and prints what it cost.
+/// Sends one flow for `seconds`. For QUIC, prints the packets sent and lost, and the MTU.
 pub(crate) fn send(kind: &str, seconds: u64, keys: &Path) -> anyhow::Result<()> {
     let length = Duration::from_secs(seconds);
     if kind == "quic" {
@@ -49,7 +52,7 @@ pub(crate) fn send(kind: &str, seconds: u64, keys: &Path) -> anyhow::Result<()> 
     send_tcp(kind, length)
 }
 
-/// Where the receiver listens.
+/// The address that the receiver listens on.
 fn far() -> String {
     std::env::var(FAR_VARIABLE).unwrap_or_else(|_| FAR.to_owned())
 }
@@ -114,7 +117,7 @@ async fn receive_quic(length: Duration, keys: &Path) -> anyhow::Result<u64> {
                     let length = chunk.bytes.len() as u64;
                     bytes.fetch_add(length, Ordering::Relaxed);
                 }
-                // The acknowledgement of a chunk.
+                // Acknowledge the chunk.
                 drop(send.write_all(b"1").await);
             });
         }
@@ -142,11 +145,11 @@ async fn send_quic(length: Duration, keys: &Path) -> anyhow::Result<()> {
                 let Ok((mut send, mut receive)) = connection.open_bi().await else {
                     return;
                 };
-                // The head of the file first, so not all chunks end at once.
+                // Prioritise earlier chunks, so that the chunks do not all finish at once.
                 drop(send.set_priority(-number.fetch_add(1, Ordering::Relaxed)));
                 let mut left = chunk.clone();
                 while !left.is_empty() {
-                    // A copy, as each piece of a real file is memory of its own.
+                    // Copy the piece, because each piece of a real file has its own allocation.
                     let piece = left.split_to(PIECE_BYTES.min(left.len()));
                     if send.write_chunk(Bytes::from(piece.to_vec())).await.is_err() {
                         return;
@@ -169,7 +172,7 @@ async fn send_quic(length: Duration, keys: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Tells the parent that a sender may come.
+/// Tells the parent that the receiver is listening, so that it can start the sender.
 fn ready() {
     println!("ready");
     drop(std::io::stdout().flush());

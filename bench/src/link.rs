@@ -1,5 +1,7 @@
-//! A link in userspace: two TUN devices in two network namespaces, and threads that carry packets
-//! between them with a rate, a delay, a buffer and loss. Kernels without netem can do this too.
+//! A userspace link emulator, which also works on kernels without netem.
+//!
+//! Threads forward packets between two TUN devices in two network namespaces, with a configurable
+//! rate, delay, buffer size and loss.
 
 use std::collections::VecDeque;
 use std::fs::File;
@@ -21,33 +23,33 @@ pub(crate) const FAR_NAMESPACE: &str = "rm-links-far";
 
 const MTU: u32 = 1_500;
 
-/// Packets read before those that are due are written.
+/// Maximum number of packets to read before writing those that are due.
 const BATCH: usize = 64;
 
-/// What the link is like.
+/// Parameters of the emulated link.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Profile {
     pub(crate) name: &'static str,
     pub(crate) mbit: u64,
     pub(crate) rtt: Duration,
-    /// Bytes that wait at the bottleneck.
+    /// Size of the bottleneck buffer, in bytes.
     pub(crate) buffer: u64,
-    /// Packets lost in both directions, in thousandths.
+    /// Packet loss rate in each direction, in thousandths.
     pub(crate) loss: u64,
-    /// Mean number lost in a row.
+    /// Mean length of a loss burst, in packets.
     pub(crate) burst: u64,
 }
 
-/// What one direction has carried.
+/// Packet counters for one direction.
 #[derive(Debug, Default)]
 pub(crate) struct Counts {
     pub(crate) sent: AtomicU64,
     pub(crate) lost: AtomicU64,
-    /// Found no room in the buffer.
+    /// Packets dropped because the buffer was full.
     pub(crate) dropped: AtomicU64,
 }
 
-/// A running link; it ends when dropped.
+/// A running link, torn down when dropped.
 pub(crate) struct Link {
     pub(crate) forth: Arc<Counts>,
     stop: Arc<AtomicBool>,
@@ -55,7 +57,7 @@ pub(crate) struct Link {
 }
 
 impl Link {
-    /// Makes both namespaces anew and joins them.
+    /// Recreates both namespaces and connects them.
     pub(crate) fn open(profile: Profile) -> anyhow::Result<Self> {
         remove();
         for namespace in [NEAR_NAMESPACE, FAR_NAMESPACE] {
@@ -116,7 +118,7 @@ pub(crate) fn run(words: &[&str]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A TUN device in `namespace`, open here.
+/// Creates a TUN device in `namespace`, and returns its file for use in this process.
 #[expect(unsafe_code, reason = "no safe wrapper has this ioctl and setns")]
 fn device(namespace: &'static str, address: &'static str) -> anyhow::Result<File> {
     let made = std::thread::spawn(move || {
@@ -129,13 +131,13 @@ fn device(namespace: &'static str, address: &'static str) -> anyhow::Result<File
             .write(true)
             .open("/dev/net/tun")
             .context("cannot open /dev/net/tun")?;
-        // SAFETY: plain integers and arrays of them; zeros are valid.
+        // SAFETY: `ifreq` is plain C data, for which all zeros is a valid value.
         let mut request: libc::ifreq = unsafe { std::mem::zeroed() };
         for (at, byte) in b"tun0".iter().enumerate() {
             request.ifr_name[at] = libc::c_char::try_from(*byte)?;
         }
         request.ifr_ifru.ifru_flags = libc::c_short::try_from(libc::IFF_TUN | libc::IFF_NO_PI)?;
-        // SAFETY: the request lives through the call and has the shape that it asks for.
+        // SAFETY: `request` outlives the call and has the type that `TUNSETIFF` expects.
         let result = unsafe { libc::ioctl(device.as_raw_fd(), libc::TUNSETIFF, &raw mut request) };
         ensure!(
             result == 0,
@@ -176,7 +178,7 @@ fn device(namespace: &'static str, address: &'static str) -> anyhow::Result<File
     Ok(device)
 }
 
-/// One direction.
+/// Forwards packets in one direction.
 struct Pump {
     from: File,
     to: File,
@@ -210,7 +212,7 @@ impl Pump {
             let now = Instant::now();
             while under_way.front().is_some_and(|(due, _)| *due <= now) {
                 if let Some((_, packet)) = under_way.pop_front() {
-                    // A full device loses it, as a router would.
+                    // If the device's queue is full, the packet is dropped, as by a router.
                     drop(self.to.write(&packet));
                     self.counts.sent.fetch_add(1, Ordering::Relaxed);
                     spare.push(packet);
@@ -224,7 +226,7 @@ impl Pump {
         }
     }
 
-    /// When a packet arrives that comes now; none if it is lost.
+    /// Returns the delivery time of a packet that enters the link now, or `None` if it is lost.
     fn admit(&mut self, length: usize, free_at: &mut Instant) -> Option<Instant> {
         let now = Instant::now();
         let lost = self.draws_loss();
@@ -243,7 +245,8 @@ impl Pump {
         Some(*free_at + self.profile.rtt / 2)
     }
 
-    /// Gilbert and Elliott's model: two states, all is lost in one of them.
+    /// Decides whether a packet is lost, using the Gilbert-Elliott model: two states, in one of
+    /// which every packet is lost.
     fn draws_loss(&mut self) -> bool {
         self.seed ^= self.seed << 13;
         self.seed ^= self.seed >> 7;
@@ -272,14 +275,14 @@ impl Pump {
             events: libc::POLLIN,
             revents: 0,
         };
-        // SAFETY: both structs live through the call.
+        // SAFETY: both structs outlive the call.
         unsafe { libc::ppoll(&raw mut poll, 1, &raw const time, std::ptr::null()) };
     }
 }
 
-/// The kernel may otherwise be 50 microseconds late with every wake-up.
+/// Reduces the timer slack, which by default can delay every wake-up by 50 microseconds.
 #[expect(unsafe_code, reason = "the standard library has no prctl")]
 fn precise_timers() {
-    // SAFETY: plain integers.
+    // SAFETY: the arguments are plain integers.
     unsafe { libc::prctl(libc::PR_SET_TIMERSLACK, 1_000) };
 }

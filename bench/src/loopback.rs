@@ -1,5 +1,6 @@
-//! What the whole program does on loopback, beside bare QUIC in the same run: hash, fsync and
-//! acknowledgement included.
+//! Benchmarks complete uploads on loopback against bare QUIC in the same run.
+//!
+//! The upload figures include hashing, fsync and acknowledgement.
 
 use std::fs::{self, File};
 use std::io::{Read, Write};
@@ -14,25 +15,26 @@ use crate::{Flow, inside};
 
 const FILE_BYTES: u64 = 1 << 30;
 const SMALL_BYTES: u64 = 10_000_000;
-/// How often each is measured; the median is shown.
+/// Number of runs of each measurement; the median is reported.
 const TIMES: usize = 3;
 const BARE_SECONDS: u64 = 4;
 
-/// Memory that is touched before an upload, at most: many times what it takes.
+/// Maximum amount of memory to pre-fault before an upload; many times more than the upload needs.
 const WARM_MAX: usize = 8 << 30;
 
-/// Uploads at once, and the bytes of each.
+/// Number of concurrent uploads, and the size of each.
 const CROWD: u64 = 200;
 const CROWD_BYTES: u64 = 12 << 20;
 
-/// Measures `program` at the datagram size of the Internet and at the largest it uses.
+/// Benchmarks `program` with a typical Internet datagram size and with the largest that it
+/// supports.
 pub(crate) fn measure(program: &Path, keys: &Path) -> anyhow::Result<()> {
     let work = tempfile::tempdir_in(".")?;
     let large = work.path().join("large.bin");
     let small = work.path().join("small.bin");
     noise(&large, FILE_BYTES)?;
     noise(&small, SMALL_BYTES)?;
-    // 28 bytes of the kernel's are headers of IP and UDP.
+    // The MTU includes 28 bytes of IP and UDP headers.
     for (name, mtu) in [("1452", "1480"), ("6500", "65536")] {
         drop(
             Command::new("ip")
@@ -66,7 +68,8 @@ pub(crate) fn measure(program: &Path, keys: &Path) -> anyhow::Result<()> {
         let node = Node::start(program, work.path())?;
         let mut number = 0;
         let whole = median(|| {
-            // Another file each time: one that the node had before is put beside the old one.
+            // Change the file for each run, so that the node does not treat it as a duplicate of
+            // the previous one.
             number += 1;
             File::options()
                 .write(true)
@@ -106,7 +109,7 @@ pub(crate) fn measure(program: &Path, keys: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The node's memory during many uploads at once.
+/// Measures the node's memory use during many concurrent uploads.
 fn crowd(node: &Node, work: &Path) -> anyhow::Result<()> {
     let before = node.memory("VmRSS")?;
     let mut clients = Vec::new();
@@ -134,7 +137,7 @@ fn crowd(node: &Node, work: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A node in the namespace; it ends when dropped.
+/// A node running in the namespace, killed when dropped.
 struct Node {
     child: Child,
     program: PathBuf,
@@ -184,7 +187,7 @@ impl Node {
         command
     }
 
-    /// Wall time of a whole call, start of the process included.
+    /// Uploads a file with the CLI. Returns the wall time, including process start-up.
     fn upload(&self, path: &Path) -> anyhow::Result<Duration> {
         let start = Instant::now();
         let status = self.command(path).status()?;
@@ -192,7 +195,7 @@ impl Node {
         Ok(start.elapsed())
     }
 
-    /// Deletes all videos, so that the same file is a new one.
+    /// Deletes all videos, so that the next upload of the same file is not deduplicated.
     fn forget(&self) -> anyhow::Result<()> {
         let mut list = inside(NEAR_NAMESPACE, &self.program);
         let list = list.args(["ls", "--json", "--to", URL]).output()?;
@@ -206,7 +209,7 @@ impl Node {
         Ok(())
     }
 
-    /// A line of the kernel's about the process, in megabytes.
+    /// Reads a memory field from the process's `status` file in `/proc`, in megabytes.
     fn memory(&self, what: &str) -> anyhow::Result<u64> {
         let status = fs::read_to_string(format!("/proc/{}/status", self.child.id()))?;
         let line = status.lines().find_map(|line| line.strip_prefix(what));
@@ -223,8 +226,8 @@ impl Drop for Node {
     }
 }
 
-/// Has memory for the file at hand. The host of a virtual machine gives it when it is first touched,
-/// and takes it back soon: on one, filling memory went at a seventh of its speed the first time.
+/// Pre-faults memory for the upload. A hypervisor backs guest memory on first touch and reclaims it
+/// soon afterwards; on one virtual machine, the first fill ran at a seventh of the normal speed.
 fn warm() {
     let free = memory_free().unwrap_or_default();
     let mut memory = vec![0_u8; (free / 2).min(WARM_MAX)];
@@ -234,7 +237,7 @@ fn warm() {
     std::hint::black_box(&memory);
 }
 
-/// In bytes.
+/// Free memory in bytes.
 fn memory_free() -> Option<usize> {
     let told = fs::read_to_string("/proc/meminfo").ok()?;
     let line = told
@@ -253,7 +256,7 @@ fn median(mut measure: impl FnMut() -> anyhow::Result<u64>) -> anyhow::Result<u6
     Ok(values[TIMES / 2])
 }
 
-/// A file that cannot be compressed and is in the page cache afterwards.
+/// Writes a file of incompressible random bytes, which stays in the page cache.
 fn noise(path: &Path, bytes: u64) -> anyhow::Result<()> {
     let mut from = File::open("/dev/urandom")?.take(bytes);
     let mut to = File::create(path)?;

@@ -1,8 +1,8 @@
-//! Measures what uploads get from a link, beside TCP with CUBIC and with BBR in the same run.
+//! Benchmarks upload throughput on emulated links against TCP with CUBIC and with BBR.
 //!
-//! `links [PROFILE]` as root prints the table, `links loopback PROGRAM` what the program does where
-//! only the two processors limit it; the links are emulated in userspace between two
-//! network namespaces that it makes and removes.
+//! Run it as root. `links [PROFILE]` prints the comparison table. The links are emulated in
+//! userspace between two network namespaces, which the benchmark creates and removes.
+//! `links loopback PROGRAM` benchmarks the binary on loopback, where only the CPU limits it.
 
 #![expect(clippy::print_stdout, reason = "a table is its result")]
 
@@ -21,7 +21,7 @@ use serde_json::Value;
 
 use link::{FAR_NAMESPACE, Link, NEAR_NAMESPACE, Profile};
 
-/// How long one flow is measured, alone and beside another.
+/// Duration of a measurement with one flow, and with two competing flows.
 const SECONDS: u64 = 10;
 const SECONDS_SHARED: u64 = 30;
 
@@ -30,7 +30,7 @@ const fn profile(name: &'static str, mbit: u64, rtt_ms: u64) -> Profile {
         name,
         mbit,
         rtt: Duration::from_millis(rtt_ms),
-        // As much as is under way: a bandwidth-delay product.
+        // One bandwidth-delay product.
         buffer: mbit * 125 * rtt_ms,
         loss: 0,
         burst: 1,
@@ -129,7 +129,7 @@ fn table(wanted: &str) -> anyhow::Result<()> {
     shared(wanted, keys.path())
 }
 
-/// What a TCP flow keeps beside one of ours.
+/// Measures fairness: the share of the link that a TCP flow keeps next to a QUIC upload.
 fn shared(wanted: &str, keys: &Path) -> anyhow::Result<()> {
     let profile = profile("50 ms, clean, shared", 200, 50);
     if !profile.name.contains(wanted) {
@@ -215,7 +215,7 @@ impl Flow {
         })
     }
 
-    /// Bytes that arrived, and what the sender says.
+    /// Waits for both ends. Returns the bytes received and the sender's statistics.
     fn finish(mut self) -> anyhow::Result<(u64, Value)> {
         let mut line = String::new();
         self.receiver_says.read_line(&mut line)?;

@@ -1,5 +1,6 @@
-//! Tests of the reference configuration, which must equal the defaults, and of a cluster started
-//! from a file.
+//! Tests of the reference configuration and of a cluster started from a file.
+//!
+//! The reference configuration must equal the defaults.
 
 use std::path::Path;
 

@@ -1,7 +1,7 @@
-//! Clients beside the cluster, in a process of their own as etcd's are, that ask its leader.
+//! Benchmark clients that send writes to the leader from a separate process, as etcd's do.
 //!
-//! They do what a node does for those who ask it: what they want at the same moment goes to the
-//! leader together, each change numbered, so that it would be carried out once if asked again.
+//! They behave like a node that forwards requests: concurrent writes go to the leader in one batch,
+//! and each has a request id, so that a retry would be applied only once.
 
 use std::collections::VecDeque;
 use std::path::Path;
@@ -25,12 +25,12 @@ use crate::stats::Figure;
 use crate::{member, story};
 
 pub(crate) const NAME: &str = "client";
-/// Longest wait for an answer.
+/// Timeout for a response.
 const WITHIN: Duration = Duration::from_secs(10);
-/// Changes that may wait for the next question.
+/// Maximum number of writes queued for the next batch.
 const QUEUE: usize = 256;
 
-/// What the leader answers, as far as it says that all is done.
+/// The leader's response. Only the success variant is decoded.
 #[derive(Decode)]
 enum Proposed {
     Done {
@@ -41,7 +41,7 @@ enum Proposed {
 
 type Wish = (Request, oneshot::Sender<()>);
 
-/// Takes what is asked to the leader, one question at a time.
+/// Sends queued writes to the leader, one batch at a time.
 struct Way {
     network: cluster::Client,
     leader: Peer,
@@ -111,7 +111,7 @@ pub(crate) async fn run(dir: &Path, leader: &str) -> anyhow::Result<()> {
         };
         let run = Duration::from_secs(secs);
         let mut figure = None;
-        // First a moment to get warm.
+        // The first run is a warm-up.
         for run in [run / 4, run] {
             session += 1;
             let took = threads
@@ -125,8 +125,8 @@ pub(crate) async fn run(dir: &Path, leader: &str) -> anyhow::Result<()> {
     way.await?
 }
 
-/// Lets `clients` change their notes one after the other, for as long as `run`; how long each
-/// change took. Each client is a session of its own.
+/// Runs `clients` clients for the duration `run`, each editing its comment in a closed loop with
+/// its own session. Returns the latency of each write.
 async fn load(
     wishes: mpsc::Sender<Wish>,
     clients: u64,

@@ -1,6 +1,7 @@
-//! A three-node etcd, and clients that speak just enough gRPC to it.
+//! A three-node etcd cluster and a minimal gRPC client for it.
 //!
-//! A request is one HTTP/2 stream: five bytes of frame and a protobuf message of two fields.
+//! A request is one HTTP/2 stream: a five-byte gRPC header and a protobuf message of up to two
+//! fields.
 
 use std::net::TcpListener;
 use std::path::Path;
@@ -14,10 +15,10 @@ use h2::client::SendRequest;
 
 use crate::stats::{self, Figure, Table};
 
-/// Stopped when dropped.
+/// A running etcd cluster, stopped when dropped.
 struct Etcd {
     children: Vec<Child>,
-    /// Of clients.
+    /// The client port of each member.
     ports: Vec<u16>,
 }
 
@@ -35,7 +36,7 @@ fn free_port() -> anyhow::Result<u16> {
 }
 
 impl Etcd {
-    /// As its own documents start one, all settings at their defaults.
+    /// Starts a cluster as the etcd documentation describes, with default settings.
     fn start(program: &Path, dir: &Path) -> anyhow::Result<Self> {
         let mut peers = Vec::new();
         for node in 0..3 {
@@ -77,7 +78,7 @@ impl Etcd {
         Ok(etcd)
     }
 
-    /// The port of the leader, once there is one.
+    /// Waits for a leader and returns its client port.
     async fn leader(&self) -> anyhow::Result<u16> {
         let start = Instant::now();
         loop {
@@ -95,7 +96,7 @@ impl Etcd {
     }
 }
 
-/// One client with a connection of its own.
+/// A client with its own connection.
 #[derive(Clone)]
 struct Client {
     requests: SendRequest<Bytes>,
@@ -142,7 +143,7 @@ impl Client {
     }
 }
 
-/// A field of bytes, shorter than 2 MiB, in protobuf.
+/// Encodes a length-delimited protobuf field, shorter than 2 MiB.
 fn field(number: u8, bytes: &[u8], out: &mut Vec<u8>) {
     out.push(number << 3 | 2);
     let mut left = bytes.len();
@@ -154,7 +155,8 @@ fn field(number: u8, bytes: &[u8], out: &mut Vec<u8>) {
     out.extend(bytes);
 }
 
-/// The fields of a message that are numbers, and those that hold bytes, by their number.
+/// Decodes the varint and length-delimited fields of a protobuf message as (field number, value,
+/// bytes).
 fn fields(mut message: &[u8]) -> anyhow::Result<Vec<(u64, u64, &[u8])>> {
     let mut found = Vec::new();
     while !message.is_empty() {
@@ -189,7 +191,8 @@ fn varint(message: &mut &[u8]) -> anyhow::Result<u64> {
     bail!("a number without end")
 }
 
-/// Whether the member at `port` leads: its own number is in the header, the leader's in field 4.
+/// Whether the member at `port` is the leader. Its own id is in the response header, and the
+/// leader's is in field 4.
 async fn leads(port: u16) -> anyhow::Result<bool> {
     let status = Client::connect(port)
         .await?

@@ -1,12 +1,12 @@
-//! Three nodes with fsync beside a three-node etcd, on the same disk, in the same run.
+//! Benchmarks a three-node cluster against etcd, with fsync, on one disk and in one run.
 //!
-//!   `cluster_bench [--etcd PROGRAM] [--rounds 3] [--secs 3] [--only writes,stops]`
+//! `cluster_bench [--etcd PROGRAM] [--rounds 3] [--secs 3] [--only writes,stops]`
 //!
-//! Each member is a process of its own: sled with fdatasync, QUIC with mutual TLS between them. The
-//! clients that write are in a process beside them and ask the leader, as etcd's clients do
-//! (`client`); etcd's speak gRPC over HTTP/2 without TLS, through hardly more than the frames
-//! (`etcd`), which costs it less than any client library would. Linearizable reads are those of a
-//! node that does not lead: it asks the leader up to where its copy must have come, and reads there.
+//! Each member is a separate process that uses sled with fdatasync, and QUIC with mutual TLS. The
+//! writing clients run in another process and send their requests to the leader, as etcd's clients
+//! do. The etcd clients use a minimal gRPC implementation over HTTP/2 without TLS, which has less
+//! overhead than any client library. Linearizable reads run on a follower: it gets the read index
+//! from the leader, waits until it has applied that index, and reads locally.
 
 mod client;
 mod etcd;
@@ -24,7 +24,7 @@ use anyhow::{Context, bail};
 
 use stats::{Figure, Table};
 
-/// What is measured, if nothing else is asked for.
+/// Command-line arguments.
 struct Arguments {
     etcd: Option<PathBuf>,
     rounds: u32,
@@ -61,7 +61,7 @@ impl Arguments {
     }
 }
 
-/// A member of our cluster, and the line to it.
+/// A child process of the Reelmesh cluster, and the pipes that control it.
 struct Member {
     child: Child,
     input: ChildStdin,
@@ -119,7 +119,7 @@ impl Drop for Member {
     }
 }
 
-/// Three voters, of which the first leads.
+/// Starts three voters, with the first as the leader.
 fn cluster(dir: &Path) -> anyhow::Result<Vec<Member>> {
     member::prepare(dir)?;
     let mut members = Vec::new();
@@ -160,7 +160,8 @@ fn ours(dir: &Path, secs: u64, table: &mut Table) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The longest time without an acknowledgement at the two others while one is told or stopped.
+/// Measures the longest write stall on the other two nodes while the leader hands over its
+/// leadership, and while a follower is frozen.
 fn stops(dir: &Path, rounds: u32) -> anyhow::Result<()> {
     use rustix::process::Signal;
     let mut members = cluster(dir)?;
@@ -204,7 +205,7 @@ fn stops(dir: &Path, rounds: u32) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A port that nobody uses at this moment.
+/// Returns a port that is currently unused.
 fn free_port() -> anyhow::Result<u16> {
     Ok(UdpSocket::bind("127.0.0.1:0")?.local_addr()?.port())
 }
@@ -217,13 +218,13 @@ fn main() -> anyhow::Result<()> {
         _ => {}
     }
     let arguments = Arguments::read()?;
-    // On the disk that the cluster would be on, not in memory.
+    // Use the current folder, so that the data is on a real disk and not in memory.
     let work = tempfile::tempdir_in(".")?;
     let began = Instant::now();
     let mut table = Table::default();
     if arguments.wants("writes") {
         for round in 0..arguments.rounds {
-            // Whoever is first has a colder machine: by turns.
+            // Alternate the order, because the system that runs first gets a colder machine.
             for turn in 0..2 {
                 let dir = work.path().join(format!("{round}-{turn}"));
                 std::fs::create_dir(&dir)?;

@@ -1,4 +1,4 @@
-//! A member in a process of its own: it does what it reads on standard input, a line an order.
+//! A cluster member process that runs commands from standard input, one per line.
 #![expect(
     clippy::print_stdout,
     reason = "this program answers on its standard output"
@@ -25,7 +25,7 @@ use crate::story;
 
 pub(crate) const NAME: &str = "member";
 
-/// Makes the keys of three nodes and of one client, and says at which ports they are.
+/// Creates keys for three nodes and one client, and writes each node's address to a file.
 pub(crate) fn prepare(dir: &Path) -> anyhow::Result<()> {
     let founder = Identity::open(&dir.join("n1").join("tls"))?;
     for node in 2..=4 {
@@ -84,7 +84,7 @@ pub(crate) async fn run(dir: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Answers an order.
+/// Prints the response to a command.
 pub(crate) fn say(line: &str) {
     println!("{line}");
 }
@@ -125,7 +125,7 @@ async fn obey(catalog: &Handle, dir: &Path, words: &[&str]) -> anyhow::Result<St
         }
         ["write" | "read", _, _] => {
             let run = Duration::from_secs(number(2)?);
-            // A moment to get warm.
+            // Warm up first.
             load(catalog, words[0], number(1)?, run / 4).await?;
             let took = load(catalog, words[0], number(1)?, run).await?;
             Ok(Figure::of(took, run)?.to_string())
@@ -157,7 +157,7 @@ async fn form(catalog: &Handle, dir: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Lets `clients` ask one after the other, for as long as `run`; how long each question took.
+/// Runs `clients` closed-loop clients for the duration `run`. Returns the latency of each request.
 async fn load(
     catalog: &Handle,
     what: &str,
@@ -193,8 +193,8 @@ async fn load(
     Ok(took)
 }
 
-/// Writes for as long as `run`; the longest time in milliseconds between two acknowledgements. A
-/// write that fails must be asked again.
+/// Writes for the duration `run`, and returns the longest gap between acknowledgements in
+/// milliseconds. Failed writes are retried.
 async fn gap(catalog: &Handle, run: Duration) -> anyhow::Result<String> {
     let start = Instant::now();
     let (mut last, mut longest) = (start, Duration::ZERO);

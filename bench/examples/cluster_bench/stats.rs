@@ -1,4 +1,4 @@
-//! Figures: how many, how long; and how they compare.
+//! Throughput and latency statistics, and the comparison table.
 #![expect(clippy::print_stdout, reason = "this program prints its figures")]
 
 use std::collections::BTreeMap;
@@ -13,7 +13,7 @@ pub(crate) const WRITES_64: &str = "writes, 64 clients";
 pub(crate) const READS_1: &str = "linearizable reads, 1 client";
 pub(crate) const READS_64: &str = "linearizable reads, 64 clients";
 
-/// What some clients did in some time.
+/// Throughput and latency percentiles of one run.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Figure {
     pub(crate) per_second: f64,
@@ -54,7 +54,7 @@ impl FromStr for Figure {
     }
 }
 
-/// All rounds of all that was measured.
+/// The results of all rounds of all benchmarks.
 #[derive(Debug, Default)]
 pub(crate) struct Table {
     rows: BTreeMap<String, BTreeMap<&'static str, Vec<Figure>>>,
@@ -76,7 +76,7 @@ impl Table {
                     median(figures.iter().map(|figure| figure.p99_us)),
                 );
             }
-            // Round by round, since the machine may be busier in one than in another.
+            // Compute the ratios per round, because the machine's load can differ between rounds.
             if let (Some(ours), Some(theirs)) = (row.get("reelmesh"), row.get("etcd")) {
                 let pairs = || ours.iter().zip(theirs);
                 println!(

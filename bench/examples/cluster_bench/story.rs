@@ -1,4 +1,4 @@
-//! What is written and read: notes on a video, each of 256 bytes, each client his own.
+//! The workload: each client writes and reads its own 256-byte comment on one video.
 
 use catalog::access::caller::Caller;
 use catalog::command::{AssignJob, CompleteUpload, FinishJob};
@@ -19,9 +19,9 @@ use protocol::media::probe::{Probe, VideoTrack, Web};
 use protocol::media::{FrameRange, FrameRate, Resolution};
 use protocol::time::{Span, Timestamp};
 
-/// Clients at most.
+/// Maximum number of clients.
 const CLIENTS: u64 = 256;
-/// Bytes of what is written.
+/// Size of each written value, in bytes.
 const VALUE: usize = 256;
 
 pub(crate) fn now() -> Timestamp {
@@ -35,7 +35,7 @@ fn marker(client: u64) -> MarkerId {
     MarkerId::derived(Timestamp::from_millis(1), client, 1)
 }
 
-/// Brings a video into the catalogue as an upload and a probe would, with a note for each client.
+/// Adds an uploaded and probed video to the catalogue, with one comment for each client.
 pub(crate) async fn tell(catalog: &Handle) -> anyhow::Result<()> {
     let (at, node) = (Timestamp::from_millis(1), NodeId(1));
     catalog

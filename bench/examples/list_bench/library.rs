@@ -1,4 +1,4 @@
-//! Made-up records of a large library.
+//! Generates synthetic records for a large library.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +16,7 @@ use protocol::media::probe::{AudioTrack, Probe, VideoTrack};
 use protocol::media::{FrameRange, FrameRate, Rendition, Resolution};
 use protocol::time::Timestamp;
 
-/// So many films of a minute, with what rendering them has left.
+/// Records for `videos` videos, and the generations of the published ones.
 pub(crate) fn records(videos: u64, name: fn(u64) -> String) -> impl Iterator<Item = Record> {
     let films = move || (0..videos).map(move |number| video(number, name(number)));
     let published = films().filter(|video| video.published.is_some());
@@ -24,7 +24,7 @@ pub(crate) fn records(videos: u64, name: fn(u64) -> String) -> impl Iterator<Ite
     films().map(Record::Video).chain(generations)
 }
 
-/// A library as it might be: most are ready, one in a hundred failed.
+/// One video of a realistic library: most are ready, and one in a hundred has failed.
 fn video(number: u64, filename: String) -> Video {
     let at = Timestamp::from_millis(1_700_000_000_000 + i64::try_from(number).unwrap_or(0) * 1000);
     let scattered = scattered(number);
@@ -78,7 +78,7 @@ fn video(number: u64, filename: String) -> Video {
     }
 }
 
-/// The published render of a film of a minute, in five pieces.
+/// The published generation of a one-minute video, in five pieces.
 fn generation(video: &Video) -> Generation {
     let rendition = |name: &str, width, height, video_kbps| Rendition {
         name: name.to_owned(),
@@ -124,13 +124,13 @@ fn generation(video: &Video) -> Generation {
     }
 }
 
-/// A name as a slate makes it.
+/// A slate-style file name with scene and take.
 pub(crate) fn reel(number: u64) -> String {
     let scattered = scattered(number);
     format!("Scene {:04}-Take-{}.mov", scattered >> 50, scattered % 1000)
 }
 
-/// A name as people make it: two to five words and a number.
+/// A handwritten-style file name: two to five words and a number.
 pub(crate) fn words(number: u64) -> String {
     const WORDS: [&str; 32] = [
         "Wedding",

@@ -1,13 +1,14 @@
-//! How long one page of the library takes: `list_bench [VIDEOS]...`, 100 000 and 1 000 000 if none
-//! are given.
+//! Benchmarks reading one page of the library.
 //!
-//! It fills a catalogue, then asks for pages of 50 from random places, for every order, with and
-//! without a filter, a tag and a part of a name, and prints the 50th and 99th percentile in
-//! microseconds. Then the same parts of names out of a catalogue whose names are words of many
-//! lengths.
+//! Usage: `list_bench [VIDEOS]...`; the default sizes are 100 000 and 1 000 000.
 //!
-//! `list_bench --data-folder FOLDER VIDEOS` only writes such a library into an empty data folder, for
-//! `scripts/bench-library.mjs`.
+//! It fills a catalogue, then reads pages of 50 from random positions in every sort order, with and
+//! without a status filter, a tag and a name search. It prints the 50th and 99th percentiles in
+//! microseconds. It then repeats the name search on a catalogue whose names are words of varying
+//! length.
+//!
+//! `list_bench --data-folder FOLDER VIDEOS` only writes such a library into an empty data folder,
+//! for `scripts/bench-library.mjs`.
 
 #![allow(clippy::print_stdout, reason = "that is what it is for")]
 
@@ -26,11 +27,11 @@ use protocol::media::FrameRate;
 
 use self::library::{reel, words};
 
-/// Pages asked for per line.
+/// Number of page requests per row of output.
 const PAGES: usize = 2000;
-/// Of a text search.
+/// Number of page requests per row for a search.
 const SEARCHES: usize = 500;
-/// Parts of names as cameras and people make them: some that few names have, some that all have.
+/// Search terms for slate-style and word-based names. Some match few names, and some match all.
 const OF_REELS: [&str; 5] = ["take-77", "TAKE-", "e", "12", ".mov"];
 const OF_WORDS: [&str; 6] = [
     "wedding",
@@ -101,7 +102,8 @@ fn load(videos: u64, name: fn(u64) -> String) -> Catalog {
     catalog
 }
 
-/// By what videos have in common: every 20th has a tag, every third has another, all have a rate.
+/// Benchmarks filters on common attributes: every 20th video has one tag, every third has another,
+/// and all probed videos have the same frame rate.
 fn narrow(catalog: &Catalog, order: VideoOrder) {
     let tags = |tags: &[&str]| tags.iter().map(|tag| (*tag).to_owned()).collect();
     let filters = [

@@ -1,6 +1,6 @@
 //! Tests of how the parent handles misbehaving worker processes.
 //!
-//! The program starts itself as the worker; the file name in the request selects the worker's
+//! The test binary starts itself as the worker; the file name in the request selects the worker's
 //! behaviour. It has its own `main`, because a worker must enter its sandbox while it has only one
 //! thread.
 
@@ -179,7 +179,7 @@ async fn a_worker_reports() {
     assert_eq!(failure.code, "not_a_video");
 }
 
-/// An original whose chunk 9 nobody has.
+/// A partial original whose chunk 9 is not available on any node.
 #[derive(Debug)]
 struct Brought;
 
@@ -217,7 +217,7 @@ async fn confined() {
     assert_eq!(std::fs::read(secret).expect("still there"), b"secret");
 }
 
-/// The same attempts succeed without the sandbox, which shows that `confined` tests something.
+/// The same operations succeed without the sandbox, which shows that `confined` is not vacuous.
 async fn the_attempts_are_real() {
     let place = place(Limits::default());
     let failure = place.failure("tries everything, free", SHORT).await;
@@ -239,7 +239,7 @@ async fn the_attempts_are_real() {
     }
 }
 
-/// A worker started in advance has the same sandbox, and its error output says that it was a spare.
+/// A pre-started spare worker has the same sandbox. Its error output identifies it as a spare.
 async fn spares_are_confined() {
     let place = place(Limits::default());
     place.launcher.stand_by().await.expect("started");
@@ -265,7 +265,7 @@ async fn level() {
     assert!(place.dir.path().join("registry.bin").exists());
 }
 
-/// Simulates a container whose runtime does not know Landlock.
+/// Simulates a container runtime that does not support Landlock.
 fn landlock_refused() {
     let refused = std::thread::spawn(|| {
         let rules = [(libc::SYS_landlock_create_ruleset, Vec::new())].into();
@@ -654,7 +654,7 @@ async fn jobs_are_let_go() {
     })
     .await;
 
-    // Simulate that the leader takes the job away.
+    // Simulate the leader revoking the job's lease.
     let epoch = site.job(piece).epoch;
     let pid = |epoch: u32| {
         let scratch = site.dir.path().join("data/scratch");
@@ -1049,7 +1049,7 @@ fn publish(output: &Path, name: &str, id: u32) {
     std::fs::rename(temp, output.join(name)).expect("renamed");
 }
 
-/// Tries what a sandboxed worker must and must not be able to do, and returns all violations.
+/// Tries the operations that the sandbox must allow and those it must deny. Returns all violations.
 #[expect(clippy::too_many_lines, reason = "one list of attempts")]
 fn violations(request: &Request) -> Vec<String> {
     let input = Path::new(&request.input);

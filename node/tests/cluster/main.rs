@@ -1,5 +1,4 @@
-//! Tests of a cluster of three real nodes on loopback: set-up, uploads, playback and the loss of
-//! nodes.
+//! Tests of a real three-node cluster on loopback: set-up, uploads, playback and node loss.
 
 mod recovery;
 
@@ -146,7 +145,7 @@ impl Cluster {
             command.env("REELMESH_JOIN_TOKEN", token);
         }
         self.machines[at].node = Some(command.spawn().expect("starts"));
-        // A health check is answered before the node has joined.
+        // Poll the metrics, because the health check responds before the node has joined.
         eventually("the node answers", || self.fetch(at, "/metrics"));
     }
 
@@ -409,7 +408,7 @@ fn a_tus_upload_continues_on_the_requested_node(cluster: &Cluster) {
         cluster.tus(at, ("PATCH", &path), &headers, &bytes[from..upto])
     };
     assert_eq!(patch(0, 0, 9 << 20), (204, None, Some(9 << 20)));
-    // This node is on another site than the second copies.
+    // This node is at a different site from the chunk replicas.
     let (status, _, offset) = cluster.tus(2, ("HEAD", &path), &[], &[]);
     assert_eq!((status, offset), (200, Some(8 << 20)));
     let (status, video, offset) = patch(2, 8 << 20, bytes.len());

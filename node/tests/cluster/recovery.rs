@@ -7,7 +7,8 @@ use protocol::id::VideoId;
 
 use super::{Cluster, check_playlists, done, eventually, refused};
 
-/// Recovers the node `left`, while of the three nodes `left` and `other` are still running.
+/// Recovers the cluster from the node `left`. Initially `left` and `other` are the two of the three
+/// nodes that are still running.
 pub(super) fn goes_on_alone(cluster: &mut Cluster, left: usize, other: usize, video: VideoId) {
     let (file, name) = (cluster.file(), cluster.machines[left].name);
     let recover = ["cluster", "recover", "--config", &file, "--node", name];

@@ -1,4 +1,4 @@
-//! Pure: decides whether this node accepts jobs now, from the settings and the use of the machine.
+//! Pure: decides from the settings and the machine's load whether this node accepts jobs.
 
 #![deny(
     clippy::disallowed_methods,
@@ -48,7 +48,8 @@ impl IdleTime {
         }
     }
 
-    /// Returns why the node accepts no jobs now, given its use by others since the last call.
+    /// Returns why the node should not accept jobs now, if there is a reason. `others` is the use
+    /// of the machine by other programs since the last call.
     pub(super) fn look(&mut self, now: Timestamp, others: MachineUse) -> Option<PauseReason> {
         match self.work {
             Work::Always => None,

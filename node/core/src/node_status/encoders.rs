@@ -1,4 +1,4 @@
-//! Load of the hardware encoders by programs other than this node.
+//! Measures the load that other programs put on the hardware encoders.
 //!
 //! AMD and Intel drivers list the usage of each process and engine in `/proc` (`drm-usage-stats` in
 //! the kernel documentation); NVIDIA provides it through NVML.
@@ -10,12 +10,12 @@ use std::time::Instant;
 
 use nvml_wrapper::Nvml;
 
-/// Nanoseconds of use since the program started, by device, program and engine.
+/// Cumulative encoder time in nanoseconds, by device, DRM client and engine.
 type EncoderUse = BTreeMap<(String, String, String), u64>;
 
 #[derive(Debug)]
 pub(super) struct Encoders {
-    /// `/proc`; `None` without a graphics card.
+    /// Path of `/proc`; `None` if the machine has no GPU.
     processes: Option<PathBuf>,
     before: Option<(Instant, EncoderUse)>,
     nvidia: Option<Nvidia>,
@@ -84,8 +84,8 @@ fn parent(process: &Path) -> Option<u32> {
     rest.split_whitespace().nth(1)?.parse().ok()
 }
 
-/// Parses the encoder engines of one open device. Several files of a program may belong to the same
-/// client, which the driver identifies by a number.
+/// Parses the encoder engines from the `fdinfo` of one open device. Several file descriptors of a
+/// process can belong to the same DRM client, which the driver identifies by a number.
 fn engines(text: &str) -> EncoderUse {
     let fields: BTreeMap<&str, &str> = (text.lines())
         .filter_map(|line| line.split_once(':'))
@@ -137,8 +137,9 @@ fn owner(processes: &Path, own: u32, id: u32) -> Owner {
     }
 }
 
-/// Load of one card's encoder by other programs, from `uses` in percent. Unknown processes count as
-/// this node's while it encodes on the card, or the node would pause because of its own renders.
+/// Load that other programs put on one GPU's encoder, from `uses` in percent. Unknown processes
+/// count as this node's while it encodes on the GPU; otherwise the node would pause because of its
+/// own renders.
 fn others_percent(uses: &[(Owner, u32)], node_encodes: bool) -> u32 {
     let is_others = |owner| match owner {
         Owner::Node => false,
@@ -149,7 +150,7 @@ fn others_percent(uses: &[(Owner, u32)], node_encodes: bool) -> u32 {
     others.map(|(_, percent)| percent).sum()
 }
 
-/// Whether a child of `own` has an NVIDIA card open.
+/// Whether a child of `own` has an NVIDIA GPU open.
 fn has_card_open(processes: &Path, own: u32) -> bool {
     let is_card = |file: &fs::DirEntry| {
         fs::read_link(file.path())
@@ -162,16 +163,16 @@ fn has_card_open(processes: &Path, own: u32) -> bool {
         .any(|files| files.flatten().any(|file| is_card(&file)))
 }
 
-/// NVIDIA cards, whose driver reports the usage of each process.
+/// NVIDIA GPUs, whose driver reports the usage of each process.
 #[derive(Debug)]
 struct Nvidia {
     library: Nvml,
-    /// Timestamp of the newest sample by card.
+    /// Timestamp of the newest sample, by GPU index.
     seen: BTreeMap<u32, u64>,
 }
 
 impl Nvidia {
-    /// `None` without an NVIDIA card.
+    /// Returns `None` if the machine has no NVIDIA GPU.
     fn open() -> Option<Self> {
         // The unversioned name of the library exists only in development packages.
         let library = Nvml::builder()

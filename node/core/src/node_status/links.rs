@@ -1,6 +1,6 @@
-//! Measures the round-trip time to other nodes by sending them this node's report regularly.
+//! Measures round-trip times by periodically sending this node's report to other nodes.
 //!
-//! As a side effect every node has their status, even while there is no leader.
+//! As a side effect, nodes know each other's status even while there is no leader.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -25,7 +25,7 @@ const PERIOD: Duration = Duration::from_secs(2);
 const SOON: Duration = Duration::from_millis(100);
 /// A link with a longer round trip counts as down.
 const WITHIN: Duration = Duration::from_secs(2);
-/// Most links in one report.
+/// Maximum number of links in one report.
 const LINKS_MAX: usize = 64;
 
 /// Transfer speed from each node in bytes per second.

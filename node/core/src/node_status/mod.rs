@@ -1,7 +1,7 @@
-//! Node status reports: load, memory, disk space and progress of replication.
+//! Node status reports: load, memory, disk space and replication progress.
 //!
-//! Each node reports to the leader every two seconds and receives those that it needs. Reports
-//! do not go through the Raft log: a lost report is replaced by the next one.
+//! Each node reports to the leader every two seconds and receives the reports that it needs in
+//! return. Reports do not go through the Raft log: a lost report is replaced by the next one.
 
 mod availability;
 mod encoders;
@@ -60,7 +60,7 @@ pub struct Options {
     pub cache: Reading<u64>,
     /// When the node accepts jobs.
     pub work: Work,
-    /// Version of the installed program, while it is not the one that runs.
+    /// Version of the installed binary, if it differs from the running one.
     pub installed: watch::Receiver<Option<String>>,
     pub wrong_passwords: Reading<Vec<WrongPasswords>>,
 }
@@ -85,7 +85,8 @@ impl Handle {
         self.table.subscribe()
     }
 
-    /// Why this node must not render now. The leader has received it before the value changes.
+    /// Why this node must not render now. The value changes only after the node has tried to report
+    /// it to the leader.
     pub fn rest(&self) -> watch::Receiver<Option<PauseReason>> {
         self.rest.clone()
     }
@@ -110,7 +111,7 @@ impl Handle {
         }
     }
 
-    /// What this node tells `asker` in return for its report.
+    /// Builds the reply to a report from `asker`.
     fn answer(&self, catalog: &raft::Handle, asker: NodeId, now: Timestamp) -> VitalsReply {
         let is_member = || catalog.members().iter().any(|member| member.node == asker);
         let reports = self.table.borrow().len();
@@ -185,10 +186,11 @@ impl Service {
         loop {
             tokio::select! {
                 _ = tick.tick() => {}
-                // Ends with the shutdown.
+                // The link measurements end only on shutdown.
                 () = &mut looks => return,
             }
-            // Reads a few small kernel files; the data disk may be a slow network mount.
+            // Sampling reads only a few small kernel files, but can block if the data disk is a
+            // slow network mount.
             let sampled = tokio::task::spawn_blocking(move || {
                 let sample = sampler.sample();
                 (sampler, sample)
@@ -248,7 +250,7 @@ mod tests {
             table: Arc::new(watch::channel(Table::default()).0),
             rest: watch::channel(None).1,
         };
-        // It leads, and is the only member.
+        // Node 1 is the leader and the only member.
         let (catalog, now) = (raft::Handle::in_memory(NodeId(1)), Timestamp::default());
         let told = |asker| handle.answer(&catalog, NodeId(asker), now).reports.len();
         (1..=3).for_each(|node| handle.take(vitals(node, 0), now));

@@ -1,7 +1,8 @@
-//! Pure: which nodes exchange reports, and how much they tell each other.
+//! Pure: decides which nodes exchange status reports, and which reports they forward.
 //!
-//! In a small cluster each node tells every other one all that it knows. That grows with the cube of
-//! their number, so in a large one only the leader passes on the reports of others.
+//! In a small cluster, each node sends all its reports to every other node. That traffic grows with
+//! the cube of the node count, so in a large cluster only the leader forwards the reports of other
+//! nodes.
 
 #![deny(
     clippy::disallowed_methods,
@@ -11,9 +12,9 @@
 
 use protocol::id::NodeId;
 
-/// Most nodes of a small cluster.
+/// Maximum number of nodes in a small cluster.
 const SMALL_MAX: usize = 16;
-/// Nodes besides the voters to which each node of a large cluster measures its link.
+/// Number of non-voters that each node of a large cluster measures its link to.
 const NEIGHBOURS: usize = 8;
 
 /// Another node of the cluster.
@@ -24,8 +25,10 @@ pub(super) struct Peer {
     pub(super) is_voter: bool,
 }
 
-/// Those of `others`, which are sorted by id, to which `me` measures its link: the voters, whose clocks
-/// count, and the nodes that follow it in a ring, so that each is watched by as many.
+/// Selects the peers that `me` measures its link to. `others` must be sorted by id.
+///
+/// In a large cluster these are the voters, whose clocks are monitored, and the nodes that follow
+/// `me` in a ring, so that each node is monitored by about the same number of peers.
 pub(super) fn measured(me: NodeId, others: Vec<Peer>) -> Vec<Peer> {
     if others.len() < SMALL_MAX {
         return others;
@@ -38,8 +41,8 @@ pub(super) fn measured(me: NodeId, others: Vec<Peer>) -> Vec<Peer> {
     voters
 }
 
-/// Whether a node that has `reports` answers with all of them, or only with its own. Nodes without a copy
-/// of the catalogue have no use for the others.
+/// Whether a node that holds `reports` reports replies with all of them or only with its own. Nodes
+/// without a replica of the catalogue do not need the others.
 pub(super) fn passes_all_on(reports: usize, leads_the_asker: impl FnOnce() -> bool) -> bool {
     reports <= SMALL_MAX || leads_the_asker()
 }

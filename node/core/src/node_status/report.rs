@@ -15,9 +15,9 @@ use transport::{Admit, DialError, Handler, Pool, stream};
 
 use super::Handle;
 
-/// Largest report: a few hundred bytes, and a few more for each link.
+/// Maximum size of a report, which takes a few hundred bytes plus a few for each link.
 const REPORT_MAX: usize = 4 << 10;
-/// Largest answer; enough for a thousand nodes.
+/// Maximum size of a reply; enough for a thousand nodes.
 const FLEET_MAX: usize = 256 << 10;
 const FRAME_WITHIN: Duration = Duration::from_secs(2);
 
@@ -92,7 +92,7 @@ impl Server {
                 let vitals: Vitals =
                     stream::read_frame(&mut receive, REPORT_MAX, FRAME_WITHIN).await?;
                 let now = now();
-                // A node may only report about itself.
+                // A node can only report about itself.
                 if vitals.node == node {
                     self.handle.take(vitals, now);
                 }

@@ -1,4 +1,4 @@
-//! Detects whether somebody uses the keyboard or mouse of this machine.
+//! Detects keyboard and mouse activity on this machine.
 //!
 //! Input is never read: the kernel only reports that there is some.
 
@@ -10,7 +10,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fs::OFlags;
 
-/// Watches terminals, keyboards and mice. Input devices need the rights of the group `input`.
+/// Watches terminals, keyboards and mice. Opening input devices requires membership of the `input`
+/// group.
 #[derive(Debug)]
 pub(super) struct UserActivity {
     /// Folder of terminals. The access time of a terminal is that of the last key press.
@@ -53,7 +54,8 @@ impl UserActivity {
     }
 }
 
-/// The kernel rounds this time to eight seconds, so that keystrokes cannot be timed.
+/// Whether the access time is later than `since`. The kernel rounds it to eight seconds for
+/// terminals, so that keystrokes cannot be timed.
 fn accessed_after(of: &fs::Metadata, since: SystemTime) -> bool {
     let since = since.duration_since(UNIX_EPOCH).unwrap_or_default();
     u64::try_from(of.atime()).is_ok_and(|at| at > since.as_secs())

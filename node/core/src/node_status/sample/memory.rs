@@ -1,10 +1,9 @@
-//! Memory available to this process, limited by the machine or by the control group of its
-//! container or service.
+//! Memory available to this process, limited by the machine or by its cgroup.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Mount point of the control groups.
+/// Mount point of the cgroup hierarchy.
 const GROUPS: &str = "/sys/fs/cgroup";
 const OWN: &str = "/proc/self/cgroup";
 
@@ -32,7 +31,7 @@ pub fn total_bytes() -> u64 {
     available(machine).total_bytes
 }
 
-/// File names of one version of control groups, and its controller in `/proc/self/cgroup`.
+/// File names used by one cgroup version, and its controller name in `/proc/self/cgroup`.
 struct Version {
     folder: &'static str,
     controller: &'static str,
@@ -59,7 +58,8 @@ const VERSIONS: [Version; 2] = [
     },
 ];
 
-/// Lowest limit of the group `own` and its parents, if one is below the machine's memory.
+/// Returns the lowest limit of the cgroup `own` and its ancestors, or the machine's memory if that
+/// is lower.
 fn limited(machine: Memory, groups: &Path, own: &str) -> Memory {
     let narrowest = VERSIONS.iter().flat_map(|version| {
         let root = groups.join(version.folder);

@@ -23,7 +23,7 @@ pub struct Error {
     source: io::Error,
 }
 
-/// Most files that are counted for the size of unfinished work.
+/// Maximum number of files to visit when measuring the scratch folder.
 const FILES_MAX: usize = 20_000;
 
 /// Sampler with the counters of the previous sample, from which the load is computed.
@@ -34,7 +34,8 @@ pub struct Sampler {
     system: System,
     /// Processor times at the previous sample.
     ticks: Option<Ticks>,
-    /// Detectors of other use; `None` unless the node pauses for other users of the machine.
+    /// Detectors for user input and encoder load; `None` unless the node renders only while the
+    /// machine is idle.
     manners: Option<(UserActivity, Encoders)>,
 }
 
@@ -68,7 +69,7 @@ impl Ticks {
 }
 
 impl Sampler {
-    /// `polite`: also detect whether other users need the machine.
+    /// Creates a sampler. With `polite`, it also detects user input and encodes by other programs.
     pub fn new(node: NodeId, data_dir: PathBuf, polite: bool) -> Self {
         let mut system = System::new();
         system.refresh_cpu_usage();
@@ -125,7 +126,7 @@ impl Sampler {
             memory_total_bytes: memory.total_bytes,
             memory_used_bytes: memory.used_bytes,
             disk_total_bytes: disk.f_blocks.saturating_mul(disk.f_frsize),
-            // Without the reserve for root.
+            // Excludes the blocks reserved for root.
             disk_free_bytes: disk.f_bavail.saturating_mul(disk.f_frsize),
             scratch_bytes: size_of(&self.data_dir.join("scratch")),
             ..Vitals::empty(self.node, now())
@@ -159,7 +160,7 @@ fn size_of(folder: &Path) -> u64 {
     sum
 }
 
-/// Converts a percentage from the library to whole thousandths.
+/// Converts a percentage from `sysinfo` to whole thousandths.
 #[expect(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
