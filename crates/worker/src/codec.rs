@@ -1,6 +1,6 @@
-//! Video codecs: how GStreamer names them, and the elements that parse and decode them.
+//! Video codecs: their GStreamer caps, and the elements that parse and decode them.
 //!
-//! There is no auto-plugging, so a hostile file cannot choose the code that reads it.
+//! There is no auto-plugging, so a malicious file cannot choose the code that reads it.
 
 use std::fmt::Write as _;
 
@@ -9,8 +9,8 @@ use std::fmt::Write as _;
 pub struct VideoCodec {
     /// As in `VideoTrack::codec`.
     pub name: &'static str,
-    /// Splits the stream into frames and reads their headers, or gives it the caps that the decoder
-    /// expects; an element with its properties. Empty if there is none.
+    /// An element, with its properties, that either splits the stream into frames and parses their
+    /// headers, or sets the caps that the decoder expects. Empty if none is needed.
     pub parser: &'static str,
     /// Empty for raw video.
     pub decoder: &'static str,
@@ -39,7 +39,7 @@ macro_rules! renamed {
     };
 }
 
-/// Whoever adds a codec adds a film to `tests/media/films/table`.
+/// The supported codecs. When you add one, also add a test video for it to the media tests.
 const CODECS: &[VideoCodec] = &[
     codec("h264", "h264parse", "avdec_h264", true),
     codec("hevc", "h265parse", "avdec_h265", true),
@@ -83,7 +83,7 @@ const CODECS: &[VideoCodec] = &[
     codec("theora", "theoraparse", "theoradec", false),
     codec("flv1", "", "avdec_flv", false),
     codec("vp6f", "", "avdec_vp6f", false),
-    // avidemux gives a picture that is stored from top to bottom a negative pixel aspect ratio.
+    // avidemux reports a negative pixel aspect ratio for frames that are stored top-down.
     codec(
         "raw",
         renamed!("video/x-raw,pixel-aspect-ratio=1/1"),
@@ -96,7 +96,7 @@ impl VideoCodec {
     /// The codec with this name; `None` if it is not supported.
     pub fn named(name: &str) -> Option<Self> {
         let name = match name {
-            // Names in the probes of older programs.
+            // Codec names in probe results stored by older versions.
             "h265" => "hevc",
             "v210" => "raw",
             name => name,
@@ -114,7 +114,7 @@ impl VideoCodec {
         self.decoder.is_empty() || gst::ElementFactory::find(self.decoder).is_some()
     }
 
-    /// Parser and decoder, joined by `!`. The decoder may use `threads` threads.
+    /// Parser and decoder, joined by `!`. The decoder can use up to `threads` threads.
     pub fn elements(&self, threads: u16) -> String {
         let mut text = String::new();
         if !self.parser.is_empty() {

@@ -32,7 +32,8 @@ pub(super) struct Downmix {
 }
 
 impl Downmix {
-    /// Mono goes to both outputs. Two channels are left and right, whatever their positions say.
+    /// Mono goes to both outputs. Two channels are always treated as left and right, regardless of
+    /// their speaker positions.
     pub(super) fn new(speakers: &[Speaker]) -> Self {
         let gains = match speakers {
             [] | [_] => vec![(1.0, 1.0)],
@@ -46,7 +47,7 @@ impl Downmix {
         self.gains.len()
     }
 
-    /// Interleaved stereo samples; an incomplete last input sample is dropped.
+    /// Returns interleaved stereo samples. An incomplete sample at the end of the input is dropped.
     pub(super) fn apply(&self, samples: &[f32]) -> Vec<f32> {
         let mut mixed = Vec::with_capacity(samples.len() / self.channels() * 2);
         for sample in samples.chunks_exact(self.channels()) {

@@ -16,7 +16,7 @@ const LEAD_MAX: u64 = 120 * 48_000;
 /// Mixes stereo tracks whose samples arrive at different times.
 #[derive(Debug)]
 pub(super) struct Mixer {
-    /// Sums that some tracks have not been added to yet.
+    /// Partial sums that are still waiting for some of the tracks.
     sums: VecDeque<[f32; 2]>,
     /// Position of the first sum.
     start: u64,
@@ -28,8 +28,8 @@ pub(super) struct Mixer {
 struct Input {
     /// Samples received.
     received: u64,
-    /// Position up to which the mix waits no more for this track. It is beyond the received samples
-    /// after the track has fallen too far behind.
+    /// Position up to which the mixer no longer waits for this track. It exceeds `received` once
+    /// the track has fallen too far behind.
     complete_to: u64,
 }
 
@@ -88,7 +88,7 @@ impl Mixer {
         }
     }
 
-    /// Takes up to `most` samples that all tracks have been added to, interleaved left and right.
+    /// Takes up to `most` fully mixed samples, interleaved left and right.
     pub(super) fn take(&mut self, most: usize) -> Vec<f32> {
         let whole = self.inputs.iter().map(|input| input.complete_to).min();
         let ready = whole.unwrap_or(0).saturating_sub(self.start);
@@ -107,7 +107,8 @@ impl Mixer {
 const CEILING: f32 = 0.891;
 /// Samples that the limiter looks ahead: 5 ms.
 const LOOKAHEAD: usize = 240;
-/// Share of the gain reduction that is released with each sample; most of it within 100 ms.
+/// Fraction of the gain reduction that is released per sample. Most of it is released within 100
+/// ms.
 const RELEASE: f64 = 1.0 / 4800.0;
 
 /// Look-ahead limiter. Lowers the gain only where the mix would clip.
@@ -119,7 +120,7 @@ pub(super) struct Limiter {
     /// Gains that samples in the window require, with their positions. A monotonic queue: each gain
     /// is smaller than those after it.
     required: VecDeque<(u64, f64)>,
-    /// The latest gains, whose mean is applied, and their sum.
+    /// The most recent gains and their sum. The limiter applies their moving average.
     gains: VecDeque<f64>,
     sum: f64,
     gain: f64,
@@ -177,7 +178,8 @@ impl Limiter {
             self.required.pop_back();
         }
         self.required.push_back((self.position, wanted));
-        // Each gain in the mean that is applied to a sample takes that sample into account.
+        // Keep the window long enough that every gain in a sample's moving average covers that
+        // sample.
         let oldest = self.position.saturating_sub(LOOKAHEAD as u64);
         while self.required.front().is_some_and(|(at, _)| *at < oldest) {
             self.required.pop_front();

@@ -1,4 +1,4 @@
-//! Connects the decoders of all audio tracks to the encoders of the renditions that contain them.
+//! Routes the decoded audio tracks to the encoders of the renditions that contain them.
 
 use std::f32::consts::FRAC_1_SQRT_2;
 use std::sync::{Arc, Mutex};
@@ -28,12 +28,12 @@ pub(super) struct MixGraph {
 
 /// An audio track of the source.
 struct Track {
-    /// Position in the probe.
+    /// Index of the track in the probe result.
     position: u16,
-    /// Speakers of its channels, if the container names them.
+    /// Speaker positions of its channels, if the container specifies them.
     speakers: Option<Vec<Speaker>>,
-    /// Whether only the container can name them: PCM in MP4 and MOV, for which qtdemux of some
-    /// versions makes them up.
+    /// Whether only the container's speaker positions can be trusted. True for PCM in MP4 and MOV,
+    /// for which some versions of qtdemux invent positions.
     only_container: bool,
     timeline: Timeline,
     /// The downmix, and the caps that it was made for.
@@ -42,7 +42,7 @@ struct Track {
 
 /// The mix for one rendition.
 struct Mix {
-    /// Positions of its tracks in the probe, in the order of the mixer's inputs.
+    /// Indices of its tracks in the probe result, in the order of the mixer's inputs.
     tracks: Vec<u16>,
     mixer: Mixer,
     /// `None` if the mix cannot clip, because it is a single track of at most two channels.
@@ -53,7 +53,8 @@ struct Mix {
 }
 
 impl MixGraph {
-    /// `encoders` are those of the task's outputs; every track has `length` samples.
+    /// Creates the graph. `encoders` has one entry per output of the task, and every track has
+    /// `length` samples.
     pub(super) fn new<'a>(
         task: &AudioTask,
         encoders: impl Iterator<Item = &'a Running>,
@@ -129,7 +130,8 @@ impl MixGraph {
             let Some(input) = input else {
                 continue;
             };
-            // In a mix with others, mono is panned to the centre at the loudness that it has alone.
+            // When mixed with other tracks, mono is panned to the centre at -3 dB, which preserves
+            // its loudness.
             let gain = if is_mono && output.tracks.len() > 1 {
                 FRAC_1_SQRT_2
             } else {
@@ -142,8 +144,8 @@ impl MixGraph {
         Ok(())
     }
 
-    /// Fills up all tracks with silence to the end of the video, flushes the encoders, and returns
-    /// the waveforms of all renditions.
+    /// Pads all tracks with silence to the end of the video, flushes the encoders, and returns the
+    /// waveforms of all renditions.
     pub(super) fn finish(
         &mut self,
         task: &AudioTask,
@@ -201,7 +203,7 @@ impl Track {
 }
 
 impl Mix {
-    /// Forwards the samples that all tracks have been added to.
+    /// Sends the fully mixed samples to the encoder.
     fn forward_mixed(&mut self) -> Result<(), Failure> {
         loop {
             let mixed = self.mixer.take(BLOCK);
@@ -226,8 +228,8 @@ impl Mix {
     }
 }
 
-/// Buffers have no timestamps, which follow from the sample count: the encoder sees one continuous
-/// stream.
+/// Pushes samples to the encoder. The buffers have no timestamps, so the encoder derives them from
+/// the sample count and sees one continuous stream.
 fn push(source: &gst_app::AppSrc, samples: &[f32]) -> Result<(), Failure> {
     if samples.is_empty() {
         return Ok(());

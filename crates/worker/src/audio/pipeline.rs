@@ -1,4 +1,4 @@
-//! Pure: selects the published audio renditions, and builds the pipelines that encode them to AAC.
+//! Pure: selects the audio renditions to publish and builds their AAC encoding pipelines.
 //!
 //! Decoder and encoder are separate pipelines. In between, the worker places every PCM sample by
 //! its timestamp, so that gaps, late starts and the encoder's priming are handled in one place.
@@ -50,10 +50,11 @@ pub fn first_frame(ns: u64) -> u64 {
     u64::try_from(frame).unwrap_or(u64::MAX)
 }
 
-/// Discards the coded track at `entry`; the worker reads the timestamps of its first frames.
+/// Builds a pipeline that discards the coded track at `entry`. The worker uses it to read the
+/// timestamps of the first frames.
 ///
 /// # Errors
-/// An unsupported container.
+/// The container is not supported.
 pub(crate) fn origin(probe: &Probe, entry: &str) -> Result<Pipeline, Error> {
     source(&probe.container)?;
     let text = format!("fakesink name={entry} sync=false async=false");
@@ -62,7 +63,7 @@ pub(crate) fn origin(probe: &Probe, entry: &str) -> Result<Pipeline, Error> {
 
 /// Maximum number of audio renditions; further tracks are only in the mix.
 const OUTPUTS_MAX: usize = 17;
-/// Folder of the first rendition; those of the others end with their number.
+/// Folder of the first rendition. The other renditions append their number to it.
 const FOLDER: &str = "audio";
 
 /// The published audio renditions: a stereo mix first if the tracks belong together, then every
@@ -165,10 +166,11 @@ pub(crate) fn decode(probe: &Probe, outputs: &[SoundOutput]) -> Result<Pipeline,
     Ok(Pipeline { text })
 }
 
-/// Encodes such samples to raw AAC frames.
+/// Builds the pipeline that encodes stereo float samples to raw AAC frames.
 ///
-/// The encoder's default forces mid/side coding, which plays what is on one side on both.
-/// `0` turns it off in all versions: the property is a boolean up to GStreamer 1.24, and then an enum.
+/// By default the encoder forces mid/side coding, which leaks audio from one channel into the
+/// other. `0` turns it off in all versions: the property is a boolean up to GStreamer 1.24 and an
+/// enum after that.
 pub(crate) fn encode(kbps: u32) -> Pipeline {
     let text = format!(
         "appsrc name={} format=time block=true max-bytes=1048576 caps={} ! avenc_aac bitrate={} aac-ms=0 ! audio/mpeg,mpegversion=4,stream-format=raw ! appsink name={} sync=false async=false max-buffers=32",

@@ -6,7 +6,8 @@
     clippy::iter_over_hash_type
 )]
 
-/// Differences of timestamps up to 20 ms are not gaps: containers round timestamps.
+/// Timestamp differences of up to 20 ms are not treated as gaps, because containers round
+/// timestamps.
 const JITTER: i64 = 960;
 
 /// An audio track that is filled in order; decides which samples of each buffer go where.
@@ -19,7 +20,8 @@ pub(crate) struct Timeline {
     expected: Option<i64>,
 }
 
-/// What to write for a buffer: silence first, then its samples `skip..skip + take`.
+/// Describes how to write a buffer: `silence` samples of silence, then its samples
+/// `skip..skip + take`.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Placement {
     pub(crate) silence: u64,
@@ -49,7 +51,7 @@ impl Timeline {
         let first = limit(start).max(self.written);
         let last = limit(end).max(first);
         if last == first {
-            // All of it is before what is already written, or after the end.
+            // The whole buffer is before the write position or after the end of the track.
             return Placement {
                 silence: 0,
                 skip: 0,

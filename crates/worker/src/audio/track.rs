@@ -1,4 +1,4 @@
-//! One audio rendition while it is encoded to AAC.
+//! Collects the AAC frames of one audio rendition and writes them as segments.
 
 use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -20,15 +20,15 @@ const CODEC: &str = "mp4a.40.2";
 /// Players stall on shorter segments.
 const SHORTEST_SEGMENT_NS: u64 = 500_000_000;
 
-/// The track of a rendition while it is encoded.
+/// The track of an audio rendition that is being encoded.
 pub(super) struct AacTrack {
-    /// The wanted AAC frames.
+    /// Range of AAC frames to write.
     frames: Range<u64>,
     kbps: u32,
     kind: TrackKind,
     language: String,
     grid: SegmentGrid,
-    /// AAC frames that left the encoder, up to the last wanted one.
+    /// Number of AAC frames received from the encoder, up to the end of the range.
     pub(super) done: AtomicU64,
     state: Mutex<Option<State>>,
 }
@@ -36,7 +36,7 @@ pub(super) struct AacTrack {
 struct State {
     writer: TrackWriter,
     has_init: bool,
-    /// AAC frames that left the encoder, including priming.
+    /// Number of AAC frames received from the encoder, including priming frames.
     encoded: u64,
     /// Frames of the open segment.
     open: Vec<Sample>,

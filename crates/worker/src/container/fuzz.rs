@@ -1,4 +1,6 @@
-//! Bytes that mean harm, through everything in this module: nothing may panic, hang or ask for memory.
+//! Runs malformed input through the container parsers.
+//!
+//! They must not panic, hang or allocate excessive memory.
 
 use std::io::Cursor;
 
@@ -16,7 +18,8 @@ use super::mp4::timed_text;
 use super::mp4::write::{Brand, FileLayout, Start};
 use super::timing::Timing;
 
-/// Does with a file what the probe does; the number of pictures, so that nothing is optimised away.
+/// Parses a file as the probe does. Returns the number of frames, so that the work is not optimised
+/// away.
 fn look(file: &[u8]) -> usize {
     let size = file.len() as u64;
     let layout = Layout::scan(&mut Cursor::new(file), size).expect("memory can be read");
@@ -41,7 +44,7 @@ fn look_at_index(moov: &[u8]) -> usize {
         if let Some(timecode) = movie.timecode_of(track) {
             assert_eq!(timecode.kind, Kind::Timecode);
         }
-        // As the probe does, which refuses before this what points beyond the file.
+        // The probe rejects files whose samples extend past the end before it gets here.
         let fits = track.samples.data_end() <= 1 << 20;
         if fits && let Ok(shown) = Presentation::of(track, movie.timescale) {
             assert!(shown.starts.len() <= MAX_PICTURES);
@@ -66,7 +69,7 @@ fn look_at_index(moov: &[u8]) -> usize {
     pictures
 }
 
-/// Takes parts out of a movie, as the renderer of subclips does.
+/// Cuts ranges out of a movie, as subclip rendering does.
 fn cut(movie: &Movie<'_>) {
     let Some(video) = movie.video() else { return };
     let fits = movie.data_end() <= 1 << 20;
@@ -92,7 +95,7 @@ fn cut(movie: &Movie<'_>) {
         let Ok(draft) = FileLayout::of(&cut, Brand::Mp4, Some(start)) else {
             continue;
         };
-        // What was written is read like any other file.
+        // The output must parse like any other file.
         let layout = Layout::scan(&mut Cursor::new(&draft.head), draft.size_bytes());
         let Ok(Some(range)) = layout.map(|layout| layout.moov) else {
             continue;
@@ -114,8 +117,8 @@ fn words(words: &[u32]) -> Vec<u8> {
     words.iter().flat_map(|word| word.to_be_bytes()).collect()
 }
 
-/// A file with a video track of 20 pictures in 4 chunks, out of order by composition offsets and
-/// cut by an edit list, and a timecode track.
+/// A file with a timecode track and a video track of 20 frames in 4 chunks. The frames are
+/// reordered by composition offsets and trimmed by an edit list.
 fn small_file() -> Vec<u8> {
     let header = |timescale| words(&[0, 0, 0, timescale, 2000, 0, 0]);
     let tkhd = |id| {
@@ -207,7 +210,7 @@ fn the_whole_file_is_understood() {
     assert_eq!(syncs, [0, 10]);
     assert_eq!(movie.data_end(), 150 + 15 + 16 + 17 + 18 + 19 + 20);
     let shown = Presentation::of(video, movie.timescale).expect("few pictures");
-    // Half a second of nothing, then 600 ms from 80 ms on: 15 pictures of 40 ms.
+    // A 500 ms empty edit, then 600 ms starting at 80 ms: 15 frames of 40 ms.
     assert_eq!(shown.starts.first(), Some(&500));
     assert_eq!(shown.starts.len() as u64 + shown.hidden, 20);
     assert_eq!(movie.timecode_of(video).map(|track| track.id), Some(2));
@@ -268,14 +271,14 @@ fn a_small_index_that_claims_a_lot_costs_little() {
     };
     let most = u32::MAX;
     for tables in [
-        // Four thousand million samples of one byte, all in one chunk.
+        // Four billion one-byte samples, all in one chunk.
         [
             boxed(*b"stts", &[&words(&[0, 1, most, 1])]),
             boxed(*b"stsz", &[&words(&[0, 1, most])]),
             boxed(*b"stsc", &[&words(&[0, 1, 1, most, 1])]),
             boxed(*b"stco", &[&words(&[0, 1, 0])]),
         ],
-        // Counts without the entries.
+        // Tables that declare entries but contain none.
         [
             boxed(*b"stts", &[&words(&[0, most])]),
             boxed(*b"stsz", &[&words(&[0, 0, most])]),

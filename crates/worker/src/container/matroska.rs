@@ -1,7 +1,8 @@
-//! Pure: where the frames of a Matroska or WebM file lie (RFC 9559), found by the headers of its blocks.
+//! Pure: locates the frames of a Matroska or WebM file (RFC 9559) from its block headers.
 //!
-//! Such a file has no index of all frames, but its blocks name their track, time and size, so the rest
-//! need not be read. With their places, parts of the video are decoded on their own.
+//! These files have no complete frame index, but each block header gives the track, time and size,
+//! so the payloads can be skipped. The frame offsets allow parts of the video to be decoded
+//! independently.
 
 use std::io::{self, BufReader, Read, Seek};
 
@@ -22,19 +23,19 @@ const BLOCK_GROUP: u32 = 0xa0;
 const BLOCK: u32 = 0xa1;
 const REFERENCE: u32 = 0xfb;
 
-/// Value of [`TRACK_TYPE`] for pictures.
+/// Value of [`TRACK_TYPE`] for video.
 const VIDEO: u64 = 1;
-/// Flags of a block: can be decoded alone, is not shown, holds several frames.
+/// Block flags: keyframe, not displayed, and lacing (several frames in one block).
 const KEYFRAME: u8 = 0x80;
 const INVISIBLE: u8 = 0x08;
 const LACING: u8 = 0x06;
-/// Largest description of all tracks; some contain fonts' worth of codec data.
+/// Maximum size of the `Tracks` element. Its codec data can be as large as a font.
 const TRACKS_MAX_BYTES: u64 = 4 << 20;
-/// The headers of small blocks that follow each other are read together.
+/// Size of the read buffer, so that the headers of consecutive small blocks take one read.
 const BUFFER_BYTES: usize = 4096;
 
-/// Finds the frames of the only video track of `file`. `None` if there are several, if the frames are
-/// compressed once more, or if the file is damaged.
+/// Locates the frames of the only video track of `file`. Returns `None` if there are several video
+/// tracks, if the frames use content encoding such as compression, or if the file is damaged.
 pub fn frames(mut file: impl Read + Seek, size_bytes: u64) -> io::Result<Option<Access>> {
     file.rewind()?;
     let file = Elements {
@@ -51,17 +52,17 @@ pub fn frames(mut file: impl Read + Seek, size_bytes: u64) -> io::Result<Option<
     Ok(samples.map(Access::of_all))
 }
 
-/// The frames in order of decoding.
+/// Returns the frames in decoding order.
 fn samples<F: Read + Seek>(mut file: Elements<F>) -> io::Result<Option<Vec<Sample>>> {
     let mut samples: Vec<Sample> = Vec::new();
     let mut video = None;
     let mut cluster_time = 0;
-    // Of the open group of a block.
+    // State of the current block group.
     let (mut has_reference, mut is_in_group) = (false, false);
     while let Some(element) = file.next()? {
         let Element { id, start, end } = element;
         match id {
-            // What they contain follows, and after it what lies beside them.
+            // Descend into master elements: their children come next, followed by their siblings.
             SEGMENT | CLUSTER => continue,
             BLOCK_GROUP => {
                 (has_reference, is_in_group) = (false, false);
@@ -127,7 +128,7 @@ fn samples<F: Read + Seek>(mut file: Elements<F>) -> io::Result<Option<Vec<Sampl
     Ok(Some(samples).filter(|samples| !samples.is_empty()))
 }
 
-/// Number of the only video track; `None` if there are several, or if its frames are encoded again.
+/// Number of the only video track; `None` if there are several, or if it uses content encoding.
 fn video_track(tracks: &[u8]) -> Option<u64> {
     let mut found = None;
     for (id, track) in Children(tracks) {
@@ -147,10 +148,10 @@ fn video_track(tracks: &[u8]) -> Option<u64> {
     found
 }
 
-/// Longest header of a block: the number of the track, the time and the flags.
+/// Maximum size of a block header: track number, timestamp and flags.
 const HEAD_MAX_BYTES: u64 = 8 + 3;
 
-/// Track, time within the cluster, flags and size of the header of a block.
+/// Parses a block header into track number, time within the cluster, flags and header size.
 fn block(bytes: &[u8]) -> Option<(u64, i16, u8, u64)> {
     let (track, length) = variable(bytes)?;
     let [high, low, flags] = *bytes.get(length..)?.first_chunk()?;
@@ -164,8 +165,8 @@ fn number(bytes: &[u8]) -> Option<u64> {
     (bytes.len() <= 8).then(|| bytes.iter().fold(0, fold))
 }
 
-/// A number of variable length (RFC 8794, 4), and its length; the number is `None` if all of its bits
-/// are set, which stands for an unknown size.
+/// Reads a variable-size integer (RFC 8794, 4) and its length. The value is `None` if all its bits
+/// are set, which means an unknown size.
 fn variable(bytes: &[u8]) -> Option<(Option<u64>, usize)> {
     let first = *bytes.first()?;
     let zeros = first.leading_zeros();
@@ -176,14 +177,14 @@ fn variable(bytes: &[u8]) -> Option<(Option<u64>, usize)> {
     Some((Some(value).filter(|value| *value != mask), length))
 }
 
-/// The identifier at the start of `bytes`, and its length.
+/// Reads the element id at the start of `bytes`, and its length.
 fn identifier(bytes: &[u8]) -> Option<(u32, usize)> {
     let length = bytes.first()?.leading_zeros() as usize + 1;
     let id = number(bytes.get(..length).filter(|_| length <= 4)?)?;
     Some((u32::try_from(id).ok()?, length))
 }
 
-/// What an element in memory contains; ends at the first that does not fit.
+/// Iterates over the children of an element in memory, stopping at the first truncated one.
 struct Children<'a>(&'a [u8]);
 
 impl<'a> Iterator for Children<'a> {
@@ -218,7 +219,7 @@ struct Elements<F> {
 }
 
 impl<F: Read + Seek> Elements<F> {
-    /// The next header; `None` at the end of the file, and where no element begins.
+    /// Reads the next element header; `None` at the end of the file or if the header is invalid.
     fn next(&mut self) -> io::Result<Option<Element>> {
         let begin = self.at;
         let bytes = self.bytes((self.size_bytes - begin).min(4 + 8))?;
@@ -284,7 +285,7 @@ mod tests {
 
     fn file(tracks: &[Vec<u8>], clusters: &[Vec<u8>]) -> Vec<u8> {
         let tracks = element(TRACKS, &tracks.concat());
-        // Live recordings do not know the size of the segment.
+        // Live recordings have a segment of unknown size.
         let segment = [&[0x18, 0x53, 0x80, 0x67, 0x01][..], &[0xff; 7]].concat();
         [element(EBML, &[1, 2]), segment, tracks, clusters.concat()].concat()
     }

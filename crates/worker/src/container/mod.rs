@@ -1,7 +1,7 @@
-//! Pure: what a container says about its tracks, read by ourselves where GStreamer 1.22 does not tell.
+//! Pure: our own container parsers, for track data that GStreamer 1.22 does not expose.
 //!
-//! Everything here reads hostile bytes: no count is trusted, nothing is allocated that the file
-//! does not pay for with bytes of its own, and nothing panics.
+//! All input is untrusted. The parsers do not trust counts, allocate only in proportion to the
+//! file's size, and never panic.
 
 #![deny(
     clippy::disallowed_methods,
@@ -9,40 +9,40 @@
     clippy::iter_over_hash_type
 )]
 
-/// When a file was recorded, and with what.
+/// Recording date, camera and lens.
 pub mod recording;
 
-/// Where a file was recorded.
+/// Recording location.
 pub mod gps;
 
 /// Timecode and reel of an MXF file.
 pub mod mxf;
 
-/// The samples of a WAV or AIFF file.
+/// Parses WAV and AIFF files.
 pub mod pcm_file;
 
-/// The channels of such a file as audio tracks.
+/// Groups the channels of a WAV or AIFF file into audio tracks.
 pub mod pcm_tracks;
 
-/// The head of a WAV file of our own making.
+/// Writes WAV headers.
 pub mod wave_write;
 
-/// What sound recorders write about a take.
+/// Metadata that audio recorders write about a take.
 pub mod recorder;
 
-/// The frames of an MXF file with a single track.
+/// Locates the frames of a single-track MXF file (OP-Atom).
 pub mod mxf_op_atom;
 
-/// Where the frames of a Matroska or WebM file lie.
+/// Locates the frames of a Matroska or WebM file.
 pub mod matroska;
 
-/// When the samples of an audio track are heard.
+/// Maps audio samples to the video's timeline.
 pub mod audio_clock;
 
-/// From time stamps to a frame rate.
+/// Derives a frame rate from timestamps.
 pub mod timing;
 
-/// What one coded picture shows: nothing, a field, a frame.
+/// Counts the displayed frames in coded video, allowing for fields and hidden frames.
 pub mod coded_frames;
 pub mod mp4;
 

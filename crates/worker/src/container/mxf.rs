@@ -1,4 +1,4 @@
-//! Pure: what the header metadata of an MXF file says about timecode and reel (SMPTE ST 377-1).
+//! Pure: reads timecode and reel from the header metadata of an MXF file (SMPTE ST 377-1).
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ pub struct Facts {
     pub timecode: Option<Start>,
     /// Name of the tape or card that the file was recorded or imported from.
     pub reel: Option<String>,
-    /// The file has a single track of pictures or sound, as Avid keeps it (ST 390).
+    /// Whether the file is OP-Atom (ST 390), with a single video or audio track, as Avid writes it.
     pub is_atom: bool,
 }
 
@@ -18,23 +18,23 @@ pub struct Facts {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Start {
     pub frame: u64,
-    /// Frame numbers in a second.
+    /// Nominal number of frames per timecode second.
     pub per_second: u16,
     pub drop_frame: bool,
 }
 
-/// Bytes at the start of a file in which the header metadata is looked for.
+/// Number of bytes at the start of a file that are searched for the header metadata.
 pub const HEAD_BYTES: u64 = 4 << 20;
 
-/// Start of the key of a partition pack, and of a set of structural metadata.
+/// Key prefixes of a partition pack and of a structural metadata set.
 pub(super) const PARTITION: [u8; 13] = [
     0x06, 0x0e, 0x2b, 0x34, 0x02, 0x05, 0x01, 0x01, 0x0d, 0x01, 0x02, 0x01, 0x01,
 ];
 const METADATA: [u8; 7] = [0x06, 0x0e, 0x2b, 0x34, 0x02, 0x53, 0x01];
-/// Most sets that are looked at.
+/// Maximum number of metadata sets to read.
 const SETS_MAX: usize = 100_000;
 
-/// Kinds of sets, by the last but one byte of their key.
+/// Set types, identified by the second-to-last byte of the key.
 const SEQUENCE: u8 = 0x0f;
 const SOURCE_CLIP: u8 = 0x11;
 const TIMECODE: u8 = 0x14;
@@ -43,7 +43,7 @@ const SOURCE_PACKAGE: u8 = 0x37;
 
 type Uid = [u8; 16];
 
-/// A set of properties, by their local tags.
+/// A metadata set, with its properties keyed by local tag.
 #[derive(Debug)]
 pub(super) struct Set<'a> {
     kind: u8,
@@ -71,7 +71,7 @@ impl<'a> Set<'a> {
         (*self.properties.get(&tag)?).try_into().ok()
     }
 
-    /// References to other sets: a count, the length of each, and the references.
+    /// Reads a list of references to other sets, stored as a count, an item size and the items.
     fn references(&self, tag: u16) -> Vec<Uid> {
         let list = self.properties.get(&tag).and_then(|list| list.get(8..));
         let (references, _) = list.unwrap_or_default().as_chunks();
@@ -79,7 +79,7 @@ impl<'a> Set<'a> {
     }
 }
 
-/// The facts in the first bytes of a file; `None` if it is no MXF file.
+/// Parses the metadata in the first bytes of a file; `None` if it is not an MXF file.
 pub fn facts(head: &[u8]) -> Option<Facts> {
     let start = head
         .windows(PARTITION.len())
@@ -89,7 +89,7 @@ pub fn facts(head: &[u8]) -> Option<Facts> {
     let mut sets: BTreeMap<Uid, Set<'_>> = BTreeMap::new();
     while let Some((key, value, after)) = packet(rest) {
         if key.starts_with(&PARTITION) {
-            // The operational pattern is the last but one field.
+            // The operational pattern is the second-to-last field.
             let pattern = value.get(64..80).unwrap_or_default();
             facts.is_atom |= pattern.get(12) == Some(&0x10);
         } else if key.starts_with(&METADATA) && sets.len() < SETS_MAX {
@@ -117,7 +117,7 @@ pub fn facts(head: &[u8]) -> Option<Facts> {
     Some(facts)
 }
 
-/// Key, value, and what follows them.
+/// Splits a KLV packet into key, value and the remaining bytes.
 fn packet(bytes: &[u8]) -> Option<(&[u8; 16], &[u8], &[u8])> {
     let (key, rest) = bytes.split_first_chunk::<16>()?;
     let (length, rest) = length(rest)?;
@@ -125,7 +125,7 @@ fn packet(bytes: &[u8]) -> Option<(&[u8; 16], &[u8], &[u8])> {
     Some((key, value, rest))
 }
 
-/// The length of a value, and what follows it.
+/// Reads a BER-encoded length, and returns it with the remaining bytes.
 pub(super) fn length(bytes: &[u8]) -> Option<(u64, &[u8])> {
     let (&first, rest) = bytes.split_first()?;
     if first < 0x80 {
@@ -151,7 +151,7 @@ fn components<'a>(
             let parts = sequence.references(0x1001).into_iter();
             parts.filter_map(|part| sets.get(&part)).collect()
         }
-        // A track of one component may name it directly.
+        // A track with a single component can reference it directly.
         _ => vec![sequence],
     })
 }
@@ -181,7 +181,7 @@ fn recorded_from<'a>(
         })
 }
 
-/// UTF-16 with the most significant byte first.
+/// Decodes big-endian UTF-16.
 fn text(bytes: &[u8]) -> Option<String> {
     let (units, _) = bytes.as_chunks();
     let units = units.iter().map(|unit| u16::from_be_bytes(*unit));

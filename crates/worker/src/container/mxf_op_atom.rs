@@ -1,7 +1,7 @@
-//! Pure: the frames of an MXF file with a single track, as Avid and P2 cards have it (OP-Atom,
-//! SMPTE ST 390). mxfdemux 1.22 cannot read them.
+//! Pure: locates the frames of a single-track MXF file (OP-Atom, SMPTE ST 390).
 //!
-//! All frames follow each other in one packet, and an index says where each begins.
+//! Avid and P2 cards use this format, which mxfdemux 1.22 cannot read. All frames are stored
+//! consecutively in one KLV packet, and an index table gives the offset of each.
 
 use std::io::{self, Read, Seek, SeekFrom};
 use std::ops::Range;
@@ -14,7 +14,7 @@ use super::mp4::samples::{MAX_PICTURES, Sample};
 use super::mxf::{PARTITION, Set, length};
 use super::timing::Timing;
 
-/// The video of such a file.
+/// The video track of an OP-Atom file.
 #[derive(Debug, Clone)]
 pub struct Atom {
     pub rate: FrameRate,
@@ -23,36 +23,38 @@ pub struct Atom {
     pub caps: &'static str,
 }
 
-/// Start of the key of an essence element, in the standard form and in Avid's.
+/// Key prefix of an essence element, in the standard form and in Avid's.
 const ESSENCE: [[u8; 12]; 2] = [
     [6, 14, 43, 52, 1, 2, 1, 1, 13, 1, 3, 1],
     [6, 14, 43, 52, 1, 2, 1, 1, 14, 4, 3, 1],
 ];
-/// Its next byte for video; 0x18 is video with its sound, as in DV.
+/// Values of the key's next byte that mean video. 0x18 is video with embedded audio, as in DV.
 const VIDEO: [u8; 3] = [0x05, 0x15, 0x18];
-/// Key of a segment of the index; the last byte may differ.
+/// Key of an index table segment, without its last byte, which varies.
 const INDEX: [u8; 15] = [6, 14, 43, 52, 2, 83, 1, 1, 13, 1, 2, 1, 1, 16, 1];
-/// Most packets and bytes of an index that are read: a day at 60 frames a second takes 100 MB.
+/// Maximum number of packets and of index bytes to read. A day at 60 frames per second takes 100
+/// MB.
 const PACKETS_MAX: usize = 100_000;
 const INDEX_MAX_BYTES: u64 = 128 << 20;
-/// Bytes of the first frame that tell how it is coded.
+/// Number of bytes at the start of the first frame that identify the codec.
 const HEAD_BYTES: usize = 64;
 
-/// A segment of the index (ST 377-1, 11.1).
+/// An index table segment (ST 377-1, 11.1).
 #[derive(Debug, Clone, Default)]
 struct Segment {
     /// Number of its first frame.
     start: u64,
     rate: Option<FrameRate>,
-    /// Bytes of each frame; 0 if they differ.
+    /// Size of each frame in bytes; 0 if sizes vary.
     frame_bytes: u32,
     entries: Vec<Entry>,
 }
 
-/// A frame in the order of decoding.
+/// The index entry of one frame, in decoding order.
 #[derive(Debug, Clone, Copy)]
 struct Entry {
-    /// From the frame that is shown at this position to the position of its data.
+    /// Temporal offset: the distance from this position in presentation order to the frame's
+    /// position in stored order.
     shown_to_stored: i8,
     sync: bool,
     offset: u64,
@@ -70,9 +72,9 @@ impl Atom {
                 break;
             };
             let length = value.end - value.start;
-            // The primer pack and the random index pack begin alike.
+            // The keys of the primer pack and the random index pack have the same prefix.
             if key.starts_with(&PARTITION) && matches!(key[13], 2..=4) {
-                // The operational pattern is the last but one field.
+                // The operational pattern is the second-to-last field.
                 let pattern = bytes(file, value.start + 64..value.end.min(value.start + 80))?;
                 if pattern.get(12) != Some(&0x10) {
                     return Ok(None);
@@ -109,8 +111,8 @@ impl Atom {
     }
 }
 
-/// Key and place of the value of the packet at `at`; `None` behind the last one. What is cut off
-/// ends with the file.
+/// Returns the key of the packet at `at` and the byte range of its value; `None` after the last
+/// packet. A truncated value ends at the end of the file.
 fn packet(
     file: &mut (impl Read + Seek),
     at: u64,
@@ -169,7 +171,7 @@ fn entries(array: &[u8]) -> Option<Vec<Entry>> {
     reader.rest().chunks(size.max(1)).map(entry).collect()
 }
 
-/// Frame rate, and the samples in order of decoding.
+/// Returns the frame rate and the samples in decoding order.
 fn frames(mut segments: Vec<Segment>, essence: &Range<u64>) -> Option<(FrameRate, Vec<Sample>)> {
     segments.sort_by_key(|segment| segment.start);
     // Writers repeat segments in several partitions.
@@ -213,15 +215,15 @@ fn frames(mut segments: Vec<Segment>, essence: &Range<u64>) -> Option<(FrameRate
     (!samples.is_empty()).then_some((rate, samples))
 }
 
-/// GStreamer's caps for video whose first frame begins with `head`. Labels for the same codec differ
-/// between Avid and the standard.
+/// Detects the codec from `head`, the start of the first frame, and returns its GStreamer caps. MXF
+/// labels are not used, because Avid's differ from the standard ones.
 fn caps(head: &[u8]) -> Option<&'static str> {
     match head {
         // VC-3, ST 2019-1: the size of the header, which is 640 bytes or more, and its version.
         [0, 0, size @ 2..=0x21, _, 1..=3, ..] if *size > 2 || head[3] >= 0x80 => {
             Some("video/x-dnxhd")
         }
-        // An access unit delimiter, parameters, or a slice, behind three or four bytes.
+        // An access unit delimiter, parameter set or slice after a three- or four-byte start code.
         [0, 0, 0, 1, nal, ..] | [0, 0, 1, nal, ..]
             if matches!(nal & 0x1f, 5..=9) && nal >> 7 == 0 =>
         {
@@ -275,7 +277,7 @@ mod tests {
         Atom::read(&mut Cursor::new(file), size).expect("in memory")
     }
 
-    /// Offset within the essence, size, and position in order of showing of each sample.
+    /// Offset within the essence, size, and presentation rank of each sample.
     fn samples(atom: &Atom) -> Vec<(u64, u32, u64)> {
         let start = (88 + 21) + 21;
         let all = FrameRange {
@@ -312,7 +314,7 @@ mod tests {
 
     #[test]
     fn frames_are_shown_in_another_order_than_they_are_stored() {
-        // I P B B, stored so and shown as I B B P; then the end.
+        // Stored as I P B B and displayed as I B B P, followed by an entry for the end.
         let entries = [
             (0, 0xc0, 0),
             (1, 0x22, 4),

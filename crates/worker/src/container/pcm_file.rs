@@ -1,12 +1,12 @@
-//! Pure: where the samples of a WAV or AIFF file lie, and how they are stored.
+//! Pure: parses the location and format of the samples in a WAV or AIFF file.
 //!
-//! Files above 4 GiB have their sizes in a `ds64` chunk (EBU Tech 3306), which `wavparse` of
+//! Files above 4 GiB have their sizes in a `ds64` chunk (EBU Tech 3306), which `wavparse` in
 //! GStreamer 1.22 does not read.
 
 use std::io::{self, Read, Seek, SeekFrom};
 use std::ops::Range;
 
-/// An opened WAV or AIFF file.
+/// The parsed header of a WAV or AIFF file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PcmFile {
     /// `wav` or `aiff`.
@@ -15,18 +15,18 @@ pub struct PcmFile {
     pub channels: u16,
     /// In hertz.
     pub sample_rate: u32,
-    /// Bytes of one sample of one channel, and how many bits of them are used.
+    /// Size in bytes of one sample of one channel, and the number of valid bits in it.
     pub sample_bytes: u16,
     pub sample_bits: u16,
-    /// Speakers of the channels (`dwChannelMask`); 0 if the file names none.
+    /// Speaker mask (`dwChannelMask`); 0 if the file has none.
     pub speakers: u32,
-    /// The samples.
+    /// Byte range of the samples.
     pub data: Range<u64>,
-    /// How many bytes the file promises beyond its end.
+    /// Number of bytes by which the declared sample data extends past the end of the file.
     pub missing_bytes: u64,
-    /// Content of the chunk `fmt `; empty for AIFF.
+    /// Content of the `fmt ` chunk; empty for AIFF.
     pub format_chunk: Vec<u8>,
-    /// Content of the chunks `bext` and `iXML`, in which recorders describe the take.
+    /// Content of the `bext` and `iXML` chunks, in which recorders describe the take.
     pub bext: Vec<u8>,
     pub ixml: Vec<u8>,
 }
@@ -43,11 +43,11 @@ pub enum Coding {
     },
     ALaw,
     MuLaw,
-    /// By its `wFormatTag`, or by its type in AIFF.
+    /// Another encoding, identified by its `wFormatTag` or its AIFF compression type.
     Other(u32),
 }
 
-/// Why a file is not read.
+/// An error while parsing a file.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error(transparent)]
@@ -56,17 +56,17 @@ pub enum Error {
     Malformed(&'static str),
 }
 
-/// Most chunks that are looked at.
+/// Maximum number of chunks to scan.
 const CHUNKS_MAX: usize = 10_000;
-/// Most bytes of a chunk that is read; longer ones are left out.
+/// Maximum size of a chunk to read. Larger chunks are ignored.
 const CHUNK_MAX_BYTES: u64 = 4 << 20;
-/// Most channels of a file.
+/// Maximum number of channels.
 const CHANNELS_MAX: u16 = 256;
-/// The size of a chunk that is written elsewhere, or not known yet.
+/// Placeholder for a chunk size that is stored in `ds64` or not known yet.
 const UNKNOWN: u32 = u32::MAX;
 
 impl PcmFile {
-    /// Whether `head` is the beginning of such a file.
+    /// Whether `head` is the start of a WAV or AIFF file.
     pub fn is_one(head: &[u8]) -> bool {
         let kind = head.get(8..12);
         match head.get(..4) {
@@ -102,7 +102,7 @@ impl PcmFile {
             let start = at + 8;
             let mut end = start + u64::from(size);
             match &kind {
-                // Size of the file, of the samples, number of samples.
+                // Holds the file size, the data size and the sample count.
                 b"ds64" => {
                     let content = content(file, start..end, size_bytes)?;
                     large = content.get(8..16).and_then(|size| size.try_into().ok());
@@ -126,7 +126,7 @@ impl PcmFile {
         u64::from(self.sample_bytes) * u64::from(self.channels)
     }
 
-    /// Samples of each channel.
+    /// Number of samples per channel.
     pub fn samples(&self) -> u64 {
         (self.data.end - self.data.start) / self.frame_bytes().max(1)
     }
@@ -136,13 +136,14 @@ impl PcmFile {
         u64::try_from(ns).unwrap_or(u64::MAX)
     }
 
-    /// Whether samples are stored as numbers, which need no decoder. AIFF has no other reader.
+    /// Whether the worker reads the samples itself. True for linear PCM, which needs no decoder,
+    /// and for all AIFF files, which have no other reader.
     pub fn has_numbers(&self) -> bool {
         self.container == "aiff" || self.format().is_some()
     }
 
-    /// The sample format in GStreamer's notation; `None` if samples are not stored as numbers of
-    /// this size.
+    /// The sample format in GStreamer's notation; `None` unless it is linear PCM of a supported
+    /// width.
     pub fn format(&self) -> Option<String> {
         let (letter, big_endian) = match self.coding {
             Coding::Unsigned if self.sample_bytes == 1 => return Some("U8".to_owned()),
@@ -178,7 +179,7 @@ impl Chunks {
         else {
             return Err(format);
         };
-        // The subformat begins with the old tag (WAVEFORMATEXTENSIBLE).
+        // In WAVEFORMATEXTENSIBLE, the subformat GUID starts with the legacy format tag.
         let is_extensible = tag == 0xfffe;
         let tag = field(24).filter(|_| is_extensible).unwrap_or(tag);
         let used_bits = field(18).filter(|used| is_extensible && *used > 0);
@@ -217,7 +218,7 @@ impl Chunks {
     }
 }
 
-/// Where the samples end that begin at `start` and have the given `size`.
+/// Finds the end of the sample data that starts at `start` and has the declared `size`.
 fn data_end(
     file: &mut (impl Read + Seek),
     start: u64,
@@ -229,11 +230,11 @@ fn data_end(
         return Ok(start.saturating_add(large));
     }
     let end = start + u64::from(size);
-    // A recorder that lost its power, or a program that writes into a pipe.
+    // The size was never filled in, because the recorder lost power or the writer used a pipe.
     if matches!(size, 0 | UNKNOWN) && !is_chunk(file, end, size_bytes)? {
         return Ok(size_bytes.max(start));
     }
-    // Some programs write the size of longer files without its upper bits.
+    // Some software truncates the size of larger files to 32 bits.
     let is_longer = size_bytes - start.min(size_bytes) > u64::from(u32::MAX);
     if is_longer && !is_chunk(file, end + end % 2, size_bytes)? {
         return Ok(size_bytes);
@@ -241,13 +242,13 @@ fn data_end(
     Ok(end)
 }
 
-/// Whether a chunk with a usual name begins at `at`.
+/// Whether a chunk with a printable id starts at `at`.
 fn is_chunk(file: &mut (impl Read + Seek), at: u64, size_bytes: u64) -> io::Result<bool> {
     let found = chunk(file, at, size_bytes)?;
     Ok(found.is_some_and(|(kind, _)| kind.iter().all(|byte| (b' '..=b'~').contains(byte))))
 }
 
-/// Name and size of the chunk at `at`; `None` at the end of the file.
+/// Id and size of the chunk at `at`; `None` at the end of the file.
 fn chunk(
     file: &mut (impl Read + Seek),
     at: u64,
@@ -263,7 +264,8 @@ fn chunk(
     Ok(Some(([a, b, c, d], size)))
 }
 
-/// The bytes in `range` that the file has; none if they are too many.
+/// Reads the part of `range` that is inside the file. The result is empty if that exceeds the size
+/// limit.
 fn content(
     file: &mut (impl Read + Seek),
     range: Range<u64>,
@@ -280,7 +282,7 @@ fn content(
     Ok(bytes)
 }
 
-/// AIFF and AIFF-C, whose numbers have the most significant byte first.
+/// Parses an AIFF or AIFF-C file, whose header fields are big-endian.
 fn aiff(file: &mut (impl Read + Seek), size_bytes: u64) -> Result<PcmFile, Error> {
     let (mut common, mut data) = (Vec::new(), None);
     let mut at = 12;
@@ -349,9 +351,9 @@ fn aiff(file: &mut (impl Read + Seek), size_bytes: u64) -> Result<PcmFile, Error
     })
 }
 
-/// The whole part of a positive number with 80 bits (IEEE 754, extended precision).
+/// The integer part of a positive 80-bit float (IEEE 754 extended precision).
 fn extended(bytes: &[u8]) -> Option<u32> {
-    /// Exponent of a number whose 64 digits are all in front of the point.
+    /// The exponent at which the 64-bit significand has no fractional part.
     const ALL_WHOLE: u16 = 16_383 + 63;
     let (exponent, digits) = bytes.split_first_chunk::<2>()?;
     let exponent = u16::from_be_bytes(*exponent);

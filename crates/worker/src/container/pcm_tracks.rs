@@ -1,15 +1,15 @@
-//! Pure: the channels of a WAV or AIFF file as audio tracks.
+//! Pure: groups the channels of a WAV or AIFF file into audio tracks.
 //!
-//! A recorder writes all microphones of a take as the channels of one file. Each becomes a track of
-//! its own, so that it can be heard alone; a mix in two channels stays together.
+//! A recorder writes all microphones of a take as the channels of one file. Each channel becomes a
+//! separate track, so that it can be soloed. A stereo mix stays together.
 
 use protocol::media::probe::AudioTrack;
 
 use super::mp4::channels;
 use super::pcm_file::PcmFile;
 
-/// The tracks of `file`, whose channels have these `names`. Each has the channels that follow those
-/// of the track before it.
+/// The tracks of `file`, whose channels have these `names`. Tracks take consecutive channels, in
+/// order.
 pub fn tracks(file: &PcmFile, names: &[Option<String>]) -> Vec<AudioTrack> {
     let track = |channels: u16, layout: &str, label: Option<String>| AudioTrack {
         codec: "pcm".to_owned(),
@@ -52,8 +52,8 @@ pub fn tracks(file: &PcmFile, names: &[Option<String>]) -> Vec<AudioTrack> {
     tracks
 }
 
-/// What two channels are called together if they are left and right of the same, such as `Mix` for
-/// `MixL` and `MixR`; may be empty.
+/// The common name of two channels that form a left/right pair, such as `Mix` for `MixL` and
+/// `MixR`. It can be empty.
 fn common_name(left: &str, right: &str) -> Option<String> {
     const SIDES: [(&str, &str); 4] = [("Left", "Right"), ("left", "right"), ("L", "R"), ("l", "r")];
     let common = |(one, other): (&str, &str)| {
@@ -70,7 +70,7 @@ mod tests {
     use super::super::pcm_file::Coding;
     use super::*;
 
-    /// The tracks of a file with these names of channels, as channels and label.
+    /// Checks the channel count, layout and label of each track of a file with these channel names.
     #[track_caller]
     fn check(channels: u16, speakers: u32, names: &[&str], wanted: &[&str]) {
         let file = PcmFile {

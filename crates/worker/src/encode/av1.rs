@@ -1,4 +1,4 @@
-//! Pure: AV1 temporal units: what an MP4 file needs to know of them (AV1 specification, 5.3 and 5.5).
+//! Pure: parses AV1 temporal units for storage in MP4 (AV1 specification, 5.3 and 5.5).
 
 #![deny(
     clippy::disallowed_methods,
@@ -10,18 +10,19 @@
 const SEQUENCE_HEADER: u8 = 1;
 const TEMPORAL_DELIMITER: u8 = 2;
 
-/// What a player must support to decode a track of 8 bits and 4:2:0, and its sequence header.
+/// Decoder configuration of an 8-bit 4:2:0 track: profile, level, tier and sequence header.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Config {
     pub profile: u8,
     pub level: u8,
     pub is_high_tier: bool,
-    /// The whole unit.
+    /// The complete OBU, including its header.
     pub sequence_header: Vec<u8>,
 }
 
 impl Config {
-    /// That of a track which begins with `unit`; `None` if it has no sequence header.
+    /// Reads the configuration from a track's first temporal unit; `None` if `unit` has no sequence
+    /// header.
     pub fn of(unit: &[u8]) -> Option<Self> {
         let mut units = Units(unit);
         let (_, payload, whole) = units.find(|(kind, ..)| *kind == SEQUENCE_HEADER)?;
@@ -51,14 +52,15 @@ impl Config {
         })
     }
 
-    /// As in playlists (AV1 codec ISO media file format binding, 5), with 8 bits.
+    /// The codec string for playlists, with a bit depth of 8 (AV1 codec ISO media file format
+    /// binding, 5).
     pub fn codec(&self) -> String {
         let tier = if self.is_high_tier { 'H' } else { 'M' };
         format!("av01.{}.{:02}{tier}.08", self.profile, self.level)
     }
 }
 
-/// `unit` as a sample of an MP4 file, which has no temporal delimiters.
+/// Converts `unit` to an MP4 sample by removing its temporal delimiters.
 pub fn sample(unit: &[u8]) -> Vec<u8> {
     let mut sample = Vec::with_capacity(unit.len());
     for (kind, _, whole) in Units(unit) {
@@ -69,7 +71,7 @@ pub fn sample(unit: &[u8]) -> Vec<u8> {
     sample
 }
 
-/// The units in a run of them: type, payload, and the unit as it is.
+/// Iterates over consecutive OBUs, yielding the type, the payload and the complete OBU.
 struct Units<'a>(&'a [u8]);
 
 impl<'a> Iterator for Units<'a> {
@@ -114,7 +116,7 @@ impl Bits<'_> {
         Some(value)
     }
 
-    /// Skips `timing_info`, and `decoder_model_info` where it follows.
+    /// Skips `timing_info`, and `decoder_model_info` if present.
     fn skip_timing(&mut self) -> Option<()> {
         let _units_in_tick = self.take(32)?;
         let _time_scale = self.take(32)?;
@@ -136,7 +138,8 @@ impl Bits<'_> {
 mod tests {
     use super::*;
 
-    /// Begin of a film of 1920×1080 by SVT-AV1: a delimiter, a sequence header, and a frame cut short.
+    /// Start of a 1920×1080 video encoded by SVT-AV1: a delimiter, a sequence header and a
+    /// truncated frame.
     const UNIT: [u8; 23] = [
         0x12, 0, 0x0a, 14, 0, 0, 0, 0x42, 0xab, 0xbf, 0xc3, 0x71, 0x2b, 0xe4, 0x40, 0x40, 0x40,
         0x41, 0x32, 3, 0x10, 0, 0x87,

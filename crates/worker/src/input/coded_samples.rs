@@ -5,8 +5,8 @@ use protocol::failure::Failure;
 
 use crate::pipeline::{Pipeline, Running, internal};
 
-/// Decodes `samples`, each with its time in nanoseconds, by the elements in `decoder`, and passes each
-/// decoded sample to `take`, which returns `None` if it cannot be read.
+/// Decodes `samples`, each with its time in nanoseconds, using the elements in `decoder`. Each
+/// decoded sample is passed to `take`, which returns `None` if it cannot read the sample.
 pub(crate) fn decode_each(
     decoder: &str,
     caps: &gst::Caps,

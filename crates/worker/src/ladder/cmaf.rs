@@ -1,7 +1,7 @@
-//! Pure: CMAF tracks (ISO/IEC 23000-19): samples in, bytes of init segments and fragments out.
+//! Pure: writes CMAF init segments and fragments (ISO/IEC 23000-19).
 //!
-//! Boxes are those of ISO/IEC 14496-12. Composition offsets are signed (`trun` version 1, 8.8.8),
-//! so that the first picture is presented at exactly 0 although B-pictures are reordered.
+//! The boxes are defined in ISO/IEC 14496-12. Composition offsets are signed (`trun` version 1,
+//! 8.8.8), so that the first frame is presented at exactly 0 even though B-frames are reordered.
 
 #![deny(
     clippy::disallowed_methods,
@@ -18,7 +18,7 @@ use protocol::media::Resolution;
 
 use crate::encode::av1;
 
-/// Why samples cannot become a track.
+/// An error while writing a track.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error("the avcC record cannot be carried unchanged")]
@@ -33,7 +33,7 @@ pub enum Error {
     Box(#[from] mp4_atom::Error),
 }
 
-/// Colour as ISO/IEC 23091-2 numbers it; limited range.
+/// Colour code points from ISO/IEC 23091-2. The range is always limited.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Colour {
     pub primaries: u16,
@@ -41,15 +41,15 @@ pub struct Colour {
     pub matrix: u16,
 }
 
-/// What a decoder has to know before the first picture.
+/// The decoder configuration of a video track.
 #[derive(Debug, Clone, Copy)]
 pub enum Coding<'a> {
-    /// `AVCDecoderConfigurationRecord` (ISO/IEC 14496-15, 5.3.3.1) as the encoder gave it.
+    /// `AVCDecoderConfigurationRecord` (ISO/IEC 14496-15, 5.3.3.1), as produced by the encoder.
     Avc(&'a [u8]),
     Av1(&'a av1::Config),
 }
 
-/// What a track carries.
+/// The media type and format of a track.
 #[derive(Debug, Clone, Copy)]
 pub enum Media<'a> {
     Video {
@@ -68,13 +68,13 @@ pub enum Media<'a> {
     },
 }
 
-/// One coded picture or sound frame, in coding order.
+/// One coded video or audio frame. Samples are passed in decoding order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Sample {
     pub data: Vec<u8>,
-    /// When it is presented, in ticks.
+    /// Presentation time in ticks.
     pub pts: u64,
-    /// An IDR picture, or any sound frame.
+    /// True for an IDR frame and for every audio frame.
     pub sync: bool,
 }
 
@@ -86,7 +86,7 @@ pub fn avc_codec(avcc: &[u8]) -> Option<String> {
     Some(format!("avc1.{profile:02x}{constraints:02x}{level:02x}"))
 }
 
-/// `ftyp` and `moov` of a fragmented track with `timescale` ticks a second.
+/// Builds the `ftyp` and `moov` boxes of a fragmented track with `timescale` ticks per second.
 pub fn init_segment(timescale: u32, media: &Media<'_>) -> Result<Vec<u8>, Error> {
     let mut bytes = Vec::with_capacity(1024);
     Ftyp {
@@ -153,7 +153,7 @@ fn track(timescale: u32, media: &Media<'_>) -> Result<Trak, Error> {
             stsd: Stsd {
                 codecs: vec![codec],
             },
-            // Samples are in the fragments; the tables are there and empty.
+            // The samples are in the fragments, so the sample tables are present but empty.
             stco: Some(Stco::default()),
             ..Stbl::default()
         },
@@ -233,7 +233,8 @@ fn video_entry(resolution: Resolution, coding: Coding<'_>, colour: Colour) -> Re
 
 fn avcc(record: &[u8]) -> Result<Avcc, Error> {
     let avcc = Avcc::decode_body(&mut &*record)?;
-    // Parameter sets must reach the player to the byte; what does not come back equal is refused.
+    // Parameter sets must reach the player byte for byte, so reject a record that does not
+    // round-trip.
     let mut again = Vec::with_capacity(record.len());
     avcc.encode_body(&mut again)?;
     if again == record {
@@ -256,7 +257,8 @@ fn audio_entry(channels: u16, sample_rate: u16, config: &[u8], kbps: u32) -> Cod
             es_desc: esds::EsDescriptor {
                 es_id: 1,
                 dec_config: esds::DecoderConfig {
-                    // ISO/IEC 14496-1, tables 5 and 6: audio to ISO/IEC 14496-3; an audio stream.
+                    // ISO/IEC 14496-1, tables 5 and 6: object type ISO/IEC 14496-3 audio, stream
+                    // type audio.
                     object_type_indication: 0x40,
                     stream_type: 5,
                     max_bitrate: bits,
@@ -291,11 +293,12 @@ pub fn segment_start() -> Result<Vec<u8>, Error> {
     Ok(bytes)
 }
 
-/// Appends one fragment, `moof` and `mdat`: a run of samples that no other run presents between.
+/// Appends one fragment (`moof` and `mdat`), and returns its duration in ticks. The presentation
+/// times of `samples` must not interleave with those of another fragment.
 ///
-/// Decoding starts at the earliest presentation of the run, and each sample lasts until the next
-/// is presented, up to `end`: decode times are the sorted presentation times, so that runs join
-/// without a gap at any frame rate. Returns the duration of the run in ticks.
+/// Decode times are the sorted presentation times, so that fragments join without a gap at any
+/// frame rate. Decoding starts at the earliest presentation time, each sample lasts until the next
+/// is presented, and the last one lasts until `end`.
 pub fn append_fragment(
     bytes: &mut Vec<u8>,
     sequence: u32,
@@ -311,7 +314,8 @@ pub fn append_fragment(
             Ok(TrunEntry {
                 duration: Some(timing.duration),
                 size: Some(u32::try_from(sample.data.len()).map_err(|_| Error::TooLarge)?),
-                // 8.8.3.1: depends on no other sample; or depends on others and is no sync sample.
+                // Sample flags (8.8.3.1): either an independent sample, or a dependent non-sync
+                // sample.
                 flags: Some(if sample.sync {
                     0x0200_0000
                 } else {
@@ -341,7 +345,8 @@ pub fn append_fragment(
             ..Traf::default()
         }],
     };
-    // The offset to the data depends on the size of the box that holds it, but not the other way.
+    // The data offset depends on the size of the `moof` box but does not affect it, so encode the
+    // box once to measure it.
     let mut boxed = Vec::with_capacity(128 + samples.len() * 16);
     moof.encode(&mut boxed)?;
     moof.traf[0].trun[0].data_offset =

@@ -1,5 +1,7 @@
-//! Subclips of files that have only sound: a WAV file with the samples of the range and the time of
-//! day at which they were recorded.
+//! Subclips of audio-only files.
+//!
+//! The result is a WAV file with the samples of the range and the time of day at which they were
+//! recorded.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;
@@ -21,7 +23,7 @@ use crate::output::{Output, Stream};
 use crate::pipeline::internal;
 use crate::proxy::pipeline::{SoundTrack, sound_tracks};
 
-/// Bytes that are copied at once, about.
+/// Approximate size of the copy buffer.
 const COPY_BYTES: u64 = 1 << 20;
 
 /// Renders `task` from `input` into `output`, and reports the number of written bytes.
@@ -51,7 +53,7 @@ pub(super) fn run(
     })
 }
 
-/// Copies samples that are stored as numbers. Returns the file and its number of samples.
+/// Copies linear PCM samples. Returns the file and its number of samples.
 fn copy(
     task: &ClipTask,
     input: &str,
@@ -92,7 +94,7 @@ fn copy(
     Ok((finish(writer, total)?, end - start))
 }
 
-/// Changes samples of an AIFF file to those of a WAV file.
+/// Converts AIFF samples to WAV conventions: unsigned if 8-bit, and little-endian.
 fn to_wave(pcm: &PcmFile, bytes: &mut [u8]) {
     match pcm.coding {
         Coding::Integer { .. } if pcm.sample_bytes == 1 => {
@@ -109,7 +111,7 @@ fn to_wave(pcm: &PcmFile, bytes: &mut [u8]) {
     }
 }
 
-/// Decodes all other sound. Several tracks become the channels of one file.
+/// Decodes audio that is not linear PCM. Multiple tracks become the channels of one file.
 fn decode(
     task: &ClipTask,
     source: Input<'_>,
@@ -152,7 +154,7 @@ fn decode(
         let count = block.min(samples - at);
         let mut bytes = interleave(&files, sample_bytes, at, count)?;
         if bits == 24 {
-            // The decoder writes them for edit software, with the most significant byte first.
+            // 24-bit samples are decoded as big-endian for NLEs, but WAV is little-endian.
             for sample in bytes.chunks_exact_mut(sample_bytes) {
                 sample.reverse();
             }
@@ -166,7 +168,8 @@ fn decode(
     Ok((finish(writer, total)?, samples))
 }
 
-/// `count` samples of all channels from sample `at` on, out of `files` with some channels each.
+/// Reads `count` samples starting at sample `at` from each of `files`, and interleaves their
+/// channels.
 fn interleave(
     files: &[(File, usize)],
     sample_bytes: usize,
@@ -198,12 +201,12 @@ fn finish(mut writer: Stream, data_bytes: u64) -> Result<Object, Failure> {
     writer.finish("clip", "wav")
 }
 
-/// The first sample of the subclip, and the one behind its last.
+/// The subclip's range in samples. The end is exclusive.
 fn range(task: &ClipTask, sample_rate: u32) -> (u64, u64) {
     super::part(task).samples(sample_rate)
 }
 
-/// Time of day of the first frame by the timecode of the source, in samples since midnight.
+/// Time of day of the first frame according to the source's timecode, in samples since midnight.
 fn time_of(task: &ClipTask, sample_rate: u32) -> u64 {
     let clock = Clock::of(&task.probe);
     let frame = clock.map_or(task.frames.start, |clock| {

@@ -1,4 +1,4 @@
-//! Subclips without encoding: samples are copied, and an edit list hides the frames around them.
+//! Subclips by stream copy: an edit list hides the copied frames outside the range.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;
@@ -15,12 +15,12 @@ use crate::output::Stream;
 /// Size of the copy buffer.
 const COPY_BYTES: u64 = 1 << 20;
 
-/// Layout of the file.
+/// Computes the layout of the subclip's file.
 pub(super) fn layout(task: &ClipTask, cut: &Cut<'_>) -> Result<FileLayout, Error> {
     FileLayout::of(cut, brand(task), timecode_start(task))
 }
 
-/// Start of the timecode track.
+/// Start timecode and reel for the timecode track.
 pub(super) fn timecode_start(task: &ClipTask) -> Option<Start<'_>> {
     start_timecode(task).map(|timecode| Start {
         timecode,
@@ -30,7 +30,7 @@ pub(super) fn timecode_start(task: &ClipTask) -> Option<Start<'_>> {
     })
 }
 
-/// The same kind of file as the source, or MOV if the sound of a recording is added as PCM.
+/// The source's container format, or MOV if a synced audio recording is added as PCM.
 pub(super) fn brand(task: &ClipTask) -> Brand {
     match task.probe.container.as_str() {
         "mov" => Brand::Mov,

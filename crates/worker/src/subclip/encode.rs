@@ -1,7 +1,7 @@
-//! Subclips whose video is encoded again; the audio is copied.
+//! Subclips with re-encoded video and copied audio.
 //!
-//! First the needed video samples are copied to a temporary file, so that the encoder reads no more
-//! than those. Its output is then combined with the audio.
+//! The required video samples are first copied to a temporary file, so that the encoder reads
+//! nothing else. The encoder's output is then muxed with the audio.
 
 use std::fs::File;
 
@@ -23,7 +23,7 @@ use crate::verify::fingerprint::Fingerprint;
 /// Folder for temporary files.
 pub(super) const SCRATCH: &str = "encoded";
 
-/// Position of the encoded video among the files of a cut, after the source.
+/// Index of the encoded video among the files of a cut. The source has index 0.
 pub(super) const ENCODED_FILE: usize = 1;
 
 /// Encodes the video of `cut` with `ladder`, and hands the cut with the new video to `finish`.
@@ -43,8 +43,8 @@ pub(super) fn run(
     scratch.remove()
 }
 
-/// Replaces the video of `cut` by the encoded one, or makes a cut of that alone. The source is the
-/// first of `files`.
+/// Replaces the video track of `cut` with the encoded one, or creates a video-only cut if `cut` is
+/// `None`. The first of `files` is the source.
 pub(super) fn replace_video(
     encoded: &Encoded,
     cut: Option<Cut<'_>>,
@@ -124,8 +124,8 @@ fn rescale(ticks: u64, from: u32, to: u32) -> u64 {
     u64::try_from(ticks).unwrap_or(u64::MAX)
 }
 
-/// The samples of all segments, the presentation time of the first frame, and one file with all
-/// segments: a long subclip has more of them than files may be open.
+/// Returns the samples of all segments, the presentation time of the first frame, and a file with
+/// all segments concatenated. A long subclip has more segments than the open file limit allows.
 pub(super) fn chunks(
     scratch: &Output,
     encoded: &Encoded,

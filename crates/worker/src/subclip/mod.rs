@@ -1,4 +1,4 @@
-//! Creates the file of a subclip, and verifies it by reading it back.
+//! Writes a subclip to a file, and verifies the file by reading it back.
 
 mod audio_file;
 pub(crate) mod copy;
@@ -93,14 +93,14 @@ pub(super) fn run(
     })
 }
 
-/// The tracks of the recording with which the video plays.
+/// Decodes the tracks of the audio recording that is synced to the video, if there is one.
 fn recorded_sound(task: &ClipTask, output: &Output) -> Result<FileSound, Failure> {
     let mut sound = FileSound::default();
     if let Some(recording) = &task.recording {
         init_gstreamer()?;
         let scratch = output.subfolder("recording")?;
         sound.add_recording(recording, part(task), &scratch)?;
-        // The open files stay readable.
+        // Files that are already open stay readable after removal.
         scratch.remove()?;
     }
     Ok(sound)
@@ -113,7 +113,7 @@ fn part(task: &ClipTask) -> Part {
     }
 }
 
-/// Writes the file for a cut; the source is the first of the given files.
+/// Callback that writes the file for a cut. The first of the given files is the source.
 type Finish<'a> = &'a mut dyn FnMut(Cut<'_>, Vec<File>) -> Result<(), Failure>;
 
 /// Cuts the video track out of `movie` in the mode of `task`, together with its other tracks.
@@ -163,7 +163,7 @@ fn cut_video(
     Ok(None)
 }
 
-/// A class that is not retried: another attempt would give the same answer.
+/// Converts a cut error to an input failure, which is not retried because it would fail again.
 fn cannot_cut(error: cut::Error) -> Failure {
     Failure::new(
         FailureClass::Input,

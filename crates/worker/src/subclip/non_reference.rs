@@ -8,7 +8,8 @@ use std::os::unix::fs::FileExt as _;
 
 use crate::container::mp4::cut::{Chunk, Span, TrackCut};
 
-/// NAL units that may precede the first slice of a frame: delimiter, parameter sets and SEI.
+/// Maximum number of NAL units to inspect. A delimiter, parameter sets and SEI can precede the
+/// first slice of a frame.
 const NAL_UNITS_MAX: usize = 16;
 
 /// Drops the non-reference frames of `video` before the first displayed frame. `source` has its

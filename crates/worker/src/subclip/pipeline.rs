@@ -1,4 +1,4 @@
-//! Pure: which modes can make a file of a subclip from a source, and the pipelines for them.
+//! Pure: decides which subclip modes a source supports, and builds their pipelines.
 
 #![deny(
     clippy::disallowed_methods,
@@ -21,7 +21,7 @@ use crate::proxy::pipeline::{SoundTrack, sound_tracks};
 /// Checks that `mode` supports this source.
 ///
 /// # Errors
-/// It does not, with the reason.
+/// The mode is not supported. The error gives the reason.
 pub fn offered(mode: Mode, probe: &Probe) -> Result<(), Error> {
     if probe.is_sound() {
         return Ok(());
@@ -43,8 +43,7 @@ fn has_sample_tables(probe: &Probe) -> bool {
     matches!(probe.container.as_str(), "mp4" | "mov")
 }
 
-/// The parser that turns the video stream into samples for a movie; `None` if they cannot be
-/// copied.
+/// The parser that converts the video stream to MOV samples; `None` if the stream cannot be copied.
 fn parser(probe: &Probe) -> Option<&'static str> {
     if probe.video.variable_frame_rate {
         return None;
@@ -62,7 +61,7 @@ fn parser(probe: &Probe) -> Option<&'static str> {
 /// The pipelines that a subclip may need.
 #[derive(Debug, Clone)]
 pub(crate) struct Plan {
-    /// Encodes frames that were cut out; `None` if the mode copies everything.
+    /// Encodes the extracted frames; `None` if the mode copies everything.
     pub(crate) encode: Option<Encode>,
     /// Reads a file without usable sample tables; `None` if that is not possible.
     pub(crate) sequential: Option<SequentialRead>,
@@ -75,15 +74,15 @@ pub(crate) struct Encode {
     pub(crate) pipeline: Pipeline,
 }
 
-/// Pipelines that read a file from its start, because nothing in it locates a frame.
+/// Pipelines that read a file sequentially from its start, because it has no frame index.
 #[derive(Debug, Clone)]
 pub(crate) struct SequentialRead {
     /// Outputs coded frames, one in each buffer, to sink 0; `None` if they cannot be copied.
     pub(crate) remux: Option<Pipeline>,
-    /// One for each audio track, in their order.
+    /// One entry per audio track, in file order.
     pub(crate) sound: Vec<SoundTrack>,
-    /// Encodes frames straight from the file, if the mode asks for that: one rendition, with frame
-    /// numbers that count from the start of the file.
+    /// Encodes frames directly from the file, if the mode requires encoding. It has one rendition,
+    /// and frame numbers count from the start of the file.
     pub(crate) encode: Option<Encode>,
 }
 
@@ -98,7 +97,7 @@ pub(crate) fn plan(task: &ClipTask) -> Result<Plan, Error> {
     let encode = encoder.map(|encoder| encode(task, encoder)).transpose()?;
     let sequential = match sequential_read(task, encoder) {
         Ok(sequential) => Some(sequential),
-        // With sample tables it is most likely not needed.
+        // A file with sample tables is unlikely to need sequential reading.
         Err(_) if has_sample_tables(probe) => None,
         Err(error) => return Err(error),
     };
@@ -128,11 +127,11 @@ fn sequential_read(task: &ClipTask, encoder: Option<Encoder>) -> Result<Sequenti
     })
 }
 
-/// Encodes the video of a subclip that was cut out: upright, at the source's size, and at no less
-/// than its bit rate.
+/// Builds the pipeline that encodes the extracted video of a subclip: upright, at the source's
+/// size, and at no less than the source's bit rate.
 ///
 /// # Errors
-/// The video cannot be decoded, or nothing can encode it.
+/// The video cannot be decoded, or no encoder supports it.
 fn encode(task: &ClipTask, encoder: Encoder) -> Result<Encode, Error> {
     let probe = &task.probe;
     let mut cut = probe.clone();
@@ -190,12 +189,13 @@ fn ladder(probe: &Probe, task: &ClipTask, encoder: Encoder) -> Result<Encode, Er
 
 /// Encoders of a ladder have one thread each, because several of them run in parallel.
 const ONE_THREAD: &str = " threads=1 ";
-/// More threads cost quality, because each refers only to the finished part of the previous frame.
+/// More threads reduce quality, because each can reference only the finished part of the previous
+/// frame.
 const THREADS_MAX: u16 = 8;
 
-/// The x264 option for the number of frames that it looks ahead.
+/// The x264 option that sets the look-ahead in frames.
 const LOOKAHEAD_OPTION: &str = "rc-lookahead=";
-/// At the bit rate of a source, half the look-ahead of a ladder looks as good.
+/// At the source's bit rate, half the look-ahead of a ladder gives the same visual quality.
 const LOOKAHEAD_MAX: u32 = 10;
 
 /// Limits the look-ahead, so that the first frame is ready sooner.
@@ -223,9 +223,9 @@ fn all_threads(threads: u16) -> String {
     format!(" threads={} ", threads.clamp(1, THREADS_MAX))
 }
 
-/// Distance of keyframes; short, because the user will step through the subclip.
+/// Keyframe interval. It is short because users step through subclips frame by frame.
 const GOP_MS: u64 = 1000;
-/// Minimum number of bits for a hundred pixels, and maximum bit rate.
+/// Minimum number of bits per hundred pixels, and maximum bit rate.
 const BITS_PER_HUNDRED_PIXELS: u128 = 12;
 const KBPS_MAX: u128 = 60_000;
 

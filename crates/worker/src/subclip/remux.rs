@@ -1,8 +1,8 @@
-//! Remuxes the video track of a stream to a temporary movie, whose index allows cutting.
+//! Remuxes a video stream to a temporary MOV file, whose index allows cutting.
 //!
 //! The stream is read from its start, because its frames can only be numbered by counting. Frames
-//! well before the in point are discarded on the way, so that the temporary files do not grow with
-//! the length of the video.
+//! well before the in point are discarded while reading, so that the temporary files do not grow
+//! with the length of the video.
 
 use std::fs::File;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -22,19 +22,19 @@ use crate::output::{Output, Stream};
 use crate::pipeline::{Pipeline, internal, sample_time};
 use crate::subclip::copy;
 
-/// Number of frames after the out point, in decoding order, among which one may be displayed before
-/// it.
+/// Reorder window: this many frames after the out point in decoding order can still be displayed
+/// before it.
 const REORDER_FRAMES: u64 = 64;
 /// A group before the in point ends at the next keyframe once it has this size.
 const GROUP_MIN_BYTES: u64 = 4 << 20;
 /// Frames in a chunk.
 const CHUNK_FRAMES: usize = 15;
 
-/// The frames around a subclip, as a movie.
+/// The frames around a subclip, as a MOV file.
 pub(super) struct Remuxed {
     pub(super) file: File,
     pub(super) moov: Vec<u8>,
-    /// The same subclip, with the frame numbers of this movie.
+    /// The same subclip, with frame numbers relative to this file.
     pub(super) task: ClipTask,
 }
 
@@ -93,7 +93,7 @@ struct CodedFrame {
     size: u32,
 }
 
-/// Temporary file of frames that starts with a keyframe.
+/// A temporary file with a run of frames that starts with a keyframe.
 struct Group {
     number: u64,
     folder: Output,
@@ -129,7 +129,7 @@ fn lock(remuxer: &Mutex<Remuxer>) -> MutexGuard<'_, Remuxer> {
 }
 
 impl Remuxer {
-    /// Number of frames that arrived.
+    /// Number of frames received so far, including discarded ones.
     fn arrived(&self) -> u64 {
         self.discarded.coded_frames + self.coded_frames.len() as u64
     }
@@ -187,7 +187,8 @@ impl Remuxer {
         Ok(())
     }
 
-    /// Nothing is discarded after the in point, so a single group is enough there.
+    /// Whether frame `number` starts a new group. Nothing is discarded after the in point, so one
+    /// group is enough from there on.
     fn begins_group(&self, number: u64, sync: bool) -> bool {
         let Some(open) = self.groups.last() else {
             return true;
@@ -231,7 +232,7 @@ impl Remuxer {
         Ok(())
     }
 
-    /// The movie, once all needed frames have arrived.
+    /// Writes the MOV file once all required frames have been received.
     fn finish(&mut self, task: &ClipTask, reached_end: bool) -> Result<Option<Remuxed>, Failure> {
         let video = &task.probe.video;
         // If the stream has ended, there must be as many frames as the probe has counted; otherwise

@@ -1,5 +1,6 @@
-//! Checks the seam where encoded frames meet copied ones: once the file is written, the frames
-//! around it are decoded and compared with the source.
+//! Verifies the seam between the encoded and the copied frames of a subclip.
+//!
+//! Once the file is written, the frames around the seam are decoded and compared with the source.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;
@@ -14,12 +15,12 @@ use crate::pipeline::internal;
 use crate::verify::fingerprint::Fingerprint;
 use crate::verify::frame_check;
 
-/// Copied frames that are checked: the keyframe, and those displayed right after it.
+/// Number of copied frames to check: the keyframe and the frames displayed right after it.
 const FRAMES_AFTER: usize = 5;
 /// Largest coded frame that is read.
 const FRAME_MAX_BYTES: u32 = 64 << 20;
 
-/// What the file must show around its seam.
+/// Fingerprints of the frames that the file must contain around its seam.
 #[derive(Debug)]
 pub(super) struct SeamCheck {
     /// Every encoded frame, in presentation order.
@@ -48,7 +49,8 @@ pub(super) fn frames_after(
 }
 
 impl SeamCheck {
-    /// `head` are the encoded frames, and `body` those of [`frames_after`].
+    /// `head` has the fingerprints of the encoded frames, and `body` is the result of
+    /// [`frames_after`].
     pub(super) const fn of(head: Vec<Fingerprint>, body: Vec<Fingerprint>) -> Self {
         Self { head, body }
     }
@@ -115,7 +117,7 @@ fn avcc(video: &Track<'_>) -> Result<Vec<u8>, Failure> {
     Ok(avcc.to_vec())
 }
 
-/// The data of a sample, and a time to sort it by.
+/// Reads the data of a sample, and returns it with a timestamp for sorting.
 fn read(sample: &Sample, file: &File) -> Result<(Vec<u8>, u64), Failure> {
     if sample.size > FRAME_MAX_BYTES {
         return Err(internal(&format!("a coded frame of {} bytes", sample.size)));
@@ -123,7 +125,8 @@ fn read(sample: &Sample, file: &File) -> Result<(Vec<u8>, u64), Failure> {
     let mut bytes = vec![0; sample.size as usize];
     file.read_exact_at(&mut bytes, sample.offset)
         .map_err(|error| internal(&error.to_string()))?;
-    // Microseconds apart, which is enough for sorting, and never negative.
+    // The timestamp only has to preserve the order and be non-negative, so one tick becomes one
+    // microsecond.
     let at = sample.time.saturating_add(1 << 20).saturating_mul(1000);
     Ok((bytes, u64::try_from(at).unwrap_or(0)))
 }

@@ -1,8 +1,7 @@
-//! Subclips of files in which nothing locates a frame: MXF, Matroska, MPEG streams, and fragmented
-//! MP4.
+//! Subclips of files without a frame index: MXF, Matroska, MPEG streams, fragmented MP4.
 //!
-//! The video is remuxed to a temporary movie, or encoded straight from the file. Audio is always
-//! decoded, because packets in such files have no sample-accurate position.
+//! The video is remuxed to a temporary MOV file, or encoded directly from the source. Audio is
+//! always decoded, because packets in such files have no sample-accurate position.
 
 use std::fs::File;
 
@@ -80,11 +79,13 @@ pub(super) fn run(
     Ok(seam_check)
 }
 
-/// The ladder for the range of `task`, in a pipeline that also gets the frames before it.
+/// Adapts `ladder` to the range of `task`, for a pipeline that also receives the frames before that
+/// range.
 fn ladder_for_range(ladder: &Encode, task: &ClipTask) -> Encode {
     let mut ladder = ladder.clone();
     ladder.task.frames = task.frames;
-    // Counted from the in point: an encoder forgets a keyframe that follows another one closely.
+    // Count keyframes from the in point, because the encoder ignores a keyframe request that
+    // closely follows another.
     let step = usize::try_from(ladder.task.gop_frames.max(1)).unwrap_or(usize::MAX);
     ladder.task.keys = (task.frames.start..task.frames.end).step_by(step).collect();
     ladder.task.cuts.clone_from(&ladder.task.keys);
@@ -94,8 +95,8 @@ fn ladder_for_range(ladder: &Encode, task: &ClipTask) -> Encode {
     ladder
 }
 
-/// Every audio track of the file, from the first frame of the subclip to its last, and those of the
-/// recording with which it plays.
+/// Decodes the subclip's range from every audio track of the file and of its synced audio
+/// recording.
 fn decode_audio(
     task: &ClipTask,
     pipelines: &SequentialRead,
@@ -113,7 +114,7 @@ fn decode_audio(
     Ok(sound)
 }
 
-/// `cut` with its video alone.
+/// Removes every track of `cut` except the video track.
 fn without_audio(mut cut: Cut<'_>) -> Cut<'_> {
     let picture = cut.tracks.swap_remove(cut.picture);
     cut.tracks = vec![picture];

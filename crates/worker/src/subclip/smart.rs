@@ -1,5 +1,4 @@
-//! Smart rendering: the first frames of a subclip are encoded again, up to a keyframe, and the rest
-//! is copied.
+//! Smart rendering: re-encodes a subclip up to a keyframe, and copies the rest.
 //!
 //! Both parts are in one track with one sample entry. Their parameter sets have different ids, so
 //! that a decoder uses the right ones for each frame.
@@ -22,7 +21,7 @@ use crate::output::Output;
 use crate::pipeline::internal;
 use crate::subclip::pipeline::Encode;
 
-/// Largest keyframe at which copying may start.
+/// Maximum size of a keyframe at which copying can start.
 const FRAME_MAX_BYTES: u32 = 64 << 20;
 /// Text before the x264 options in a pipeline.
 const OPTIONS: &str = "option-string=\"";
@@ -37,8 +36,8 @@ pub(super) struct Plan<'a> {
     ladder: Encode,
 }
 
-/// Whether the first frame of `cut` can be decoded without earlier frames. After some H.264
-/// keyframes, others may still refer to frames before them.
+/// Whether the first frame of `cut` is an IDR frame. Frames that follow other H.264 keyframes can
+/// still reference earlier frames.
 pub(super) fn starts_with_idr(cut: &Cut<'_>, source: &File) -> Result<bool, Failure> {
     let picture = &cut.tracks[cut.picture];
     match picture.spans().next() {
@@ -47,8 +46,8 @@ pub(super) fn starts_with_idr(cut: &Cut<'_>, source: &File) -> Result<bool, Fail
     }
 }
 
-/// Whether the sample of `size` bytes at `offset` is an IDR picture, or the codec has no such
-/// distinction.
+/// Whether the sample of `size` bytes at `offset` is an IDR frame. Always true for codecs other
+/// than H.264.
 fn is_idr(track: &Track<'_>, (offset, size): (u64, u32), source: &File) -> Result<bool, Failure> {
     let Some(record) = track.box_of_entry(*b"avcC") else {
         return Ok(true);
@@ -82,7 +81,7 @@ pub(super) fn plan<'a>(
     Ok(is_idr(video, location, source)?.then_some(plan))
 }
 
-/// The same without a look at the samples.
+/// Plans smart rendering from the index alone, without reading any samples.
 fn plan_by_index<'a>(
     task: &'a ClipTask,
     ladder: &Encode,
@@ -118,7 +117,8 @@ fn plan_by_index<'a>(
 /// Result of smart rendering.
 pub(super) enum Joined {
     Done(SeamCheck),
-    /// The encoded and copied frames do not fit together; nothing was written.
+    /// The encoded and the copied frames are incompatible, and nothing was written. Returns the
+    /// source file.
     Incompatible(File),
 }
 
@@ -139,7 +139,8 @@ pub(super) fn run<'a>(
     let video = movie.video().ok_or_else(|| internal("no video track"))?;
     let mut files = vec![source];
     let (encoded, after_seam) = std::thread::scope(|scope| {
-        // A short task that runs in parallel, so that it adds no time at the end.
+        // Decode the reference frames for the seam check in parallel, so that this adds no time at
+        // the end.
         let after_seam = scope.spawn(|| seam_check::frames_after(video, &plan.seam, &files[0]));
         let encoded = encode::encode_video(task, &plan.ladder, &head, &files, &scratch, progress);
         let after_seam = after_seam.join();

@@ -1,7 +1,8 @@
 //! Pure: finds the closed captions in an H.264 track (CEA-608 and CEA-708).
 //!
-//! Broadcasters put them into SEI messages next to the slices (ATSC A/53 part 4). They survive
-//! where frames are copied. Of the encoders, x264 writes them again, and others drop them.
+//! Broadcasters put them into SEI messages next to the slices (ATSC A/53 part 4). They are
+//! preserved when frames are copied. When frames are re-encoded, x264 keeps them and the other
+//! encoders drop them.
 
 #![deny(
     clippy::disallowed_methods,
@@ -15,8 +16,8 @@ use std::collections::BTreeSet;
 const SEI: u8 = 6;
 /// SEI payload type "user data registered by ITU-T recommendation T.35".
 const USER_DATA_T35: usize = 4;
-/// Start of such a payload with captions: United States, ATSC, its identifier, `cc_data` (ATSC A/53
-/// part 4, 6.2.3).
+/// Prefix of a T.35 payload with captions: country code (United States), provider code (ATSC), user
+/// identifier and the `cc_data` type code (ATSC A/53 part 4, 6.2.3).
 const ATSC_CAPTIONS: [u8; 8] = [0xb5, 0, 0x31, b'G', b'A', b'9', b'4', 3];
 
 /// The captions found so far.
@@ -29,7 +30,7 @@ pub(crate) struct Captions {
 }
 
 impl Captions {
-    /// Looks for captions in a sample, whose NAL units each follow a length of four bytes.
+    /// Scans a sample for captions. Each NAL unit must have a four-byte length prefix.
     pub(crate) fn scan(&mut self, mut sample: &[u8]) {
         while let Some((length, rest)) = sample.split_first_chunk::<4>() {
             let length = usize::try_from(u32::from_be_bytes(*length)).unwrap_or(usize::MAX);
@@ -41,7 +42,8 @@ impl Captions {
         }
     }
 
-    /// Values for `INSTREAM-ID` (RFC 8216, 4.3.4.1). Services repeat the content of the channels.
+    /// Values for `INSTREAM-ID` (RFC 8216, 4.3.4.1). CEA-708 services are listed only if there are
+    /// no CEA-608 channels, whose content they duplicate.
     pub(crate) fn names(&self) -> Vec<String> {
         if self.channels.is_empty() {
             let services = self.services.iter();
@@ -87,7 +89,8 @@ impl Captions {
     }
 }
 
-/// Reads a number in the coding of SEI: the sum of bytes of 255 and a last byte below that.
+/// Reads an SEI payload type or size: the sum of any number of 255 bytes and one final smaller
+/// byte.
 fn sei_number(bytes: &[u8]) -> Option<(usize, &[u8])> {
     let full = bytes.iter().take_while(|byte| **byte == 255).count();
     let last = usize::from(*bytes.get(full)?);

@@ -1,9 +1,11 @@
-//! Pure: what the numbers of a picture mean: the one place that decides which colours ladders,
-//! stills, edit proxies and subclips start from.
+//! Pure: determines the colorimetry of a source.
 //!
-//! Codes are those of ITU-T H.273. GStreamer writes them as `range:matrix:transfer:primaries`, with
-//! numbers of its own. A decoder reports what the stream says, which is often nothing; without a
-//! matrix, `videoconvert` would not convert at all.
+//! Ladders, stills, edit proxies and subclips all get their input colour space from here.
+//!
+//! Code points are those of ITU-T H.273. GStreamer writes them as
+//! `range:matrix:transfer:primaries`, with its own numbering. A decoder only reports the values
+//! signalled in the stream, which are often missing. Without a matrix, `videoconvert` would not
+//! convert at all.
 
 #![deny(
     clippy::disallowed_methods,
@@ -17,7 +19,7 @@ use protocol::media::probe::{Colour as Codes, VideoTrack};
 use crate::ladder::cmaf::Colour;
 use crate::pipeline::Pipeline;
 
-/// From H.273 to GStreamer's numbers.
+/// Maps H.273 code points to GStreamer's numbering.
 const PRIMARIES: [(u16, u16); 11] = [
     (1, 1),
     (4, 2),
@@ -49,8 +51,8 @@ const TRANSFERS: [(u16, u16); 14] = [
 ];
 const MATRICES: [(u16, u16); 7] = [(1, 3), (4, 2), (5, 4), (6, 4), (7, 5), (9, 6), (10, 6)];
 
-/// What players assume where a file says nothing: BT.709 for HD, which is wider than 1279 or higher
-/// than 576 pixels, and BT.601 below.
+/// Defaults that players assume for untagged files: BT.709 for HD (wider than 1279 or taller than
+/// 576 pixels), and BT.601 otherwise.
 const HD: Codes = codes(1, 1, 1);
 const SD: Codes = codes(6, 6, 6);
 const HD_WIDTH: u32 = 1280;
@@ -69,7 +71,7 @@ const fn codes(primaries: u16, transfer: u16, matrix: u16) -> Codes {
     }
 }
 
-/// The complete colour description of `video`.
+/// The colour description of `video`, with defaults filled in for missing values.
 pub(crate) fn complete(video: &VideoTrack) -> Codes {
     let said = video.colour;
     let usual = if said.primaries == 9 {
@@ -87,12 +89,12 @@ pub(crate) fn complete(video: &VideoTrack) -> Codes {
         primaries: known(said.primaries, &PRIMARIES, usual.primaries),
         transfer: known(said.transfer, &TRANSFERS, usual.transfer),
         matrix: known(said.matrix, &MATRICES, usual.matrix),
-        // Older programs kept the range of the stream only in this text.
+        // Older versions stored the stream's range only in the colorimetry string.
         full_range: said.full_range || video.colorimetry.starts_with("1:"),
     }
 }
 
-/// In GStreamer's notation.
+/// Formats `codes` as a GStreamer colorimetry string.
 pub(crate) fn notation(codes: Codes) -> String {
     let number = |code: u16, table: &[(u16, u16)]| {
         let found = table.iter().find(|(known, _)| *known == code);
@@ -107,10 +109,10 @@ pub(crate) fn notation(codes: Codes) -> String {
     )
 }
 
-/// Elements that tell what decoded frames mean, and give them the probe's frame rate.
+/// Elements that tag decoded frames with their colorimetry and the probed frame rate.
 ///
-/// `videoconvert` of GStreamer 1.22 keeps the range of 8-bit frames if only that differs, so it is
-/// converted here: see [`crate::full_range`].
+/// In GStreamer 1.22, `videoconvert` does not convert 8-bit frames if only the range differs, so
+/// the range is converted here: see [`crate::full_range`].
 pub(crate) fn normalised(video: &VideoTrack) -> String {
     let (num, den) = (video.frame_rate.num(), video.frame_rate.den());
     let rate = format!("capssetter caps=\"video/x-raw,framerate={num}/{den}");
@@ -129,7 +131,7 @@ pub(crate) fn normalised(video: &VideoTrack) -> String {
     format!("{rate},colorimetry=(string){}\"", notation(codes))
 }
 
-/// The same colours in the limited range of television, which players and edit software expect.
+/// The colour description of `video` in limited (TV) range, which players and NLEs expect.
 pub(crate) fn limited(video: &VideoTrack) -> Codes {
     Codes {
         full_range: false,
@@ -143,8 +145,8 @@ pub(crate) fn is_wide_gamut(video: &VideoTrack) -> bool {
 }
 
 impl Colour {
-    /// Converts a GStreamer colorimetry to the code points of ISO/IEC 23091-2. Where it says
-    /// nothing, uses what players assume for the frame height.
+    /// Converts a GStreamer colorimetry to the code points of ISO/IEC 23091-2. Missing values get
+    /// the defaults that players assume for the frame height.
     pub(crate) fn from_colorimetry(name: &str, height: u32) -> Self {
         let parsed = name.parse::<gst_video::VideoColorimetry>().ok();
         let iso = |value: u32| u16::try_from(value).ok().filter(|value| *value != 0);
@@ -210,7 +212,7 @@ mod tests {
                     read.transfer().to_iso(),
                     read.matrix().to_iso(),
                 ][place];
-                // These mean the same to GStreamer.
+                // GStreamer treats these code points as equivalent.
                 let same = match (place, *code) {
                     (1, 11) => 1,
                     (2, 5) => 6,

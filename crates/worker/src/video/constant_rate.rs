@@ -1,5 +1,6 @@
-//! Converts a variable frame rate to a constant one: a frame is repeated until the next is due, or
-//! dropped if two are due at once.
+//! Converts a variable frame rate to a constant one.
+//!
+//! A frame is repeated until the next one is due, and dropped if two are due at once.
 
 use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -17,7 +18,7 @@ pub(crate) struct FrameSchedule(Arc<Mutex<State>>);
 struct State {
     mapper: FrameMapper,
     rate: FrameRate,
-    /// The wanted range of output frames.
+    /// The range of output frames to produce.
     frames: FrameRange,
     /// The current source frame, and its position in the source.
     current: Option<gst::Buffer>,
@@ -82,7 +83,7 @@ pub(crate) fn install(pad: &gst::Pad, rate: FrameRate, frames: FrameRange) -> Fr
 }
 
 impl State {
-    /// Pushes a copy of the current source frame for each of the output `frames` that is wanted.
+    /// Pushes a copy of the current source frame for each of the output `frames` that is in range.
     fn push_copies(
         &mut self,
         pad: &gst::Pad,

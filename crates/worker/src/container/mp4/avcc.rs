@@ -1,21 +1,21 @@
-//! Pure: parameter sets of H.264 as MP4 keeps them (ISO/IEC 14496-15, 5.3.3.1).
+//! Pure: H.264 parameter sets as stored in MP4 (ISO/IEC 14496-15, 5.3.3.1).
 
 use protocol::media::isobmff::Reader;
 
 /// An `avcC` box.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Avcc {
-    /// Profile, its constraints, and level.
+    /// Profile, constraint flags and level.
     head: [u8; 3],
-    /// Bytes of a length, less one.
+    /// Size of the NAL unit length field in bytes, minus one.
     length: u8,
     sps: Vec<Vec<u8>>,
     pps: Vec<Vec<u8>>,
-    /// What high profiles add.
+    /// Extension fields of the High profiles.
     rest: Vec<u8>,
 }
 
-/// Numbers of sequence parameter sets end here (H.264, 7.4.2.1.1).
+/// Exclusive upper bound for SPS ids (H.264, 7.4.2.1.1).
 const NUMBERS: u32 = 32;
 
 impl Avcc {
@@ -38,16 +38,17 @@ impl Avcc {
         })
     }
 
-    /// A number that none of the sets has.
+    /// Returns an id that no SPS or PPS uses.
     pub fn free_number(&self) -> Option<u32> {
-        // The number of a sequence parameter set stands behind three fixed bytes.
+        // The SPS id follows three fixed bytes.
         let sps = self.sps.iter().map(|set| golomb(set.get(4..)?));
         let pps = self.pps.iter().map(|set| golomb(set.get(1..)?));
         let taken: Vec<u32> = sps.chain(pps).collect::<Option<_>>()?;
         (1..NUMBERS).find(|number| !taken.contains(number))
     }
 
-    /// The content of a box with the sets of both; none where they cannot stand together.
+    /// Builds the content of an `avcC` box with the parameter sets of both; `None` if they are
+    /// incompatible.
     pub fn joined(&self, other: &Self) -> Option<Vec<u8>> {
         if self.length != other.length {
             return None;
@@ -78,7 +79,7 @@ impl Avcc {
     }
 }
 
-/// As many parameter sets as `count`, each behind its length.
+/// Reads `count` length-prefixed parameter sets.
 fn sets(reader: &mut Reader<'_>, count: u8) -> Option<Vec<Vec<u8>>> {
     (0..count)
         .map(|_| {
@@ -88,7 +89,7 @@ fn sets(reader: &mut Reader<'_>, count: u8) -> Option<Vec<Vec<u8>>> {
         .collect()
 }
 
-/// An unsigned number in Exp-Golomb code at the start of `bytes` (H.264, 9.1).
+/// Reads an unsigned Exp-Golomb code from the start of `bytes` (H.264, 9.1).
 fn golomb(bytes: &[u8]) -> Option<u32> {
     let bit = |at: usize| Some(u32::from(bytes.get(at / 8)? >> (7 - at % 8) & 1));
     let zeros = (0..16).find(|at| bit(*at) == Some(1))?;
@@ -111,7 +112,7 @@ mod tests {
 
     #[test]
     fn sets_are_read_joined_and_numbered() {
-        // 1 is zero, 010 is one, 011 is two.
+        // In Exp-Golomb code, 1 is zero, 010 is one and 011 is two.
         let zero = Avcc::parse(&avcc(0x80, 0x80)).unwrap();
         let one = Avcc::parse(&avcc(0x40, 0x40)).unwrap();
         assert_eq!(zero.free_number(), Some(1));

@@ -1,5 +1,6 @@
-//! Pure: which speaker each channel of an audio track belongs to, as the `chan` box of `QuickTime`
-//! says it (Core Audio, `AudioChannelLayout`).
+//! Pure: audio channel layouts in the `QuickTime` `chan` box.
+//!
+//! The box contains a Core Audio `AudioChannelLayout`, which assigns a speaker to each channel.
 
 use protocol::media::isobmff::Reader;
 
@@ -13,13 +14,13 @@ pub enum Speaker {
     LeftSurround,
     RightSurround,
     RearCentre,
-    /// Low-frequency effects, which are not meant for two loudspeakers.
+    /// Low-frequency effects, which a stereo downmix omits.
     Lfe,
     /// The source does not specify it.
     Unknown,
 }
 
-/// Core Audio's number of a channel label, its short name, and the speaker.
+/// Core Audio channel labels: number, short name and speaker.
 const LABELS: [(u32, &str, Speaker); 16] = [
     (1, "L", Speaker::Left),
     (2, "R", Speaker::Right),
@@ -38,10 +39,10 @@ const LABELS: [(u32, &str, Speaker); 16] = [
     (38, "Lt", Speaker::Left),
     (39, "Rt", Speaker::Right),
 ];
-/// Label of a channel without a place.
+/// Label of a channel without a speaker position.
 const NO_PLACE: &str = "-";
 
-/// Layouts by the upper half of their tag, with the channels in their order.
+/// Layouts and their channel order, keyed by the upper 16 bits of the layout tag.
 const LAYOUTS: [(u32, &str); 20] = [
     (101, "L R"),
     (102, "L R"),
@@ -64,14 +65,14 @@ const LAYOUTS: [(u32, &str); 20] = [
     (127, "C Lc Rc L R Ls Rs LFE"),
     (128, "L R C LFE Ls Rs Rls Rrs"),
 ];
-/// Mono, and channels in order without places.
+/// Layout tags for mono, and for discrete channels without speaker positions.
 const MONO: u32 = 100;
 const DISCRETE: u32 = 147;
-/// Tags that refer to the fields behind them.
+/// Tags that mean the layout is given by the channel descriptions or by the bitmap.
 const BY_DESCRIPTIONS: u32 = 0;
 const BY_BITMAP: u32 = 1 << 16;
 
-/// Usual names of layouts, and their channels.
+/// Common layout names and their channels.
 const NAMES: [(&str, &str); 6] = [
     ("stereo", "L R"),
     ("stereo", "Lt Rt"),
@@ -81,11 +82,11 @@ const NAMES: [(&str, &str); 6] = [
     ("7.1", "L R C LFE Lsd Rsd Rls Rrs"),
 ];
 
-/// Most channels that are described.
+/// Maximum number of channel descriptions to read.
 const CHANNELS_MAX: usize = 64;
 
-/// The layout in the content of a `chan` box, as in `AudioTrack::layout`; `None` if it names no
-/// places.
+/// Parses the content of a `chan` box into the format of `AudioTrack::layout`; `None` if it has no
+/// speaker positions.
 pub fn layout(chan: &[u8]) -> Option<String> {
     let mut reader = Reader::new(chan);
     reader.version_flags()?;
@@ -111,8 +112,8 @@ pub fn layout(chan: &[u8]) -> Option<String> {
     named(&labels)
 }
 
-/// The layout of channels with a bit for each speaker, as in a `chan` box or in `dwChannelMask` of a
-/// WAV file.
+/// Converts a speaker bitmask to a layout. The `chan` box and `dwChannelMask` in WAV use the same
+/// bits.
 pub fn of_bits(bitmap: u32) -> Option<String> {
     let bits = (0..11).filter(|bit| bitmap >> bit & 1 == 1);
     named(&bits.map(|bit| label(bit + 1)).collect::<Vec<_>>())
@@ -136,8 +137,8 @@ fn label(number: u32) -> &'static str {
     known.map_or(NO_PLACE, |(_, name, _)| name)
 }
 
-/// The speakers of a layout as in `AudioTrack::layout`; `None` if it does not name one for each
-/// channel.
+/// The speakers of a layout in the format of `AudioTrack::layout`; `None` if it does not have one
+/// per channel.
 pub fn speakers(layout: &str, channels: usize) -> Option<Vec<Speaker>> {
     let named = NAMES.iter().find(|(name, _)| *name == layout);
     let list = named.map_or(layout, |(_, channels)| channels);
@@ -193,7 +194,7 @@ mod tests {
         check(chan(147 << 16 | 8, 0, &[]), None);
         check(chan(0, 0, &[1]), Some("mono"));
         assert_eq!(layout(&[0; 7]), None);
-        // More channels are promised than there are.
+        // The box declares more channels than it contains.
         assert_eq!(layout(&[[0; 12], [0xff; 12]].concat()), None);
     }
 

@@ -1,78 +1,83 @@
-//! Pure: a range of pictures out of a movie without encoding anything.
+//! Pure: cuts a range of frames out of an MP4 or MOV file without re-encoding.
 //!
-//! What is copied begins where decoding can begin; an edit list hides what comes before the first
-//! picture and after the last (14496-12, 8.6.6). Times stay in the ticks of their track, so that
-//! nothing is rounded but the length of sound, to the nearest of its own samples.
+//! Copying starts at a sync sample, and an edit list hides everything before the first frame and
+//! after the last (14496-12, 8.6.6). Times stay in the timescale of their track, so the only
+//! rounding is that of the audio length, to the nearest audio sample.
 
 use protocol::media::{FrameRange, FrameRate};
 
 use super::movie::{Kind, Movie, Track};
 use super::samples::{Edges, MAX_PICTURES, Sample, in_order};
 
-/// All that is copied.
+/// The samples to copy from all tracks, and their timing.
 #[derive(Debug)]
 pub struct Cut<'a> {
-    /// Ticks per second of [`Cut::duration`] and of edits: those of the picture track.
+    /// Ticks per second of [`Cut::duration`] and of the edits. Equal to the video track's
+    /// timescale.
     pub timescale: u32,
     pub duration: u64,
-    /// Pictures and sound, in the order of the file; the picture track that counts is among them.
+    /// Video and audio tracks in file order, including the main video track.
     pub tracks: Vec<TrackCut<'a>>,
-    /// Position of the picture track that counts.
+    /// Index of the main video track in `tracks`.
     pub picture: usize,
-    /// Nothing is shown before the first picture even where edit lists are ignored: it is a key
-    /// picture.
+    /// Whether the first frame is a keyframe, so that even players that ignore edit lists show
+    /// nothing before it.
     pub begins_with_key: bool,
 }
 
-/// What is copied of one track.
+/// The samples to copy from one track.
 #[derive(Debug, Clone)]
 pub struct TrackCut<'a> {
     pub track: &'a Track<'a>,
     pub chunks: Vec<Chunk>,
     /// Silence before the first sample, in ticks of the cut.
     pub delay: u64,
-    /// Where in the copied samples showing begins, in ticks of the track.
+    /// Media time within the copied samples at which playback starts, in ticks of the track.
     pub media_time: u64,
-    /// How long it shows, in ticks of the cut.
+    /// Playback duration, in ticks of the cut.
     pub shown: u64,
-    /// Added to all composition offsets, so that nothing lies before the first decoding time.
+    /// Added to all composition offsets, so that no sample is presented before the first decoding
+    /// time.
     pub shift: i64,
-    /// In place of the source's own: those of two codings, each under numbers of its own.
+    /// Replacement for the source's `avcC` record, with the parameter sets of two encodings under
+    /// distinct ids.
     pub parameter_sets: Option<Vec<u8>>,
 }
 
-/// Where copying takes over from encoding.
+/// The point at which smart rendering switches from encoding to copying.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Seam {
-    /// Frames of the source before it, from the in point on.
+    /// The source frames from the in point up to the seam.
     pub head: FrameRange,
-    /// When each of them is shown, and then the first that is copied, in ticks of the track.
+    /// Presentation times of those frames, followed by that of the first copied frame, in ticks of
+    /// the track.
     pub starts: Vec<i64>,
-    /// Samples that are copied: the keyframe's, and the one behind the last.
+    /// Range of samples to copy, starting at the keyframe. The end is exclusive.
     pub samples: (usize, usize),
 }
 
-/// Samples that are written side by side.
+/// Samples that are written contiguously.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Chunk {
-    /// Decoding time of the first, in ticks of the track, from the first that is copied.
+    /// Decoding time of the chunk's first sample, in ticks of the track, relative to the first
+    /// copied sample.
     pub start: u64,
     pub duration: u64,
     pub spans: Vec<Span>,
 }
 
-/// Samples that lie side by side in the source and are alike in all other respects.
+/// Samples that are contiguous in their file and have identical properties.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Span {
-    /// Position of the file it lies in; the source is the first.
+    /// Index of the file that contains the samples. The source has index 0.
     pub file: usize,
     pub offset: u64,
     pub count: u32,
-    /// Bytes of each.
+    /// Size of each sample in bytes.
     pub size: u32,
-    /// Ticks of each.
+    /// Duration of each sample in ticks.
     pub duration: u32,
-    /// From decoding to showing, in ticks.
+    /// Composition offset: presentation time minus decoding time, in ticks.
     pub composition: i64,
     pub sync: bool,
 }
@@ -98,42 +103,42 @@ pub enum Error {
     Damaged,
 }
 
-/// Sound before the first that is heard, so that the decoder has settled: Opus asks for 80 ms,
-/// AAC for less.
+/// Audio pre-roll, which lets the decoder converge before the first audible sample. Opus needs 80
+/// ms, and AAC less.
 const PREROLL_MS: u64 = 80;
 
-/// Length of a chunk in parts of a second; players read picture and sound side by side.
+/// Chunks per second. Players read video and audio together, so the tracks are interleaved.
 const CHUNKS_PER_SECOND: u32 = 2;
 
-/// Pictures behind a keyframe among which one may be shown before it: H.264 reorders 16.
+/// Number of frames after a keyframe to check for leading frames. H.264 reorders at most 16.
 const CLOSED_WITHIN: usize = 64;
 
-/// Chunks of one track: those of five days.
+/// Maximum number of chunks per track, enough for five days.
 const CHUNKS_MAX: usize = 1_000_000;
 
-/// Which part of a track is shown, and when.
+/// The part of a track that its edit list plays, and when playback starts.
 #[derive(Debug, Clone, Copy)]
 struct Window {
-    /// In ticks of the track.
+    /// Start of the window in the media, in ticks of the track.
     from: i64,
-    /// None: to the end.
+    /// End of the window; `None` means the end of the track.
     to: Option<i64>,
-    /// When it begins, in ticks of the track from the start of the movie.
+    /// When the window starts playing, in ticks of the track from the start of the movie.
     base: i64,
 }
 
-/// When a cut begins and ends, in ticks of the picture track.
+/// Start and end of a cut, in ticks of the video track.
 #[derive(Debug, Clone, Copy)]
 struct CutRange {
     start: i64,
     end: i64,
-    /// Pictures in it, where that is known.
+    /// Number of frames in the range, if known.
     pictures: Option<u64>,
     late: LateFrame,
 }
 
-/// A picture that is seen already when the cut begins is shown from there on: its own time, and the
-/// one it gets.
+/// A frame that is already on screen when the cut starts, and is therefore moved to that start.
+/// Holds its original and its new timestamp.
 #[derive(Debug, Clone, Copy, Default)]
 struct LateFrame(Option<(i64, i64)>);
 
@@ -147,7 +152,8 @@ impl LateFrame {
 }
 
 impl<'a> Cut<'a> {
-    /// The pictures `frames` of the `probed` that the movie shows, and the sound beside them.
+    /// Cuts out `frames` and the matching audio. `probed` is the number of frames that the probe
+    /// counted.
     ///
     /// # Errors
     /// The movie cannot be cut this way.
@@ -155,8 +161,8 @@ impl<'a> Cut<'a> {
         Self::between(movie, |shown| shown.frames(probed, frames))
     }
 
-    /// The pictures of a variable rate that are seen at `frames` of the constant `rate`, and the
-    /// sound beside them.
+    /// Cuts out of a variable-rate video the frames that are visible during `frames` at the
+    /// constant `rate`, and the matching audio.
     ///
     /// # Errors
     /// The movie cannot be cut this way.
@@ -185,14 +191,14 @@ impl<'a> Cut<'a> {
             late,
         } = stretch(&Shown::of(video, window)?)?;
         let duration = u64::try_from(end.saturating_sub(start)).map_err(|_| Error::Damaged)?;
-        // From the start of the movie, in ticks of the picture track.
+        // Relative to the start of the movie, in ticks of the video track.
         let begin = start
             .saturating_sub(window.from)
             .saturating_add(window.base);
         let mut tracks = Vec::new();
         let mut picture = 0;
         let mut begins_with_key = false;
-        // A still image in front of the film is no part of it.
+        // Leave out still images, such as a thumbnail track before the video.
         let kept = |track: &&Track<'_>| match track.kind {
             Kind::Video => std::ptr::eq(*track, video) || track.samples.count() > 1,
             Kind::Sound => true,
@@ -207,7 +213,8 @@ impl<'a> Cut<'a> {
                 let mut copied = copied.map(|sample| late.place(sample));
                 begins_with_key = copied.next().is_some_and(|first| first.time == start)
                     && copied.all(|sample| sample.time > start);
-                // The picture behind the last too: it says how long the last one shows.
+                // If the frame count is not exact, also copy the frame after the last, because it
+                // determines the last frame's duration.
                 let chosen = indices(track, 0, (start, end), late, !exact)?;
                 let mut cut = TrackCut::of(track, chosen, start, late)?;
                 cut.shown = duration;
@@ -226,8 +233,9 @@ impl<'a> Cut<'a> {
         })
     }
 
-    /// The first keyframe behind the in point from which on everything can be copied: what is
-    /// decoded before it is shown before it, and what is decoded after it after it.
+    /// Finds the first keyframe after the in point that starts a closed GOP, so that everything
+    /// from it on can be copied. All frames decoded before it are displayed before it, and all
+    /// frames decoded after it are displayed after it.
     ///
     /// # Errors
     /// As [`Cut::of`].
@@ -240,7 +248,7 @@ impl<'a> Cut<'a> {
         let samples: Vec<Sample> = video.samples.iter().collect();
         let mut times: Vec<i64> = samples.iter().map(|sample| sample.time).collect();
         times.sort_unstable();
-        // Frames are counted from the first whose middle is shown, as in [`Shown`].
+        // Count from the first frame whose midpoint is displayed, as [`Shown`] does.
         let hidden = if video.edits.is_empty() {
             0
         } else {
@@ -253,7 +261,7 @@ impl<'a> Cut<'a> {
         let (Some(start), Some(end)) = (place(frames.start), place(frames.end)) else {
             return Ok(None);
         };
-        // A picture that an edit cuts into has no place of its own on the encoder's clock.
+        // A frame that is partly trimmed by an edit does not fit the encoder's frame grid.
         if !video.edits.is_empty() && times.get(start).is_none_or(|time| *time < window.from) {
             return Ok(None);
         }
@@ -287,10 +295,11 @@ impl<'a> Cut<'a> {
         Ok(None)
     }
 
-    /// The pictures alone, and shown longer than they are wanted: whoever takes them counts.
+    /// Returns a video-only cut with an extended duration. The caller must count frames to stop at
+    /// the right one.
     ///
-    /// GStreamer 1.22 shows nothing of a file whose edit begins further on in the media than the
-    /// whole movie is long.
+    /// The duration is extended because GStreamer 1.22 outputs nothing if an edit's media time
+    /// exceeds the duration of the movie.
     #[must_use]
     pub fn pictures(&self) -> Self {
         let mut track = self.tracks[self.picture].clone();
@@ -306,7 +315,7 @@ impl<'a> Cut<'a> {
 }
 
 impl<'a> TrackCut<'a> {
-    /// The samples from `first` up to `last`, of which showing begins at `start`.
+    /// Copies the samples `first..last`, with playback starting at media time `start`.
     fn of(
         track: &'a Track<'a>,
         (first, last): (usize, usize),
@@ -354,7 +363,7 @@ impl<'a> TrackCut<'a> {
         })
     }
 
-    /// The copied samples behind `seam`, all of them of the source.
+    /// The samples after `seam`, which are all copied from the source.
     ///
     /// # Errors
     /// The index is damaged.
@@ -363,7 +372,7 @@ impl<'a> TrackCut<'a> {
         Self::of(track, seam.samples, start, LateFrame::default())
     }
 
-    /// Everything that is copied of it, span by span.
+    /// Iterates over the spans of all chunks.
     pub fn spans(&self) -> impl Iterator<Item = &Span> {
         self.chunks.iter().flat_map(|chunk| &chunk.spans)
     }
@@ -416,7 +425,7 @@ impl Window {
         for edit in &track.edits {
             match edit.media_time {
                 None if window.is_none() => wait = wait.saturating_add(edit.duration),
-                // A wait behind everything shows nothing.
+                // A trailing empty edit has no effect.
                 None => {}
                 Some(_) if window.is_some() || !edit.normal_speed => return Err(Error::Edits),
                 Some(from) => {
@@ -438,21 +447,22 @@ impl Window {
     }
 }
 
-/// `ticks` of a second's `from` parts in `to` parts, to the nearest.
+/// Converts `ticks` from timescale `from` to timescale `to`, rounding to nearest.
 fn scaled(ticks: u64, from: u32, to: u32) -> Result<i64, Error> {
     let from = u128::from(from.max(1));
     let ticks = (u128::from(ticks) * u128::from(to) + from / 2) / from;
     i64::try_from(ticks).map_err(|_| Error::Damaged)
 }
 
-/// The pictures that a track shows.
+/// The frames of a track that are displayed.
 ///
-/// Counts as the probe does: a picture is shown if its middle lies in the window.
+/// As in the probe, a frame counts as displayed if its midpoint is inside the window.
 struct Shown {
-    /// When they begin, in order, and when the last is over, in ticks of the track.
+    /// Start times of the frames in ascending order, and the end of the last, in ticks of the
+    /// track.
     starts: Vec<i64>,
     over: i64,
-    /// Nothing is shown earlier: an edit may begin within a picture.
+    /// Earliest displayed time. An edit can start in the middle of a frame.
     from: i64,
     timescale: u32,
 }
@@ -460,8 +470,8 @@ struct Shown {
 impl Shown {
     fn of(video: &Track<'_>, window: Window) -> Result<Self, Error> {
         let (times, end) = in_order(video).map_err(|_| Error::TooManyPictures)?;
-        // Durations are those of decoding: behind the picture that is shown last there may stand that
-        // of another, which is longer where pictures come at odd times.
+        // Sample durations are in decoding order, so the last displayed frame can carry another
+        // frame's duration, which can be too long at a variable rate.
         let shortest = times.windows(2).map(|pair| pair[1] - pair[0]).min();
         let last = match (times.last(), shortest) {
             (Some(last), Some(shortest)) => end.min(last.saturating_add(shortest)),
@@ -521,7 +531,8 @@ impl Shown {
                 (i128::from(rate.frame_to_ns(frame)) * second + 500_000_000) / 1_000_000_000;
             i64::try_from(ticks).map_or(i64::MAX, |ticks| origin.saturating_add(ticks))
         };
-        // How many have begun by the time of a frame, to the nearest.
+        // Number of source frames that have started by an output frame, rounding to the nearest
+        // frame.
         let begun = |frame: u64| self.starts.partition_point(|time| frame_of(*time) <= frame);
         let first = begun(frames.start).checked_sub(1).ok_or(Error::Damaged)?;
         let own = self.starts[first];
@@ -546,8 +557,8 @@ impl CutRange {
     }
 }
 
-/// The first sample to copy and the one behind the last: those that show from `start` to `end`,
-/// and those they need, `settle` ticks before and back to where decoding can begin.
+/// Returns the range of samples to copy, with an exclusive end. It covers the samples displayed
+/// from `start` to `end`, plus `settle` ticks of pre-roll, and extends back to a sync sample.
 fn indices(
     track: &Track<'_>,
     settle: i64,
@@ -576,7 +587,7 @@ fn indices(
     Ok((first.min(last), last))
 }
 
-/// What of `track` belongs to a stretch of the movie: ticks per second, begin and length.
+/// Cuts a secondary `track` to a time range of the movie, given as timescale, start and duration.
 fn beside<'a>(
     track: &'a Track<'a>,
     movie_timescale: u32,
@@ -590,7 +601,7 @@ fn beside<'a>(
     let from = own(begin)?;
     let length = i64::try_from(duration).map_err(|_| Error::Damaged)?;
     let to = from.saturating_add(own(length)?);
-    // From the start of the movie to the media, in ticks of the track.
+    // Convert from movie time to media time, in ticks of the track.
     let wait = window.base.saturating_sub(from).max(0);
     let within = from.saturating_sub(window.base).max(0);
     let start = window.from.saturating_add(within);
@@ -608,7 +619,7 @@ fn beside<'a>(
         return Err(Error::OldSound);
     }
     if end <= start {
-        // It is silent all along.
+        // The track has nothing to play in this range.
         return Ok(TrackCut {
             track,
             chunks: Vec::new(),
@@ -636,12 +647,13 @@ fn beside<'a>(
     Ok(cut)
 }
 
-/// Sound without coding: one sample is one moment.
+/// Whether the track is uncompressed audio, in which each sample lasts one tick.
 fn is_plain(track: &Track<'_>) -> bool {
     track.samples.iter().next().is_some_and(|s| s.duration == 1)
 }
 
-/// Old files give such sound a size of one byte and mean a whole sample of all channels.
+/// Whether the track is legacy `QuickTime` audio, which declares a sample size of one byte to mean
+/// one sample of all channels.
 fn is_old(track: &Track<'_>) -> bool {
     is_plain(track)
         && track.samples.iter().next().is_some_and(|s| s.size == 1)

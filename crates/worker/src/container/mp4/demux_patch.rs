@@ -1,9 +1,10 @@
-//! Pure: changes to the index of an MP4 or MOV file that make qtdemux output all samples of the
-//! wanted tracks, with their own times.
+//! Pure: patches an MP4 or MOV index to work around qtdemux bugs.
 //!
-//! qtdemux 1.22 leaves out tracks that are shorter than a fifth of the film, and applies edit lists
-//! in ways that lose frames. So other tracks and all edit lists are hidden from it, and durations
-//! are declared unknown. The file itself is not changed: its bytes are replaced while it is read.
+//! With the patches, qtdemux outputs all samples of the selected tracks with their media
+//! timestamps. Without them, qtdemux 1.22 omits tracks shorter than a fifth of the video, and loses
+//! frames when it applies edit lists. The patches hide the other tracks and all edit lists, and
+//! mark durations as unknown. They are applied while the file is read, so the file itself does not
+//! change.
 
 use protocol::media::isobmff::{Boxes, Reader};
 
@@ -17,14 +18,14 @@ pub struct Patch {
 /// Boxes of this kind are skipped (14496-12, 8.1.2).
 const SKIPPED: &[u8] = b"free";
 
-/// The patches for a `moov` box whose content `moov` lies at `moov_offset` of the file. `wanted`
-/// are the ids of the tracks to keep; `None` keeps all.
+/// Computes the patches for a `moov` box whose content `moov` starts at `moov_offset` in the file.
+/// `wanted` lists the ids of the tracks to keep; `None` keeps all.
 pub fn patches(moov: &[u8], moov_offset: u64, wanted: Option<&[u32]>) -> Vec<Patch> {
     let place =
         |part: &[u8]| moov_offset + (part.as_ptr() as usize - moov.as_ptr() as usize) as u64;
     let mut patches = Vec::new();
     let mut hide = |kind: [u8; 4], content: &[u8]| {
-        // The type lies directly before the content, or before a size of eight bytes.
+        // The box type comes directly before the content, or before a 64-bit size.
         let start = content.as_ptr() as usize - moov.as_ptr() as usize;
         let at = [4, 12]
             .into_iter()
@@ -60,7 +61,7 @@ pub fn patches(moov: &[u8], moov_offset: u64, wanted: Option<&[u32]>) -> Vec<Pat
         }
     }
     patches.extend(headers.into_iter().filter_map(|header| {
-        // Two times and the time scale come before the duration.
+        // Creation time, modification time and timescale precede the duration.
         let (at, length) = match header.first()? {
             1 => (4 + 8 + 8 + 4, 8),
             _ => (4 + 4 + 4 + 4, 4),
@@ -124,7 +125,7 @@ mod tests {
         let moov = [boxed(*b"mvhd", &[5; 24]), track(1), track(2)].concat();
         let found = patches(&moov, 1000, Some(&[2]));
         let mut changed = moov.clone();
-        // Read in two parts, cut within a patch.
+        // Read in two parts, split in the middle of a patch.
         let (head, tail) = changed.split_at_mut(21);
         apply(&found, 1000, head);
         apply(&found, 1021, tail);

@@ -1,28 +1,28 @@
-//! Pure: where the top-level boxes of an MP4 or MOV file lie, and whether the file is whole.
+//! Pure: locates the top-level boxes of an MP4 or MOV file and detects truncation.
 
 use std::io::{self, Read, Seek, SeekFrom};
 use std::ops::Range;
 
 use protocol::media::isobmff::Header;
 
-/// The top level of a file. Made with a few small reads per box.
+/// The top-level structure of a file. Scanning it takes a few small reads per box.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Layout {
     /// Major brand of `ftyp`; old `QuickTime` files have none.
     pub brand: Option<[u8; 4]>,
-    /// Content of the index, without its header.
+    /// Byte range of the `moov` box, without its header.
     pub moov: Option<Range<u64>>,
-    /// Bytes of media data boxes that are in the file.
+    /// Total size of the `mdat` content present in the file.
     pub mdat_bytes: u64,
-    /// Movie fragments seen.
+    /// Number of movie fragments.
     pub fragments: u64,
-    /// How many bytes the last box promises beyond the end of the file.
+    /// Number of bytes by which the last box extends past the end of the file.
     pub missing_bytes: u64,
-    /// The box that is cut off.
+    /// Type of the truncated box.
     pub cut: Option<[u8; 4]>,
 }
 
-/// Most boxes looked at: a day in fragments of a second has two boxes for each.
+/// Maximum number of boxes to scan. A day of one-second fragments, at two boxes each, fits.
 const MAX_BOXES: u32 = 1_000_000;
 
 impl Layout {
@@ -35,7 +35,7 @@ impl Layout {
                 break;
             };
             let promised = match header.size_bytes {
-                // To the end of the file (14496-12, 4.2).
+                // Size 0 means that the box extends to the end of the file (14496-12, 4.2).
                 0 => size_bytes - at,
                 size => size,
             };
@@ -65,7 +65,7 @@ impl Layout {
     }
 }
 
-/// The header at `at`; `None` at the end, and where no box begins.
+/// Reads the box header at `at`; `None` at the end of the file or if the header is invalid.
 fn read_header(
     file: &mut (impl Read + Seek),
     at: u64,
@@ -76,7 +76,7 @@ fn read_header(
     };
     let mut bytes = head.to_vec();
     if head.starts_with(&1_u32.to_be_bytes()) {
-        // The size is a field of its own.
+        // Size 1 means that a 64-bit size follows.
         let large = read_array::<8>(file, at + 8, size_bytes)?;
         bytes.extend(large.into_iter().flatten());
     }
@@ -99,7 +99,7 @@ fn read_array<const N: usize>(
     Ok(Some(bytes))
 }
 
-/// Whether this looks like a box type at all. Some cameras leave junk behind the last box.
+/// Whether `kind` is a plausible box type. Some cameras leave junk after the last box.
 fn is_plain(kind: [u8; 4]) -> bool {
     kind.iter()
         .all(|b| b.is_ascii_alphanumeric() || b" _-.".contains(b) || *b == 0xa9)

@@ -1,4 +1,4 @@
-//! Reads the index of an MP4 or MOV file, and unpacks it if it is compressed.
+//! Reads the `moov` box of an MP4 or MOV file, decompressing it if necessary.
 
 use std::io::{self, Read, Seek, SeekFrom};
 use std::ops::Range;
@@ -12,12 +12,12 @@ use crate::input::check::MAX_INDEX_BYTES;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Moov {
     pub(crate) bytes: Vec<u8>,
-    /// Where `bytes` lie in the file; `None` if they were compressed there.
+    /// Offset of `bytes` in the file; `None` if the box was compressed.
     pub(crate) offset: Option<u64>,
 }
 
 impl Moov {
-    /// Reads the box whose content lies at `range` of `file`; `None` if it is too large.
+    /// Reads the box whose content is at `range` in `file`; `None` if it is too large.
     pub(crate) fn read(
         file: &mut (impl Read + Seek),
         range: &Range<u64>,
@@ -42,14 +42,14 @@ impl Moov {
     }
 }
 
-/// The index in a `cmov` box (`QuickTime` File Format, "Compressed movie resources"); `None` if
-/// there is none, or if it is damaged or compressed in another way than with zlib.
+/// Decompresses the index in a `cmov` box (`QuickTime` File Format, "Compressed movie resources").
+/// Returns `None` if the box is missing, damaged or not compressed with zlib.
 fn unpacked(moov: &[u8]) -> Option<Vec<u8>> {
     let cmov = Boxes::new(moov).find(*b"cmov")?;
     if Boxes::new(cmov).find(*b"dcom")? != b"zlib" {
         return None;
     }
-    // Behind the size of the unpacked data, which is not trusted.
+    // Skip the declared uncompressed size, which is not trusted.
     let packed = Boxes::new(cmov).find(*b"cmvd")?.get(4..)?;
     let mut whole = Vec::new();
     let unpacker = ZlibDecoder::new(packed).take(MAX_INDEX_BYTES);
@@ -89,7 +89,7 @@ mod tests {
         };
         let found = read(&cmov(b"zlib"));
         assert_eq!((found.bytes, found.offset), (plain.clone(), None));
-        // What cannot be unpacked stays as it is, and is refused later.
+        // A box that cannot be decompressed is returned unchanged, and rejected later.
         for other in [plain, cmov(b"adec")] {
             let found = read(&other);
             assert_eq!((found.bytes, found.offset), (other, Some(0)));

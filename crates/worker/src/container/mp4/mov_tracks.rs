@@ -1,7 +1,7 @@
-//! Pure: how tracks of our own making are described, for files that edit software reads.
+//! Pure: builds track descriptions for the MOV files that we write for NLEs.
 //!
-//! What comes out is an index without samples; it is read like any other, and its tracks then get
-//! their samples from a cut.
+//! The result is a `moov` box without samples. It is parsed like any other index, and a cut then
+//! supplies the samples of its tracks.
 
 use crate::proxy::pipeline::SoundTrack;
 use protocol::media::Resolution;
@@ -11,39 +11,39 @@ use protocol::preset::EditCodec;
 use super::channels;
 use super::write::{Body, UNDETERMINED, UPRIGHT, boxed, count, handler};
 
-/// How pictures are coded that a track is to be described for.
+/// The codec of a video track.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Coding {
-    /// H.264, as it came.
+    /// H.264, copied from the source.
     Avc,
     /// An edit proxy.
     Edit(EditCodec),
-    /// H.265, as it came.
+    /// H.265, copied from the source.
     Hevc,
 }
 
-/// A picture track that is to be described.
+/// The properties of a video track to describe.
 #[derive(Debug, Clone, Copy)]
 pub struct Pictures<'a> {
     pub coding: Coding,
-    /// As they are stored.
+    /// Coded frame size.
     pub size: Resolution,
     /// Ticks per second.
     pub timescale: u32,
-    /// Of the source: turn, shape of a pixel, order of fields.
+    /// Provides the rotation, pixel aspect ratio and field order.
     pub source: &'a Probe,
     pub colour: Colour,
     /// The `avcC` record of H.264, or the `hvcC` record of H.265.
     pub record: Option<&'a [u8]>,
-    /// The compression id in the header of the first picture, for `DNxHR`.
+    /// For `DNxHR`, the compression id from the header of the first frame.
     pub compression: u32,
 }
 
-/// Ticks a second of an index without pictures.
+/// Timescale of an index without a video track.
 const PLAIN_TIMESCALE: u32 = 1000;
 
-/// The content of an index with a picture track, if there is one, and then `sound`, all without
-/// samples.
+/// Builds the content of a `moov` box with an optional video track followed by the audio tracks,
+/// all without samples.
 pub fn index(pictures: Option<&Pictures<'_>>, sound: &[(&SoundTrack, &AudioTrack)]) -> Vec<u8> {
     let mut header = Body::full(0, 0);
     let timescale = pictures.map_or(PLAIN_TIMESCALE, |pictures| pictures.timescale);
@@ -85,9 +85,10 @@ fn picture_track(pictures: &Pictures<'_>) -> Vec<u8> {
     boxed(*b"trak", &track)
 }
 
-/// What a player makes of the stored size, before it turns it.
+/// Display size: the coded size corrected for the pixel aspect ratio, before rotation.
 fn shown(pictures: &Pictures<'_>) -> Resolution {
-    // Both sides are divided by the same number.
+    // The source's pixel aspect ratio still applies, because both sides are scaled by the same
+    // factor.
     let (num, den) = pictures.source.video.pixel_aspect;
     let width = (u64::from(pictures.size.width) * u64::from(num) + u64::from(den) / 2)
         / u64::from(den.max(1));
@@ -99,7 +100,7 @@ fn shown(pictures: &Pictures<'_>) -> Resolution {
     }
 }
 
-/// A clockwise turn, moved back into the first quadrant.
+/// The matrix for a clockwise rotation, translated back into the first quadrant.
 fn matrix(degrees: u16, size: Resolution) -> [u8; 36] {
     const ONE: i32 = 0x1_0000;
     let side = |side: u32| i32::try_from(side << 16).unwrap_or(0);
@@ -129,7 +130,7 @@ fn visual_entry(pictures: &Pictures<'_>) -> Vec<u8> {
     };
     let mut entry = Body::default();
     entry.zeros(6).u16(1).u16(0).u16(0).bytes(b"appl");
-    // Quality in time and space: as good as lossless, says edit software that asks.
+    // Temporal and spatial quality. NLEs that read the latter take this value as lossless.
     entry.u32(0).u32(0x0000_0400);
     let side = |side: u32| u16::try_from(side).unwrap_or(u16::MAX);
     entry
@@ -152,7 +153,7 @@ fn visual_entry(pictures: &Pictures<'_>) -> Vec<u8> {
     }
     let mut fields = Body::default();
     match pictures.source.video.field_order.as_str() {
-        // Lines of both fields are interleaved.
+        // The lines of the two fields are interleaved.
         "tff" => fields.u8(2).u8(9),
         "bff" => fields.u8(2).u8(14),
         _ => fields.u8(1).u8(0),
@@ -178,7 +179,7 @@ fn visual_entry(pictures: &Pictures<'_>) -> Vec<u8> {
     aspect.u32(num).u32(den);
     entry.bytes(&aspect.boxed(*b"pasp"));
     if pictures.coding == Coding::Edit(EditCodec::DnxhrLb) {
-        // What Avid's own software writes: levels from black to white, and which coding it is.
+        // Write the same boxes as Avid's software: the video range and the compression id.
         let mut levels = Body::default();
         levels.bytes(b"ACLR0001").u32(1).u32(0);
         entry.bytes(&levels.boxed(*b"ACLR"));
@@ -198,7 +199,7 @@ fn visual_entry(pictures: &Pictures<'_>) -> Vec<u8> {
 fn sound_track(task: &SoundTrack, track: &AudioTrack, number: usize) -> Vec<u8> {
     let mut header = Body::full(0, 7);
     header.u32(0).u32(0).u32(count(number + 2)).u32(0).u32(0);
-    // All of them together, none instead of another: an alternate group would hide them.
+    // No alternate group: it would make the tracks mutually exclusive, and all of them must play.
     header.zeros(8).u16(0).u16(0).u16(0x0100).u16(0);
     header.bytes(&UPRIGHT).u32(0).u32(0);
     let mut boxes = header.boxed(*b"tkhd");
@@ -222,8 +223,7 @@ fn sound_track(task: &SoundTrack, track: &AudioTrack, number: usize) -> Vec<u8> 
     boxed(*b"trak", &boxes)
 }
 
-/// ISO 639-1 and, for the same language, ISO 639-2/T: what containers that are no movies and movies
-/// call it.
+/// Maps the ISO 639-1 codes of other containers to the ISO 639-2/T codes of MP4 and MOV.
 const LANGUAGES: [(&str, &str); 60] = [
     ("af", "afr"),
     ("ar", "ara"),
@@ -287,7 +287,7 @@ const LANGUAGES: [(&str, &str); 60] = [
     ("zh", "zho"),
 ];
 
-/// Three letters in three times five bits.
+/// Packs a three-letter language code into five bits per letter.
 fn packed(language: &str) -> Option<u16> {
     let known = LANGUAGES.iter().find(|(short, _)| *short == language);
     let language = known.map_or(language, |(_, long)| long);
@@ -304,7 +304,7 @@ fn sound_entry(task: &SoundTrack, track: &AudioTrack) -> Vec<u8> {
     let bytes: u8 = if task.sample_bits == 24 { 3 } else { 2 };
     let mut entry = Body::default();
     entry.zeros(6).u16(1);
-    // Version 1 has no room for more than 65535 Hz.
+    // Version 1 cannot store sample rates above 65535 Hz.
     let kind = if let Ok(rate) = u16::try_from(task.sample_rate) {
         entry.u16(1).u16(0).u32(0);
         entry.u16(task.channels).u16(16).u16(0).u16(0);
@@ -326,7 +326,7 @@ fn sound_entry(task: &SoundTrack, track: &AudioTrack) -> Vec<u8> {
     entry.boxed(kind)
 }
 
-/// The fields of version 2, which describe any linear PCM.
+/// Writes the fields of a version 2 sample description, which supports any linear PCM.
 fn linear_pcm(entry: &mut Body, task: &SoundTrack, bytes: u8) {
     const BIG_ENDIAN: u32 = 2;
     const SIGNED: u32 = 4;

@@ -1,18 +1,20 @@
-//! Pure: the index of an MP4 or MOV file (ISO/IEC 14496-12, and Apple's QuickTime File Format).
+//! Pure: parses the `moov` box of MP4 and MOV files.
+//!
+//! See ISO/IEC 14496-12 and Apple's `QuickTime` File Format.
 
 use protocol::media::isobmff::{self, Boxes, Reader, descend};
 
 use super::channels;
 use super::samples::Table;
 
-/// What the `moov` box says. Borrows its tables; nothing is copied that can be long.
+/// A parsed `moov` box. It borrows the sample tables and anything else that can be large.
 #[derive(Debug, Clone)]
 pub struct Movie<'a> {
     /// Ticks per second of edit durations.
     pub timescale: u32,
-    /// In the order of the file.
+    /// The tracks in file order.
     pub tracks: Vec<Track<'a>>,
-    /// The samples are described by fragments behind the index, not here.
+    /// Whether the samples are described by movie fragments instead of this index.
     pub fragmented: bool,
     /// Content of the `meta` box.
     meta: Option<&'a [u8]>,
@@ -26,23 +28,23 @@ pub struct Track<'a> {
     pub id: u32,
     pub enabled: bool,
     pub kind: Kind,
-    /// ISO 639-2, if the track names one.
+    /// ISO 639-2 code, if the track has one.
     pub language: Option<String>,
-    /// How the stored picture is to be turned.
+    /// The rotation to apply to the stored frames.
     pub turn: Turn,
     /// Ticks per second of sample times.
     pub timescale: u32,
-    /// Length of the media in those ticks; zero if it is not known.
+    /// Duration of the media in ticks of the track; zero if unknown.
     pub duration: u64,
     /// Type of the first sample entry, such as `avc1`; zeros if there is none.
     pub codec: [u8; 4],
     /// Width and height in the first sample entry, in pixels.
     pub coded: (u16, u16),
-    /// Empty means: everything, from the start.
+    /// The edit list. If it is empty, the whole track plays from the start.
     pub edits: Vec<Edit>,
-    /// Track that this one takes its timecode from.
+    /// Id of the timecode track that this track references.
     pub timecode_track: Option<u32>,
-    /// How a timecode track counts.
+    /// The counting mode, if this is a timecode track.
     pub timecode: Option<TimecodeEntry>,
     pub samples: Table<'a>,
     /// Content of the whole `trak` box, to copy from.
@@ -57,10 +59,10 @@ pub enum Kind {
     Video,
 }
 
-/// A turn and a flip, from the matrix of the track header.
+/// Rotation and mirroring, from the matrix in the track header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Turn {
-    /// Clockwise degrees that make the picture upright: 0, 90, 180 or 270.
+    /// Clockwise rotation in degrees that makes the frame upright: 0, 90, 180 or 270.
     pub degrees: u16,
     pub mirrored: bool,
 }
@@ -70,9 +72,9 @@ pub struct Turn {
 pub struct Edit {
     /// In ticks of the movie; zero means to the end of the track.
     pub duration: u64,
-    /// In ticks of the track; `None` is an empty edit, a wait.
+    /// Start in the media, in ticks of the track; `None` for an empty edit, which delays the track.
     pub media_time: Option<u64>,
-    /// At the speed it was recorded with.
+    /// Whether the media rate is 1.
     pub normal_speed: bool,
 }
 
@@ -80,10 +82,10 @@ pub struct Edit {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TimecodeEntry {
     pub drop_frame: bool,
-    /// Ticks per second, and ticks of a frame: 30000 and 1001 for 29.97.
+    /// Ticks per second and ticks per frame: 30000 and 1001 for 29.97.
     pub timescale: u32,
     pub frame_duration: u32,
-    /// Frame numbers in a second of timecode.
+    /// Nominal number of frames per timecode second.
     pub per_second: u8,
 }
 
@@ -97,7 +99,7 @@ pub enum Error {
     TooManyPictures,
 }
 
-/// Tracks read at most; more than any file that is accepted.
+/// Maximum number of tracks to parse. It is higher than the limit for accepted files.
 const MAX_TRACKS: usize = 1024;
 
 impl<'a> Movie<'a> {
@@ -124,14 +126,13 @@ impl<'a> Movie<'a> {
         })
     }
 
-    /// Tracks of one kind, in the order of the file.
+    /// The tracks of one kind, in file order.
     pub fn of_kind(&self, kind: Kind) -> impl Iterator<Item = &Track<'a>> {
         self.tracks.iter().filter(move |track| track.kind == kind)
     }
 
-    /// The video track to show. Still images, such as the thumbnail that drones put in front, and
-    /// previews that are much shorter than the film are not it; among others, the first that is
-    /// enabled is.
+    /// Selects the main video track: the first enabled one, ignoring still images (such as the
+    /// thumbnails that drones put first) and previews that are much shorter than the video.
     pub fn video(&self) -> Option<&Track<'a>> {
         let all = || self.of_kind(Kind::Video);
         let length = |track: &Track<'_>| {
@@ -147,7 +148,7 @@ impl<'a> Movie<'a> {
             .or_else(|| all().next())
     }
 
-    /// The timecode track of `video`, or any.
+    /// The timecode track that `video` references, or the first one if it references none.
     pub fn timecode_of(&self, video: &Track<'_>) -> Option<&Track<'a>> {
         let mut tracks = self.of_kind(Kind::Timecode);
         match video.timecode_track {
@@ -161,28 +162,27 @@ impl<'a> Movie<'a> {
         self.moov
     }
 
-    /// The byte behind the last sample of any track.
+    /// Offset of the first byte after the samples of all tracks.
     pub fn data_end(&self) -> u64 {
         let ends = self.tracks.iter().map(|track| track.samples.data_end());
         ends.max().unwrap_or(0)
     }
 }
 
-/// What an audio sample entry says beside the channels.
+/// The format details in an audio sample entry.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct SoundEntry {
-    /// Bits of one uncompressed sample; 0 where the coding has none.
+    /// Bit depth of uncompressed samples; 0 if the codec has none.
     pub sample_bits: u16,
-    /// Where the channels are heard, as in `AudioTrack::layout`.
+    /// Channel layout, as in `AudioTrack::layout`.
     pub layout: Option<String>,
-    /// Floating-point samples with the least significant byte first, which qtdemux 1.22 takes for
-    /// the other order.
+    /// Whether the samples are little-endian floats, which qtdemux 1.22 mistakes for big-endian.
     pub is_little_float: bool,
 }
 
 impl Movie<'_> {
-    /// Metadata by their keys, of `QuickTime` files (`QuickTime` File Format, "Metadata"): what is
-    /// written as text under `key`.
+    /// The text stored under `key` in the `QuickTime` metadata (`QuickTime` File Format,
+    /// "Metadata").
     pub fn text_of(&self, key: &str) -> Option<String> {
         // ffmpeg puts it into the user data, as a full box.
         let user = || Boxes::new(Boxes::new(self.moov).find(*b"udta")?).find(*b"meta");
@@ -205,21 +205,21 @@ fn text_in(meta: &[u8], key: &str) -> Option<String> {
 }
 
 impl Movie<'_> {
-    /// Text of the user data called `kind`, as cameras and phones write it: directly, or as
-    /// metadata of iTunes.
+    /// The text of the user data item `kind`. Cameras and phones store it either directly or as
+    /// iTunes metadata.
     pub fn user_text(&self, kind: [u8; 4]) -> Option<String> {
         if let Some(text) = self.user_data(kind) {
             return international(text);
         }
         let udta = Boxes::new(self.moov).find(*b"udta")?;
         let meta = Boxes::new(udta).find(*b"meta")?;
-        // A full box in MP4, and none in MOV.
+        // `meta` is a full box in MP4 and a plain box in MOV.
         let mut meta = [meta, meta.get(4..)?].into_iter();
         let item = meta.find_map(|meta| descend(meta, &[*b"ilst", kind]))?;
         line(Boxes::new(item).find(*b"data")?.get(8..)?)
     }
 
-    /// Content of a box of the user data.
+    /// Content of the user data box `kind`.
     pub fn user_data(&self, kind: [u8; 4]) -> Option<&[u8]> {
         Boxes::new(Boxes::new(self.moov).find(*b"udta")?).find(kind)
     }
@@ -233,7 +233,7 @@ impl Movie<'_> {
         Some(String::from_utf8_lossy(xml).into_owned())
     }
 
-    /// When the movie was created, in seconds since 1904; `None` if it does not say.
+    /// Creation time in seconds since 1904; `None` if it is not set.
     pub fn created(&self) -> Option<u64> {
         let mut reader = Reader::new(Boxes::new(self.moov).find(*b"mvhd")?);
         let seconds = match reader.version_flags()? {
@@ -244,18 +244,18 @@ impl Movie<'_> {
     }
 }
 
-/// Metadata keys that are looked at.
+/// Maximum number of metadata keys to search.
 const METADATA_MAX: usize = 1000;
-/// Bytes of a name that are looked at.
+/// Maximum number of bytes to read of a name.
 const NAME_MAX: usize = 256;
 
-/// Display text on one line; `None` if there is none, or it is no text.
+/// Decodes one line of display text; `None` if it is empty or not valid text.
 fn line(bytes: &[u8]) -> Option<String> {
     let end = bytes.iter().position(|byte| *byte == 0);
     let bytes = bytes.get(..end.unwrap_or(bytes.len()).min(NAME_MAX))?;
     let text = match std::str::from_utf8(bytes) {
         Ok(text) => text,
-        // Cut between the bytes of a letter.
+        // The text was truncated in the middle of a character.
         Err(error) if error.error_len().is_none() => {
             std::str::from_utf8(&bytes[..error.valid_up_to()]).ok()?
         }
@@ -265,15 +265,15 @@ fn line(bytes: &[u8]) -> Option<String> {
     (!text.is_empty() && !text.contains(char::is_control)).then(|| text.to_owned())
 }
 
-/// The name of a handler, which is a label where somebody gave it one: most writers put their own
-/// words there.
+/// The handler name, if it looks like a label that a user chose. Most muxers write a generic name
+/// there.
 fn handler_name(hdlr: &[u8]) -> Option<String> {
     /// Version, flags, component, kind, reserved.
     const FIXED: usize = 4 + 4 + 4 + 12;
     const WORDS: [&str; 6] = ["handler", "media", "gpac", "bento", "iso", "mainconcept"];
     const PLAIN: [&str; 5] = ["audio", "sound", "stereo", "mono", "video"];
     let text = hdlr.get(FIXED..)?;
-    // QuickTime has its length in front, ISO a zero behind it.
+    // QuickTime uses a length prefix, and ISO a terminating zero.
     let name = match text.split_first() {
         Some((length, rest)) if usize::from(*length) <= rest.len() && *length < b' ' => {
             line(rest.get(..usize::from(*length))?)
@@ -285,7 +285,7 @@ fn handler_name(hdlr: &[u8]) -> Option<String> {
     (!usual).then_some(name)
 }
 
-/// Text that may stand behind its length and a language, as old `QuickTime` has it.
+/// Decodes text that can be prefixed with a length and a language, as in old `QuickTime` files.
 fn international(bytes: &[u8]) -> Option<String> {
     let mut reader = Reader::new(bytes);
     let length = usize::from(reader.u16()?);
@@ -298,23 +298,23 @@ fn international(bytes: &[u8]) -> Option<String> {
 }
 
 impl<'a> Track<'a> {
-    /// What the file calls the track: a name of its own, or the name of its handler where that is
-    /// not the same for every file of its writer.
+    /// The track's label: its `name` box, or else its handler name unless that is a muxer's
+    /// default.
     pub fn label(&self) -> Option<String> {
         let named = descend(self.trak, &[*b"udta", *b"name"]);
         let named = named.and_then(|name| international(name).or_else(|| line(name)));
         named.or_else(|| handler_name(descend(self.trak, &[*b"mdia", *b"hdlr"])?))
     }
 
-    /// The reel that a timecode track names.
+    /// The reel name of a timecode track.
     pub fn reel(&self) -> Option<String> {
-        /// Reserved, flags, timescale, frame duration, frames a second, reserved.
+        /// Reserved, flags, timescale, frame duration, frames per second, reserved.
         const FIXED: usize = 8 + 4 + 4 + 4 + 4 + 1 + 1;
         let (_, entry) = self.entry()?;
         international(Boxes::new(entry.get(FIXED..)?).find(*b"name")?)
     }
 
-    /// What the sample entry of a sound track says (`QuickTime` File Format, "Sound sample
+    /// Parses the sample entry of an audio track (`QuickTime` File Format, "Sound sample
     /// descriptions").
     pub fn sound_entry(&self) -> Option<SoundEntry> {
         let (kind, entry) = self.entry()?;
@@ -352,8 +352,7 @@ impl<'a> Track<'a> {
         })
     }
 
-    /// Primaries, transfer, matrix and whether all numbers are used, as the `colr` box of the
-    /// pictures says.
+    /// Primaries, transfer, matrix and full-range flag from the `colr` box.
     pub fn colour(&self) -> Option<(u16, u16, u16, bool)> {
         let colr = self.box_of_entry(*b"colr")?;
         let mut reader = Reader::new(colr);
@@ -367,7 +366,7 @@ impl<'a> Track<'a> {
         Some((numbers.0, numbers.1, numbers.2, full))
     }
 
-    /// Number of fields and their order, as the `fiel` box says: `progressive`, `tff` or `bff`.
+    /// Field order from the `fiel` box: `progressive`, `tff` or `bff`.
     pub fn field_order(&self) -> Option<&'static str> {
         match self.box_of_entry(*b"fiel")? {
             [1, ..] => Some("progressive"),
@@ -377,28 +376,28 @@ impl<'a> Track<'a> {
         }
     }
 
-    /// Width and height of a pixel, as the `pasp` box says.
+    /// Pixel aspect ratio from the `pasp` box.
     pub fn pixel_aspect(&self) -> Option<(u32, u32)> {
         let mut reader = Reader::new(self.box_of_entry(*b"pasp")?);
         let aspect = (reader.u32()?, reader.u32()?);
         (aspect.0 > 0 && aspect.1 > 0).then_some(aspect)
     }
 
-    /// The content of a box in the first sample entry of a picture track.
+    /// The content of a box in the first sample entry of a video track.
     pub fn box_of_entry(&self, kind: [u8; 4]) -> Option<&'a [u8]> {
-        /// Everything in front of the boxes (14496-12, 12.1.3).
+        /// Size of the fixed fields before the boxes (14496-12, 12.1.3).
         const FIXED: usize = 78;
         let (_, entry) = self.entry()?;
         Boxes::new(entry.get(FIXED..)?).find(kind)
     }
 
-    /// How many sample entries there are: codings that the track changes between.
+    /// Number of sample entries. There are several if the track switches between encodings.
     pub fn entries(&self) -> u32 {
         let count = self.stsd().and_then(|stsd| stsd.get(4..8)?.try_into().ok());
         count.map_or(0, u32::from_be_bytes)
     }
 
-    /// Kind and content of the first sample entry.
+    /// Type and content of the first sample entry.
     fn entry(&self) -> Option<([u8; 4], &'a [u8])> {
         Boxes::new(self.stsd()?.get(8..)?).next()
     }
@@ -445,8 +444,7 @@ impl<'a> Track<'a> {
     }
 }
 
-/// Time scale of `mvhd` and `mdhd`. Never zero: where a writer left it so, a tick is taken for a
-/// second.
+/// Timescale from `mvhd` or `mdhd`. A timescale of zero is treated as one tick per second.
 fn header_timescale(header: &[u8]) -> Option<u32> {
     isobmff::timescale(header).map(|timescale| timescale.max(1))
 }
@@ -484,8 +482,8 @@ fn track_header(tkhd: &[u8]) -> Option<(u32, bool, Turn)> {
 }
 
 impl Turn {
-    /// From the four upper left numbers of a transformation matrix, row by row: a stored point
-    /// `(x, y)` is shown at `(ax + cy, bx + dy)`, y pointing down.
+    /// Derives the rotation from the upper-left 2×2 part of a transformation matrix, row by row. A
+    /// stored point `(x, y)` is displayed at `(ax + cy, bx + dy)`, with y pointing down.
     fn from_matrix(a: i32, b: i32, c: i32, d: i32) -> Self {
         let (degrees, mirrored) = match (a.signum(), b.signum(), c.signum(), d.signum()) {
             (0, 1, -1, 0) => (90, false),

@@ -1,4 +1,4 @@
-//! Pure: which samples of an MP4 or MOV track have to be decoded to show a range of its frames.
+//! Pure: finds the samples of an MP4 or MOV track needed to decode a range of frames.
 
 use std::ops::Range;
 
@@ -7,23 +7,23 @@ use protocol::media::FrameRange;
 use super::movie::{Error, Track};
 use super::samples::{MAX_PICTURES, Presentation, Runs, Sample};
 
-/// The samples of a track in both of their orders.
+/// The samples of a track, in both decoding and presentation order.
 #[derive(Debug, Clone)]
 pub struct Access {
-    /// In order of decoding.
+    /// The samples in decoding order.
     samples: Vec<Sample>,
-    /// Position of each sample in order of showing, hidden pictures included.
+    /// Rank of each sample: its position in presentation order, counting hidden frames.
     ranks: Vec<u32>,
-    /// Samples in order of showing.
+    /// Sample indices in presentation order.
     shown: Vec<u32>,
     /// The ranks that the edit list shows.
     runs: Runs,
 }
 
-/// Samples to decode, one after the other, for a range of frames.
+/// The samples to decode for a range of frames.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Span {
-    /// In order of decoding, the first of them a sync sample.
+    /// In decoding order, starting with a sync sample.
     pub pictures: Vec<Picture>,
 }
 
@@ -33,23 +33,22 @@ pub struct Picture {
     pub offset: u64,
     pub size: u32,
     pub sync: bool,
-    /// Position in order of showing, among all pictures of the track.
+    /// Position in presentation order among all frames of the track, including hidden ones.
     pub rank: u64,
 }
 
 impl Picture {
-    /// Its bytes in the file.
+    /// The sample's byte range in the file.
     pub fn range(&self) -> Range<u64> {
         self.offset..self.offset.saturating_add(u64::from(self.size))
     }
 }
 
 impl Access {
-    /// Reads the tables of `track`; `None` if its edit list shows parts of it again or in another
-    /// order.
+    /// Reads the sample tables of `track`; `None` if its edit list repeats or reorders parts of it.
     ///
     /// # Errors
-    /// The track has more pictures than are accepted.
+    /// The track has too many frames.
     pub fn of(track: &Track<'_>, movie_timescale: u32) -> Result<Option<Self>, Error> {
         if track.samples.count() > MAX_PICTURES {
             return Err(Error::TooManyPictures);
@@ -62,7 +61,7 @@ impl Access {
         Ok((runs.end() <= count).then_some(Self { runs, ..access }))
     }
 
-    /// All of `samples`, in order of decoding, are shown.
+    /// Builds the table for a track without hidden frames. `samples` are in decoding order.
     pub fn of_all(samples: Vec<Sample>) -> Self {
         let mut shown: Vec<u32> = (0..).take(samples.len()).collect();
         shown.sort_by_key(|index| at(&samples, *index).map(|sample| sample.time));
@@ -80,25 +79,26 @@ impl Access {
         }
     }
 
-    /// Which pictures are shown.
+    /// The ranges of frames that are displayed.
     pub const fn runs(&self) -> &Runs {
         &self.runs
     }
 
-    /// What to decode for `frames`, beginning `spare` sync samples earlier than need be, or at the
-    /// first; `None` if no sync sample leads to them, or they are not there.
+    /// Returns the samples to decode for `frames`, starting up to `spare` sync samples earlier than
+    /// necessary. Returns `None` if the frames do not exist or no sync sample precedes them.
     pub fn span(&self, frames: FrameRange, spare: usize) -> Option<Span> {
-        // Samples to decode, as ranges of their numbers that rise and do not touch.
+        // Indices of the samples to decode, as ascending, non-adjacent ranges.
         let mut needed: Vec<(u32, u32)> = Vec::new();
         for ranks in self.runs.ranks(frames)? {
             let from = ranks.start;
             let wanted = self.shown.get(ranks)?;
             let (earliest, last) = (*wanted.iter().min()?, *wanted.iter().max()?);
-            // A picture that follows a sync sample in both orders needs nothing from before it
-            // (ISO/IEC 14496-12, 8.6.2); pictures that lead it in order of showing may.
+            // A frame that follows a sync sample in both decoding and presentation order needs no
+            // earlier samples (ISO/IEC 14496-12, 8.6.2). Leading frames, which are displayed before
+            // the sync sample, can.
             let mut entries = (0..=earliest).rev();
-            // In an open GOP at the start of a file, nothing leads to the first pictures; decoders
-            // show what they can make of them.
+            // If a file starts with an open GOP, its leading frames have no sync sample before
+            // them. Decoders reconstruct them as well as they can.
             let mut first = entries
                 .find(|index| self.is_entry(*index, from))
                 .or_else(|| self.samples.first()?.sync.then_some(0))?;
@@ -131,8 +131,8 @@ impl Access {
         Some(Span { pictures })
     }
 
-    /// The longest way from a sync sample to the next, in samples; the whole track if it has none
-    /// but the first.
+    /// The longest distance between two sync samples, in samples. This is the whole track if only
+    /// the first sample is a sync sample.
     pub fn longest_gop(&self) -> usize {
         let syncs = self.samples.iter().enumerate();
         let mut syncs = syncs.filter(|(_, sample)| sample.sync);
@@ -147,13 +147,13 @@ impl Access {
         longest.max(self.samples.len() - before)
     }
 
-    /// The frames that are shown and their samples, in order of decoding.
+    /// The displayed frames and their samples, in decoding order.
     pub fn frames(&self) -> impl Iterator<Item = (u64, &Sample)> {
         let pairs = self.samples.iter().zip(&self.ranks);
         pairs.filter_map(|(sample, rank)| Some((self.runs.frame_of((*rank).into())?, sample)))
     }
 
-    /// Frames that decoding can begin at, of those that are shown.
+    /// Numbers of the displayed frames that are keyframes.
     pub fn keys(&self) -> Vec<u32> {
         let pairs = self.samples.iter().zip(&self.ranks);
         let keys = pairs
@@ -162,8 +162,8 @@ impl Access {
         keys.collect()
     }
 
-    /// The sync samples that split the track in both of its orders: what lies before them is
-    /// neither decoded nor shown after them. `None` if the edit list hides pictures.
+    /// The sync samples that start a closed GOP: no earlier sample is decoded or displayed after
+    /// them. Returns `None` if the edit list hides frames.
     pub fn splits(&self) -> Option<Vec<Picture>> {
         if !self.runs.is_all(self.samples.len()) {
             return None;
@@ -171,7 +171,7 @@ impl Access {
         let mut splits = Vec::new();
         let mut latest = None;
         for (sample, (rank, place)) in self.samples.iter().zip(self.ranks.iter().zip(0_u32..)) {
-            // As many pictures were decoded before it as are shown before it, and all of those are.
+            // The frames decoded before this one are exactly the frames displayed before it.
             if sample.sync && *rank == place && latest.is_none_or(|latest| latest < *rank) {
                 splits.push(Picture {
                     offset: sample.offset,
@@ -185,7 +185,7 @@ impl Access {
         Some(splits)
     }
 
-    /// Bytes of all samples.
+    /// Total size of all samples in bytes.
     pub fn bytes(&self) -> u64 {
         self.samples
             .iter()
@@ -208,7 +208,7 @@ fn at(samples: &[Sample], index: u32) -> Option<&Sample> {
 mod tests {
     use super::*;
 
-    /// Samples in order of decoding, as their times; sync samples are marked.
+    /// Builds a track from each sample's presentation time and sync flag, in decoding order.
     fn access(times: &[(i64, bool)], run: Range<usize>) -> Access {
         let samples: Vec<Sample> = (0..)
             .zip(times)
@@ -235,7 +235,7 @@ mod tests {
         }
     }
 
-    /// Ranks of what is decoded for frames `start..end`.
+    /// Checks the ranks of the samples that are decoded for frames `start..end`.
     #[track_caller]
     fn check(access: &Access, start: u64, end: u64, expected: Option<&[u64]>) {
         let span = access.span(FrameRange { start, end }, 0);
@@ -257,7 +257,7 @@ mod tests {
         };
         let closed = [0, 3, 1, 2, 4, 7, 5, 6].map(|time| (time, time % 4 == 0));
         assert_eq!(splits(&closed, 0..8), Some(vec![0, 4]));
-        // The second keyframe is led by two pictures that need what lies before it.
+        // The second keyframe has two leading frames that reference the previous GOP.
         let open = [0, 3, 1, 2, 6, 4, 5, 7].map(|time| (time, time % 6 == 0));
         assert_eq!(splits(&open, 0..8), Some(vec![0]));
         assert_eq!(splits(&closed, 1..8), None);
@@ -278,7 +278,7 @@ mod tests {
 
     #[test]
     fn pictures_that_lead_a_key_picture_are_reached_from_the_one_before() {
-        // I B B | I B B P, where the second group's B pictures are shown before its I.
+        // I B B | I B B P, where the second GOP's B-frames are displayed before its I-frame.
         let times = [
             (2, true),
             (0, false),
@@ -290,7 +290,8 @@ mod tests {
         ];
         let access = access(&times, 0..7);
         check(&access, 3, 5, Some(&[2, 0, 1, 5, 3, 4]));
-        // The leading pictures are decoded, badly, and thrown away: they lie before the range.
+        // The leading frames decode with errors, but are discarded because they are before the
+        // range.
         check(&access, 5, 7, Some(&[5, 3, 4, 6]));
         check(&access, 0, 1, Some(&[2, 0]));
     }
