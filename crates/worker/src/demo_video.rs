@@ -55,8 +55,8 @@ pub fn write(file: &Path, seconds: u32) -> anyhow::Result<()> {
     result
 }
 
-/// Each scene starts at 0 in a segment of its own, and the encoder would see time going backwards.
-/// The gate gives all frames continuous timestamps.
+/// Installs the gate, which gives all frames continuous timestamps. Each scene starts at 0 in its
+/// own segment, so the encoder would otherwise see time going backwards.
 fn retime(pipeline: &gst::Pipeline, seconds: u32) -> anyhow::Result<()> {
     let gate = pipeline
         .by_name(Pipeline::GATE)

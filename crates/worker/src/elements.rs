@@ -1,8 +1,8 @@
 //! Pure: the GStreamer elements that read, parse and decode each container and codec.
 //!
-//! Every element is chosen by name from the result of the probe. There is no auto-plugging, so a
-//! hostile file cannot choose the code that reads it.
-//! The texts are in the syntax of `gst-launch-1.0` and contain no paths.
+//! Every element is chosen by name from the probe result. There is no auto-plugging, so a malicious
+//! file cannot choose the code that reads it. The descriptions use the syntax of `gst-launch-1.0`
+//! and contain no paths.
 
 #![deny(
     clippy::disallowed_methods,
@@ -52,7 +52,8 @@ impl From<Error> for Failure {
     }
 }
 
-/// Reads and demuxes the file. A description is put behind it when a file is opened.
+/// The elements that read and demux a file. The rest of the pipeline description is appended when
+/// the file is opened.
 pub(crate) fn source(container: &str) -> Result<String, Error> {
     let demuxer = match container {
         "mp4" | "mov" | "m4v" | "3gp" => "qtdemux",
@@ -65,11 +66,11 @@ pub(crate) fn source(container: &str) -> Result<String, Error> {
         "ogg" => "oggdemux",
         "asf" | "wmv" => "asfdemux",
         "dv" => "dvdemux",
-        // Those with numbers as samples are read by the worker, and so is AIFF.
+        // The worker itself reads linear PCM WAV files and all AIFF files.
         "wav" | "aiff" => "wavparse",
-        // Finds out what follows the tags.
+        // parsebin detects the format that follows the tags.
         "aac" | "flac" | "mp3" => "parsebin",
-        // An element of the administrator reads these, see `raw_source`.
+        // Camera raw formats are read by an element that the administrator installs.
         format if is_raw(format) => return Ok(String::new()),
         other => return Err(Error::Container(other.to_owned())),
     };
@@ -95,7 +96,7 @@ pub(crate) fn entry() -> String {
     entry_named(Pipeline::ENTRY)
 }
 
-/// The same for an audio track, of which there may be several.
+/// The entry queue for audio track `index`.
 pub(crate) fn audio_entry(index: usize) -> String {
     entry_named(&Pipeline::entry(index))
 }
@@ -104,7 +105,7 @@ fn entry_named(name: &str) -> String {
     format!("queue name={name} max-size-buffers=0 max-size-bytes=8388608 max-size-time=0")
 }
 
-/// Parser and decoder of a video codec, joined by `!`. The decoder may use `threads` threads.
+/// Parser and decoder of a video codec, joined by `!`. The decoder can use up to `threads` threads.
 pub(crate) fn video_decoder(codec: &str, threads: u16) -> Result<String, Error> {
     if codec == VideoTrack::PLAIN {
         return Ok(format!("identity name={} silent=true", Pipeline::DECODED));
@@ -128,8 +129,8 @@ pub(crate) fn audio_decoder(codec: &str) -> Result<&'static str, Error> {
         "vorbis" => "vorbisparse ! vorbisdec",
         "flac" => "flacparse ! flacdec",
         "alac" => "avdec_alac",
-        // tsdemux takes AC-3 of Blu-ray and AVCHD for E-AC-3. The parser finds out, but would
-        // accept only what the decoder does.
+        // tsdemux mistakes the AC-3 of Blu-ray and AVCHD for E-AC-3. The parser detects the real
+        // format, but without capssetter it would accept only the decoder's caps.
         "ac3" | "private1-ac3" => "ac3parse ! capssetter join=false caps=audio/x-ac3 ! avdec_ac3",
         "eac3" => "ac3parse ! capssetter join=false caps=audio/x-eac3 ! avdec_eac3",
         "truehd" | "true-hd" => "avdec_truehd",

@@ -1,7 +1,7 @@
-//! The media worker: a child process that probes and renders media, and the only user of GStreamer.
+//! The media worker: a child process that probes and renders media.
 //!
-//! Each process does one task: it reads a request from standard input, writes events to standard
-//! output, and puts files into the folder that the request names.
+//! It is the only user of GStreamer. Each process runs one task: it reads a request from standard
+//! input, writes events to standard output, and writes files to the folder given in the request.
 
 pub mod audio;
 pub mod codec;
@@ -32,7 +32,8 @@ use protocol::job::Progress;
 use protocol::subclip::Mode;
 use protocol::worker::{self, Event, Here, Output, Request, Task};
 
-/// Twice a second: an event renews the job's lease at the parent and moves a progress bar.
+/// Interval between progress events. Each one renews the job's lease in the parent and updates the
+/// progress bar.
 const PROGRESS_EVERY: Duration = Duration::from_millis(500);
 
 /// Loads GStreamer only, so that it writes its plugin registry to `GST_REGISTRY`.
@@ -55,7 +56,7 @@ const COMMON_PLUGINS: [&str; 8] = [
     "x264",
 ];
 
-/// Preloads GStreamer, then waits for the sandbox policy. Returns `None` if the node ended without
+/// Preloads GStreamer, then waits for the sandbox policy. Returns `None` if the node exited without
 /// using this process.
 pub fn stand_by() -> Option<String> {
     if gst::init().is_ok() {
@@ -67,7 +68,7 @@ pub fn stand_by() -> Option<String> {
     worker::read_frame(&mut io::stdin().lock()).ok().flatten()
 }
 
-/// Does the one task that it reads from standard input, and writes events to standard output.
+/// Runs the task that it reads from standard input, and writes events to standard output.
 pub fn main() -> ExitCode {
     let mut events = match claim_stdout() {
         Ok(events) => events,
@@ -94,7 +95,8 @@ pub fn main() -> ExitCode {
     }
 }
 
-/// Reserves standard output for events: what libraries print goes to standard error.
+/// Reserves standard output for events, and redirects anything that libraries print to standard
+/// error.
 fn claim_stdout() -> io::Result<File> {
     let events = rustix::io::dup(rustix::stdio::stdout())?;
     rustix::stdio::dup2_stdout(rustix::stdio::stderr())?;
@@ -150,10 +152,10 @@ fn init_gstreamer() -> Result<(), Failure> {
     })
 }
 
-/// Does the task of `request` in this process, after `gst::init`.
+/// Runs the task of `request` in this process. Call `gst::init` first.
 ///
 /// # Errors
-/// The failure that the parent stores and shows.
+/// The task failed. The parent stores and displays the failure.
 pub fn render(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Output, Failure> {
     input::guard::run(request.input.as_ref(), || run_task(request, progress))
 }

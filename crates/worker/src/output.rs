@@ -1,5 +1,7 @@
-//! Output files of a job: written under names that contain their hash, synced to disk, then listed
-//! in the manifest.
+//! Writes the output files of a job.
+//!
+//! Files get names that contain their hash, are synced to disk, and are then listed in the
+//! manifest.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -16,7 +18,7 @@ use crate::input::original::is_arriving;
 use crate::ladder::cmaf::{self, Sample};
 use crate::subtitles::captions::Captions;
 
-/// The list of a long film takes a while to write.
+/// Minimum interval between updates of the segment list, which is slow to write for a long video.
 const LIST_EVERY: Duration = Duration::from_secs(1);
 
 /// Output folder of a job, or a subfolder of it.
@@ -25,7 +27,7 @@ pub(super) struct Output {
     folder: PathBuf,
 }
 
-/// File that is written in parts. See [`Output::stream`].
+/// A file that is written incrementally. See [`Output::stream`].
 #[derive(Debug)]
 pub(super) struct Stream {
     path: PathBuf,
@@ -34,7 +36,7 @@ pub(super) struct Stream {
     size_bytes: u64,
 }
 
-/// CMAF track while it is written. Only the open segment is kept in memory.
+/// Writes a CMAF track. Only the open segment is kept in memory.
 #[derive(Debug)]
 pub(super) struct TrackWriter {
     output: Output,
@@ -42,7 +44,7 @@ pub(super) struct TrackWriter {
     timescale: u32,
     init: Option<Object>,
     segments: Vec<Segment>,
-    /// Segments that were written before, whose samples are left out.
+    /// Number of segments that already exist. Their samples are skipped.
     begun: u64,
     open: Option<OpenSegment>,
     /// `mfhd` counts fragments from 1 (ISO/IEC 14496-12, 8.8.5).
@@ -84,7 +86,7 @@ impl Output {
         })
     }
 
-    /// Lists the segments of `track` for those who play them before the task is done.
+    /// Writes the segment list of `track`, so that it can be played before the task is done.
     pub(super) fn list(&self, track: &Track) -> Result<(), Failure> {
         let text = serde_json::to_vec(track).map_err(|error| internal(&error.to_string()))?;
         let path = self.folder.join(format!("{}{SO_FAR}", track.name));
@@ -150,9 +152,10 @@ impl Output {
         write_durably(&path, &text)
             .and_then(|()| sync(&self.folder))
             .map_err(|error| disk_error(&path, &error))?;
-        // Only now, so that players find either the lists or the manifest.
+        // Remove the segment lists last, so that players always find either the lists or the
+        // manifest.
         for track in &manifest.tracks {
-            // While the file arrives, the lists are still read.
+            // The lists are still needed while the input file is arriving.
             let path = self.folder.join(format!("{}{SO_FAR}", track.name));
             if !is_arriving() && path.exists() {
                 fs::remove_file(&path).map_err(|error| disk_error(&path, &error))?;
@@ -178,7 +181,7 @@ impl TrackWriter {
         }
     }
 
-    /// Continues `track`, whose first segments are written.
+    /// Continues `track`, whose first segments have already been written.
     pub(super) fn continue_from(&mut self, track: &Track) {
         self.init = Some(track.init.clone());
         self.segments.clone_from(&track.segments);
@@ -201,7 +204,8 @@ impl TrackWriter {
         let init = self.output.write(&stem, "mp4", &bytes)?;
         let before = self.init.replace(init.clone());
         if let Some(before) = before.filter(|before| *before != init) {
-            // What was written before does not fit, so it is written again.
+            // The init segment changed, so the existing segments are incompatible and must be
+            // rewritten.
             let segments = std::mem::take(&mut self.segments).into_iter();
             for object in segments.map(|segment| segment.object).chain([before]) {
                 let path = self.output.folder.join(&object.name);
@@ -248,7 +252,7 @@ impl TrackWriter {
         Ok(())
     }
 
-    /// Lists the segments that are closed, for those who play them before the track is done.
+    /// Lists the finished segments, so that they can be played before the track is done.
     pub(super) fn list(&mut self, kind: &TrackKind, codec: &str) -> Result<(), Failure> {
         let is_due = (self.listed_at).is_none_or(|at| at.elapsed() >= LIST_EVERY);
         let Some(init) = self.init.as_ref().filter(|_| is_due) else {
@@ -269,7 +273,7 @@ impl TrackWriter {
         self.output.list(&track)
     }
 
-    /// As [`Self::list`], with the last segment.
+    /// Like [`Self::list`], but first closes the last segment so that it is included.
     pub(super) fn list_all(&mut self, kind: &TrackKind, codec: &str) -> Result<(), Failure> {
         self.close()?;
         self.listed_at = None;

@@ -22,7 +22,7 @@ use crate::video::{full_range, hdr_to_sdr, scale};
 
 /// Longest wait for a bus message before progress is reported again.
 const TICK: gst::ClockTime = gst::ClockTime::from_mseconds(100);
-/// Warnings that are logged; a damaged file can cause one for every frame.
+/// Maximum number of warnings to log. A damaged file can cause one per frame.
 const WARNINGS_MAX: usize = 20;
 
 /// GStreamer pipeline in the syntax of `gst-launch-1.0`, without file paths.
@@ -42,10 +42,10 @@ impl Pipeline {
     pub const ENTRY: &'static str = "entry";
     /// The element directly after the decoder.
     pub const DECODED: &'static str = "decoded";
-    /// The element behind which full-range frames have limited range.
+    /// The element that converts full-range frames to limited range.
     pub const FULL_RANGE: &'static str = "fullrange";
-    /// The element after the decoder at which frames are counted, retimed and cut to the wanted
-    /// range.
+    /// The element after the decoder at which frames are counted, retimed and trimmed to the
+    /// requested range.
     pub const GATE: &'static str = "gate";
     /// The element whose output frames get the LUT applied.
     pub const LUT: &'static str = "look";
@@ -75,7 +75,7 @@ impl Pipeline {
         format!("joint{index}")
     }
 
-    /// The element before the encoder of rendition `index` that leaves out frames.
+    /// The element that drops frames before the encoder of rendition `index`.
     pub fn thinner(index: usize) -> String {
         format!("thinner{index}")
     }
@@ -107,11 +107,11 @@ pub(super) struct Running {
     fault: Fault,
     unlinked: Arc<AtomicBool>,
     sound_decoders: SoundDecoders,
-    /// Starts with the pipeline.
+    /// The feed, if any. It starts when the pipeline does.
     feed: Mutex<Option<Feed>>,
 }
 
-/// What reads a file in the place of a demuxer.
+/// A reader that replaces the demuxer.
 #[derive(Debug)]
 enum Feed {
     Pictures(SampleFeed),
@@ -122,13 +122,13 @@ enum Feed {
 struct Linker {
     selection: Selection,
     entries: Vec<gst::Pad>,
-    /// In the order of the tracks.
+    /// The pads exposed so far, in track order.
     exposed: Mutex<Vec<gst::Pad>>,
     fault: Fault,
     unlinked: Arc<AtomicBool>,
 }
 
-/// Slot for the reason why code in a streaming thread stopped the stream.
+/// Shared slot for the failure that made a streaming thread stop the stream.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Fault(Arc<Mutex<Option<Failure>>>);
 
@@ -229,9 +229,9 @@ impl Running {
             .map_err(|error| internal(&error.to_string()))
     }
 
-    /// Builds `description` for the file `input`, and links the selected tracks once the demuxer
-    /// exposes them. A track that it does not expose ends at once, unless none is left. The demuxer
-    /// reads the file with `patches`.
+    /// Builds `description` for the file `input`, and links the selected tracks as the demuxer
+    /// exposes them. A track that is never exposed gets EOS immediately, but the pipeline fails if
+    /// none is exposed. `patches` are applied to the bytes that the demuxer reads.
     pub(super) fn with_demuxer(
         description: &Pipeline,
         input: &str,
@@ -263,7 +263,7 @@ impl Running {
         let at_once = demux.factory().is_none_or(|f| f.name() != "mxfdemux");
         let adder = Arc::clone(&linker);
         if let Some(pad) = demux.static_pad("src") {
-            // A file with one track needs no demuxer, but a parser.
+            // A parser for a single-track file has a static source pad, unlike a demuxer.
             let entry = linker.entries.first();
             let entry = entry.ok_or_else(|| internal("a pipeline without an entry"))?;
             pad.link(entry)
@@ -333,7 +333,7 @@ impl Running {
             self.drain_bus()?;
             return Err(internal(&error.to_string()));
         }
-        // Not before: a sink at its end may block the change of its state.
+        // Start the feed only after the state change, which a sink at EOS could block.
         match lock(&self.feed).take() {
             Some(Feed::Pictures(feed)) => feed.start(self),
             Some(Feed::Sound(feed)) => feed.start(self.fault()),
@@ -341,7 +341,7 @@ impl Running {
         }
     }
 
-    /// Plays until every sink is at its end, and calls `tick` several times a second. `tick`
+    /// Plays until every sink has reached EOS, and calls `tick` several times a second. `tick`
     /// returns false to stop early.
     pub(super) fn run(&self, mut tick: impl FnMut() -> bool) -> Result<(), Failure> {
         self.play()?;
@@ -499,7 +499,7 @@ impl Linker {
         }
     }
 
-    /// Ends the entries whose tracks are missing.
+    /// Sends EOS to the entries whose tracks are missing.
     fn finish(&self) {
         if self.entries.iter().all(|entry| !entry.is_linked()) {
             self.unlinked.store(true, Ordering::Release);
@@ -557,7 +557,7 @@ pub(super) fn patch(source: &gst::Element, patches: Vec<Patch>) -> Result<(), Fa
     Ok(())
 }
 
-/// Decides from a GStreamer error whether the file, the node or our own code is at fault.
+/// Classifies a GStreamer error as caused by the file, the node or our own code.
 fn classify(error: &gst::glib::Error, debug: Option<&str>) -> Failure {
     let detail = format!("{error}; {}", debug.unwrap_or_default());
     if error.matches(gst::CoreError::MissingPlugin)

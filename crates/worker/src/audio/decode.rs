@@ -1,4 +1,4 @@
-//! Decodes a part of an audio rendition, so that it can be compared with other sound.
+//! Decodes part of an audio rendition, so that it can be compared with other audio.
 
 use std::fs;
 use std::path::Path;

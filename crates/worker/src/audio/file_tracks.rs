@@ -1,5 +1,6 @@
-//! The sound of a file that is made for edit software: decoded tracks of the video, and of the
-//! recording with which it plays.
+//! Decodes the audio of files that are exported for NLEs.
+//!
+//! That is the video's own tracks and those of its synced audio recording.
 
 use std::fs::File;
 
@@ -17,7 +18,7 @@ use crate::output::Output;
 use crate::pipeline::internal;
 use crate::proxy::pipeline::{SoundTrack, sound_tracks};
 
-/// The part of a video that is in the file.
+/// The range of a video that is exported.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Part {
     pub(crate) frames: FrameRange,
@@ -29,7 +30,7 @@ impl Part {
         i64::try_from(self.rate.frame_to_ns(self.frames.start)).unwrap_or(i64::MAX)
     }
 
-    /// The first sample, and the one behind the last; both are rounded to nearest.
+    /// The range in audio samples, with an exclusive end. Both ends are rounded to nearest.
     pub(crate) fn samples(self, sample_rate: u32) -> (u64, u64) {
         let at = |frame| sample_at(frame, self.rate, sample_rate);
         (at(self.frames.start), at(self.frames.end))
@@ -43,7 +44,7 @@ pub(crate) fn sample_at(frame: u64, rate: FrameRate, sample_rate: u32) -> u64 {
     u64::try_from(samples).unwrap_or(u64::MAX)
 }
 
-/// Decoded audio tracks, in the order of the file.
+/// Decoded audio tracks, in file order.
 #[derive(Debug, Default)]
 pub(crate) struct FileSound {
     tracks: Vec<(SoundTrack, AudioTrack, PcmTrack)>,
@@ -83,13 +84,13 @@ impl FileSound {
         Ok(())
     }
 
-    /// What describes the tracks in the index of a file.
+    /// The track descriptions for the file's index.
     pub(crate) fn described(&self) -> Vec<(&SoundTrack, &AudioTrack)> {
         let tracks = self.tracks.iter();
         tracks.map(|(track, facts, _)| (track, facts)).collect()
     }
 
-    /// An index with these tracks alone.
+    /// Builds an index that contains only these tracks.
     pub(crate) fn index(&self) -> Vec<u8> {
         mov_tracks::index(None, &self.described())
     }
@@ -98,7 +99,7 @@ impl FileSound {
         self.tracks.iter().map(|(_, _, samples)| samples)
     }
 
-    /// `cut` with these tracks behind its own. `movie` is [`FileSound::index`].
+    /// Appends these tracks to `cut`. `movie` must be parsed from [`FileSound::index`].
     pub(crate) fn behind<'a>(
         &self,
         mut cut: Cut<'a>,

@@ -1,5 +1,6 @@
-//! Decodes an audio track to PCM for edit software: every sample at its exact position, from the
-//! first video frame to the last.
+//! Decodes an audio track to sample-accurate PCM for NLEs.
+//!
+//! The result spans from the first video frame to the last.
 
 use std::fs::File;
 use std::sync::{Arc, Mutex};

@@ -1,4 +1,4 @@
-//! Pure: puts sound that is rendered already onto the timeline of a video, without encoding it again.
+//! Pure: moves already rendered audio onto the timeline of a video without re-encoding.
 
 #![deny(
     clippy::disallowed_methods,
@@ -13,10 +13,10 @@ use protocol::media::isobmff::fragment;
 use crate::ladder::cmaf::{self, Sample};
 use crate::ladder::fragments::samples;
 
-/// Ticks between two AAC frames.
+/// Duration of an AAC frame in ticks.
 const FRAME: u64 = 1024;
-/// An AAC-LC frame of two channels without any sound (ISO/IEC 14496-3, 4.4.2.1): a channel pair whose
-/// bands are all zero.
+/// A silent stereo AAC-LC frame (ISO/IEC 14496-3, 4.4.2.1): a channel pair whose bands are all
+/// zero.
 const SILENCE: [u8; 9] = [0x21, 0x00, 0x49, 0x90, 0x02, 0x19, 0x00, 0x23, 0x80];
 
 /// Why a segment cannot be written.
@@ -30,18 +30,18 @@ pub enum Error {
     Write(#[from] cmaf::Error),
 }
 
-/// Some AAC frames of a segment.
+/// A range of AAC frames in a segment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Part<'a> {
     pub segment: &'a [u8],
     pub frames: Range<usize>,
 }
 
-/// A segment that begins at tick `at`: silence for `before` frames, then `parts`, then silence up to
-/// `count` frames.
+/// Builds a segment that starts at tick `at`: `before` silent frames, then `parts`, then silence up
+/// to a total of `count` frames.
 ///
 /// # Errors
-/// A segment is damaged, or does not have the frames.
+/// A segment is damaged, or does not contain the requested frames.
 pub fn segment(parts: &[Part<'_>], before: usize, count: usize, at: u64) -> Result<Vec<u8>, Error> {
     let mut frames = vec![SILENCE.to_vec(); before.min(count)];
     for part in parts {
@@ -69,7 +69,7 @@ pub fn segment(parts: &[Part<'_>], before: usize, count: usize, at: u64) -> Resu
 mod tests {
     use super::*;
 
-    /// A segment of frames with one byte each: their numbers.
+    /// Builds a segment whose frames each consist of one byte, the frame number.
     fn numbered(numbers: Range<u8>) -> Vec<u8> {
         let mut bytes = cmaf::segment_start().unwrap();
         let sample = |number: u8| Sample {

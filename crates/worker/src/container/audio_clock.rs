@@ -1,4 +1,4 @@
-//! Pure: when the samples of an audio track are heard, counted from the first frame of the video.
+//! Pure: maps the samples of an audio track to the timeline of the video.
 
 use super::mp4::movie::Track;
 
@@ -9,27 +9,28 @@ pub struct SoundClock {
     parts: Vec<Heard>,
 }
 
-/// A part of the media that is heard. Times are in nanoseconds.
+/// A range of the media that the edit list plays. Times are in nanoseconds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Heard {
-    /// First and last instant in the media.
+    /// Start and end in media time.
     from: i64,
     to: i64,
-    /// When the first instant is heard, from the start of the video.
+    /// When the range starts playing, relative to the start of the video.
     at: i64,
 }
 
-/// Some of the samples in a buffer, and the position of the first of them.
+/// A range of samples in a buffer, and its position on the timeline.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Part {
     pub skip: u64,
     pub take: u64,
-    /// `None` if they follow the samples before them.
+    /// Position of the first sample; `None` if the range continues the previous samples.
     pub at: Option<i64>,
 }
 
 impl SoundClock {
-    /// For times that have edit lists applied already. The video starts at `origin_ns`.
+    /// Creates a clock for timestamps that already have the edit list applied. The video starts at
+    /// `origin_ns`.
     pub fn starting(origin_ns: i64) -> Self {
         let all = Heard {
             from: i64::MIN / 4,
@@ -39,14 +40,14 @@ impl SoundClock {
         Self { parts: vec![all] }
     }
 
-    /// For media times of `track`, whose edit list is applied here. `None` if the edit list plays
-    /// parts of it again, in another order or at another speed.
+    /// Creates a clock that applies the edit list of `track` to its media times. Returns `None` if
+    /// the edit list repeats or reorders parts of the track or changes their speed.
     pub fn of(track: &Track<'_>, movie_timescale: u32, origin_ns: i64) -> Option<Self> {
         if track.edits.is_empty() {
             return Some(Self::starting(origin_ns));
         }
         let movie_ns = |ticks: u64| nanoseconds(ticks, movie_timescale);
-        // Edits are written in coarse ticks, so the last one may end a little too early.
+        // Edits use a coarse timescale, so the last one can end slightly too early.
         let tick_ns = movie_ns(1);
         let mut parts: Vec<Heard> = Vec::new();
         let mut waited = 0_u64;
@@ -75,7 +76,7 @@ impl SoundClock {
         Some(Self { parts })
     }
 
-    /// The same for a part of the video that starts `begins_ns` after its first frame.
+    /// Shifts the clock for an excerpt that starts `begins_ns` after the video's first frame.
     #[must_use]
     pub fn from(mut self, begins_ns: i64) -> Self {
         for heard in &mut self.parts {
@@ -84,8 +85,8 @@ impl SoundClock {
         self
     }
 
-    /// The parts that are heard of `count` samples at `rate` per second, of which the first has the
-    /// time `ns`.
+    /// Returns the audible parts of a buffer with `count` samples at `rate` per second and the
+    /// timestamp `ns`.
     pub fn parts(&self, ns: Option<i64>, count: u64, rate: u32) -> Vec<Part> {
         let Some(ns) = ns else {
             let all = Part {

@@ -1,13 +1,14 @@
-//! Pure: how many pictures a coded buffer shows: none (a hidden reference), a field, a frame.
+//! Pure: counts displayed frames in coded video, allowing for fields and hidden frames.
 
 use std::collections::BTreeMap;
 
 use protocol::media::isobmff::Reader;
 
-/// Counts the shown frames of one coded stream, buffer by buffer. A pair of fields is one frame.
+/// Counts the displayed frames of one coded stream, buffer by buffer. A pair of fields is one
+/// frame.
 #[derive(Debug)]
 pub enum Counter {
-    /// Every buffer is a shown frame.
+    /// Every buffer is one displayed frame.
     Buffers,
     H264(Box<H264>),
     Mpeg2(Fields),
@@ -17,7 +18,7 @@ pub enum Counter {
 }
 
 impl Counter {
-    /// For the codec with this short name. H.264 is expected as a byte stream.
+    /// Creates a counter for the codec with this short name. H.264 must be in byte-stream format.
     pub fn new(codec: &str) -> Self {
         match codec {
             "h264" => Self::H264(Box::default()),
@@ -29,13 +30,14 @@ impl Counter {
         }
     }
 
-    /// How many frames begin to be shown with this buffer.
+    /// Returns the number of displayed frames that start in this buffer.
     pub fn shown(&mut self, buffer: &[u8]) -> u32 {
         match self {
             Self::Buffers => 1,
             Self::H264(h264) => h264.shown(buffer),
             Self::Mpeg2(fields) => mpeg2(fields, buffer),
-            // Theora, 6.1: headers have the first bit set; nothing repeats the last picture.
+            // Theora, 6.1: header packets have the first bit set. An empty packet repeats the
+            // previous frame.
             Self::Theora => buffer.first().map_or(1, |byte| u32::from(byte >> 7 == 0)),
             // RFC 6386, 9.1: the fifth bit of the frame tag.
             Self::Vp8 => buffer.first().map_or(0, |tag| u32::from(tag >> 4 & 1)),
@@ -44,12 +46,12 @@ impl Counter {
     }
 }
 
-/// Width and height from the header of a coded picture, for codings that no parser reads before
-/// the decoder does. `None` where it does not stand in this picture.
+/// Reads width and height from the header of a coded frame, for codecs that have no parser before
+/// the decoder. Returns `None` if this frame's header does not contain them.
 pub fn size(codec: &str, picture: &[u8]) -> Option<(u32, u32)> {
     let mut reader = Reader::new(picture);
     match codec {
-        // RFC 6386, 9.1: a key frame has a start code and two times 14 bits.
+        // RFC 6386, 9.1: a keyframe has a start code followed by two 14-bit sizes.
         "vp8" => {
             let [tag, _, _, 0x9d, 0x01, 0x2a] = reader.array()? else {
                 return None;
@@ -75,7 +77,7 @@ pub fn size(codec: &str, picture: &[u8]) -> Option<(u32, u32)> {
     }
 }
 
-/// VP9 bitstream, 6.2: the uncompressed header of a key frame, to the frame size.
+/// Parses the uncompressed header of a keyframe up to the frame size (VP9 bitstream, 6.2).
 fn vp9_size(frame: &[u8]) -> Option<(u32, u32)> {
     let mut bits = Bits::new(frame);
     let marker = bits.read(2)?;
@@ -101,7 +103,7 @@ fn vp9_size(frame: &[u8]) -> Option<(u32, u32)> {
     Some((bits.read(16)? + 1, bits.read(16)? + 1))
 }
 
-/// Remembers a first field until its second comes.
+/// Pairs each first field with its second field.
 #[derive(Debug, Default)]
 pub struct Fields {
     waiting: Option<Field>,
@@ -110,7 +112,7 @@ pub struct Fields {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Field {
     bottom: bool,
-    /// Pictures of one pair have the same number.
+    /// Both fields of a pair have the same frame number.
     number: u32,
 }
 
@@ -129,7 +131,7 @@ impl Fields {
     }
 }
 
-/// ISO/IEC 13818-2, 6.2.3.1: the picture structure of each picture in the buffer.
+/// Counts frames by the `picture_structure` fields in the buffer (ISO/IEC 13818-2, 6.2.3.1).
 fn mpeg2(fields: &mut Fields, buffer: &[u8]) -> u32 {
     let mut structures = units(buffer).filter_map(|unit| match unit {
         [0xb5, id, _, structure, ..] if id >> 4 == 8 => Some(structure & 3),
@@ -151,7 +153,7 @@ fn mpeg2(fields: &mut Fields, buffer: &[u8]) -> u32 {
         .sum()
 }
 
-/// What lies between start codes (`00 00 01`).
+/// Splits `buffer` at start codes (`00 00 01`).
 fn units(buffer: &[u8]) -> impl Iterator<Item = &[u8]> {
     let mut rest = next_unit(buffer);
     std::iter::from_fn(move || {
@@ -167,7 +169,8 @@ fn next_unit(buffer: &[u8]) -> Option<&[u8]> {
     buffer.get(at + 3..)
 }
 
-/// VP9 bitstream, annex B: a superframe holds several frames, of which some are shown.
+/// Counts the displayed frames in a buffer, which can be a superframe with several frames (VP9
+/// bitstream, annex B).
 fn vp9(buffer: &[u8]) -> u32 {
     let Some(last) = buffer.last().copied() else {
         return 0;
@@ -193,7 +196,7 @@ fn vp9(buffer: &[u8]) -> u32 {
     }
 }
 
-/// VP9 bitstream, 6.2: the first bits of the uncompressed header.
+/// Checks the first bits of the uncompressed header (VP9 bitstream, 6.2).
 fn vp9_frame_is_shown(frame: &[u8]) -> bool {
     let mut bits = Bits::new(frame);
     let read = |bits: &mut Bits<'_>| {
@@ -210,11 +213,11 @@ fn vp9_frame_is_shown(frame: &[u8]) -> bool {
     read(&mut bits).unwrap_or(false)
 }
 
-/// What of H.264 (ITU-T H.264, 7.3) is needed to tell fields from frames.
+/// Parses just enough H.264 syntax (ITU-T H.264, 7.3) to distinguish fields from frames.
 #[derive(Debug, Default)]
 pub struct H264 {
     sequences: BTreeMap<u32, Sequence>,
-    /// Sequence parameter set of each picture parameter set.
+    /// Maps each PPS id to its SPS id.
     pictures: BTreeMap<u32, u32>,
     fields: Fields,
 }
@@ -227,7 +230,7 @@ struct Sequence {
 }
 
 impl H264 {
-    /// One access unit.
+    /// Counts the frames that start in one access unit.
     fn shown(&mut self, buffer: &[u8]) -> u32 {
         for unit in units(buffer) {
             let Some((header, payload)) = unit.split_first() else {
@@ -238,7 +241,7 @@ impl H264 {
                 8 => self.picture(&unescape(payload, 64)).unwrap_or(()),
                 1 | 2 | 5 => {
                     if let Some(count) = self.slice(&unescape(payload, 32)) {
-                        // The rest is more slices of this picture, which may be long.
+                        // Skip the remaining slices of this frame, which can be large.
                         return count;
                     }
                 }
@@ -248,7 +251,7 @@ impl H264 {
         0
     }
 
-    /// 7.3.2.1.1
+    /// Parses a sequence parameter set (7.3.2.1.1).
     fn sequence(&mut self, payload: &[u8]) -> Option<()> {
         let mut bits = Bits::new(payload);
         let profile = bits.read(8)?;
@@ -303,7 +306,7 @@ impl H264 {
         Some(())
     }
 
-    /// 7.3.2.2
+    /// Parses a PPS (7.3.2.2).
     fn picture(&mut self, payload: &[u8]) -> Option<()> {
         let mut bits = Bits::new(payload);
         let (id, sequence) = (bits.unsigned()?, bits.unsigned()?);
@@ -313,7 +316,7 @@ impl H264 {
         Some(())
     }
 
-    /// 7.3.3; only the first slice of a picture counts.
+    /// Parses a slice header (7.3.3). Only the first slice of a frame or field counts.
     fn slice(&mut self, payload: &[u8]) -> Option<u32> {
         let mut bits = Bits::new(payload);
         if bits.unsigned()? != 0 {
@@ -356,7 +359,7 @@ fn unescape(payload: &[u8], limit: usize) -> Vec<u8> {
     plain
 }
 
-/// Bits, highest first.
+/// Reads bits, most significant first.
 #[derive(Debug)]
 struct Bits<'a> {
     bytes: &'a [u8],
@@ -368,7 +371,7 @@ impl<'a> Bits<'a> {
         Self { bytes, at: 0 }
     }
 
-    /// At most 32 bits.
+    /// Reads up to 32 bits.
     fn read(&mut self, count: u32) -> Option<u32> {
         let mut value = 0_u32;
         for _ in 0..count.min(32) {
@@ -379,7 +382,7 @@ impl<'a> Bits<'a> {
         Some(value)
     }
 
-    /// ue(v), H.264 9.1
+    /// Reads an unsigned Exp-Golomb code, ue(v) (H.264, 9.1).
     fn unsigned(&mut self) -> Option<u32> {
         let mut zeros = 0;
         while self.read(1)? == 0 {
@@ -391,7 +394,7 @@ impl<'a> Bits<'a> {
         Some((1_u32 << zeros) - 1 + self.read(zeros)?)
     }
 
-    /// se(v)
+    /// Reads a signed Exp-Golomb code, se(v).
     fn signed(&mut self) -> Option<i64> {
         let code = i64::from(self.unsigned()?);
         Some(if code % 2 == 1 {
@@ -401,7 +404,7 @@ impl<'a> Bits<'a> {
         })
     }
 
-    /// 7.3.2.1.1.1
+    /// Skips a scaling list (7.3.2.1.1.1).
     fn scaling_list(&mut self, size: u32) -> Option<()> {
         let (mut last, mut next) = (8_i64, 8_i64);
         for _ in 0..size {
@@ -422,7 +425,7 @@ mod tests {
 
     use super::*;
 
-    /// Writes bits, for streams that no encoder at hand makes.
+    /// Writes bits, to build streams that the available encoders cannot produce.
     #[derive(Default)]
     struct Writer(Vec<bool>);
 
@@ -491,7 +494,7 @@ mod tests {
         check(&[start(), slice(0, 1, None), slice(0, 2, None)], 2);
         check(&[start(), slice(0, 1, Some(0)), slice(0, 1, Some(1))], 1);
         let two_pairs = [0, 0, 1, 1].map(|number| slice(0, number, Some(number)));
-        // Same parity twice: no pair, as each lost its partner.
+        // Two fields of the same parity do not form a pair, so each counts as a frame.
         check(&[vec![start()], two_pairs.to_vec()].concat(), 4);
         check(
             &[

@@ -1,12 +1,13 @@
-//! Pure: where a file was recorded, from the notations of phones, drones and action cameras.
+//! Pure: parses the recording location written by phones, drones and action cameras.
 
 use protocol::media::isobmff::Reader;
 
-/// Parts of a degree: the resolution of a GPS receiver.
+/// Units per degree, which is the resolution of a GPS receiver.
 const PER_DEGREE: i64 = 10_000_000;
 
-/// Latitude and longitude as in `geo:` URIs (RFC 5870), from ten-millionths of a degree. `None` if
-/// they are out of range, or both zero, as cameras without a signal write them.
+/// Formats latitude and longitude, given in ten-millionths of a degree, as in `geo:` URIs (RFC
+/// 5870). Returns `None` if they are out of range, or if both are zero, which cameras write without
+/// a GPS fix.
 fn place(latitude: i64, longitude: i64) -> Option<String> {
     let is_place = latitude.abs() <= 90 * PER_DEGREE && longitude.abs() <= 180 * PER_DEGREE;
     let text = format!("{},{}", degrees(latitude), degrees(longitude));
@@ -20,7 +21,7 @@ fn degrees(value: i64) -> String {
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
 
-/// From ISO 6709, as in `+48.8577+002.2950+035.0/`.
+/// Parses an ISO 6709 location such as `+48.8577+002.2950+035.0/`.
 pub(super) fn of_iso6709(text: &str) -> Option<String> {
     let text = text.trim();
     let (_, rest) = text.split_at_checked(1)?;
@@ -31,8 +32,8 @@ pub(super) fn of_iso6709(text: &str) -> Option<String> {
     place(coordinate(latitude, 2)?, coordinate(longitude, 3)?)
 }
 
-/// A sign, then degrees with `digits` digits, which minutes and seconds may follow, all without a
-/// separator. Only the last of them has a fraction.
+/// Parses a sign, `digits` digits of degrees, and optional minutes and seconds, without separators.
+/// Only the last part can have a fraction.
 fn coordinate(text: &str, digits: usize) -> Option<i64> {
     let sign = match text.chars().next()? {
         '+' => 1,
@@ -45,7 +46,7 @@ fn coordinate(text: &str, digits: usize) -> Option<i64> {
     if !is_number(whole) || !is_number(fraction) {
         return None;
     }
-    // Of one unit, in ten-millionths.
+    // In ten-millionths of the last part's unit.
     let fraction: i64 = format!("{fraction:0<7}").get(..7)?.parse().ok()?;
     let (degrees, rest) = whole.split_at_checked(digits)?;
     let part = |at: usize| rest.get(at..at + 2)?.parse::<i64>().ok();
@@ -60,28 +61,28 @@ fn coordinate(text: &str, digits: usize) -> Option<i64> {
     Some(sign * ((value + 1800) / 3600))
 }
 
-/// From the `loci` box of the user data (3GPP TS 26.244, 8.10).
+/// Parses the `loci` box of the user data (3GPP TS 26.244, 8.10).
 pub(super) fn of_loci(loci: &[u8]) -> Option<String> {
     let mut reader = Reader::new(loci);
     // Version and flags, language.
     reader.skip(4 + 2)?;
     let name = reader.rest();
     let end = name.iter().position(|byte| *byte == 0)?;
-    // Behind the name: its end, and the role of the place.
+    // Skip the name, its terminator and the role byte.
     reader.skip(end + 1 + 1)?;
     let mut next = || Some(i64::from(reader.i32()?) * PER_DEGREE / 65536);
     let (longitude, latitude) = (next()?, next()?);
     place(latitude, longitude)
 }
 
-/// Deepest nesting of telemetry that is followed.
+/// Maximum nesting depth of telemetry to parse.
 const DEPTH_MAX: u8 = 4;
 
-/// From a sample of the telemetry track of a `GoPro`: the first position that it has a signal for.
+/// Returns the first position with a GPS fix in a sample of a `GoPro` telemetry track (GPMF).
 ///
-/// Telemetry consists of a key, a type, a size, a number of values, and the values, padded to four
-/// bytes; the type 0 contains more of the same. `GPS5` and `GPS9` begin with latitude and
-/// longitude in ten-millionths of a degree.
+/// Each entry consists of a key, a type, a value size, a value count and the values, padded to four
+/// bytes. Type 0 contains nested entries. `GPS5` and `GPS9` start with latitude and longitude in
+/// ten-millionths of a degree.
 pub fn of_gopro(sample: &[u8]) -> Option<String> {
     let mut fix = None;
     gopro_position(sample, &mut fix, 0)
@@ -95,7 +96,7 @@ fn gopro_position(mut bytes: &[u8], fix: &mut Option<u32>, depth: u8) -> Option<
         let mut reader = Reader::new(value);
         match &[a, b, c, d] {
             b"GPSF" => *fix = reader.u32(),
-            // 2 and 3: a position in two or three dimensions.
+            // 2 is a 2D fix, and 3 is a 3D fix.
             b"GPS5" | b"GPS9" if fix.is_none_or(|fix| fix >= 2) => {
                 let found = place(reader.i32()?.into(), reader.i32()?.into());
                 if found.is_some() {
@@ -130,7 +131,7 @@ mod tests {
         check("-00.5-000.25/", Some("-0.5,-0.25"));
         check("+4851.45-00217.70/", Some("48.8575,-2.295"));
         check("+485130+0021800/", Some("48.8583333,2.3"));
-        // No signal, and no place.
+        // No GPS fix, and a latitude that is out of range.
         check("+00.0000+000.0000/", None);
         check("+99.0000+002.2950/", None);
         for text in ["", "+", "+48", "48.8,2.3", "+48.8+é", "+4+2/", "é+48+2/"] {
@@ -148,7 +149,7 @@ mod tests {
         }
     }
 
-    /// One entry of telemetry.
+    /// Builds one telemetry entry.
     fn entry(key: [u8; 4], kind: u8, size: u8, value: &[u8]) -> Vec<u8> {
         let count = u16::try_from(value.len() / usize::from(size)).expect("small");
         let mut entry = [&key[..], &[kind, size], &count.to_be_bytes(), value].concat();

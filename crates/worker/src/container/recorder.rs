@@ -1,7 +1,7 @@
-//! Pure: what sound recorders write about a take: scene, take, tape, timecode and names of channels.
+//! Pure: parses audio recorder metadata: scene, take, tape, timecode and channel names.
 //!
-//! It is in the chunk `bext` (EBU Tech 3285), in a document that most recorders add (iXML), or in
-//! lines such as `sSCENE=12A` in the description of `bext`.
+//! It is stored in the `bext` chunk (EBU Tech 3285), in the iXML document that most recorders add,
+//! or in lines such as `sSCENE=12A` in the `bext` description.
 
 use protocol::media::FrameRate;
 use protocol::media::probe::{Recording, SourceTimecode};
@@ -9,26 +9,26 @@ use protocol::media::timecode::{Counting, Timecode};
 
 use super::recording;
 
-/// What the recorder wrote.
+/// The metadata that a recorder wrote about a take.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Notes {
     pub recording: Recording,
-    /// Tape, sound roll or card, and where its name was found.
+    /// Name of the tape, roll or card, and the chunk in which it was found.
     pub reel: Option<(String, &'static str)>,
-    /// How the recorder counted frames, and whether with drop-frame.
+    /// The recorder's timecode rate, and whether it is drop-frame.
     pub counting: Option<(FrameRate, bool)>,
-    /// Names of the channels, in the order of the file.
+    /// Channel names in file order.
     pub channels: Vec<Option<String>>,
 }
 
-/// Most characters of a note.
+/// Maximum length of the `NOTE` field in characters.
 const NOTE_MAX: usize = 200;
-/// Most characters of any other text.
+/// Maximum length of any other field in characters.
 const NAME_MAX: usize = 60;
 
 impl Notes {
-    /// From the content of the chunks `bext` and `iXML` of a file with `sample_rate` and this number
-    /// of `channels`; either chunk may be empty.
+    /// Parses the content of the `bext` and `iXML` chunks of a file with this `sample_rate` and
+    /// number of `channels`. Either chunk can be empty.
     pub fn of(bext: &[u8], ixml: &[u8], sample_rate: u32, channels: u16) -> Self {
         let ixml = text(ixml);
         let (top, speed, tracks) = (
@@ -72,7 +72,7 @@ impl Notes {
         }
     }
 
-    /// Timecode of the first frame of pictures that run at `rate` beside the sound.
+    /// Timecode of the start of the recording at the video frame rate `rate`.
     pub fn timecode(&self, rate: FrameRate, sample_rate: u32) -> Option<SourceTimecode> {
         let first = u128::from(self.recording.first_sample?);
         // The recorder rounded the start of a frame to a sample.
@@ -89,13 +89,13 @@ impl Notes {
     }
 }
 
-/// What a recorder wrote, as it is in the file: the description in `bext`, and the document.
+/// The raw text of the `bext` description and of the iXML document.
 pub fn texts(bext: &[u8], ixml: &[u8]) -> [String; 2] {
     [text(bext.get(..256).unwrap_or(bext)), text(ixml)]
 }
 
-/// Text of a recorder, up to its first zero. Many write the letters of their country's old code
-/// page.
+/// Decodes zero-terminated text. Many recorders use a legacy code page, so invalid UTF-8 is read as
+/// Latin-1.
 fn text(bytes: &[u8]) -> String {
     let end = bytes.iter().position(|byte| *byte == 0);
     let bytes = &bytes[..end.unwrap_or(bytes.len())];
@@ -105,7 +105,7 @@ fn text(bytes: &[u8]) -> String {
     }
 }
 
-/// One line of at most `most` characters; `None` if nothing is left.
+/// Normalises `text` to one line of at most `most` characters; `None` if the result is empty.
 fn name(text: &str, most: usize) -> Option<String> {
     let words: Vec<&str> = text
         .split(|c: char| c.is_whitespace() || c.is_control())
@@ -123,7 +123,7 @@ fn element<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
         .map(|(content, _)| content)
 }
 
-/// The document without the parts that use the names of its own fields again, such as `NOTE`.
+/// Removes the iXML sections that reuse the names of top-level fields, such as `NOTE`.
 fn without_sections(xml: &str) -> String {
     const SECTIONS: [&str; 8] = [
         "SPEED",
@@ -147,7 +147,7 @@ fn without_sections(xml: &str) -> String {
     xml
 }
 
-/// Text of an element with its letters as they are read.
+/// Replaces XML entities with their characters.
 fn decoded(text: &str) -> String {
     const ENTITIES: [(&str, &str); 5] = [
         ("&lt;", "<"),
@@ -160,8 +160,8 @@ fn decoded(text: &str) -> String {
     ENTITIES.into_iter().fold(text.to_owned(), decode)
 }
 
-/// Value of `key` in a description of lines such as `sSCENE=12A`. The small letter in front stands
-/// for the maker.
+/// Value of `key` in a description with lines such as `sSCENE=12A`. The lower-case prefix
+/// identifies the manufacturer.
 fn line<'a>(description: &'a str, key: &str) -> Option<&'a str> {
     description.lines().find_map(|line| {
         let (name, value) = line.split_once('=')?;
@@ -171,26 +171,27 @@ fn line<'a>(description: &'a str, key: &str) -> Option<&'a str> {
     })
 }
 
-/// From a speed such as `023.976-ND` or `029.97-DF`.
+/// Parses a speed such as `023.976-ND` or `029.97-DF`.
 fn line_counting(speed: &str) -> Option<(FrameRate, bool)> {
     let (rate, flag) = speed.trim().split_once('-')?;
     let rate = FrameRate::parse(rate.trim_start_matches('0'))?;
     Some((rate, flag.trim().eq_ignore_ascii_case("DF")))
 }
 
-/// Positions in `bext`, and the length of its fields in front of the loudness.
+/// Offsets of fields in the `bext` chunk.
 const ORIGINATOR: usize = 256;
 const DATE: usize = 320;
 const TIME_REFERENCE: usize = 338;
 
-/// Samples since midnight; `None` beyond two days, which is no time of day.
+/// The `bext` time reference in samples since midnight; `None` if it exceeds two days and so is not
+/// a time of day.
 fn time_reference(bext: &[u8], sample_rate: u32) -> Option<u64> {
     let bytes = bext.get(TIME_REFERENCE..TIME_REFERENCE + 8)?;
     let samples = u64::from_le_bytes(bytes.try_into().ok()?);
     (samples > 0 && is_of_day(samples, sample_rate)).then_some(samples)
 }
 
-/// The same from the document, where it may count at another rate than the file.
+/// Samples since midnight from iXML, which can count at a different sample rate than the file.
 fn timestamp(speed: &str, sample_rate: u32) -> Option<u64> {
     let number = |name: &str| element(speed, name)?.trim().parse::<u64>().ok();
     let high = number("TIMESTAMP_SAMPLES_SINCE_MIDNIGHT_HI").unwrap_or(0);
@@ -203,9 +204,9 @@ fn timestamp(speed: &str, sample_rate: u32) -> Option<u64> {
     is_of_day(samples, sample_rate).then_some(samples)
 }
 
-/// The chunk `bext` of a part of a file, whose first sample has another time of day.
+/// Copies a `bext` chunk for an excerpt of the file, setting its time reference to `first_sample`.
 pub fn bext_at(bext: &[u8], first_sample: u64) -> Vec<u8> {
-    /// Up to the coding history, which may follow.
+    /// Size of the fixed fields before the optional coding history.
     const LENGTH: usize = 602;
     let mut bext = bext.to_vec();
     bext.resize(bext.len().max(LENGTH), 0);
@@ -213,7 +214,8 @@ pub fn bext_at(bext: &[u8], first_sample: u64) -> Vec<u8> {
     bext
 }
 
-/// The same for the document, which repeats that time.
+/// Copies an iXML document for an excerpt of the file, setting its time references to
+/// `first_sample`.
 pub fn ixml_at(ixml: &[u8], first_sample: u64) -> Vec<u8> {
     let (high, low) = (first_sample >> 32, first_sample & u64::from(u32::MAX));
     let fields = [
@@ -223,7 +225,8 @@ pub fn ixml_at(ixml: &[u8], first_sample: u64) -> Vec<u8> {
         ("BWF_TIME_REFERENCE_LOW", low),
     ];
     let Ok(text) = std::str::from_utf8(ixml) else {
-        // An old code page: without the document, the time is only in `bext`, where it is right.
+        // Drop a document in a legacy code page. The time is then only in `bext`, where it is
+        // correct.
         return Vec::new();
     };
     let mut text = text.to_owned();
@@ -247,7 +250,7 @@ fn date(bext: &[u8]) -> Option<String> {
     recording::date(&format!("{} {time}", text(day)))
 }
 
-/// Name of the recorder. Programs that copy or make files put their own name there.
+/// Name of the recorder. Known software that puts its own name in this field is ignored.
 fn recorder(bext: &[u8]) -> Option<String> {
     let name = name(&text(bext.get(ORIGINATOR..ORIGINATOR + 32)?), NAME_MAX)?;
     // Sound Devices adds the serial number.
@@ -257,7 +260,7 @@ fn recorder(bext: &[u8]) -> Option<String> {
     (!name.is_empty() && !is_program).then(|| name.to_owned())
 }
 
-/// Names of the channels in the order of the file.
+/// Channel names in file order.
 fn channel_names(tracks: &str, description: &str, channels: u16) -> Vec<Option<String>> {
     let mut names = vec![None; channels.into()];
     let mut rest = tracks;
@@ -276,7 +279,7 @@ fn channel_names(tracks: &str, description: &str, channels: u16) -> Vec<Option<S
     if counted > 0 {
         return names;
     }
-    // These have the numbers of the recorder's inputs, of which some were not recorded.
+    // These lines are numbered by recorder input, and some inputs may not have been recorded.
     let lines = (1..=99).filter_map(|number| line(description, &format!("TRK{number}")));
     let lines: Vec<_> = lines.map(|line| name(line, NAME_MAX)).collect();
     if lines.len() == names.len() {

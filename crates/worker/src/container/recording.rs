@@ -5,15 +5,15 @@ use protocol::media::probe::Recording;
 use super::gps;
 use super::mp4::movie::Movie;
 
-/// Most characters of a name.
+/// Maximum length of a name in characters.
 const NAME_MAX: usize = 100;
-/// From the start of 1904, from which movies count, to that of 1970.
+/// Seconds from the MP4 epoch (1904) to the Unix epoch (1970).
 const MOVIE_EPOCH: i64 = 2_082_844_800;
 /// Recordings that claim to be older come from a clock that was not set.
 const FIRST_YEAR: i16 = 1996;
 
-/// What the index of an MP4 or MOV file says: `QuickTime` metadata, user data, or the XML that Sony
-/// cameras write.
+/// Reads the recording metadata of an MP4 or MOV file from its `QuickTime` metadata, its user data,
+/// or the XML that Sony cameras write.
 pub fn of(movie: &Movie<'_>) -> Recording {
     let xml = movie.xml();
     let xml = xml.as_deref().unwrap_or_default();
@@ -44,7 +44,7 @@ pub fn of(movie: &Movie<'_>) -> Recording {
     let place = [key("location.ISO6709"), movie.user_text(*b"\xa9xyz")];
     let mut place = place.into_iter().flatten();
     let place = place.find_map(|text| gps::of_iso6709(&text));
-    // Recorders and cameras that fill a slate write the take as the shot.
+    // Some recorders and cameras store the take number in the slate's shot field.
     let slate = |keys: &[&str]| {
         let written = |key: &&str| name(&movie.text_of(&format!("com.{key}"))?);
         keys.iter().find_map(written)
@@ -71,7 +71,8 @@ pub fn of(movie: &Movie<'_>) -> Recording {
     }
 }
 
-/// The log curve of the picture. Sony and Panasonic name it in XML, ARRI and DJI in a key of their own.
+/// Detects the video's log curve. Sony and Panasonic store it in XML, and ARRI and DJI in
+/// vendor-specific keys.
 fn log_curve(xml: &str, gamma_of: impl Fn(&str) -> Option<String>) -> Option<String> {
     let of_sony = xml.split_once("\"CaptureGammaEquation\"");
     let of_sony = of_sony.and_then(|(_, rest)| rest.split_once("value=\"")?.1.split('"').next());
@@ -89,13 +90,13 @@ fn log_curve(xml: &str, gamma_of: impl Fn(&str) -> Option<String>) -> Option<Str
         "log-c4" | "logc4" => "logc4",
         "v-log" => "v-log",
         "d-log" => "d-log",
-        // A picture for displays, or a curve that nobody has published.
+        // Display-referred video, or a curve without a published definition.
         _ => return None,
     };
     Some(curve.to_owned())
 }
 
-/// Maker and model; many models repeat their maker.
+/// Joins maker and model, unless the model already starts with the maker.
 pub fn camera(maker: Option<String>, model: Option<String>) -> Option<String> {
     match (maker, model) {
         (Some(maker), Some(model)) if !model.to_lowercase().starts_with(&maker.to_lowercase()) => {
@@ -110,15 +111,15 @@ fn name(text: &str) -> Option<String> {
     (!text.is_empty() && !text.contains(char::is_control)).then_some(text)
 }
 
-/// A date and time in the notation of RFC 3339; without an offset if the file names none. Cameras
-/// also write `2026:05:01 12:34:56`, and offsets without a colon.
+/// Normalises a date and time to RFC 3339, without an offset if the file has none. Also accepts
+/// `2026:05:01 12:34:56` and offsets without a colon, which cameras write.
 pub fn date(text: &str) -> Option<String> {
     let text = text.trim();
     let (day, rest) = text.split_at_checked(10)?;
     let (time, zone) = rest.get(1..)?.split_at_checked(8)?;
     let text = format!("{}T{time}", day.replace([':', '/'], "-"));
     let parsed: jiff::civil::DateTime = text.parse().ok()?;
-    // Fractions of a second say nothing that anybody needs.
+    // Drop fractional seconds.
     let zone = zone.trim_start_matches(|c: char| c == '.' || c.is_ascii_digit());
     let offset = match zone.trim().as_bytes() {
         b"Z" | b"z" => "Z".to_owned(),
@@ -137,7 +138,7 @@ pub fn date(text: &str) -> Option<String> {
     (parsed.year() >= FIRST_YEAR).then(|| format!("{text}{offset}"))
 }
 
-/// From seconds since 1904, in UTC.
+/// Formats seconds since 1904 as a date and time in UTC.
 fn movie_date(seconds: u64) -> Option<String> {
     let seconds = i64::try_from(seconds).ok()?.checked_sub(MOVIE_EPOCH)?;
     date(&jiff::Timestamp::from_second(seconds).ok()?.to_string())

@@ -1,14 +1,15 @@
-//! Pure: from the time stamps of shown pictures to a frame rate, in whole numbers throughout.
+//! Pure: derives a frame rate from frame timestamps, using only integer arithmetic.
 
 use protocol::media::FrameRate;
 
-/// How pictures follow each other.
+/// The frame rate and duration of a video track.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timing {
     pub frame_rate: FrameRate,
-    /// No constant rate explains the time stamps; `frame_rate` is the one to bring them to.
+    /// Whether no constant rate fits the timestamps. If so, `frame_rate` is the rate to conform
+    /// them to.
     pub variable: bool,
-    /// From the start of the first picture to the end of the last.
+    /// Time from the start of the first frame to the end of the last.
     pub duration_ns: u64,
 }
 
@@ -43,7 +44,7 @@ const COMMON: [(u32, u32); 26] = [
 ];
 
 impl Timing {
-    /// Of `frames` frames that all last as long.
+    /// The timing of `frames` frames at a constant rate.
     pub fn constant(frame_rate: FrameRate, frames: u64) -> Self {
         Self {
             frame_rate,
@@ -52,9 +53,9 @@ impl Timing {
         }
     }
 
-    /// `starts` rise, in ticks of which `timescale` make a second; `end` is where the last picture ends.
-    /// `declared` is what the file claims; it is believed only if the time stamps bear it out.
-    /// `None` without a picture.
+    /// Derives the timing from the ascending frame `starts` and the `end` of the last frame, at
+    /// `timescale` ticks per second. The file's `declared` rate is used only if it fits the
+    /// timestamps. Returns `None` if there are no frames.
     pub fn of(
         starts: &[i64],
         end: i64,
@@ -105,10 +106,10 @@ impl Timing {
     }
 }
 
-/// The common rate that a file means by `declared`: recorders write the length of a frame in whole
-/// microseconds, or 29.97 for 30000/1001.
+/// Snaps `declared` to a nearby common rate. Recorders round the frame duration to whole
+/// microseconds, or write 29.97 for 30000/1001.
 pub fn unrounded(declared: FrameRate) -> FrameRate {
-    /// In millionths; 30 and 30000/1001 are a thousand apart.
+    /// Tolerance in parts per million. For comparison, 30 and 30000/1001 differ by 1000.
     const ROUNDING: u128 = 100;
     let common = COMMON.iter();
     let mut common = common.filter_map(|(num, den)| FrameRate::new(*num, *den));
@@ -120,21 +121,21 @@ const fn span_or(span: u64, length: u64) -> u64 {
     if span == 0 { length } else { span }
 }
 
-/// Time stamps laid beside the even grid of a rate.
+/// Compares timestamps with the regular grid of a frame rate.
 struct Grid<'a> {
     starts: &'a [i64],
     timescale: u32,
 }
 
 impl Grid<'_> {
-    /// Whether every picture starts within an eighth of a frame of its place, or within two ticks
-    /// where ticks are coarse. Cameras jitter that much; nobody sees it, and counting frames by
-    /// time stays safe, for that allows half a frame.
+    /// Whether every frame starts within an eighth of a frame of its grid position, or within two
+    /// ticks if the timescale is coarse. Cameras jitter that much. It is not visible, and numbering
+    /// frames by time stays safe, because that tolerates half a frame.
     fn fits(&self, rate: FrameRate) -> bool {
         let Some(first) = self.starts.first() else {
             return false;
         };
-        // All times multiplied by `num`, so that a frame is a whole number.
+        // All times are multiplied by `num`, so that the frame duration is an integer.
         let num = i128::from(rate.num());
         let frame = i128::from(self.timescale) * i128::from(rate.den());
         let allowed = (frame / 8).max(2 * num).min((frame - 1) / 2);
@@ -147,8 +148,9 @@ impl Grid<'_> {
         })
     }
 
-    /// The rate at which most pictures follow each other. Phones leave pictures out in the dark, and
-    /// recorders of screens where nothing moves; what is left still lies on the grid of that rate.
+    /// The rate implied by the most common frame interval. Phones drop frames in the dark, and
+    /// screen recorders drop them when nothing moves, but the remaining frames are still on the
+    /// grid of that rate.
     fn usual(&self) -> Option<FrameRate> {
         let pairs = self.starts.windows(2);
         let mut distances: Vec<i64> = pairs.map(|pair| pair[1].saturating_sub(pair[0])).collect();
@@ -160,7 +162,8 @@ impl Grid<'_> {
         let median = *distances.select_nth_unstable(middle).1;
         let near = median / 4;
         let (from, to) = (median - near, median.saturating_add(near));
-        // Ticks may be coarse: their mean is finer than any of them.
+        // Average the similar intervals, which is more precise than any single one if the timescale
+        // is coarse.
         let alike = distances
             .iter()
             .filter(|distance| (from..=to).contains(*distance));
@@ -170,7 +173,7 @@ impl Grid<'_> {
         fraction(count * u128::from(self.timescale), sum)
     }
 
-    /// How far `gaps` frames end beside `span`, in billionths of a second.
+    /// Difference between the duration of `gaps` frames at `rate` and `span`, in nanoseconds.
     fn end_error(&self, rate: FrameRate, gaps: u64, span: u64) -> u128 {
         let ideal =
             u128::from(gaps) * u128::from(rate.den()) * 1_000_000_000 / u128::from(rate.num());
@@ -185,11 +188,11 @@ impl Grid<'_> {
     }
 }
 
-/// Rates that pictures of a variable one are brought to: those of cameras and edit software.
+/// The common rates that variable-rate video can be conformed to: those of cameras and NLEs.
 const CONFORMED: std::ops::Range<usize> = 0..16;
 
-/// The rate of edit software that shows pictures that follow each other at `usual`: the same within
-/// half a percent, or else the next whole one above it.
+/// The NLE frame rate for video whose typical rate is `usual`: the nearest within half a percent,
+/// or else the next higher integer rate.
 fn conformed(usual: FrameRate) -> FrameRate {
     let known = COMMON[CONFORMED].iter();
     let known = known.filter_map(|(num, den)| FrameRate::new(*num, *den));
@@ -201,13 +204,14 @@ fn conformed(usual: FrameRate) -> FrameRate {
     near.or_else(|| above.next()).unwrap_or(usual)
 }
 
-/// `num / den` with both parts small enough for every tool downstream.
+/// Approximates `num / den` with a numerator and denominator small enough for all downstream tools.
 fn fraction(num: u128, den: u128) -> Option<FrameRate> {
     const LARGEST: u128 = 1_000_000;
     if num == 0 || den == 0 {
         return None;
     }
-    // Continued fraction: each step is the best approximation with parts of its size.
+    // Continued fraction expansion: each convergent is the best approximation for the size of its
+    // terms.
     let (mut p0, mut q0, mut p1, mut q1) = (0_u128, 1_u128, 1_u128, 0_u128);
     let (mut n, mut d) = (num, den);
     while d != 0 {
@@ -225,7 +229,7 @@ fn fraction(num: u128, den: u128) -> Option<FrameRate> {
     FrameRate::new(u32::try_from(p1).ok()?, u32::try_from(q1).ok()?)
 }
 
-/// Distance of two rates in millionths of the second.
+/// Difference between two rates, in parts per million of `b`.
 fn distance(a: FrameRate, b: FrameRate) -> u128 {
     let left = u128::from(a.num()) * u128::from(b.den());
     let right = u128::from(b.num()) * u128::from(a.den());
@@ -240,7 +244,7 @@ mod tests {
         FrameRate::new(num, den).expect("not zero")
     }
 
-    /// Stamps of `count` frames at `rate`, cut down to whole ticks.
+    /// Timestamps of `count` frames at `rate`, rounded down to whole ticks.
     fn stamps(rate: FrameRate, count: u32, timescale: u32) -> Vec<i64> {
         (0..=i64::from(count))
             .map(|n| n * i64::from(timescale) * i64::from(rate.den()) / i64::from(rate.num()))
@@ -303,13 +307,13 @@ mod tests {
             let rate = timing.frame_rate;
             assert_eq!((timing.variable, (rate.num(), rate.den())), (true, expect));
         };
-        // A phone that leaves one of ten out, in milliseconds.
+        // A phone that drops one frame in ten, with millisecond timestamps.
         let phone = (0..300_i64).filter(|n| n % 10 != 7).map(|n| n * 1000 / 30);
         check(&phone.collect::<Vec<_>>(), (30, 1));
-        // A screen that seldom changes, but then sixty times a second.
+        // A screen recording that is mostly idle, with bursts at 60 frames per second.
         let screen = (0..600_i64).filter(|n| n % 200 < 40).map(|n| n * 1000 / 60);
         check(&screen.collect::<Vec<_>>(), (60, 1));
-        // A slow camera: the next rate of edit software that shows every picture.
+        // A slow camera gets the next NLE rate that keeps every frame.
         let slow = (0..60_i64).map(|n| n * 80 + n * n / 4);
         check(&slow.collect::<Vec<_>>(), (24, 1));
     }

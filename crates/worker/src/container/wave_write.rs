@@ -1,13 +1,13 @@
-//! Pure: the head of a WAV file, in front of its samples.
+//! Pure: builds the header of a WAV file.
 
 use super::recorder;
 
-/// What a new WAV file says about its samples.
+/// The header fields of a new WAV file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Head<'a> {
-    /// Content of the chunk `fmt `.
+    /// Content of the `fmt ` chunk.
     pub format: &'a [u8],
-    /// The same of `bext` and `iXML` of the source; either may be empty.
+    /// Content of the source's `bext` and `iXML` chunks. Either can be empty.
     pub bext: &'a [u8],
     pub ixml: &'a [u8],
     /// Time of day of the first sample, in samples since midnight.
@@ -17,9 +17,10 @@ pub struct Head<'a> {
 }
 
 impl Head<'_> {
-    /// All bytes in front of the samples, which are followed by a zero if their size is odd.
+    /// Serialises everything before the samples. If the size of the samples is odd, the caller must
+    /// append a padding byte to them.
     pub fn bytes(&self) -> Vec<u8> {
-        /// `WAVE`, and the header of the samples.
+        /// Size of the `WAVE` tag and of the `data` chunk header.
         const FIXED: u64 = 4 + 8;
         let bext = recorder::bext_at(self.bext, self.first_sample);
         let ixml = recorder::ixml_at(self.ixml, self.first_sample);
@@ -34,8 +35,8 @@ impl Head<'_> {
             let (size, data) = (size.to_le_bytes(), data.to_le_bytes());
             return [&b"RIFF"[..], &size, b"WAVE", &chunks, b"data", &data].concat();
         }
-        // Sizes above 4 GiB are in a chunk of their own (EBU Tech 3306): of the file, of the samples,
-        // their number, and an empty table.
+        // Above 4 GiB, the sizes go into a `ds64` chunk (EBU Tech 3306): file size, data size,
+        // sample count and an empty table.
         let size = size + 8 + 28;
         let numbers = [size, self.data_bytes, 0].map(u64::to_le_bytes).concat();
         let sizes = chunk(b"ds64", &[numbers, vec![0; 4]].concat());
@@ -53,7 +54,7 @@ impl Head<'_> {
     }
 }
 
-/// Content of `fmt ` for whole numbers of `sample_bits`, 16 or more.
+/// Content of the `fmt ` chunk for integer PCM. `sample_bits` must be at least 16.
 pub fn format(channels: u16, sample_rate: u32, sample_bits: u16) -> Vec<u8> {
     let align = channels.saturating_mul(sample_bits.div_ceil(8));
     [

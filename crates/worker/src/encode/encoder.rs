@@ -42,21 +42,21 @@ pub(crate) fn fill(device: &Device, text: &str) -> String {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Trial {
     pub encoder: Encoder,
-    /// Encodes test frames by [`Pipeline::encoder`] 0 into sink 0.
+    /// Encodes test frames with [`Pipeline::encoder`] 0 into sink 0.
     pub encode: Pipeline,
-    /// The same with frames that are encoded, decoded and scaled before, and never leave the
-    /// device; `None` if the kind does not support that.
+    /// Like `encode`, but the frames are first encoded, decoded and scaled without leaving the
+    /// device; `None` if this kind of encoder does not support that.
     pub on_device: Option<Pipeline>,
 }
 
 impl Trial {
     /// Number of frames that a trial encodes.
     pub const FRAMES: u32 = 24;
-    /// Number of the frame, besides the first, that must become a keyframe.
+    /// The frame, besides the first, that must be encoded as a keyframe.
     pub const KEYFRAME: u32 = 12;
 }
 
-/// The encoder of `rendition` where `encoder` makes those in H.264.
+/// The encoder for `rendition`: `encoder` for H.264, and SVT-AV1 for AV1.
 pub(crate) fn of(rendition: &Rendition, encoder: Encoder) -> Encoder {
     match *rendition.codec {
         VideoCodec::H264 => encoder,
@@ -64,10 +64,10 @@ pub(crate) fn of(rendition: &Rendition, encoder: Encoder) -> Encoder {
     }
 }
 
-/// Encodes raw frames to H.264 with its parameter sets in the caps, or to AV1. Hardware encoders are
-/// placeholders for [`fill`].
+/// The elements that encode raw frames to AV1, or to H.264 with its parameter sets in the caps.
+/// Hardware encoders are placeholders for [`fill`].
 ///
-/// IDR pictures are inserted only where the worker requests them, at the same frames in every
+/// IDR frames are inserted only where the worker requests them, at the same positions in every
 /// rendition.
 pub(crate) fn element(
     encoder: Encoder,
@@ -87,8 +87,8 @@ pub(crate) fn element(
     )
 }
 
-/// Settings for hardware. No B-frames: drivers differ in where they put them around a requested
-/// keyframe.
+/// Settings for hardware encoders. B-frames are disabled, because drivers differ in how they place
+/// them around a requested keyframe.
 fn hardware(encoder: Encoder, rendition: &Rendition, keys: KeyframeInterval) -> String {
     let kbps = rendition.video_kbps;
     let max_kbps = kbps.saturating_mul(3) / 2;
@@ -119,8 +119,7 @@ pub(crate) const fn format(encoder: Encoder) -> &'static str {
     }
 }
 
-/// Caps feature of the device memory in which frames can stay; `None` if the kind does not support
-/// that.
+/// Caps feature for this encoder's device memory; `None` if frames cannot stay on the device.
 pub(crate) const fn memory(encoder: Encoder) -> Option<&'static str> {
     match encoder {
         Encoder::Nv => Some("CUDAMemory"),
@@ -198,16 +197,16 @@ pub(crate) const ENCODER_DELAY: u32 = 8;
 /// Frames up to the first size count as small, and above the second as large.
 const SMALL_PIXELS: u64 = 640 * 480;
 const LARGE_PIXELS: u64 = 1280 * 720;
-/// Most bits that x264 may use for small, medium and large frames, in percent of the wanted bit rate:
-/// its rate control ends 2 to 3 % too high in pieces of a few seconds, and smaller frames look as
-/// good as those of `veryfast` with less.
+/// Maximum x264 bit rate for small, medium and large frames, in percent of the target bit rate. Its
+/// rate control overshoots by 2 to 3 % in pieces of a few seconds, and smaller frames match the
+/// quality of `veryfast` with fewer bits.
 const MOST_PERCENT: [u32; 3] = [90, 94, 97];
-/// Constant quality of the same: most pictures need fewer bits than allowed. Small frames are
-/// enlarged by the player, so they need a better one.
+/// CRF for small, medium and large frames. Most content stays below the maximum bit rate. Small
+/// frames get higher quality, because the player upscales them.
 const QUALITY: [u32; 3] = [18, 19, 21];
 const RATE_CONTROL: &str = " pass=qual quantizer=";
 
-/// Has x264 use the whole bit rate, also where a picture needs less.
+/// Switches x264 from CRF to CBR, so that it uses the full bit rate even for simple content.
 pub(crate) fn at_fixed_rate(text: &str) -> String {
     match text.split_once(RATE_CONTROL) {
         Some((before, after)) => {
@@ -218,25 +217,25 @@ pub(crate) fn at_fixed_rate(text: &str) -> String {
     }
 }
 
-/// Settings that match the quality of x264's preset `veryfast` at 0.6 of its cost:
+/// Settings that match the quality of x264's `veryfast` preset at 60 % of its cost:
 ///
-/// - The preset is `superfast`, for its small motion search. Macroblock trees and a short
-///   look-ahead are switched on again.
+/// - The preset is `superfast`, for its small motion search. Macroblock-tree rate control and a
+///   short look-ahead are re-enabled.
 /// - Scene cut detection is off. It costs 7 % and makes no visible difference with a keyframe every
 ///   two seconds.
-/// - Medium and large frames use two B-frames in a row that are never referenced, and no 4×4 intra
-///   blocks. That looks as good for a tenth less work.
+/// - Medium and large frames use two consecutive non-reference B-frames and no 4×4 intra blocks.
+///   That looks as good for a tenth less work.
 /// - Large frames get the shortest subpixel search. Small ones get that of `veryfast`, which costs
 ///   little.
-/// - The buffer of a piece begins less than half full, or the first seconds would exceed the bit
-///   rate.
+/// - The VBV buffer of a piece starts less than half full. Otherwise the first seconds would exceed
+///   the bit rate.
 /// - Weaker adaptive quantisation, stronger deblocking, and keeping small coefficients cost nothing
 ///   and match the source better.
 ///
 /// Figures: `docs/internals/performance.md`.
 ///
-/// IDR pictures are inserted only where the worker requests them, at the same frames in every
-/// rendition: `key-int-max` and `min-keyint` exceed their distance.
+/// IDR frames are inserted only where the worker requests them, at the same positions in every
+/// rendition, because `key-int-max` and `min-keyint` exceed the requested interval.
 fn x264(index: usize, rendition: &Rendition, keys: KeyframeInterval) -> String {
     let keyint_max = keys.max.saturating_mul(4).max(8);
     let keyint_min = keyint_max / 2 + 1;
@@ -248,8 +247,8 @@ fn x264(index: usize, rendition: &Rendition, keys: KeyframeInterval) -> String {
     ][size];
     let bframes = if keys.min < 12 { "bframes=0" } else { bframes };
     let kbps = u64::from(rendition.video_kbps) * u64::from(MOST_PERCENT[size]) / 100;
-    // GStreamer 1.22 forgets the request for a keyframe while the keyframe before it is still in
-    // the encoder, which holds a few frames more than its look-ahead.
+    // GStreamer 1.22 loses a keyframe request while the previous keyframe is still in the encoder,
+    // which holds a few frames more than its look-ahead.
     let ahead = (keys.min / 2)
         .max(keys.min.saturating_sub(ENCODER_DELAY))
         .clamp(1, LOOK_AHEAD);
@@ -260,11 +259,11 @@ fn x264(index: usize, rendition: &Rendition, keys: KeyframeInterval) -> String {
     )
 }
 
-/// Preset and constant quality of SVT-AV1 for small, medium and large frames, whose SSIM is at most 0.002
-/// below that of x264 with SVT-AV1 2.3. Figures: `docs/internals/performance.md`.
+/// SVT-AV1 preset and CRF for small, medium and large frames. With SVT-AV1 2.3, the SSIM is at most
+/// 0.002 below that of x264. Figures: `docs/internals/performance.md`.
 const AV1_SETTINGS: [(u32, u32); 3] = [(10, 30), (12, 25), (12, 27)];
 
-/// Its keyframes are those that the worker requests, as with x264.
+/// Settings for SVT-AV1. As with x264, keyframes are inserted only where the worker requests them.
 fn svt_av1(index: usize, rendition: &Rendition, keys: KeyframeInterval) -> String {
     let keyint_max = keys.max.saturating_mul(4).max(8);
     let (preset, quality) = AV1_SETTINGS[size_class(rendition)];
@@ -275,7 +274,7 @@ fn svt_av1(index: usize, rendition: &Rendition, keys: KeyframeInterval) -> Strin
     )
 }
 
-/// Whether frames are small, medium or large, as an index.
+/// The size class of a rendition: 0 for small, 1 for medium and 2 for large frames.
 fn size_class(rendition: &Rendition) -> usize {
     let size = rendition.resolution;
     let pixels = u64::from(size.width) * u64::from(size.height);

@@ -8,8 +8,8 @@
 
 use std::sync::Arc;
 
-/// The GOPs and segments of a track. They are regular, in any unit that counts from the first frame
-/// (frames, nanoseconds, samples), or start where the keyframes of the source allow it.
+/// The GOP and segment boundaries of a track. They are either regular, in any unit counted from the
+/// first frame (frames, nanoseconds, samples), or aligned with the source's keyframes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SegmentGrid {
     gop: u64,
@@ -52,8 +52,8 @@ impl SegmentGrid {
         }
     }
 
-    /// The same for a track of `total` units whose first GOP is a segment of its own, so that it plays
-    /// early; the rest has at least `shortest` units.
+    /// Makes the first GOP a separate segment, so that playback can start early. This applies only
+    /// if at least `shortest` of the track's `total` units remain after it.
     #[must_use]
     pub fn with_short_first(self, total: u64, shortest: u64) -> Self {
         Self {

@@ -1,7 +1,7 @@
-//! Finds the encoders that work on this machine, their devices, and how many can run at once.
+//! Detects the working encoders on this machine, their devices and their session limits.
 //!
-//! That an element exists and reaches READY proves nothing: some fail at their first frame, some
-//! encode a wrong image, and some insert keyframes wherever they like. So each element encodes test
+//! An element that exists and reaches READY can still be unusable: some fail on the first frame,
+//! some encode a wrong image, and some insert unrequested keyframes. So each element encodes test
 //! frames within a time limit, with the same settings as a ladder, and the result is decoded and
 //! compared.
 
@@ -16,9 +16,9 @@ use crate::pipeline::{Pipeline, Running};
 use crate::verify::fingerprint::Fingerprint;
 use crate::verify::frame_check;
 
-/// The first use may load a driver. x264 needs 15 ms.
+/// Time limit for a trial. The first use may have to load a driver; x264 needs 15 ms.
 const LIMIT: Duration = Duration::from_secs(5);
-/// A node has no use for more sessions, and each takes device memory.
+/// Maximum number of sessions to test. A node never needs more, and each takes device memory.
 const SESSIONS_MAX: u16 = 16;
 
 /// Devices with a working encoder of one of these `kinds`, best first.
@@ -26,7 +26,7 @@ pub(crate) fn run(kinds: &[Encoder]) -> Vec<Device> {
     let mut trials = trials();
     trials.retain(|trial| kinds.contains(&trial.encoder));
     let found = test_all(&trials);
-    // AV1 only stands beside H.264, which every player needs.
+    // AV1 is only offered in addition to H.264, which all players support.
     let is_h264 = |device: &Device| device.encoder != Encoder::SvtAv1;
     if found.iter().any(is_h264) {
         found

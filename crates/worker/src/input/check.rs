@@ -53,7 +53,7 @@ pub(crate) const MAX_VIDEO_TRACKS: usize = 8;
 /// Maximum size of an MP4 index in bytes. A day of video and audio takes about 80 MiB.
 pub(crate) const MAX_INDEX_BYTES: u64 = 256 * 1024 * 1024;
 
-/// Every code, for the test that the manual has a row for each.
+/// All error codes, for the test that checks that the manual documents each one.
 #[cfg(test)]
 pub(crate) const CODES: [&str; 22] = [
     "damaged",
@@ -87,7 +87,8 @@ pub(crate) enum Refusal {
     Empty,
     Encrypted,
     FrameRateTooHigh(FrameRate),
-    /// At a constant frame rate, which leaves no room for repeating others.
+    /// Frame data is missing from constant-rate video, where other frames cannot be repeated to
+    /// fill the gap.
     FramesLost {
         at_ms: u64,
     },
@@ -152,7 +153,7 @@ impl Refusal {
         }
     }
 
-    /// One sentence: what is wrong, and what to do about it.
+    /// A one-sentence message that states the problem and the remedy.
     fn message(&self) -> String {
         match self {
             Self::Damaged => "The index of this file is damaged; copy it again from the camera or card, or export it again.".into(),
@@ -204,7 +205,7 @@ impl Refusal {
         }
     }
 
-    /// The failure, with technical details.
+    /// Converts the refusal to a failure with technical details.
     pub(crate) fn with_detail(&self, detail: impl Into<String>) -> Failure {
         let class = match self {
             Self::Unreadable => FailureClass::Resource,
@@ -252,13 +253,13 @@ pub(crate) fn check_time(rate: FrameRate, duration_ns: u64) -> Result<(), Refusa
     Ok(())
 }
 
-/// Hours, minutes and seconds.
+/// Formats `ms` as hours, minutes and seconds.
 fn time(ms: u64) -> String {
     let secs = ms / 1000;
     format!("{}:{:02}:{:02}", secs / 3600, secs / 60 % 60, secs % 60)
 }
 
-/// A size in the unit that suits it.
+/// Formats a size in a suitable unit.
 fn bytes(count: u64) -> String {
     match count {
         0..10_000 => format!("{count} bytes"),
@@ -268,13 +269,13 @@ fn bytes(count: u64) -> String {
     }
 }
 
-/// File type by our own check of the first bytes, which GStreamer's typefind must agree with.
+/// The file type according to its magic bytes. GStreamer's typefind must agree with it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Magic {
     /// WAV or AIFF.
     Pcm,
     Flac,
-    /// Frames of MPEG audio, or tags in front of sound.
+    /// MPEG audio frames, or ID3 tags followed by audio.
     Sound,
     Asf,
     Avi,
@@ -290,7 +291,8 @@ pub(crate) enum Magic {
 }
 
 impl Magic {
-    /// From the first [`Self::HEAD_BYTES`] bytes, or all of a shorter file.
+    /// Detects the type from the first [`Self::HEAD_BYTES`] bytes, or from all bytes of a shorter
+    /// file.
     pub(crate) fn of(head: &[u8]) -> Option<Self> {
         let kind = head.get(4..8);
         let boxes: [&[u8]; 8] = [
@@ -305,8 +307,8 @@ impl Magic {
         if head.starts_with(b"fLaC") {
             return Some(Self::Flac);
         }
-        // Eleven bits are set at the start of each frame of MPEG audio (ISO/IEC 11172-3, 2.4.2.3), and
-        // more in text with 16 bits.
+        // An MPEG audio frame starts with eleven set bits (ISO/IEC 11172-3, 2.4.2.3). The upper
+        // bound excludes the UTF-16 byte order mark.
         if head.starts_with(b"ID3") || matches!(head, [0xff, 0xe0..=0xfd, ..]) {
             return Some(Self::Sound);
         }
@@ -319,7 +321,7 @@ impl Magic {
         if head.starts_with(&[0x30, 0x26, 0xb2, 0x75, 0x8e, 0x66, 0xcf, 0x11]) {
             return Some(Self::Asf);
         }
-        // A header block of a sequence, for 525 or 625 lines (IEC 61834-2).
+        // The header block of a DIF sequence, for 525 or 625 lines (IEC 61834-2).
         if matches!(head, [0x1f, 0x07, 0x00, 0x3f | 0xbf, ..]) {
             return Some(Self::Dv);
         }
@@ -348,7 +350,7 @@ impl Magic {
     pub(crate) const HEAD_BYTES: u64 = 64 * 1024 + 32;
 }
 
-/// Looks for four sync bytes at a distance of 188, 192 or 204 bytes.
+/// Checks for four sync bytes spaced 188, 192 or 204 bytes apart.
 fn is_transport_stream(head: &[u8]) -> bool {
     [188, 192, 204].iter().any(|size| {
         (0..*size).any(|start| (0..4).all(|packet| head.get(start + packet * size) == Some(&0x47)))

@@ -1,7 +1,8 @@
-//! Keeps a task from blaming a file that was replaced, repaired or became unreadable while it ran.
+//! Prevents a task from rejecting a file that changed or became unreadable while it ran.
 //!
-//! Demuxers and parsers open the input several times, and many report a failed read like bad data.
-//! A failure of class `Input` is final, so it counts only if the input is still the same file.
+//! Demuxers and parsers open the input several times, and many report a failed read as bad data. A
+//! failure of class `Input` is permanent, so it is only reported if the file was not replaced or
+//! repaired in the meantime.
 
 use std::fs::File;
 use std::io;
@@ -14,7 +15,8 @@ use protocol::failure::{Failure, FailureClass};
 use crate::input::check::Refusal;
 use crate::input::original;
 
-/// Runs `task`, and turns its refusal of `input` into a failure that is retried if the input changed.
+/// Runs `task`. If it rejects `input` and the file has changed, returns a retryable failure
+/// instead.
 pub(crate) fn run<T>(
     input: &Path,
     task: impl FnOnce() -> Result<T, Failure>,
@@ -32,10 +34,11 @@ pub(crate) fn run<T>(
     })
 }
 
-/// Inode and modification time. Opens the file, because the sandbox denies that for a new inode.
+/// Returns the inode and modification time. The file is opened because that fails in the sandbox if
+/// the inode was replaced.
 fn identity(path: &Path) -> io::Result<(u64, Option<SystemTime>)> {
     let metadata = File::open(path)?.metadata()?;
-    // The node writes to a file whose chunks are still arriving.
+    // Ignore the modification time while the node is still writing chunks to the file.
     let modified = metadata
         .modified()
         .ok()

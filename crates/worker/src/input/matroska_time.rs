@@ -1,8 +1,9 @@
-//! Lets the stream time of a Matroska file be the time that its blocks have.
+//! Makes the stream time of a Matroska file equal to its block timestamps.
 //!
-//! matroskademux 1.22 counts stream time from the first block in the file, and from 0 as soon as an
-//! earlier block follows. Video with B-frames is stored before sound that starts earlier, so its
-//! first frame would be early by that difference, and all sound late.
+//! matroskademux 1.22 counts stream time from the first block in the file, but switches to counting
+//! from 0 when an earlier block follows. Video with B-frames is stored before audio that starts
+//! earlier, so without the correction its first frame would be early by that difference, and all
+//! audio late.
 
 use gst::prelude::*;
 

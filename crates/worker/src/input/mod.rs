@@ -1,9 +1,9 @@
 //! Opens the tracks of a source file for a pipeline.
 //!
-//! The index of an MP4 or MOV file locates every sample, so its video is read by that index and not
-//! by a demuxer: see [`SampleFeed`]. Its sound goes through qtdemux, which gets all samples of the
-//! wanted tracks, and the edit list is applied after decoding. Other files go through the demuxer
-//! of their container.
+//! The index of an MP4 or MOV file locates every sample, so its video is read through the index
+//! instead of a demuxer: see [`SampleFeed`]. Its audio goes through qtdemux, which outputs all
+//! samples of the selected tracks, and the edit list is applied after decoding. Other files go
+//! through the demuxer for their container.
 
 pub(crate) mod camera_raw;
 pub(crate) mod check;
@@ -41,7 +41,7 @@ use original::Original;
 use pcm_reader::PcmFeed;
 use sample_reader::{SampleFeed, starts_ns_of, unreadable};
 
-/// A source file, and what the probe found in it.
+/// A source file and its probe result.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Input<'a> {
     pub(super) path: &'a str,
@@ -79,8 +79,8 @@ impl<'a> Input<'a> {
         atom.map_err(|error| unreadable(&error))
     }
 
-    /// Runs `description` with the video: with `frames` of it, or with all. Frames are those of the
-    /// source, before any conversion of the frame rate.
+    /// Builds `description` with the video track as its input, limited to `frames` if given. Frame
+    /// numbers are those of the source, before any frame rate conversion.
     pub(super) fn open_video(
         self,
         description: &Pipeline,
@@ -112,7 +112,7 @@ impl<'a> Input<'a> {
         self.demux(description, selection, Vec::new())
     }
 
-    /// Runs `description` with some frames of a Matroska or WebM file.
+    /// Builds `description` with a range of frames from a Matroska or WebM file as its input.
     fn open_blocks(self, description: &Pipeline, frames: FrameRange) -> Result<Running, Failure> {
         let found = Original::open(self.path).and_then(|file| {
             let size_bytes = file.size_bytes();
@@ -128,7 +128,7 @@ impl<'a> Input<'a> {
         Running::with_feed(description, feed)
     }
 
-    /// Start of each frame that is shown, counted from the first, by the index of the file.
+    /// Start time of each displayed frame relative to the first, according to the file's index.
     pub(super) fn starts_ns(self) -> Result<Vec<u64>, Failure> {
         let to_failure = |error: Error| internal(&error.to_string());
         let index = self.index()?;
@@ -139,7 +139,7 @@ impl<'a> Input<'a> {
         starts_ns_of(video, movie.timescale).map_err(to_failure)
     }
 
-    /// Frames at which decoding can start, in order; `None` if only a demuxer finds frames.
+    /// The keyframes in ascending order; `None` if the file has no usable frame index.
     pub(super) fn keyframes(self) -> Result<Option<Vec<u32>>, Failure> {
         if camera_raw::is_raw(&self.probe.container) {
             return Ok(Some(probe::camera_raw::keyframes(self.probe.video.frames)));
@@ -160,8 +160,8 @@ impl<'a> Input<'a> {
         }))
     }
 
-    /// Runs `description` with the audio tracks at these positions, each with an entry of its own.
-    /// Also returns when the samples of each are heard.
+    /// Builds `description` with the audio tracks at `positions` as its inputs, each linked to its
+    /// own entry. Also returns a clock per track that maps its samples to the video's timeline.
     pub(super) fn open_audio(
         self,
         description: &Pipeline,
@@ -198,7 +198,8 @@ impl<'a> Input<'a> {
                     Some((track.id, clock, entry.is_little_float))
                 })
                 .collect();
-            // An original that was probed by an older program may have other positions.
+            // An older version may have numbered the tracks differently when it probed the
+            // original.
             if let Some(chosen) = chosen.filter(|_| tracks.len() == self.probe.audio.len()) {
                 let ids: Vec<u32> = chosen.iter().map(|(id, _, _)| *id).collect();
                 let patches = index.patches(Some(&ids));
@@ -223,8 +224,8 @@ impl<'a> Input<'a> {
         Ok((running, vec![clock; positions.len()]))
     }
 
-    /// Time of the first frame that is shown, in the timeline of the file; `None` if only a demuxer
-    /// can tell.
+    /// Time of the first displayed frame on the file's timeline; `None` if only a demuxer can
+    /// determine it.
     pub(super) fn video_start(self) -> Result<Option<i64>, Failure> {
         if self.probe.is_sound() {
             return Ok(None);
@@ -245,7 +246,7 @@ impl<'a> Input<'a> {
             && self.probe.audio.iter().all(is_pcm)
     }
 
-    /// Runs `description` behind the demuxer of the container.
+    /// Builds `description` downstream of the container's demuxer.
     pub(super) fn demux(
         self,
         description: &Pipeline,
@@ -257,7 +258,7 @@ impl<'a> Input<'a> {
     }
 }
 
-/// Announces the floating-point samples that arrive at `entry` as little-endian.
+/// Rewrites the caps of the floating-point samples that arrive at `entry` to little-endian.
 fn correct_byte_order(entry: &gst::Pad) {
     entry.add_probe(gst::PadProbeType::EVENT_DOWNSTREAM, |_, info| {
         if let Some(gst::PadProbeData::Event(event)) = &mut info.data
@@ -275,8 +276,8 @@ fn correct_byte_order(entry: &gst::Pad) {
     });
 }
 
-/// Gives PCM that arrives at `entry` the times that follow from the number of samples: qtdemux 1.22
-/// outputs all of a track above 65535 Hz with the time 0.
+/// Timestamps the PCM that arrives at `entry` from its sample count. For tracks above 65535 Hz,
+/// qtdemux 1.22 gives every buffer the timestamp 0.
 fn time_pcm(entry: &gst::Pad) {
     let arrived = Mutex::new(0_u64);
     entry.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
@@ -313,8 +314,8 @@ fn video_start(movie: &Movie<'_>) -> Result<i64, Failure> {
 }
 
 impl Index {
-    /// Reads the index of the file at `path`; `None` if it is missing or too large, or if samples
-    /// are in fragments behind it.
+    /// Reads the index of the file at `path`; `None` if it is missing or too large, or if the file
+    /// is fragmented.
     pub(super) fn read(path: &str) -> io::Result<Option<Self>> {
         let mut file = Original::open(path)?;
         let size_bytes = file.size_bytes();
@@ -329,8 +330,8 @@ impl Index {
         Movie::parse(&self.moov.bytes)
     }
 
-    /// What qtdemux must see to output all samples of the tracks `wanted`. It unpacks a compressed
-    /// index itself, and applies its edit lists.
+    /// The patches that make qtdemux output all samples of the `wanted` tracks. A compressed index
+    /// cannot be patched, so qtdemux decompresses it and applies its edit lists itself.
     pub(super) fn patches(&self, wanted: Option<&[u32]>) -> Vec<Patch> {
         let offset = self.moov.offset;
         offset.map_or_else(Vec::new, |offset| {

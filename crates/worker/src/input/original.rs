@@ -1,9 +1,9 @@
-//! Reads the input of a task, of which parts may be missing on this node.
+//! Reads a task's input file, parts of which may not be on this node yet.
 //!
-//! The node brings them while the worker runs: the worker asks for chunks with [`Event::Wanted`],
-//! and the node writes the number of each to standard input once it is on the disk. Until then
-//! a read blocks, in our own code as well as in a demuxer. A hole in a file would read as zeros,
-//! and zeros decode to wrong pictures without an error.
+//! The node fetches missing chunks while the worker runs. The worker requests them with
+//! [`Event::Wanted`], and the node writes each chunk's number to standard input once it is on disk.
+//! Until then a read blocks, both in our own code and in a demuxer. A hole in the file would read
+//! as zeros, which decode to wrong frames without an error.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -23,8 +23,8 @@ use crate::pipeline::internal;
 /// The input of this process, if parts of it are missing.
 static PARTIAL: OnceLock<Partial> = OnceLock::new();
 
-/// Chunks in one event: its frame then fits into what a pipe takes at once, so events of several
-/// threads do not mix.
+/// Maximum number of chunks per event. The event then fits in one atomic pipe write, so events from
+/// different threads do not interleave.
 const WANTED_MAX: usize = 512;
 
 #[derive(Debug)]
@@ -39,7 +39,7 @@ struct Partial {
 struct Chunks {
     here: BTreeSet<u32>,
     asked: BTreeSet<u32>,
-    /// The node brings no more.
+    /// Whether the node has stopped delivering chunks.
     is_over: bool,
 }
 
@@ -48,10 +48,10 @@ pub(crate) fn is_arriving() -> bool {
     PARTIAL.get().is_some()
 }
 
-/// From now on, reads of the file at `path` wait for chunks that are not `here`.
+/// Makes subsequent reads of the file at `path` wait for chunks that are not in `here`.
 ///
 /// # Errors
-/// No thread can be started.
+/// The listener thread cannot be started.
 pub(crate) fn expect_parts(path: &str, here: Vec<Range<u32>>, events: File) -> io::Result<()> {
     let partial = PARTIAL.get_or_init(|| Partial {
         path: PathBuf::from(path),
@@ -100,7 +100,7 @@ impl Partial {
         Ok(())
     }
 
-    /// Returns once the range is on the disk.
+    /// Blocks until the range is on disk.
     fn wait_for(&self, range: Range<u64>) -> io::Result<()> {
         let mut chunks = self.lock();
         self.ask(&mut chunks, chunks_of(range.clone()))?;
@@ -147,13 +147,13 @@ impl Original {
         self.size_bytes
     }
 
-    /// Whether a read of this range would not wait.
+    /// Whether this range can be read without blocking.
     pub(crate) fn has(&self, range: Range<u64>) -> bool {
         let range = self.within(range);
         self.partial.is_none_or(|partial| partial.has(range))
     }
 
-    /// Announces ranges that will be read, in this order, so that they arrive in time.
+    /// Prefetches ranges that will be read in this order.
     pub(crate) fn announce(&self, ranges: impl Iterator<Item = Range<u64>>) -> io::Result<()> {
         let Some(partial) = self.partial else {
             return Ok(());
@@ -203,7 +203,7 @@ pub(crate) fn set_location(source: &gst::Element, path: impl AsRef<Path>) -> Res
     let pad = source.static_pad("src");
     let pad = pad.ok_or_else(|| internal("the source has no pad"))?;
     let size_bytes = path.metadata().map_or(u64::MAX, |metadata| metadata.len());
-    // Called before each read that a demuxer asks for.
+    // The probe runs before each read that a demuxer requests.
     let mask = gst::PadProbeType::PULL | gst::PadProbeType::BLOCK;
     pad.add_probe(mask, move |_, info| {
         let end = info.offset.saturating_add(info.size.into());

@@ -1,7 +1,7 @@
-//! Feeds the decoders of audio tracks with the samples of a WAV or AIFF file.
+//! Feeds the samples of a WAV or AIFF file into audio pipelines.
 //!
-//! The channels of all microphones lie side by side in such a file. They are taken apart here, so that
-//! the rest of the program sees an audio track for each.
+//! These files interleave the channels of all microphones. They are deinterleaved here, so that the
+//! rest of the worker sees one audio track per microphone.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;
@@ -14,7 +14,7 @@ use super::sample_reader::unreadable;
 use crate::container::pcm_file::{Error, PcmFile};
 use crate::pipeline::{Fault, internal};
 
-/// Bytes that a decoder may be behind the file.
+/// Maximum number of bytes queued for each track.
 const QUEUE_BYTES: u64 = 8 << 20;
 
 /// Opens the WAV or AIFF file at `path`.
@@ -28,7 +28,7 @@ pub(crate) fn open(path: &str) -> Result<(File, PcmFile), Failure> {
     }
 }
 
-/// The samples of some tracks of a file; located, but not read yet.
+/// Reads the samples of selected tracks of a file, once started.
 #[derive(Debug)]
 pub(crate) struct PcmFeed {
     file: File,
@@ -39,13 +39,13 @@ pub(crate) struct PcmFeed {
 #[derive(Debug)]
 struct Output {
     source: gst_app::AppSrc,
-    /// Its bytes in a sample of all channels.
+    /// Byte range of this track's channels within one interleaved sample.
     from: usize,
     to: usize,
 }
 
 impl PcmFeed {
-    /// The tracks at `positions` of the file at `path`, which has these `tracks`.
+    /// Opens the file at `path`, which has these `tracks`, and selects the tracks at `positions`.
     pub(crate) fn of(
         path: &str,
         tracks: &[AudioTrack],
@@ -64,7 +64,7 @@ impl PcmFeed {
                 .field("layout", "interleaved")
                 .field("rate", i32::try_from(pcm.sample_rate).ok()?)
                 .field("channels", i32::from(track.channels));
-            // GStreamer knows the places of one and of two channels.
+            // GStreamer has default positions only for mono and stereo.
             let caps = if track.channels > 2 {
                 caps.field("channel-mask", gst::Bitmask(0))
             } else {
@@ -137,7 +137,7 @@ impl PcmFeed {
             }
             at += count;
         }
-        // Also after a fault: the end of the stream stops the pipeline, which then reports the fault.
+        // Send EOS even after an error. It stops the pipeline, which then reports the error.
         for output in &self.outputs {
             let _ended = output.source.end_of_stream();
         }
@@ -145,7 +145,7 @@ impl PcmFeed {
 }
 
 impl Output {
-    /// The bytes of its channels out of those of all.
+    /// Extracts this track's channels from interleaved samples.
     fn samples(&self, all: &[u8], frame_bytes: u64) -> Vec<u8> {
         let frame_bytes = usize::try_from(frame_bytes).unwrap_or(usize::MAX).max(1);
         if self.to - self.from == frame_bytes {

@@ -1,4 +1,4 @@
-//! Pure: the fragments of a segment of our own, read back.
+//! Pure: parses the fragments of the segments that the worker writes.
 
 #![deny(
     clippy::disallowed_methods,
@@ -9,7 +9,7 @@
 use protocol::media::isobmff::Boxes;
 use protocol::media::isobmff::fragment::{Defaults, Error, Fragment};
 
-/// The fragments of a segment of ours, each with the offset that its data is counted from.
+/// The fragments of a segment, each with the base offset of its data.
 pub(crate) fn fragments(bytes: &[u8]) -> Result<Vec<(u64, Fragment)>, Error> {
     let mut found = Vec::new();
     let mut offset = 0;
@@ -27,7 +27,7 @@ pub(crate) fn fragments(bytes: &[u8]) -> Result<Vec<(u64, Fragment)>, Error> {
     }
 }
 
-/// The coded frames of such segments, in decoding order, with the times at which they are presented in
+/// The coded frames of one or more segments in decoding order, with their presentation times in
 /// ticks.
 pub(crate) fn samples(bytes: &[u8]) -> Result<Vec<(Vec<u8>, u64)>, Error> {
     let mut samples = Vec::new();

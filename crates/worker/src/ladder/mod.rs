@@ -38,7 +38,7 @@ pub(super) fn run(
 ) -> Result<Manifest, Failure> {
     let opening = opening::render(task, input, output)?;
     if !opening.tracks.is_empty() {
-        // The node looks for something to play when there is progress.
+        // A progress event makes the node check for playable segments.
         progress(1, task.frames.len());
     }
     let is_done = |rendition: &Rendition| {
@@ -200,7 +200,7 @@ impl TrackClock {
                 if task.by_index {
                     grid
                 } else {
-                    // Of a video in pieces, the first one is as short.
+                    // A video that is rendered in pieces already has an equally short first piece.
                     grid.with_short_first(video.frames, shortest)
                 }
             } else {
@@ -209,8 +209,8 @@ impl TrackClock {
         }
     }
 
-    /// The numerator of the frame rate: each frame then lasts a whole number of ticks, and no time
-    /// is rounded.
+    /// The numerator of the frame rate, so that each frame lasts a whole number of ticks and no
+    /// time is rounded.
     pub(super) fn timescale(&self) -> u32 {
         self.rate.num()
     }
@@ -238,13 +238,13 @@ impl TrackClock {
     }
 }
 
-/// Requests an IDR picture from the encoder before the first frame of each GOP.
+/// Requests an IDR frame from the encoder at the start of each GOP.
 fn force_key_units(sink: &gst::Pad, clock: TrackClock) -> Result<(), Failure> {
     let source = sink
         .peer()
         .ok_or_else(|| internal("an encoder is not linked"))?;
-    // Directly before the encoder: the event would overtake frames that a filter in between holds
-    // back.
+    // Send the event directly before the encoder, or it would overtake frames that a filter is
+    // still buffering.
     let last = AtomicU64::new(u64::MAX);
     source.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
         let Some(pts) = info.buffer().and_then(|buffer| buffer.pts()) else {
@@ -262,7 +262,7 @@ fn force_key_units(sink: &gst::Pad, clock: TrackClock) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Passes the first frame of each GOP, and from there on every `step`-th.
+/// Reduces the frame rate by passing every `step`-th frame, counted from the start of each GOP.
 fn leave_out_frames(pad: &gst::Pad, clock: TrackClock, step: u32) {
     let open = Mutex::new(None);
     pad.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
@@ -286,15 +286,16 @@ fn leave_out_frames(pad: &gst::Pad, clock: TrackClock, step: u32) {
     });
 }
 
-/// A rendition while it is encoded.
+/// A rendition that is being encoded.
 struct Rung {
     rendition: Rendition,
-    /// End of the rendered frames.
+    /// Exclusive end of the range of frames to render.
     end: u64,
     clock: TrackClock,
-    /// Whether the segments are listed while the track is written: the other pieces are short.
+    /// Whether to list segments for playback while the track is being written. Pieces that are read
+    /// by index are short, and do not need this.
     is_listed: bool,
-    /// Frames of the source whose renditions left the encoder.
+    /// Number of source frames that have been encoded.
     done: AtomicU64,
     state: Mutex<Option<State>>,
 }
@@ -439,7 +440,7 @@ impl Rung {
             .take();
         let mut state = state.ok_or_else(|| internal("a rendition was finished twice"))?;
         let codec = state.codec.take().ok_or_else(no_frames)?;
-        // The last frame stays until the end where the ones after it are left out.
+        // If frames were skipped, the last encoded frame lasts until the end of the range.
         let end = match self.rendition.step() {
             1 => self.clock.end(state.last_ns),
             _ => self.clock.frame_ticks(self.end),

@@ -1,5 +1,6 @@
-//! Renders the first segment in the smallest rendition of each codec before everything else: that takes
-//! a fraction of the time of all renditions, and players can begin with it.
+//! Renders the first segment early, in the smallest rendition of each codec.
+//!
+//! This takes a fraction of the time of the full ladder, and lets playback start sooner.
 
 use std::collections::BTreeMap;
 
@@ -12,17 +13,18 @@ use super::{TrackClock, pipeline, run_pipeline};
 use crate::input::original::is_arriving;
 use crate::output::Output;
 
-/// What is rendered of a task before the rest.
+/// The part of a task that is rendered first.
 #[derive(Debug, Default)]
 pub(super) struct Opening {
     /// Tracks with one segment.
     pub(super) tracks: Vec<Track>,
     pub(super) captions: BTreeMap<String, Vec<String>>,
-    /// Whether that is all of the frames of the task.
+    /// Whether the opening covers all frames of the task.
     pub(super) is_whole: bool,
 }
 
-/// Renders the opening of `task` and lists it for players; nothing if that does not pay.
+/// Renders the opening of `task` and lists it for playback. The result is empty if an opening would
+/// not help.
 pub(super) fn render(task: &LadderTask, input: &str, output: &Output) -> Result<Opening, Failure> {
     let Some(first) = of(task) else {
         return Ok(Opening::default());
@@ -45,7 +47,8 @@ pub(super) fn render(task: &LadderTask, input: &str, output: &Output) -> Result<
 /// The task that renders the opening of `task`.
 fn of(task: &LadderTask) -> Option<LadderTask> {
     let is_longer = task.probe.video.frames > u64::from(task.segment_frames);
-    // A part of the input may be missing: then nobody waits, or other parts are shown already.
+    // Skip the opening if the input is incomplete. In that case either no viewer is waiting, or
+    // other parts are already playable.
     if task.frames.start != 0 || !is_longer || is_arriving() {
         return None;
     }

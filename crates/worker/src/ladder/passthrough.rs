@@ -16,7 +16,7 @@ use crate::input::sample_reader::{has_idr, unreadable};
 use crate::output::{Output, TrackWriter};
 use crate::pipeline::{internal, read_index};
 
-/// Largest coded frame of such a source.
+/// Maximum size of a coded frame.
 const FRAME_MAX_BYTES: u32 = 64 << 20;
 /// Size of the length field before each NAL unit; the probe accepts no other.
 const NAL_LENGTH_BYTES: usize = 4;
@@ -104,7 +104,7 @@ fn samples(
         // The source may have more keyframes than the encoded renditions. Only the common ones are
         // marked, so that players find the same keyframes in all renditions.
         let sync = task.keys.binary_search(&frame).is_ok();
-        // Some files mark frames as keyframes at which a player cannot start.
+        // Some files mark frames as keyframes even though playback cannot start there.
         if sync && !(picture.sync && has_idr(&data, NAL_LENGTH_BYTES)) {
             return Err(cannot_copy("a keyframe is not an IDR picture"));
         }

@@ -21,7 +21,7 @@ use crate::pipeline::Pipeline;
 use crate::thumbnails::sprites::pipeline as sprites;
 use crate::video::colour;
 
-/// Distance in frames between the IDR pictures that the worker requests.
+/// Interval in frames between the IDR frames that the worker requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct KeyframeInterval {
     pub min: u32,
@@ -29,7 +29,7 @@ pub struct KeyframeInterval {
 }
 
 impl KeyframeInterval {
-    /// An IDR picture every `gop_frames` frames.
+    /// An IDR frame every `gop_frames` frames.
     pub fn fixed(gop_frames: u32) -> Self {
         let gop_frames = gop_frames.max(1);
         Self {
@@ -38,8 +38,8 @@ impl KeyframeInterval {
         }
     }
 
-    /// IDR pictures at `frames` in a track that ends at `end`. They are at least as far apart as
-    /// [`KeyframeInterval::min_distance`] of `gop_frames`.
+    /// IDR frames at `frames`, in a track that ends at `end`. They must be at least
+    /// [`KeyframeInterval::min_distance`] of `gop_frames` apart.
     pub fn between(frames: &[u64], end: u64, gop_frames: u32) -> Self {
         let ends = frames.iter().skip(1).copied().chain([end]);
         let distances = frames.iter().zip(ends).map(|(from, to)| to - from);
@@ -51,7 +51,7 @@ impl KeyframeInterval {
         }
     }
 
-    /// The same where only every `step`-th frame is encoded.
+    /// The interval in encoded frames when only every `step`-th frame is encoded.
     fn every(self, step: u32) -> Self {
         Self {
             min: (self.min / step).max(1),
@@ -59,21 +59,21 @@ impl KeyframeInterval {
         }
     }
 
-    /// Minimum distance where `gop_frames` are wanted. It need not exceed the number of frames that
-    /// the encoder looks ahead and holds back.
+    /// Minimum keyframe interval for a target of `gop_frames`. It does not need to exceed the
+    /// encoder's look-ahead plus its delay.
     pub fn min_distance(gop_frames: u32) -> u32 {
         gop_frames.clamp(1, LOOK_AHEAD + ENCODER_DELAY)
     }
 }
 
-/// The pipeline of `task`: one sink for each rendition, in order, and one for the thumbnails.
+/// Builds the pipeline for `task`: one sink per rendition, in order, and one for the thumbnails.
 /// Frames stay in device memory if possible.
 ///
-/// If `task` has only some of the renditions of `ladder`, frames are scaled by way of the others, so that
-/// they are the same as in the whole ladder.
+/// If `task` has only some of the renditions of `ladder`, frames are still scaled through the other
+/// sizes, so that they are identical to those of the full ladder.
 ///
 /// # Errors
-/// An unsupported container or codec, or no renditions.
+/// The container or codec is not supported, or there are no renditions.
 pub(super) fn of(task: &LadderTask, ladder: &[Rendition]) -> Result<Pipeline, Error> {
     let (probe, renditions) = (&task.probe, &task.renditions);
     let keys = if task.keys.is_empty() {
@@ -102,11 +102,11 @@ pub(super) fn of(task: &LadderTask, ladder: &[Rendition]) -> Result<Pipeline, Er
     Ok(pipeline)
 }
 
-/// The pipeline that decodes in software. `keys` is the distance of the requested IDR pictures, and
-/// `threads` the number of threads for everything together.
+/// Builds the pipeline that decodes in software. `keys` is the interval between requested IDR
+/// frames, and `threads` is the total number of threads.
 ///
 /// # Errors
-/// An unsupported container or codec, or no renditions.
+/// The container or codec is not supported, or there are no renditions.
 pub(crate) fn describe(
     probe: &Probe,
     renditions: &[Rendition],
@@ -174,8 +174,8 @@ fn describe_part(
     Ok(Pipeline { text })
 }
 
-/// Tells the encoder the rate of a rendition with fewer frames than the source, which the worker
-/// leaves out here. Ends with `!`, or is empty.
+/// Elements for a rendition with a reduced frame rate: one at which the worker drops frames, and
+/// one that sets the new rate for the encoder. Ends with `!`, or is empty.
 fn fewer_frames(index: usize, rendition: &Rendition, video: &VideoTrack, memory: &str) -> String {
     if rendition.step() == 1 {
         return String::new();
@@ -189,11 +189,11 @@ fn fewer_frames(index: usize, rendition: &Rendition, video: &VideoTrack, memory:
     )
 }
 
-/// The same for frames that never leave the device of `encoder`: decoded, scaled and encoded there.
-/// `None` if the video needs a step that only the CPU can do.
+/// Builds the pipeline that decodes, scales and encodes entirely on the device of `encoder`.
+/// Returns `None` if the video needs a step that only the CPU can do.
 ///
 /// # Errors
-/// An unsupported container.
+/// The container is not supported.
 fn on_device(
     probe: &Probe,
     renditions: &[Rendition],
@@ -258,8 +258,8 @@ fn normalise(video: &VideoTrack) -> String {
     if !is_progressive(video) {
         // The deinterlacer supports 8 bits only.
         text.push_str(&to_sdr(video));
-        // One output frame for each coded frame, so that the count stays that of the source. Before
-        // the gate, because the first and the last frame leave the deinterlacer with their
+        // Output one frame per coded frame, so that the frame count matches the source. This comes
+        // before the gate, because the deinterlacer gives the first and last frames their
         // neighbour's timestamp.
         text.push_str("deinterlace mode=interlaced fields=top method=yadif ! ");
     }
@@ -304,7 +304,7 @@ pub(crate) fn raw_caps(video: &VideoTrack) -> String {
     )
 }
 
-/// Crops the odd last column or row if that alone gives the wanted size.
+/// Crops the odd last column or row if that alone gives the rendition's size.
 fn crop_to_even(video: &VideoTrack, rendition: &Rendition) -> String {
     let (display, wanted) = (video.display, rendition.resolution);
     let square = video.pixel_aspect.0 == video.pixel_aspect.1;
@@ -333,8 +333,9 @@ fn scale(rendition: &Rendition, is_8_bit: bool) -> String {
     )
 }
 
-/// Decoding is about a third of the work. At least two threads: without frame threads, libav 5.1
-/// outputs garbage after entering H.264 at a keyframe that is not an IDR picture.
+/// Number of decoder threads. Decoding is about a third of the work. The minimum is two, because
+/// without frame threading libav 5.1 outputs garbage when H.264 decoding starts at a non-IDR
+/// keyframe.
 fn decoder_threads(threads: u16) -> u16 {
     (threads / 3).clamp(2, 16)
 }
@@ -540,7 +541,7 @@ pub(crate) mod tests {
         ];
         let text = text(&probe(), &renditions, 16);
         assert!(text.contains("avdec_h264 max-threads=5"), "{text}");
-        // With more than one, x264enc puts forced IDR pictures at other frames than requested.
+        // With more than one thread, x264enc puts forced IDR frames in the wrong positions.
         assert_eq!(text.matches("threads=1 key-int").count(), 3, "{text}");
     }
 

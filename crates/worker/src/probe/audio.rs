@@ -1,4 +1,4 @@
-//! Collects the facts about the audio tracks of a file.
+//! Collects the metadata of a file's audio tracks.
 
 use protocol::media::probe::AudioTrack;
 
@@ -7,7 +7,7 @@ use super::index::{Index, Sound};
 use super::scan::{Kind, Scan, Stream};
 use crate::elements::is_audio_decodable;
 
-/// The audio tracks, with facts from the index and from the streams.
+/// The audio tracks, combining metadata from the index and from the streams.
 pub(super) fn tracks(
     scan: &Scan,
     index: Option<&Index>,
@@ -15,7 +15,7 @@ pub(super) fn tracks(
 ) -> Vec<AudioTrack> {
     let streams = || scan.of_kind(Kind::Audio);
     let tracks: Vec<AudioTrack> = match index {
-        // Every track of the index has a place, so that positions do not depend on the demuxer.
+        // List every track in the index, so that track positions do not depend on the demuxer.
         Some(index) if !index.patches.is_empty() => {
             let stream = |sound: &Sound| streams().find(|stream| stream.track == Some(sound.track));
             let tracks = index.sound.iter();
@@ -62,7 +62,7 @@ fn track(stream: Option<&Stream>, indexed: Option<&Sound>) -> AudioTrack {
         let channels = u16::try_from(number("channels")).unwrap_or(0);
         (u32::try_from(number("rate")).unwrap_or(0), channels)
     });
-    // Unknown codecs may not tell; no track has none.
+    // Unknown codecs may not report these values, so use a minimum of 1.
     let (sample_rate, channels) = (sample_rate.max(1), channels.max(1));
     let tags = || stream.into_iter().flat_map(|stream| &stream.tags);
     let tagged = tags().find_map(|tags| {
@@ -76,14 +76,14 @@ fn track(stream: Option<&Stream>, indexed: Option<&Sound>) -> AudioTrack {
     });
     let codec = match (stream, indexed) {
         (None, Some(sound)) => sound.codec.to_lowercase(),
-        // Its parser is its decoder.
+        // This codec's parser is a decoder, so the parsed caps would say PCM.
         _ if audio_name(container).starts_with("private1-") => audio_name(container),
         _ => audio_name(caps),
     };
     let span = stream.and_then(|stream| stream.span);
     let layout = match indexed {
         Some(sound) if sound.layout.is_some() => sound.layout.clone().unwrap_or_default(),
-        // qtdemux makes up a layout for PCM in some versions.
+        // Some versions of qtdemux invent a layout for PCM.
         Some(_) if codec.starts_with("pcm") && channels > 2 => String::new(),
         _ => layout(caps, container, channels),
     };
@@ -125,7 +125,7 @@ fn layout(parsed: &gst::Caps, container: &gst::Caps, channels: u16) -> String {
             .ok()?;
         Some(mask.0).filter(|mask| *mask != 0)
     });
-    // Side and rear speakers have the same name.
+    // Layouts with side or with rear surrounds get the same name.
     let name = match (channels, mask) {
         (1, _) => "mono",
         (2, None | Some(0x3)) => "stereo",
@@ -139,7 +139,7 @@ fn layout(parsed: &gst::Caps, container: &gst::Caps, channels: u16) -> String {
     name.to_owned()
 }
 
-/// Codecs in which a number of channels always has the same layout.
+/// Whether the codec's channel count determines its layout.
 fn has_fixed_layouts(caps: &gst::Caps) -> bool {
     let codec = audio_name(caps);
     matches!(
@@ -148,7 +148,7 @@ fn has_fixed_layouts(caps: &gst::Caps) -> bool {
     )
 }
 
-/// Bits of an uncompressed sample; 0 for codecs that have no such number.
+/// Bit depth of uncompressed samples; 0 if the codec has none.
 fn sample_bits(caps: &gst::Caps) -> u16 {
     let info = gst_audio::AudioInfo::from_caps(caps).ok();
     info.map_or(0, |info| u16::try_from(info.depth()).unwrap_or(0))

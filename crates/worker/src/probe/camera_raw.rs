@@ -1,4 +1,4 @@
-//! Probes clips in the raw format of a camera: the element that reads them says what they are.
+//! Probes camera raw files by querying the GStreamer element that reads them.
 
 use std::time::{Duration, Instant};
 
@@ -92,7 +92,7 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
     })
 }
 
-/// Every frame of a raw clip can be decoded alone.
+/// Lists all frames, because every camera raw frame is a keyframe.
 pub(crate) fn keyframes(frames: u64) -> Vec<u32> {
     (0..u32::try_from(frames).unwrap_or(u32::MAX)).collect()
 }

@@ -9,7 +9,8 @@ pub struct Container {
 }
 
 impl Container {
-    /// From the result of GStreamer's typefind; `None` if the container is not supported.
+    /// Identifies the container from the result of GStreamer's typefind; `None` if it is not
+    /// supported.
     pub(crate) fn of(caps: &gst::Caps) -> Option<Self> {
         let structure = caps.structure(0)?;
         let of = |name, demuxer| Some(Self { name, demuxer });
@@ -33,7 +34,7 @@ impl Container {
             "audio/x-flac" => of("flac", "parsebin"),
             "audio/mpeg" if structure.get::<i32>("mpegversion") == Ok(1) => of("mp3", "parsebin"),
             "audio/mpeg" => of("aac", "parsebin"),
-            // What follows the tags is known after them.
+            // The real format is only known once the ID3 tags have been skipped.
             "application/x-id3" => of("mp3", "parsebin"),
             _ => None,
         }
@@ -60,7 +61,7 @@ pub(super) fn display_name(fourcc_or_caps: &str) -> String {
     known.to_owned()
 }
 
-/// As in `AudioTrack::codec`; an unknown codec keeps GStreamer's name.
+/// The codec name, as in `AudioTrack::codec`. An unknown codec keeps GStreamer's name.
 pub(super) fn audio_name(caps: &gst::CapsRef) -> String {
     let Some(structure) = caps.structure(0) else {
         return "unknown".to_owned();
@@ -92,7 +93,7 @@ pub(super) fn audio_name(caps: &gst::CapsRef) -> String {
     match short {
         "true-hd" => "truehd".to_owned(),
         "private1-ac3" => "ac3".to_owned(),
-        // An unknown code of an MP4 or MOV file.
+        // An unknown four-character code in an MP4 or MOV file.
         short => short
             .strip_prefix("gst-fourcc-")
             .unwrap_or(short)
@@ -100,8 +101,8 @@ pub(super) fn audio_name(caps: &gst::CapsRef) -> String {
     }
 }
 
-/// Parser that finds sample rate and channels if the container does not specify them, or the times of
-/// all frames if there `is_no_container`.
+/// The parser that finds the sample rate and channel count if the container does not specify them.
+/// If `is_no_container` is set, a parser is always needed, to timestamp the frames.
 pub(super) fn audio_parser(caps: &gst::CapsRef, is_no_container: bool) -> Option<&'static str> {
     let structure = caps.structure(0)?;
     if !is_no_container && structure.has_field("rate") && structure.has_field("channels") {
@@ -117,7 +118,7 @@ pub(super) fn audio_parser(caps: &gst::CapsRef, is_no_container: bool) -> Option
         "audio/x-flac" => Some("flacparse"),
         "audio/x-vorbis" => Some("vorbisparse"),
         "audio/x-opus" => Some("opusparse"),
-        // Its header is in every packet, and the decoder reads it.
+        // Every packet has a format header, which only the decoder reads.
         "audio/x-private1-lpcm" => Some("dvdlpcmdec"),
         _ => None,
     }

@@ -1,5 +1,6 @@
-//! Decodes the first frame of a file whose headers have passed all checks. That shows that it can
-//! be decoded, and the actual format of its frames.
+//! Decodes the first frame of a file whose headers have passed all checks.
+//!
+//! This verifies that the file can be decoded, and reveals its actual frame format.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -15,7 +16,7 @@ use crate::elements::{entry, source, video_decoder};
 use crate::input::sample_reader::SampleFeed;
 use crate::pipeline::{Pipeline, Running, Selection, internal};
 
-/// Format of the first frame, by its decoder.
+/// Format of the first frame, as reported by the decoder.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct FirstFrame {
     pub(super) width: u32,
@@ -26,7 +27,7 @@ pub(super) struct FirstFrame {
     pub(super) chroma: &'static str,
     /// As in `VideoTrack::field_order`.
     pub(super) field_order: &'static str,
-    /// What the stream says, by its decoder.
+    /// The colour description in the stream, as reported by the decoder.
     pub(super) colour: Colour,
 }
 
@@ -41,8 +42,8 @@ pub(super) fn first_frame(
     codec: VideoCodec,
     feed: Option<SampleFeed>,
 ) -> Result<Result<FirstFrame, String>, Failure> {
-    // With one thread: frame threads would fill their queue before the first output. A sink that
-    // waits at its end would block the start of a pipeline with a single frame.
+    // Use one thread, because frame threads would fill their queue before the first output. Do not
+    // wait on EOS, which would block the start of a single-frame pipeline.
     let text = format!(
         "{} ! {} ! appsink name={} sync=false async=false max-buffers=1 wait-on-eos=false",
         entry(),

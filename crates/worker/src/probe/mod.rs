@@ -1,5 +1,6 @@
-//! Probes a file: detects its type, refuses unsuitable files before any decoding, and collects the
-//! facts.
+//! Probes a file: detects its type, rejects it if unsupported, and collects its metadata.
+//!
+//! Unsupported files are rejected before any decoding.
 
 pub mod codec;
 
@@ -51,14 +52,14 @@ const RANDOM_ACCESS_CODECS: [&str; 13] = [
     "cineform", "dnxhd", "dv", "ffv1", "h264", "hevc", "huffyuv", "jpeg2000", "mjpeg", "mpeg4",
     "png", "prores", "raw",
 ];
-/// Maximum distance of keyframes for random access. Beyond it, decoding from the keyframe costs
-/// more than is gained.
+/// Maximum keyframe interval for random access. Beyond it, decoding from the previous keyframe
+/// costs more than random access saves.
 const RANDOM_ACCESS_GOP_MS: u64 = 20_000;
 
 /// Probes the input of `request`.
 ///
-/// GStreamer must be initialised. Problems of the file itself are returned as a [`Failure`] of
-/// class `Input`; the module `input_check` lists the codes.
+/// GStreamer must be initialised. Problems with the file itself are returned as a [`Failure`] of
+/// class `Input`.
 pub fn run(request: &Request) -> Result<Probe, Failure> {
     if let Some(format) = raw_source::format_of(&request.filename) {
         return camera_raw::run(&request.input, format);
@@ -76,7 +77,7 @@ pub fn run(request: &Request) -> Result<Probe, Failure> {
     of_pictures(request, headers, &scan, remarks)
 }
 
-/// The facts of a file with pictures.
+/// Probes a file that has video.
 fn of_pictures(
     request: &Request,
     mut headers: Headers,
@@ -123,7 +124,7 @@ fn of_pictures(
             let at_ms = timing.frame_rate.frame_to_ns(frame) / 1_000_000;
             return Err(Refusal::FramesLost { at_ms }.with_detail(format!("frame {frame}")));
         }
-        // The conversion to a constant rate shows the frames before them for longer.
+        // The conversion to a constant rate repeats the previous frame in place of each lost one.
         remarks
             .push("The data of some frames is lost; the ones before them are repeated.".to_owned());
     }
@@ -187,15 +188,15 @@ fn of_pictures(
     })
 }
 
-/// What is known of a file before GStreamer reads it.
+/// The metadata that our own parsers read before GStreamer opens the file.
 struct Headers {
     container: Container,
-    /// Of an MP4 or MOV file.
+    /// The index of an MP4 or MOV file.
     index: Option<Index>,
     mxf: mxf::Facts,
-    /// Of an MXF file with a single track.
+    /// The video track of an OP-Atom MXF file.
     atom: Option<Atom>,
-    /// Of a WAV or AIFF file.
+    /// The header of a WAV or AIFF file.
     pcm: Option<PcmFile>,
     /// The frames of a Matroska or WebM file.
     blocks: Option<Access>,
@@ -254,7 +255,7 @@ impl Headers {
         scan::scan(path, self.container, depth, patches)
     }
 
-    /// Whether an index has the place and the time of each frame.
+    /// Whether the file has an index with the offset and time of each frame.
     fn has_index(&self) -> bool {
         let index = self.index.as_ref();
         index.is_some_and(|index| index.access.is_some())
@@ -272,14 +273,14 @@ impl Headers {
     }
 }
 
-/// Longest distance of two keyframes by the headers of the blocks, which are only used if the demuxer
-/// finds as many frames.
+/// The longest keyframe interval according to the Matroska block headers. They are trusted only if
+/// the demuxer finds the same number of frames.
 fn longest_gop_of(blocks: &Access, scan: &Scan, stream: &Stream, frames: u64) -> Option<u64> {
     let is_whole = scan.error.is_none() && stream.outside == 0;
     (is_whole && blocks.runs().frames() == frames).then(|| blocks.longest_gop() as u64)
 }
 
-/// Remarks about what the file says and what is not followed.
+/// Messages for the user about file metadata that is ignored.
 fn corrections(turn: Turn, pixel_aspect: Option<(u32, u32)>) -> impl Iterator<Item = String> {
     let mirrored = "The video is marked as mirrored; it is shown unmirrored.";
     let implausible = "The pixel aspect ratio is implausible; square pixels are assumed.";
@@ -290,7 +291,7 @@ fn corrections(turn: Turn, pixel_aspect: Option<(u32, u32)>) -> impl Iterator<It
     remarks.into_iter().flatten().map(str::to_owned)
 }
 
-/// The samples that decode to the first frame.
+/// Builds a feed with the samples needed to decode the first frame.
 fn first_feed(
     path: &str,
     access: &Access,
@@ -298,7 +299,7 @@ fn first_feed(
     timing: &Timing,
 ) -> Result<SampleFeed, Failure> {
     let mut caps = stream.caps.clone();
-    // The decoder would repeat what the container says, and that is known.
+    // Remove the container's colorimetry, so that the decoder reports the stream's own.
     for structure in caps.make_mut().iter_mut() {
         structure.remove_field("colorimetry");
     }
@@ -353,8 +354,9 @@ fn subtitles(scan: &Scan, index: Option<&Index>, remarks: &mut Vec<String>) -> V
     tracks.collect()
 }
 
-/// Whether decoding may start at any keyframe. With a variable frame rate, an index has to name the
-/// time of each frame, and a deinterlacer needs the neighbouring frames, which the caller checks.
+/// Whether decoding can start at any keyframe. A variable frame rate requires an index with the
+/// time of each frame. The caller excludes interlaced video, because the deinterlacer needs
+/// neighbouring frames.
 fn supports_random_access(
     longest_gop: Option<u64>,
     codec: VideoCodec,
@@ -368,7 +370,7 @@ fn supports_random_access(
     })
 }
 
-/// Adds remarks about peculiarities of the video that are dealt with.
+/// Adds messages for the user about irregularities in the video and how they are handled.
 fn add_remarks(
     remarks: &mut Vec<String>,
     video: &VideoTrack,
@@ -434,7 +436,8 @@ fn select_video<'a>(
     Err(Refusal::UnsupportedCodec { name }.with_detail(stream.caps.to_string()))
 }
 
-/// The video stream to show: that of the index, or else the first that is no still image.
+/// The main video stream: the one selected from the index, or else the first that is not a still
+/// image.
 fn film<'a>(scan: &'a Scan, index: Option<&Index>) -> Option<&'a Stream> {
     let videos = || scan.of_kind(Kind::Video);
     let indexed = index.and_then(|index| videos().find(|stream| stream.track == Some(index.video)));

@@ -1,5 +1,4 @@
-//! Perceptual fingerprint of a decoded frame: recognises the frame after encoding, and shows
-//! whether it is black.
+//! Perceptual fingerprints that match frames across encoding and detect black frames.
 
 use gst_video::prelude::*;
 
@@ -8,7 +7,7 @@ use gst_video::prelude::*;
 pub(crate) struct Fingerprint([u8; GRID * GRID]);
 
 const GRID: usize = 8;
-/// Mean difference per cell, of 255, that encoding stays below.
+/// Maximum mean difference per cell, out of 255, that encoding is expected to cause.
 const MAX_MEAN_DIFFERENCE: u32 = 6;
 /// Number of lines that are sampled in each cell, and of samples in each of these lines.
 const SAMPLES: usize = 8;
@@ -74,7 +73,7 @@ impl Fingerprint {
         Self::of(&frame.ok()?)
     }
 
-    /// Whether both may be the same frame, before and after encoding.
+    /// Whether the two fingerprints could be the same frame before and after encoding.
     pub(crate) fn is_similar_to(&self, other: &Self) -> bool {
         let pairs = self.0.iter().zip(&other.0);
         let sum: u32 = pairs

@@ -1,5 +1,7 @@
-//! Checks that encoded frames show what went into the encoders: raw frames are fingerprinted on
-//! their way in, and the encoded ones are decoded again once they are written.
+//! Verifies that encoded frames match the encoders' input.
+//!
+//! Raw frames are fingerprinted before encoding, and encoded frames are decoded again once they are
+//! written.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -85,8 +87,8 @@ impl FrameCheck {
         std::mem::take(&mut self.recorded().fingerprints)
     }
 
-    /// Decodes the keyframe of each of `tracks` that was encoded from the brightest frame, and
-    /// compares them. `ticks` converts nanoseconds to the timescale of the tracks.
+    /// Decodes, in each of `tracks`, the keyframe that was encoded from the brightest frame, and
+    /// compares it with that frame. `ticks` converts nanoseconds to the timescale of the tracks.
     ///
     /// # Errors
     /// A keyframe cannot be decoded, or is black.
@@ -173,7 +175,7 @@ pub(crate) fn decode(
     fingerprints(|take| decode_each(avcc, samples, take))
 }
 
-/// The same for AV1 samples that begin with a sequence header.
+/// Like [`decode`], for AV1 samples that start with a sequence header.
 pub(crate) fn decode_av1(samples: Vec<(Vec<u8>, u64)>) -> Result<Vec<Fingerprint>, Failure> {
     let caps = gst::Caps::builder("video/x-av1")
         .field("stream-format", "obu-stream")
@@ -186,7 +188,7 @@ pub(crate) fn decode_av1(samples: Vec<(Vec<u8>, u64)>) -> Result<Vec<Fingerprint
 /// Receives each decoded frame, and returns `None` if it cannot be read.
 type Take = Box<dyn FnMut(&gst::Sample) -> Option<()> + Send>;
 
-/// Fingerprints in presentation order of the frames that `decode` passes on.
+/// Fingerprints of the frames that `decode` outputs, in presentation order.
 fn fingerprints(
     decode: impl FnOnce(Take) -> Result<(), Failure>,
 ) -> Result<Vec<Fingerprint>, Failure> {
@@ -206,7 +208,8 @@ fn fingerprints(
         .collect())
 }
 
-/// Like [`decode`], and passes each frame to `take`, which returns `None` if it cannot be read.
+/// Like [`decode`], but passes each frame to `take`, which returns `None` if it cannot read the
+/// frame.
 pub(crate) fn decode_each(
     avcc: &[u8],
     samples: Vec<(Vec<u8>, u64)>,

@@ -1,4 +1,4 @@
-//! Pure: maps the frames of a constant rate to those of a variable-rate source.
+//! Pure: maps constant-rate output frames to the frames of a variable-rate source.
 
 #![deny(
     clippy::disallowed_methods,

@@ -1,4 +1,4 @@
-//! Counts decoded frames, gives them timestamps from 0, and passes only the wanted range.
+//! Counts decoded frames, retimes them from 0, and passes only the requested range.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -7,7 +7,7 @@ use protocol::media::{FrameRange, FrameRate};
 
 use crate::pipeline::stream_time;
 
-/// Shortest distance of two frames at a variable rate: one tick of 90 kHz, rounded up.
+/// Minimum interval between frames at a variable rate: one tick of 90 kHz, rounded up.
 const MIN_DISTANCE_NS: u64 = 11_112;
 
 /// How the frames of a source are numbered and timed.
@@ -39,20 +39,20 @@ struct FrameFilter {
     origin: Option<i64>,
     /// New timestamp of the last frame, in nanoseconds.
     last: Option<u64>,
-    /// Frames that arrived.
+    /// Number of frames received.
     arrived: u64,
     passed: u64,
     ended: bool,
 }
 
-/// What happens to a frame.
+/// The gate's decision for a frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum FrameAction {
-    /// It is before the wanted range, or a repetition.
+    /// The frame is before the range, or is a duplicate.
     Drop,
-    /// It is after the range, and so is everything that follows.
+    /// The frame is after the range, as are all that follow.
     End,
-    /// It passes with this timestamp and duration, in nanoseconds.
+    /// The frame passes with this timestamp and duration, in nanoseconds.
     Pass { at: u64, duration: u64 },
 }
 
@@ -110,8 +110,8 @@ pub(crate) fn install(pad: &gst::Pad, timing: Timing) {
     });
 }
 
-/// Discards events for the element of `pad` once the end of the stream has left it: parsers update
-/// their tags as long as the file is read, and a pad at its end refuses them with an error.
+/// Drops events sent to the element of `pad` once `pad` is at EOS. Parsers keep updating their tags
+/// while the file is read, and a pad at EOS rejects those events with an error.
 fn drop_events_at_end(pad: &gst::Pad) {
     let element = pad.parent_element();
     let Some(sink) = element.and_then(|element| element.static_pad("sink")) else {
@@ -140,7 +140,7 @@ impl FrameFilter {
                 }
                 frame
             }
-            // What is shown when is decided by their times.
+            // Pass every frame. The conversion to a constant rate selects them by timestamp.
             FrameNumbering::Time if timing.variable => {
                 self.origin = Some(0);
                 range.start
@@ -156,8 +156,8 @@ impl FrameFilter {
         }
         self.passed = frame + 1 - range.start;
         if !timing.variable {
-            // The probe has checked all distances, so the frame number is exact, even if timestamps
-            // are rounded, or missing as in AVI.
+            // The probe has checked all frame intervals, so the frame number is exact even if
+            // timestamps are rounded, or missing as in AVI.
             let at = rate.frame_to_ns(frame);
             let duration = rate.frame_to_ns(frame + 1) - at;
             return FrameAction::Pass { at, duration };

@@ -1,5 +1,6 @@
-//! Converts decoded 8-bit frames from full range, in which cameras and phones record, to the limited
-//! range of television.
+//! Converts decoded 8-bit frames from full range to limited (TV) range.
+//!
+//! Many cameras and phones record in full range.
 
 use std::sync::LazyLock;
 
@@ -42,7 +43,8 @@ pub(crate) fn install(element: &gst::Element) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Packed formats have no planes of one kind; decoders of full-range video do not output them.
+/// Converts one frame. Packed formats, which mix luma and chroma in one plane, are not handled,
+/// because decoders of full-range video do not output them.
 fn convert(frame: &mut gst_video::VideoFrameRef<&mut gst::BufferRef>) {
     let info = frame.format_info();
     if !info.is_yuv() && !info.is_gray() {

@@ -1,4 +1,4 @@
-//! The plain picture that is shown with a file that has only sound.
+//! Generates the solid-colour placeholder video for audio-only files.
 
 use protocol::failure::Failure;
 use protocol::media::FrameRange;
@@ -6,10 +6,11 @@ use protocol::media::probe::VideoTrack;
 
 use crate::pipeline::{Pipeline, Running};
 
-/// Dark, but not black: black frames count as missing.
+/// Dark but not black, because verification treats black frames as missing.
 const COLOUR: u32 = 0xff24_282d;
 
-/// Runs `description` with `frames` of the picture that `video` describes, or with all.
+/// Builds `description` with a placeholder in the format of `video` as its input, limited to
+/// `frames` if given.
 pub(crate) fn open(
     description: &Pipeline,
     video: &VideoTrack,

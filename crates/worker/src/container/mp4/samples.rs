@@ -1,5 +1,4 @@
-//! Pure: where, when and how long each sample is (14496-12, 8.6 and 8.7), and which pictures an
-//! edit list shows.
+//! Pure: MP4 sample tables (14496-12, 8.6 and 8.7) and the effect of edit lists on them.
 
 use std::ops::Range;
 
@@ -8,17 +7,17 @@ use protocol::media::isobmff::{Boxes, Reader};
 
 use super::movie::{Error, Track};
 
-/// The sample tables of one track, as they lie in the file.
+/// The raw sample tables of one track.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Table<'a> {
     times: &'a [u8],
     offsets: Option<&'a [u8]>,
-    /// `None`: every sample can be decoded alone.
+    /// The `stss` entries; `None` means that every sample is a sync sample.
     syncs: Option<&'a [u8]>,
     sizes: Sizes<'a>,
     chunk_runs: &'a [u8],
     chunks: &'a [u8],
-    /// Bytes of an entry of `chunks`.
+    /// Size of an entry of `chunks` in bytes.
     chunk_width: usize,
 }
 
@@ -34,12 +33,12 @@ impl Default for Sizes<'_> {
     }
 }
 
-/// One sample, in the order of the file's tables, which is the order of decoding.
+/// One sample. The tables list samples in decoding order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sample {
     /// In ticks of the track.
     pub decode_time: i64,
-    /// In ticks of the track, before the edit list.
+    /// Presentation time in ticks of the track, before the edit list is applied.
     pub time: i64,
     pub duration: u32,
     pub offset: u64,
@@ -48,23 +47,23 @@ pub struct Sample {
     pub sync: bool,
 }
 
-/// The pictures a player shows.
+/// The frames that a player displays, after the edit list is applied.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Presentation {
-    /// Start of each picture in order of showing, in ticks of the track, from the start of the
-    /// movie. May be a little below zero where an edit cuts into a picture.
+    /// Start of each frame in presentation order, in ticks of the track from the start of the
+    /// movie. It can be slightly negative if an edit starts in the middle of a frame.
     pub starts: Vec<i64>,
-    /// End of the last picture.
+    /// End of the last frame.
     pub end: i64,
-    /// Pictures that no edit shows.
+    /// Number of frames that no edit displays.
     pub hidden: u64,
-    /// Which pictures are shown; `None` if an edit shows some of them again, or in another order
-    /// or speed.
+    /// The displayed frames; `None` if the edit list repeats or reorders frames or changes their
+    /// speed.
     pub runs: Option<Runs>,
 }
 
-/// Pictures that are shown, as ranges of their ranks: a rank is the position among all pictures of
-/// the track in order of their times, hidden ones included. The ranges rise.
+/// The displayed frames, as ascending ranges of ranks. A rank is a frame's position in presentation
+/// order among all frames of the track, including hidden ones.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Runs(Vec<Range<usize>>);
 
@@ -73,17 +72,17 @@ impl Runs {
         Self(runs)
     }
 
-    /// All of `count` pictures.
+    /// One run that covers all `count` frames.
     pub fn all(count: usize) -> Self {
         Self(std::iter::once(0..count).collect())
     }
 
-    /// Number of pictures that are shown.
+    /// Number of displayed frames.
     pub fn frames(&self) -> u64 {
         self.0.iter().map(|run| run.len() as u64).sum()
     }
 
-    /// The frame that shows the picture with this rank; `None` if it is hidden.
+    /// Converts a rank to a displayed frame number; `None` if the frame is hidden.
     pub fn frame_of(&self, rank: u64) -> Option<u64> {
         let rank = usize::try_from(rank).ok()?;
         let mut before = 0;
@@ -96,7 +95,7 @@ impl Runs {
         None
     }
 
-    /// The ranks that `frames` show, run by run; `None` if there are fewer frames.
+    /// Converts `frames` to ranks, with one range per run; `None` if `frames` extends past the end.
     pub fn ranks(&self, frames: FrameRange) -> Option<Vec<Range<usize>>> {
         if frames.end > self.frames() {
             return None;
@@ -115,7 +114,7 @@ impl Runs {
         Some(ranks)
     }
 
-    /// Whether every one of `count` pictures is shown.
+    /// Whether all `count` frames are displayed.
     pub fn is_all(&self, count: usize) -> bool {
         matches!(self.0.as_slice(), [run] if *run == (0..count))
     }
@@ -125,7 +124,7 @@ impl Runs {
     }
 }
 
-/// Pictures that a day has at the highest frame rate that is accepted.
+/// Maximum number of frames: one day at the highest accepted frame rate.
 pub const MAX_PICTURES: usize = 86_400 * 240;
 
 impl<'a> Table<'a> {
@@ -153,7 +152,7 @@ impl<'a> Table<'a> {
         }
     }
 
-    /// Samples that the size table names.
+    /// Number of samples according to the size table.
     pub fn count(&self) -> usize {
         match self.sizes {
             Sizes::Each(sizes) => sizes.len() / 4,
@@ -171,7 +170,8 @@ impl<'a> Table<'a> {
         self.chunk_offset(0)
     }
 
-    /// The byte behind the last sample. Takes time in proportion to the tables, not to what they claim.
+    /// Offset of the first byte after the last sample. The running time is proportional to the size
+    /// of the tables, not to the counts that they declare.
     pub fn data_end(&self) -> u64 {
         let mut end = 0;
         let mut index = 0_u64;
@@ -195,7 +195,8 @@ impl<'a> Table<'a> {
         end
     }
 
-    /// Every sample that all tables agree on. Only for tracks of which [`Self::count`] was checked.
+    /// Iterates over the samples until any table runs out. Check [`Self::count`] against a limit
+    /// first.
     pub fn iter(&self) -> impl Iterator<Item = Sample> + use<'a> {
         Samples {
             table: *self,
@@ -243,7 +244,7 @@ impl<'a> Sizes<'a> {
     }
 }
 
-/// The entries behind version, flags and count; as many as the box has room for.
+/// The table entries after version, flags and count, limited to those that fit in the box.
 fn entries(content: &[u8], width: usize) -> Option<&[u8]> {
     let mut reader = Reader::new(content);
     reader.version_flags()?;
@@ -259,7 +260,7 @@ fn word(words: &[u8], index: usize) -> Option<u32> {
     Reader::new(words.get(at..)?).u32()
 }
 
-/// How many samples each chunk has: (first chunk, samples, description) triples.
+/// Reader for the `stsc` table, whose entries are (first chunk, samples per chunk, description).
 #[derive(Debug, Clone, Copy)]
 struct ChunkRuns<'a> {
     rest: &'a [u8],
@@ -274,7 +275,7 @@ impl<'a> ChunkRuns<'a> {
         }
     }
 
-    /// Samples of `chunk`, counted from 0; to be asked in rising order.
+    /// Number of samples in the zero-based `chunk`. Must be called with ascending chunk numbers.
     fn samples_of(&mut self, chunk: usize) -> u32 {
         while let (Some(first), Some(samples)) = (word(self.rest, 0), word(self.rest, 1)) {
             if u64::from(first) > chunk as u64 + 1 {
@@ -287,7 +288,7 @@ impl<'a> ChunkRuns<'a> {
     }
 }
 
-/// Run lengths: (count, value) pairs.
+/// Reader for a run-length table of (count, value) pairs.
 #[derive(Debug, Clone, Copy)]
 struct Steps<'a> {
     rest: &'a [u8],
@@ -318,7 +319,7 @@ impl<'a> Steps<'a> {
 struct Samples<'a> {
     table: Table<'a>,
     index: usize,
-    /// Chunks begun so far.
+    /// Number of chunks started so far.
     chunk: usize,
     left_in_chunk: u32,
     offset: u64,
@@ -342,7 +343,7 @@ impl Iterator for Samples<'_> {
         let size = self.table.sizes.of(self.index)?;
         let duration = self.durations.next()?;
         let shift = match &mut self.shifts {
-            // Version 1 is signed; so are the numbers that version 0 files carry in practice.
+            // Offsets are signed in version 1, and in practice also in version 0.
             Some(shifts) => shifts.next().unwrap_or(0).cast_signed(),
             None => 0,
         };
@@ -372,9 +373,9 @@ impl Iterator for Samples<'_> {
 }
 
 impl Presentation {
-    /// Which pictures of `track` are shown and when.
+    /// Determines which frames of `track` are displayed, and when.
     ///
-    /// [`Edges`] decides about pictures in which an edit begins or ends.
+    /// [`Edges`] handles the frames in which an edit starts or ends.
     pub fn of(track: &Track<'_>, movie_timescale: u32) -> Result<Self, Error> {
         let (times, end) = in_order(track)?;
         if track.edits.is_empty() {
@@ -429,7 +430,7 @@ impl Presentation {
             });
             if let Some(runs) = runs.as_mut().filter(|_| beyond > first) {
                 match runs.last_mut() {
-                    // An edit may continue where the one before it ends.
+                    // Merge with the previous run if this edit continues it.
                     Some(run) if run.end == first => run.end = beyond,
                     _ => runs.push(first..beyond),
                 }
@@ -441,20 +442,20 @@ impl Presentation {
     }
 }
 
-/// Decides which pictures an edit shows if it begins or ends within them.
+/// Decides whether a frame is displayed when an edit starts or ends inside it.
 ///
-/// Edit lists are written in coarse movie ticks, so an edit of whole pictures often begins or ends a
-/// little beside them: less than half a picture is not shown. Of exact halves, the one at the end
-/// is, so that the number of pictures is that of the edit's length. A picture that lasts much longer
-/// than usual is shown for the part that the edit leaves of it.
+/// Edit lists use the coarse movie timescale, so an edit often misses frame boundaries slightly. A
+/// frame is therefore hidden if less than half of it is inside the edit. An exact half is displayed
+/// at the end of an edit but not at its start, so that the frame count matches the edit's duration.
+/// A frame that lasts much longer than usual is displayed for the part that is inside the edit.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Edges {
-    /// Distance of most pictures, in ticks.
+    /// Median distance between frames, in ticks.
     usual: i64,
 }
 
 impl Edges {
-    /// For pictures that start at `times`, in order.
+    /// `times` are the start times of the frames in ascending order.
     pub(crate) fn of(times: &[i64]) -> Self {
         let pairs = times.windows(2);
         let mut distances: Vec<i64> = pairs.map(|pair| pair[1].saturating_sub(pair[0])).collect();
@@ -467,12 +468,12 @@ impl Edges {
         Self { usual }
     }
 
-    /// Whether an edit that begins at `from` leaves out the picture from `start` to `end`.
+    /// Whether an edit that starts at `from` omits the frame that lasts from `start` to `end`.
     pub(crate) fn is_over(self, start: i64, end: i64, from: i64) -> bool {
         2 * (i128::from(end) - i128::from(from)) <= self.unit(start, end)
     }
 
-    /// Whether an edit that ends at `to` still shows the picture from `start` to `end`.
+    /// Whether an edit that ends at `to` includes the frame that lasts from `start` to `end`.
     pub(crate) fn has_begun(self, start: i64, end: i64, to: i64) -> bool {
         2 * (i128::from(to) - i128::from(start)) >= self.unit(start, end)
     }
@@ -481,7 +482,8 @@ impl Edges {
         (i128::from(end) - i128::from(start)).min(self.usual.into())
     }
 
-    /// When a picture starts in an edit that begins at `from`. Usual pictures keep their place.
+    /// Start time of a frame in an edit that starts at `from`. Only unusually long frames are moved
+    /// to `from`.
     fn start(self, start: i64, from: i64) -> i64 {
         if 2 * (i128::from(from) - i128::from(start)) > i128::from(self.usual) {
             from
@@ -491,8 +493,8 @@ impl Edges {
     }
 }
 
-/// When each picture of `track` is shown, in that order, and when the last is over, in ticks of the
-/// track and before the edit list.
+/// Returns the sorted presentation times of `track` and the end of its last frame, in ticks of the
+/// track and before the edit list is applied.
 pub(crate) fn in_order(track: &Track<'_>) -> Result<(Vec<i64>, i64), Error> {
     if track.samples.count() > MAX_PICTURES {
         return Err(Error::TooManyPictures);
@@ -511,7 +513,7 @@ pub(crate) fn in_order(track: &Track<'_>) -> Result<(Vec<i64>, i64), Error> {
     Ok((times, end))
 }
 
-/// Binary search over positions.
+/// Binary search over a range of indices.
 struct Indices(usize);
 
 impl Indices {

@@ -1,23 +1,23 @@
 //! Pure: text tracks of MP4 (3GPP TS 26.245, "Timed text format") and `QuickTime`.
 //!
-//! GStreamer 1.22 leaves out those that are switched off, which writers do to all but the first, and
-//! those that end in the first fifth of the film.
+//! GStreamer 1.22 omits disabled tracks, and muxers disable all but the first. It also omits tracks
+//! that end within the first fifth of the video.
 
 use protocol::media::isobmff::{Boxes, Reader, descend};
 
 use super::movie::{Kind, Movie, Track};
 
-/// Letters of a sample that are looked at; nobody could read more.
+/// Maximum number of characters to read from a sample, far more than a viewer could read.
 const LETTERS_MAX: usize = 4096;
-/// Changes of style in a sample that are looked at.
+/// Maximum number of style runs to read from a sample.
 const STYLES_MAX: usize = 64;
 
 const BOLD: u8 = 1;
 const ITALIC: u8 = 2;
 const UNDERLINED: u8 = 4;
 
-/// The tracks of `movie` that are meant to be read while it plays, in the order of the file.
-/// Chapters look the same, but another track names them as such.
+/// The subtitle tracks of `movie`, in file order. Chapter tracks have the same format, but are
+/// excluded because another track references them as chapters.
 pub fn tracks<'m, 'a>(movie: &'m Movie<'a>) -> impl Iterator<Item = &'m Track<'a>> {
     movie
         .of_kind(Kind::Other)
@@ -25,14 +25,14 @@ pub fn tracks<'m, 'a>(movie: &'m Movie<'a>) -> impl Iterator<Item = &'m Track<'a
         .filter(|track| !movie.tracks.iter().any(|other| names(other, track.id)))
 }
 
-/// Whether `chapters` is the track that has the chapters of `track`.
+/// Whether `track` references the track with the id `chapters` as its chapter track.
 fn names(track: &Track<'_>, chapters: u32) -> bool {
     let ids = descend(track.trak, &[*b"tref", *b"chap"]).unwrap_or_default();
     ids.chunks_exact(4).any(|id| id == chapters.to_be_bytes())
 }
 
-/// A moment of `track` in the time of the file, in nanoseconds: the first edit says where the two
-/// meet.
+/// Converts a media time of `track` to movie time in nanoseconds, using the offset of the first
+/// edit.
 pub fn file_time(track: &Track<'_>, movie_timescale: u32, ticks: i64) -> i64 {
     let ns = |ticks: i128, timescale: u32| ticks * 1_000_000_000 / i128::from(timescale.max(1));
     let waits = track
@@ -46,8 +46,8 @@ pub fn file_time(track: &Track<'_>, movie_timescale: u32, ticks: i64) -> i64 {
     i64::try_from(time).unwrap_or(i64::MAX)
 }
 
-/// What a sample says, with `<b>`, `<i>` and `<u>` and the entities of XML; empty if it only ends what
-/// was shown before.
+/// The text of a sample, with `<b>`, `<i>` and `<u>` tags and XML entities. It is empty if the
+/// sample only clears the previous text.
 pub fn marked_up(sample: &[u8]) -> String {
     let mut reader = Reader::new(sample);
     let text = reader.u16().and_then(|length| reader.take(length.into()));
@@ -75,7 +75,7 @@ pub fn marked_up(sample: &[u8]) -> String {
     out
 }
 
-/// Closes the tags of one face and opens those of another.
+/// Closes the tags of the style `before` and opens those of the style `after`.
 fn dress(before: u8, after: u8, out: &mut String) {
     let tags = [(BOLD, "b"), (ITALIC, "i"), (UNDERLINED, "u")];
     for (_, name) in tags.iter().rev().filter(|(face, _)| before & face != 0) {
@@ -86,7 +86,7 @@ fn dress(before: u8, after: u8, out: &mut String) {
     }
 }
 
-/// UTF-8, or UTF-16 where a byte order mark says so.
+/// Decodes UTF-8, or UTF-16 if there is a byte order mark.
 fn decoded(bytes: &[u8]) -> String {
     let wide = |unit: fn([u8; 2]) -> u16| {
         let units: Vec<u16> = bytes[2..]
@@ -102,7 +102,7 @@ fn decoded(bytes: &[u8]) -> String {
     }
 }
 
-/// First letter, the one behind the last, and the face of each run that has one (5.17.1.1).
+/// Start, exclusive end and style flags of each styled run of characters (5.17.1.1).
 fn styles(boxes: &[u8]) -> Vec<(usize, usize, u8)> {
     let entries = Boxes::new(boxes)
         .find(*b"styl")

@@ -1,8 +1,7 @@
-//! Pure: a cut as an MP4 or MOV file: the index in front, then the media, picture and sound side by
-//! side.
+//! Pure: lays out a cut as an MP4 or MOV file, with the index before the media.
 //!
-//! What describes the coding is copied from the source byte by byte; tables, edit lists and the
-//! timecode track are written anew.
+//! Video and audio are interleaved. Sample descriptions are copied from the source byte for byte.
+//! Sample tables, edit lists and the timecode track are generated.
 
 use std::ops::Range;
 
@@ -13,47 +12,49 @@ use protocol::media::timecode::Timecode;
 use super::cut::{Cut, Error, TrackCut};
 use super::movie::{Kind, language_code};
 
-/// A file as it is to be written: `head`, then the bytes at `extents`.
+/// The layout of a file to write: `head`, followed by the bytes at `extents`.
 #[derive(Debug, PartialEq, Eq)]
 pub struct FileLayout {
     /// Everything up to the first copied byte.
     pub head: Vec<u8>,
-    /// In order, each with the position of its file; what lies side by side is one.
+    /// Byte ranges to copy, in order, each with the index of its file. Adjacent ranges are merged.
     pub extents: Vec<(usize, Range<u64>)>,
 }
 
-/// The timecode of the first picture, and the rate that it counts.
+/// The timecode of the first frame, and its frame rate.
 #[derive(Debug, Clone, Copy)]
 pub struct Start<'a> {
     pub timecode: Timecode,
     pub rate: FrameRate,
-    /// Pictures of the file.
+    /// Number of frames in the file.
     pub frames: u64,
-    /// Name of the reel that they were recorded on.
+    /// Name of the source reel.
     pub reel: Option<&'a str>,
 }
 
-/// What kind of file.
+/// The container format to write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Brand {
     Mov,
     Mp4,
 }
 
-/// Largest index; a day of pictures and sound has a tenth of it.
+/// Maximum size of the index. A day of video and audio needs a tenth of it.
 const INDEX_MAX: usize = 512 << 20;
 
-/// Bytes that are copied of what a track says about itself, such as its label.
+/// Maximum size of the track metadata, such as a label, that is copied.
 const LABELS_MAX: usize = 60 << 10;
 
 impl FileLayout {
+    /// Computes the layout of the file for `cut`.
+    ///
     /// # Errors
-    /// A track whose coding cannot be copied.
+    /// A track's sample description cannot be copied.
     pub fn of(cut: &Cut<'_>, brand: Brand, start: Option<Start<'_>>) -> Result<Self, Error> {
         let order = interleaved(cut);
         let mut extents: Vec<(usize, Range<u64>)> = Vec::new();
         let mut bytes = 0_u64;
-        // From the first copied byte.
+        // Chunk offsets, relative to the first copied byte.
         let mut offsets: Vec<Vec<u64>> = vec![Vec::new(); cut.tracks.len()];
         for (track, chunk) in order {
             offsets[track].push(bytes);
@@ -69,7 +70,7 @@ impl FileLayout {
             }
         }
         let ftyp = file_type(brand);
-        // The timecode's only sample stands in front of the copied bytes.
+        // The timecode track's only sample precedes the copied bytes.
         let sample = start.map(|start| start.timecode.frame().to_be_bytes());
         let sample = sample.as_ref().map_or(&[][..], |sample| &sample[..]);
         let media = bytes.saturating_add(sample.len() as u64);
@@ -85,8 +86,8 @@ impl FileLayout {
             };
             layout.moov()
         };
-        // How long the index is does not depend on where the media begins, once it is known
-        // whether offsets are large.
+        // The size of the index depends only on whether offsets need 64 bits, not on where the
+        // media starts.
         let small = index(0, false)?;
         let reach = ftyp.len() + small.len() + header.len();
         let large = media.saturating_add(reach as u64) > u64::from(u32::MAX);
@@ -105,7 +106,7 @@ impl FileLayout {
         Ok(Self { head, extents })
     }
 
-    /// Of the whole file.
+    /// Size of the whole file.
     pub fn size_bytes(&self) -> u64 {
         let head = self.head.len() as u64;
         (self.extents.iter()).fold(head, |sum, (_, extent)| {
@@ -114,7 +115,7 @@ impl FileLayout {
     }
 }
 
-/// All chunks by time, as positions of track and chunk.
+/// All chunks sorted by time, as (track index, chunk index).
 fn interleaved(cut: &Cut<'_>) -> Vec<(usize, usize)> {
     let mut order = Vec::new();
     for (position, track) in cut.tracks.iter().enumerate() {
@@ -134,11 +135,11 @@ struct Layout<'a> {
     cut: &'a Cut<'a>,
     brand: Brand,
     start: Option<Start<'a>>,
-    /// Of each track's chunks, from the first copied byte.
+    /// Chunk offsets of each track, relative to the first copied byte.
     offsets: &'a [Vec<u64>],
-    /// Where the media begins.
+    /// File offset at which the media starts.
     base: u64,
-    /// 64 bits for an offset.
+    /// Whether chunk offsets need 64 bits.
     large: bool,
 }
 
@@ -159,12 +160,12 @@ impl Layout<'_> {
 
     fn movie_header(&self, next_id: u32) -> Vec<u8> {
         let mut body = Body::full(1, 0);
-        // No dates: they would make each copy another file.
+        // Creation and modification times are zero, so that the output is reproducible.
         body.u64(0)
             .u64(0)
             .u32(self.cut.timescale)
             .u64(self.cut.duration);
-        // Speed and loudness as recorded.
+        // Normal rate and full volume.
         body.u32(0x1_0000).u16(0x0100).zeros(10);
         body.bytes(&UPRIGHT).zeros(24).u32(next_id);
         body.boxed(*b"mvhd")
@@ -200,7 +201,7 @@ impl Layout<'_> {
         mdia.extend(boxed(*b"hdlr", find(&[*b"mdia", *b"hdlr"])?));
         let mut minf = Vec::new();
         for (kind, content) in Boxes::new(find(&[*b"mdia", *b"minf"])?) {
-            // What sort of media it is; where it lies and its tables are ours.
+            // Copy the media headers. The data reference and sample tables are generated below.
             if !matches!(&kind, b"dinf" | b"stbl" | b"free" | b"skip") {
                 minf.extend(boxed(kind, content));
             }
@@ -262,14 +263,15 @@ impl Layout<'_> {
             if self.large {
                 body.u64(offset);
             } else {
-                // Only asked for where it fits, but for the first look at the length.
+                // The offset can overflow only in the first pass, which just measures the index.
                 body.u32(u32::try_from(offset).unwrap_or(u32::MAX));
             }
         }
         body.boxed(if self.large { *b"co64" } else { *b"stco" })
     }
 
-    /// One sample: the number of the first frame (`QuickTime` File Format, "Timecode media").
+    /// Builds the timecode track, whose only sample is the number of the first frame (`QuickTime`
+    /// File Format, "Timecode media").
     fn timecode_track(&self, start: Start<'_>, id: u32) -> Vec<u8> {
         let Start { timecode, rate, .. } = start;
         let counting = timecode.counting();
@@ -315,7 +317,7 @@ impl Layout<'_> {
         let nominal = u8::try_from(counting.per_second()).unwrap_or(u8::MAX);
         entry.u8(nominal).u8(0);
         if let Some(reel) = start.reel {
-            // International text: its length, and a language that is not said.
+            // International text format: a length, then the language (undetermined).
             let length = reel.floor_char_boundary(LABELS_MAX);
             let mut name = Body::default();
             name.u16(u16::try_from(length).unwrap_or(0))
@@ -336,7 +338,7 @@ impl Layout<'_> {
         stbl.extend(stsc.boxed(*b"stsc"));
         let mut offset = Body::full(0, 0);
         offset.u32(1);
-        // In front of all other media.
+        // The timecode sample precedes all other media.
         if self.large {
             stbl.extend(offset.u64(self.base).take().boxed(*b"co64"));
         } else {
@@ -350,10 +352,10 @@ impl Layout<'_> {
     }
 }
 
-/// Flag of a timecode track: the clock ends after 24 hours.
+/// Timecode track flag: the timecode wraps at 24 hours.
 const WRAPS: u32 = 2;
 
-/// As it is stored.
+/// The identity matrix, which displays frames as stored.
 pub(crate) const UPRIGHT: [u8; 36] = {
     let mut matrix = [0; 36];
     matrix[1] = 1;
@@ -362,7 +364,7 @@ pub(crate) const UPRIGHT: [u8; 36] = {
     matrix
 };
 
-/// `und`, in three times five bits.
+/// The language code `und`, packed into five bits per letter.
 pub(crate) const UNDETERMINED: u16 = 0x55c4;
 
 fn file_type(brand: Brand) -> Vec<u8> {
@@ -382,9 +384,10 @@ fn media_header(bytes: u64) -> Vec<u8> {
     [&1_u32.to_be_bytes()[..], b"mdat", &size[..]].concat()
 }
 
-/// The source's header with another number and length: flags, loudness, turn and size stay.
+/// Copies the source's track header with a new id and duration. Flags, volume, rotation and size
+/// are kept.
 fn track_header(tkhd: &[u8], id: u32, duration: u64) -> Result<Vec<u8>, Error> {
-    /// Everything behind the duration, in either version.
+    /// Size of the fields after the duration, which is the same in both versions.
     const TAIL: usize = 60;
     let (_, flags) = Reader::new(tkhd).version_flags().ok_or(Error::Damaged)?;
     let version = tkhd.first().copied().unwrap_or(0);
@@ -430,17 +433,19 @@ pub(crate) fn handler(component: [u8; 4], kind: [u8; 4], name: &str) -> Vec<u8> 
     body.boxed(*b"hdlr")
 }
 
-/// The media lies in this very file.
+/// Builds a data reference that says the media is in this file.
 fn data_reference() -> Vec<u8> {
     let mut dref = Body::full(0, 0);
     dref.u32(1).bytes(&Body::full(0, 1).boxed(*b"url "));
     boxed(*b"dinf", &dref.boxed(*b"dref"))
 }
 
-/// Bytes of a visual sample entry behind the data reference (14496-12, 12.1.3).
+/// Size of the fixed fields of a visual sample entry after the data reference index (14496-12,
+/// 12.1.3).
 const VISUAL_ENTRY: usize = 70;
 
-/// The source's only sample entry, with other parameter sets if there are some.
+/// Copies the source's only sample entry, replacing its parameter sets if `parameter_sets` is
+/// given.
 fn descriptions(stsd: &[u8], parameter_sets: Option<&[u8]>) -> Result<Vec<u8>, Error> {
     let mut reader = Reader::new(stsd);
     reader.version_flags().ok_or(Error::Damaged)?;
@@ -448,7 +453,7 @@ fn descriptions(stsd: &[u8], parameter_sets: Option<&[u8]>) -> Result<Vec<u8>, E
         return Err(Error::Descriptions);
     }
     let (kind, entry) = Boxes::new(reader.rest()).next().ok_or(Error::Damaged)?;
-    // Six reserved bytes, then which data reference: there is one.
+    // Skip six reserved bytes and the data reference index, which is always written as 1.
     let rest = entry.get(8..).ok_or(Error::Damaged)?;
     let mut copy = Body::default();
     copy.zeros(6).u16(1);
@@ -504,7 +509,7 @@ fn chunk_runs(cut: &TrackCut<'_>) -> Vec<u8> {
     body.boxed(*b"stsc")
 }
 
-/// (count, value) pairs with equal neighbours made one.
+/// A run-length table of (count, value) pairs, in which adjacent equal values are merged.
 struct Runs(Vec<(u32, u32)>);
 
 fn runs(pairs: impl Iterator<Item = (u32, u32)>) -> Runs {
@@ -538,7 +543,7 @@ pub(crate) fn boxed(kind: [u8; 4], content: &[u8]) -> Vec<u8> {
     [&size[..], &kind, content].concat()
 }
 
-/// The content of a box under way.
+/// Builder for the content of a box.
 #[derive(Default)]
 pub(crate) struct Body(Vec<u8>);
 
