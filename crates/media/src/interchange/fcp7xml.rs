@@ -57,7 +57,6 @@ pub(super) fn write(title: &str, sources: &[Named<'_>], remarks: &mut Vec<String
 /// Premiere imports markers.
 ///
 /// # Errors
-///
 /// There are several videos, or there are no markers.
 pub(super) fn write_markers(title: &str, sources: &[Named<'_>]) -> Result<String, Error> {
     let named = timeline_markers::only(sources)?;

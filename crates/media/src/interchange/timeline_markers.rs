@@ -9,7 +9,6 @@ use super::{Error, Marker, Named, Placed, TimecodeOrigin, one_hour};
 /// Returns the single video that a marker list is written for.
 ///
 /// # Errors
-///
 /// There are several videos, or the video has no markers.
 pub(super) fn only<'a, 'b>(sources: &'a [Named<'b>]) -> Result<&'a Named<'b>, Error> {
     match sources {

@@ -121,7 +121,6 @@ const STILL_MAX: u64 = 16 << 20;
 /// Reads every file once, with blocking I/O.
 ///
 /// # Errors
-///
 /// The first mismatch found.
 pub fn unit(folder: &Path, task: &Task) -> Result<Manifest, Error> {
     let mut manifest = read_manifest(folder)?;

@@ -53,7 +53,6 @@ pub enum Error {
 /// Parses a checksum file into its entries, including those without a supported hash.
 ///
 /// # Errors
-///
 /// The input is too large, not XML, or not MHL.
 pub fn parse(list: impl AsRef<[u8]>) -> Result<Vec<Listed>, Error> {
     let bytes = list.as_ref();

@@ -50,7 +50,6 @@ const CURVE_SIZE_MAX: usize = 300_000;
 /// LUT is resampled onto a grid of `size_max` points.
 ///
 /// # Errors
-///
 /// The input is not a valid `.cube` file.
 pub fn parse(bytes: impl AsRef<[u8]>, name: &str, size_max: u8) -> Result<Lut, Error> {
     // Only titles and comments have letters outside ASCII.

@@ -130,7 +130,6 @@ pub enum Error {
 /// Parses an EDL, timeline or table. The result can have no events.
 ///
 /// # Errors
-///
 /// The input is not text, or not in a supported format.
 pub fn parse(bytes: impl AsRef<[u8]>) -> Result<List, Error> {
     parse_as(bytes.as_ref(), Legacy::Windows1252)
@@ -140,7 +139,6 @@ pub fn parse(bytes: impl AsRef<[u8]>) -> Result<List, Error> {
 /// so the correct one is the one whose names match known videos.
 ///
 /// # Errors
-///
 /// The same as for [`parse`].
 pub fn parse_each(bytes: &[u8]) -> Result<Vec<List>, Error> {
     let usual = parse(bytes)?;

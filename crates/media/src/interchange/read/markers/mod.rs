@@ -105,7 +105,6 @@ pub enum Error {
 /// Parses a marker list, keeping its order.
 ///
 /// # Errors
-///
 /// The input is not text, or has no markers in a supported format.
 pub fn parse(bytes: &[u8]) -> Result<List, Error> {
     let text = text::decode(bytes, Legacy::Windows1252)?;

@@ -58,7 +58,6 @@ impl List {
     /// tried, and the one that fits the most markers wins.
     ///
     /// # Errors
-    ///
     /// The timecodes use a different frame rate, or several starts fit equally well.
     pub fn on(&self, video: &Video<'_>, start: Option<&str>) -> Result<Placed, Error> {
         let rate = video.clock.rate();
