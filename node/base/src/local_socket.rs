@@ -1,7 +1,7 @@
-//! The Unix socket over which commands on the same machine reach a node.
+//! The Unix socket over which the CLI reaches a node on the same machine.
 //!
-//! Only root and the node's own user can open it, so requests over it need no token. A command
-//! finds out which user listens on the HTTP port, and trusts a socket only if that user owns it.
+//! Only root and the node's own user can open it, so requests over it need no token. The CLI finds
+//! out which user listens on the HTTP port, and trusts a socket only if that user owns it.
 
 use std::fs::{self, DirBuilder, Permissions};
 use std::io::{self, BufRead as _};

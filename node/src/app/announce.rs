@@ -1,4 +1,4 @@
-//! Registers this node and its abilities in the catalogue.
+//! Registers this node and its capabilities in the catalogue.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use tracing::warn;
 /// Pause before another attempt after the catalogue was unavailable.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// Announces this node at the start and whenever its abilities change.
+/// Announces this node at startup and whenever its capabilities change.
 #[derive(Debug)]
 pub(super) struct Service {
     pub(super) catalog: Handle,

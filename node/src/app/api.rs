@@ -11,7 +11,7 @@ use node_publish::sweep::Sweeper;
 use protocol::id::UploadId;
 use tokio::sync::watch;
 
-/// Takes over what the configuration says, and whether this node can admit others.
+/// Copies the configuration into `api`, and sets whether this node can admit others.
 pub(super) fn configure(api: &mut node_api::Api, config: &Config, identity: &Identity) {
     api.disk_floor_bytes = config.limits.disk_reserve.as_bytes();
     api.delivery = key_rotation::options(
@@ -38,7 +38,7 @@ pub(super) fn configure(api: &mut node_api::Api, config: &Config, identity: &Ide
     };
 }
 
-/// Bytes on disk of each unfinished upload, for the web page.
+/// Bytes on disk of each unfinished upload, for the web UI.
 pub(super) fn received_bytes(
     uploads: &upload::Handle,
 ) -> watch::Receiver<Arc<BTreeMap<UploadId, u64>>> {

@@ -1,4 +1,4 @@
-//! Notices that an upgrade has replaced the program on disk, and starts it in place of this process.
+//! Detects that an upgrade has replaced the binary on disk, so the node can restart into it.
 
 use std::fs::Metadata;
 use std::os::unix::fs::MetadataExt as _;
@@ -10,13 +10,13 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-/// The very file that this process runs, even if an upgrade has replaced it.
+/// The binary that this process runs, even if an upgrade has replaced it.
 pub(crate) const OWN: &str = "/proc/self/exe";
 
-/// Pause between two looks. A file counts only if it is the same at two looks, so that a copy in
-/// progress is not started.
+/// Poll interval. A file must be unchanged across two polls, so that a partly copied binary is not
+/// started.
 const PAUSE: Duration = Duration::from_secs(5);
-/// Time for a program to print its version.
+/// Time limit for a binary to print its version.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
 
 /// Identifies a file and its content.
@@ -27,16 +27,16 @@ fn mark(file: &Metadata) -> Mark {
     (dev, ino, file.mtime(), file.mtime_nsec(), file.size())
 }
 
-/// Path of the installed program: that of this process, without the note that the kernel adds once
-/// the file is replaced.
+/// Path of the installed binary: that of this process, without the " (deleted)" suffix that the
+/// kernel adds once the file is replaced.
 pub(crate) fn installed() -> Option<PathBuf> {
     let path = std::env::current_exe().ok()?;
     let text = path.to_str()?;
     Some(text.strip_suffix(" (deleted)").unwrap_or(text).into())
 }
 
-/// Watches the installed program until `shutdown`. `found` has its version while it is not the one
-/// that runs.
+/// Polls the installed binary until `shutdown`. `found` holds its version while it differs from the
+/// running one.
 pub(super) async fn watch(found: watch::Sender<Option<String>>, shutdown: CancellationToken) {
     let (Some(path), Ok(own)) = (installed(), std::fs::metadata(OWN)) else {
         return shutdown.cancelled().await;
@@ -73,7 +73,7 @@ pub(super) async fn watch(found: watch::Sender<Option<String>>, shutdown: Cancel
     shutdown.run_until_cancelled(work).await;
 }
 
-/// The version that a program prints, as in `reelmesh 0.2.0`.
+/// The version that a binary prints, as in `reelmesh 0.2.0`.
 async fn version(program: &Path) -> Option<String> {
     let mut command = Command::new(program);
     command.arg("--version").kill_on_drop(true);

@@ -1,4 +1,4 @@
-//! Remembers the nodes that a worker without a copy of the catalogue asks at its start.
+//! Stores the nodes that a worker without a catalogue replica contacts at startup.
 
 use std::fs;
 use std::io;
@@ -30,13 +30,13 @@ pub(super) fn find(data_dir: &Path, config: &Config, node: &config::Node) -> Vec
     known.chain(others.map(anybody_at)).collect()
 }
 
-/// Keeps the addresses in a join token until the worker knows the voters.
+/// Stores the addresses from a join token, for use until the worker knows the voters.
 pub(super) fn begin(data_dir: &Path, addresses: &[String]) -> io::Result<()> {
     let contacts: Vec<Peer> = addresses.iter().cloned().map(anybody_at).collect();
     write(&data_dir.join(FILE), &contacts)
 }
 
-/// Writes the voters down whenever they change.
+/// Returns a callback that saves the voters whenever they change.
 pub(super) fn remember(data_dir: &Path) -> Remember {
     let path: PathBuf = data_dir.join(FILE);
     Arc::new(move |voters| {

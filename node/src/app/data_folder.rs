@@ -1,4 +1,4 @@
-//! The data folder: locks it, and keeps programs out that do not know what is written in it.
+//! Locks the data folder, and keeps out versions that cannot read its format.
 
 use std::fs::{self, DirBuilder, File, Permissions, TryLockError};
 use std::io::{self, Write as _};
@@ -13,13 +13,13 @@ use rustix::fs::{CWD, RenameFlags, renameat_with};
 use serde::{Deserialize, Serialize};
 use tracing::warn;
 
-/// Names the newest level whose records may be in the folder. Missing at the first level.
+/// File with the highest format level that may be in the folder. Absent at the first format level.
 const FORMAT: &str = "format.json";
 
-/// A file at the first level and a folder from then on. The program of the first level does not read
-/// [`FORMAT`], but it opens this file before anything else, and stops if it is a folder.
+/// A file at the first format level, and a folder at later ones. A binary of the first format level
+/// does not read [`FORMAT`], but it opens this file first and exits if it is a folder.
 const LOCK: &str = "lock";
-/// The locked file in that folder.
+/// The lock file inside the [`LOCK`] folder.
 const HELD: &str = "held";
 
 /// Mode of a folder that only the node's user can enter.
@@ -27,18 +27,18 @@ const PRIVATE: u32 = 0o700;
 /// Subfolders with the catalogue, which contains review links and signing keys.
 const CATALOGUE: [&str; 3] = ["raft", "snap", "replaced"];
 
-/// How long a lock that is held is waited for.
+/// How long to wait for a lock that another process holds.
 const FREE_WITHIN: Duration = Duration::from_millis(500);
 
 /// Contents of [`FORMAT`].
 #[derive(Debug, Serialize, Deserialize)]
 struct Format {
     level: Level,
-    /// Version of the program that wrote it.
+    /// Version of the binary that wrote it.
     program: String,
 }
 
-/// The folder was written by a newer program. Nothing was changed.
+/// The folder was written by a newer version. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
 #[error(
     "version {program} has written to the data folder {}, and this is version {}, which cannot read all of it; start version {program} or a newer one. Nothing was changed",
@@ -94,7 +94,8 @@ impl DataFolder {
         &self.path
     }
 
-    /// Notes durably that records of `level` may be in the folder from now on. Blocks.
+    /// Durably records that the folder may contain data of format level `level` from now on.
+    /// Blocks.
     pub(super) fn support(&self, level: Level) -> io::Result<()> {
         let mut locks = self.locks.lock().expect("never poisoned");
         let known = read(&self.path)?.map_or(Level::FIRST, |format| format.level);
@@ -134,8 +135,8 @@ fn protect(path: &Path) {
     }
 }
 
-/// Locks a file, and waits a moment for it: a process that the last owner has just started shares its
-/// lock until it runs its own program.
+/// Locks a file, retrying briefly: a child that the previous owner has just forked shares the lock
+/// until it calls `exec`.
 fn take(lock: &File) -> Result<(), TryLockError> {
     let began = Instant::now();
     loop {
@@ -188,7 +189,7 @@ fn lock_out_first_level(path: &Path) -> io::Result<File> {
     fs::create_dir(&beside)?;
     let held = File::create(beside.join(HELD))?;
     held.try_lock()?;
-    // At no moment is there neither of them, so no other process can slip in.
+    // Swap atomically, so that the lock path always exists and no other process can take it.
     if renameat_with(CWD, &beside, CWD, &lock, RenameFlags::EXCHANGE).is_ok() {
         fs::remove_file(&beside)?;
     } else {
@@ -204,7 +205,7 @@ fn lock_out_first_level(path: &Path) -> io::Result<File> {
 mod tests {
     use super::*;
 
-    /// What the program of the first level does before anything else.
+    /// Mimics the first step of a binary of the first format level.
     fn opens_at_first_level(path: &Path) -> bool {
         File::create(path.join(LOCK)).is_ok_and(|file| take(&file).is_ok())
     }

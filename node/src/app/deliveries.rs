@@ -12,7 +12,7 @@ use node_publish::folder_delivery::{Options, Service};
 use protocol::id::{BlobHash, ClusterId};
 use tokio::sync::watch;
 
-/// What the services work with.
+/// Dependencies of the delivery services.
 pub(super) struct Parts<'a> {
     pub(super) data_dir: &'a Path,
     pub(super) cluster: ClusterId,
@@ -22,7 +22,7 @@ pub(super) struct Parts<'a> {
     pub(super) fleet: watch::Receiver<Table>,
 }
 
-/// Creates one service for each folder, with the sentences about what is wrong there.
+/// Creates one service for each folder, with a receiver for its warnings.
 pub(super) fn open(
     config: &Config,
     node: &config::Node,

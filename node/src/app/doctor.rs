@@ -101,12 +101,12 @@ pub(crate) async fn examine(
         tell(step);
     }
     for folder in created {
-        // One that is not empty stays, because the node has been started meanwhile.
+        // Fails if the folder is not empty, which means that the node was started in the meantime.
         drop(std::fs::remove_dir(folder));
     }
 }
 
-/// Tries the company's directory for a web interface at `page`.
+/// Tests the identity provider for a web UI at the URL `page`.
 async fn directory(provider: &oidc::Provider, page: Option<String>) -> Seen {
     let Some(page) = page else {
         return warning(
@@ -251,7 +251,7 @@ fn place(path: &Path) -> Seen {
     }
 }
 
-/// Lists a bucket, and says what reading it takes.
+/// Lists a bucket and reports the cost of reading it.
 async fn bucket(
     section: &config::Bucket,
     data_dir: &Path,
@@ -282,7 +282,7 @@ async fn bucket(
     ))
 }
 
-/// Whether a worker has an element for a raw format of cameras.
+/// Whether the worker has an element for this camera raw format.
 async fn reads_raw(launcher: &Launcher, scratch: &Path, format: &str) -> bool {
     let (clip, output) = (scratch.join("clip"), scratch.join("output"));
     let text = |path: &Path| path.to_string_lossy().into_owned();

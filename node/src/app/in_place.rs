@@ -1,4 +1,4 @@
-//! Starts a service for each folder and bucket of this machine whose files stay where they are.
+//! Starts a service for each in-place media folder and bucket of this machine.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -18,7 +18,7 @@ use tracing::debug;
 /// Time until the next attempt if the cluster has no leader.
 const RETRY: Duration = Duration::from_secs(10);
 
-/// What the services need.
+/// Dependencies of the in-place services.
 pub(super) struct Parts<'a> {
     pub(super) catalog: &'a Handle,
     pub(super) originals: &'a Fetcher,
@@ -26,12 +26,13 @@ pub(super) struct Parts<'a> {
     pub(super) environment: origin::Environment<'a>,
 }
 
-/// A service, with the sentences about what is wrong.
+/// A service and a receiver for its warnings.
 type Told = (Service, watch::Receiver<Vec<String>>);
 
-/// Creates one service for each storage, with the sentences about what is wrong there.
+/// Creates one service for each folder or bucket, with a receiver for its warnings.
 ///
 /// # Errors
+///
 /// The credentials of a bucket cannot be read.
 pub(super) fn open(
     config: &Config,

@@ -101,8 +101,8 @@ impl App {
         })?;
         let acceptor = node_api::Acceptor::start(listener).context("cannot accept connections")?;
         let address = acceptor.address();
-        // Open the socket together with the port: a command that comes while the node starts waits
-        // at either.
+        // Open the socket together with the port, so that a CLI request during startup waits on
+        // either one.
         let socket = Socket::open(address)
             .inspect_err(|error| {
                 warn!(%error, "cannot open the socket for local commands: if tokens are required, none can be created on this machine");
@@ -138,8 +138,8 @@ impl App {
             cluster: identity.cluster(),
             catalog: catalog.clone(),
         };
-        // Without the catalogue, this node would not know which of the originals in `blobs` count as
-        // copies. What it fetches for its renders goes when it is not needed any more.
+        // Without the catalogue, this node cannot know which originals in `blobs` count as
+        // replicas. Originals fetched for its renders are removed once they are no longer needed.
         let originals = data_dir.join(if has_all { "blobs" } else { "fetched" });
         let blobs = blob::Store::open(originals).context("cannot open the originals")?;
         let reserve_bytes = config.limits.disk_reserve.as_bytes();
@@ -204,7 +204,7 @@ impl App {
         let (early_videos, early) = node_render::preview::uploading::channel();
         let rendering = media_options(&config, &node, &data_dir, cores, vitals.rest());
         let rendering = node_render::Options {
-            // It takes no uploads that it could render early.
+            // A node without the catalogue accepts no uploads, so it has nothing to render early.
             early: if has_all {
                 early.clone()
             } else {
@@ -541,7 +541,7 @@ impl App {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Ended {
     Stopped,
-    /// The installed program takes over.
+    /// Restart into the newly installed binary.
     Restart,
 }
 
@@ -585,7 +585,7 @@ fn ingest_options(config: &Config) -> upload::Options {
         filename_chars: config.limits.filename_chars,
         copies: config.ingest.copies,
         reserve_bytes: config.limits.disk_reserve.as_bytes(),
-        // The web page continues on another node if its own is lost.
+        // The web UI fails over to another node if its own goes down.
         cors_origins: (config.http.cors_origins.iter().cloned())
             .chain(config.nodes.iter().filter_map(config::Node::page_url))
             .chain(config.http.public_url.iter().map(ToString::to_string))
@@ -630,7 +630,7 @@ fn media_options(
     }
 }
 
-/// Sends mail, if `cluster.toml` has a server and the address of the page.
+/// Creates the mailer if `cluster.toml` has a mail server and the web UI's public URL.
 fn mailer(config: &Config, environment: Environment<'_>) -> Option<node_notify::Mailer> {
     let password = environment("REELMESH_MAIL_PASSWORD");
     node_notify::Mailer::new(&config.mail, password, config.http.public_url.as_ref())

@@ -14,11 +14,11 @@ use protocol::cluster::alpn::Protocol;
 use protocol::http::upload::quic::Quic;
 use transport::Threads;
 
-/// Most concurrent connections for uploads: each client has one.
+/// Maximum concurrent upload connections; each client has one.
 const UPLOADS_MAX: usize = 1024;
-/// Most connections of other nodes for one protocol. Each node has one or two.
+/// Maximum connections from other nodes per protocol. Each node has one or two.
 const PEERS_MAX: usize = 4096;
-/// Most connections of browsers and players.
+/// Maximum connections from browsers and players.
 pub(super) const PAGES_MAX: usize = 4096;
 
 /// The QUIC endpoint and what it needs to serve and dial connections.
@@ -145,7 +145,7 @@ impl Net {
             )
     }
 
-    /// What clients need to connect to the endpoint.
+    /// The parameters that clients need to connect to the endpoint.
     pub(super) fn quic(&self) -> anyhow::Result<Quic> {
         let bound = self
             .endpoint

@@ -1,4 +1,4 @@
-//! Shows uploads that are under way to the service that renders them early.
+//! Exposes uploads in progress to the early rendering service.
 
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -1,7 +1,6 @@
-//! Creates a new cluster from one remaining node after most nodes are lost for good, so that the
-//! old cluster has no majority.
+//! Creates a new cluster from one surviving node after a permanent loss of quorum.
 //!
-//! The node's own copy of the catalogue is restored like a backup; see [`super::restore`].
+//! The node's own replica of the catalogue is restored like a backup.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -25,7 +24,7 @@ use super::restore::{self, Holds, Restored, restore};
 /// Largest number of missing items to list by name.
 const NAMED_MAX: usize = 20;
 
-/// What the remaining node has, and what may be missing.
+/// The data on the surviving node, and a summary of the data that may be missing.
 #[derive(Debug)]
 pub(crate) struct Remaining {
     backup: Backup,

@@ -31,7 +31,7 @@ use super::data_folder::DataFolder;
 
 /// Folder in which the new node is prepared.
 const BESIDE: &str = "restoring";
-/// Folder inside it that appears once the new node is complete.
+/// Marker file inside [`BESIDE`], created once the new node is complete.
 const WHOLE: &str = "whole";
 /// Folders with the identity and the state of a node.
 const PARTS: [&str; 3] = ["tls", "raft", "snap"];
@@ -55,12 +55,12 @@ pub(crate) struct Restored {
     pub gone: Result<usize, String>,
 }
 
-/// Number of items in a catalogue that users added.
+/// Counts of the user-added items in a catalogue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Holds {
     pub videos: usize,
     pub clips: usize,
-    /// Files of cards that are not videos.
+    /// Files from camera cards that are not videos.
     pub kept: usize,
 }
 
@@ -254,7 +254,7 @@ fn count(catalog: &raft::Handle, data_dir: &Path, cluster: ClusterId) -> anyhow:
     let blobs = blob::Store::open(data_dir.join("blobs")).context("cannot open the originals")?;
     Ok(catalog.read(|catalog| {
         let videos = || catalog.videos_after(None);
-        // What lies on a studio's storage was not in the data folder.
+        // In-place media was never in the data folder.
         let stored = videos().filter(|video| video.in_place.is_none());
         let originals: BTreeSet<_> = stored.filter_map(|video| video.blob).collect();
         let is_missing = |hash: &&BlobHash| !blobs.contains(hash);

@@ -13,7 +13,7 @@ use tracing::{debug, info, warn};
 /// service manager.
 const STOP_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// What a worker without a copy of the catalogue runs. The other services need the whole of it.
+/// The services that a worker without a catalogue replica runs. The others need the full catalogue.
 const OF_OWN_WORK: [&str; 10] = [
     "quic",
     "catalogue",
@@ -29,7 +29,7 @@ const OF_OWN_WORK: [&str; 10] = [
 
 type Run = BoxFuture<'static, anyhow::Result<()>>;
 
-/// The services of a node in order of start; each may use those before it.
+/// The services of a node in start order; each can use those before it.
 #[derive(Default)]
 pub(super) struct Services {
     parts: Vec<(&'static str, CancellationToken, Run)>,
@@ -45,7 +45,8 @@ impl std::fmt::Debug for Services {
 }
 
 impl Services {
-    /// The services of a node that has the whole catalogue or, if not, only its own work.
+    /// An empty list for a node with the full catalogue, or for a worker that only sees its own
+    /// jobs.
     pub(super) fn of(has_catalogue: bool) -> Self {
         Self {
             parts: Vec::new(),

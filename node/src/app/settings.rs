@@ -32,7 +32,7 @@ const RETRY: Duration = Duration::from_secs(1);
 /// The values on which this node's file and the cluster last agreed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 struct Record {
-    /// Cluster of this record; it is void in any other.
+    /// The cluster that this record belongs to; it is ignored in any other.
     cluster: ClusterId,
     agreed: Shared,
 }
@@ -70,8 +70,8 @@ impl Record {
         // A setting that did not exist in an older version had its default value.
         let default = Config::default().shared();
         let before = |key: &String| self.agreed.get(key).or_else(|| default.get(key));
-        // A default that an upgrade has changed is no edit: it replaces the old default, but no value
-        // that was chosen in the cluster.
+        // A default changed by an upgrade is not an edit. It replaces the old default, but not a
+        // value that was chosen in the cluster.
         let first = shared::of_cluster(&Catalog::default());
         let is_overruled = |key: &String, value: &Value| {
             before(key) == first.get(key)
@@ -152,7 +152,7 @@ impl Service {
 
     /// Proposes the settings that were changed in the file since it last agreed with the cluster.
     async fn start(&self) -> Result<Record, raft::Error> {
-        // Only this makes the leader and the cluster's settings known.
+        // The leader and the cluster's settings are only known after a linearisable read.
         self.catalog.linearize().await?;
         let known = Record::load(&self.data_dir, self.cluster);
         let changed = match &known {

@@ -6,7 +6,7 @@ use std::num::NonZeroU16;
 use node_base::config::Slots;
 use tracing::info;
 
-/// Memory of one render with a margin: the ladder of an Ultra HD film took 632 MiB.
+/// Memory for one render, with a margin: the ladder of an Ultra HD video took 632 MiB.
 const MEMORY_BYTES: u64 = 1 << 30;
 
 /// Limits `wanted` by cores and memory, where 0 means unknown. A number in the configuration is not

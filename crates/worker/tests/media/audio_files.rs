@@ -1,4 +1,4 @@
-//! Files that have only sound: what the probe finds, how they are rendered, and their subclips.
+//! Tests probing, rendering and subclips of audio-only files.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ use worker::container::recorder::Notes;
 use super::render::{amplitude, audio, ladder, left_channel, probe, rendered, stills};
 use super::subclips::cut;
 
-/// Tones of 440 and 880 Hz for two seconds and a hundredth, which is a part of a frame.
+/// Tones of 440 and 880 Hz for 2.01 s, so that the last frame is partial.
 const TONES: &str = "-f lavfi -i aevalsrc=0.5*sin(2*PI*440*t)|0.5*sin(2*PI*880*t):s=48000:d=2.01";
 
 /// Runs `ffmpeg` with these arguments, and returns the file that it makes.
@@ -40,7 +40,7 @@ fn told(probe: &Probe) -> String {
     format!("{} {frames} {}", probe.container, tracks.join(" "))
 }
 
-/// Probes and renders the file, and listens to its first rendition.
+/// Probes and renders the file, and checks the tone in its first rendition.
 fn check(input: &Path, wanted: &str, hertz: f64) {
     let source = probe(input).unwrap_or_else(|error| panic!("{wanted}: {error}"));
     assert!(source.is_sound());
@@ -75,7 +75,7 @@ fn sound_of_every_format_is_heard() {
     ] {
         check(&make(name, options), wanted, 440.0);
     }
-    // These end with whole frames of their own.
+    // These formats pad the end to a whole codec frame.
     for (name, options) in [("a.mp3", "-c:a libmp3lame"), ("a.aac", "-c:a aac")] {
         let input = make(name, options);
         let source = probe(&input).expect("readable");
@@ -116,7 +116,7 @@ fn each_microphone_of_a_recorder_is_heard_alone() {
         "a.wav",
         &format!("-f lavfi -i {tones} -c:a pcm_s24le"),
     );
-    // ffmpeg names speakers, recorders do not.
+    // Clear the channel mask: ffmpeg writes one, but recorders do not.
     let mut bytes = fs::read(&input).expect("readable");
     let mask = bytes
         .windows(4)

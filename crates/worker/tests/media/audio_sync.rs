@@ -1,4 +1,4 @@
-//! Edit proxies and subclips of videos that play with a recording.
+//! Tests edit proxies and subclips of videos with a synced external audio recording.
 
 use std::path::{Path, PathBuf};
 
@@ -25,7 +25,7 @@ struct Take {
 }
 
 impl Take {
-    /// A video of 4 s, and a recording of 3 s whose samples count.
+    /// A 4 s video, and a 3 s recording whose sample values count upwards.
     fn new(container: &str) -> Self {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let video = made(
@@ -112,7 +112,7 @@ fn files_have_the_recording_behind_the_sound_of_the_camera() {
         assert!(file.extension().is_some_and(|ending| ending == "mov"));
         check(&file, EARLIER + RATE, RATE);
     }
-    // Nothing in this file locates a frame.
+    // This file has no frame index.
     let take = Take::new("mkv");
     let (file, _) = take.render("sequential", &clip(&take, Mode::Smart));
     check(&file, EARLIER + RATE, RATE);

@@ -1,5 +1,4 @@
-//! Tests the worker with generated files of every kind: what it finds in them, and what it makes of
-//! them.
+//! Tests the worker's probing and rendering with generated files of every kind.
 
 mod acceptance;
 mod audio_files;

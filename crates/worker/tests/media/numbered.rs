@@ -1,8 +1,7 @@
-//! The acceptance set: generated videos of every kind that editors meet. Each frame shows its
-//! number so that a program can read it, whatever is done to the frame on the way.
+//! The acceptance set: generated videos in the formats that editors work with.
 //!
-//! A frame is a checkerboard of four by four fields, light or dark: ten of them are the number, and
-//! six a checksum.
+//! Each frame shows its number in a machine-readable form that survives scaling and encoding: a 4×4
+//! grid of light or dark cells. Ten cells hold the number and six a checksum.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -13,7 +12,7 @@ use gst_video::prelude::*;
 /// One file of the set.
 #[derive(Debug, Clone)]
 pub(crate) struct Numbered {
-    /// With the extension that users see.
+    /// File name, including the extension.
     pub(crate) name: &'static str,
     /// Pipeline in `gst-launch` syntax. Frames pass an element called `paint`, and the output of
     /// the muxer `mux` becomes the file.
@@ -39,10 +38,10 @@ pub(crate) struct Numbered {
     pub(crate) core: bool,
 }
 
-/// Number of frame numbers that can be told apart.
+/// Number of distinct frame numbers.
 pub(crate) const NUMBERS: u64 = 1 << 10;
 
-/// The fields that show `number`, row by row.
+/// The grid cells that encode `number`, row by row.
 fn fields(number: u64) -> [bool; 16] {
     let number = number % NUMBERS;
     let check = (number * 37 + 11) % 61;
@@ -54,7 +53,7 @@ fn fields(number: u64) -> [bool; 16] {
 /// `rotation` degrees first. `None` if the checksum does not match.
 pub(crate) fn read(grey: &[u8], rotation: u16) -> Option<u64> {
     let value = |x: usize, y: usize| {
-        // The middle of a field.
+        // The centre of a cell.
         let sum: u32 = [(1, 1), (1, 2), (2, 1), (2, 2)]
             .iter()
             .map(|(dx, dy)| u32::from(grey[(y * 4 + dy) * 16 + x * 4 + dx]))

@@ -78,7 +78,7 @@ fn expected(facts: &Facts) -> String {
     )
 }
 
-/// What is wrong with the result for a case, if anything is.
+/// Describes how the probe result for a case differs from the expected one, if it does.
 fn complaint(case: &Case) -> Option<String> {
     let path = match case.try_file() {
         Ok(path) => path,

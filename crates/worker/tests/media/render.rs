@@ -114,7 +114,7 @@ pub(super) fn joined(folder: &Path, track: &Track) -> std::path::PathBuf {
     path
 }
 
-/// Number of fragments in a segment: each is a GOP that starts with an IDR picture.
+/// Number of fragments in a segment: each is a GOP that starts with an IDR frame.
 fn fragments(folder: &Path, segment: &Segment) -> usize {
     let bytes = fs::read(folder.join(&segment.object.name)).expect("a segment");
     bytes.windows(4).filter(|word| word == b"moof").count()
@@ -283,7 +283,7 @@ fn check_parts(input: &Path, source: &Probe, folder: &Path, whole: &Path) -> Res
         let here = difference(part, &whole[number]);
         let beside = [number.checked_sub(1), Some(number + 1)].into_iter();
         let beside = beside.filter_map(|other| whole.get(other?));
-        // A picture that is shown for longer is the same in the frames beside it.
+        // A frame that is held for longer is identical to its neighbours.
         let mut others = beside.filter(|other| difference(&whole[number], other) > 2 * here);
         if others.any(|other| difference(part, other) < here) {
             return Err(format!(
@@ -331,7 +331,7 @@ fn grey_frames(path: &Path) -> Result<Vec<Vec<u8>>, String> {
     grey_frames_by("qtdemux ! h264parse ! avdec_h264", path)
 }
 
-/// The same with other decoding elements.
+/// Like [`grey_frames`], with other decoding elements.
 pub(super) fn grey_frames_by(decoder: &str, path: &Path) -> Result<Vec<Vec<u8>>, String> {
     let text = format!("{decoder} ! videoconvert ! video/x-raw,format=GRAY8");
     raw_frames(&text, path)
@@ -395,7 +395,7 @@ fn a_film_can_be_watched_before_all_renditions_are_done() {
     gst::init().expect("GStreamer is installed");
     let input = with_keyframes("bframes=2").file();
     let source = probe(&input).expect("readable");
-    // A piece of one segment, and the film as a whole.
+    // A piece of one segment, and the whole video.
     for end in [24, 100] {
         let task = ladder(&source, FrameRange { start: 0, end });
         let folder = tempfile::tempdir().expect("a temporary folder");
@@ -413,7 +413,7 @@ fn a_film_can_be_watched_before_all_renditions_are_done() {
         assert_eq!(done, Ok(Output::Manifest));
         let early: Track = serde_json::from_slice(&early.expect("progress")).expect("a track");
         assert_eq!(early.segments.len(), 1);
-        // What players have is part of the result.
+        // The segment published early must be part of the final result.
         let manifest = verify::unit(folder.path(), &Task::Ladder(task)).expect("rendered");
         let segment = &manifest.tracks[1].segments[0];
         assert_eq!(early.init, manifest.tracks[1].init);

@@ -98,7 +98,7 @@ fn shown(path: &Path) -> Vec<(u64, BlobHash)> {
     from_zero(all)
 }
 
-/// The same as small greyscale images.
+/// Like [`shown`], but returns small greyscale images.
 pub(crate) fn shown_grey(path: &Path) -> Vec<Vec<u8>> {
     let (plain, from, to) = unedited(path);
     let mut all = timed_grey(&plain);
@@ -188,7 +188,7 @@ pub(crate) fn sound_of(path: &Path, track: usize) -> Vec<u8> {
     bytes.concat()
 }
 
-/// What is decoded.
+/// The stream and format to decode.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Selection {
     Frames,
@@ -430,7 +430,7 @@ fn copied_subclips_show_exactly_the_requested_frames() {
     assert_eq!(refused, Vec::<&str>::new());
 }
 
-/// Files in which nothing locates a frame.
+/// Covers files that have no frame index.
 #[test]
 fn subclips_of_files_without_sample_tables_show_exactly_the_requested_frames() {
     for name in ["h264-vorbis.mkv", "h264-ac3.ts", "hevc-pq.mkv"] {

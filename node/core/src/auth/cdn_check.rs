@@ -45,7 +45,7 @@ enum Verdict {
     Unknown(String),
 }
 
-/// Keeps `told` at the warning for the operator, until `shutdown`.
+/// Checks the CDN periodically until `shutdown`, and publishes warnings for the operator to `told`.
 pub async fn run(
     catalog: Handle,
     options: Options,

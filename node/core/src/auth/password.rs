@@ -17,19 +17,19 @@ const COST: (u32, u32, u32) = (19 * 1024, 2, 1);
 /// Limits for stored hashes, so that none can exhaust the memory.
 const MEMORY_MAX_KIB: u32 = 256 * 1024;
 const ROUNDS_MAX: u32 = 16;
-/// Checks at once: each takes a core.
+/// Maximum concurrent checks; each uses a core.
 const AT_ONCE: usize = 2;
-/// Requests that may wait for a check: a whole studio signs in within seconds.
+/// Maximum queued checks: enough for a whole studio to sign in within seconds.
 const WAITING_MAX: usize = 256;
 /// Length of a password in characters.
 pub const LENGTH: std::ops::RangeInclusive<usize> = 10..=200;
 
-/// Wrong passwords before the next try has to wait.
+/// Failed attempts allowed before backoff starts.
 const FREE_TRIES: u32 = 10;
-/// After this time without a try, a count begins anew.
+/// A failure count resets after this time without an attempt.
 const FORGOTTEN_AFTER: Duration = Duration::from_mins(15);
 const WAIT_MAX: Duration = Duration::from_mins(1);
-/// Counts that are kept; above it the oldest are dropped.
+/// Maximum number of failure counts; the oldest are dropped first.
 const COUNTS_MAX: usize = 10_000;
 
 /// Why a password was not checked.
@@ -43,7 +43,7 @@ pub enum Error {
     Failed,
 }
 
-/// Largest number of counts that other nodes are told.
+/// Maximum number of failure counts reported to other nodes.
 const TOLD_MAX: usize = 64;
 
 /// Number of wrong passwords and time of the last one, by the hash of name and address.
@@ -57,7 +57,7 @@ type Reports = watch::Receiver<Arc<BTreeMap<NodeId, Vitals>>>;
 pub struct Passwords {
     waiting: Arc<Semaphore>,
     wrong: Arc<Mutex<Wrong>>,
-    /// This node, and what all others have counted.
+    /// This node's id, and the reports with the other nodes' failure counts.
     others: Option<(NodeId, Reports)>,
 }
 
@@ -72,8 +72,8 @@ impl Default for Passwords {
 }
 
 impl Passwords {
-    /// Counts wrong passwords together with the other nodes, so that nobody gets new tries by going to
-    /// the next one.
+    /// Includes the failure counts of other nodes, so that switching nodes gives a client no extra
+    /// attempts.
     pub fn among(self, me: NodeId, reports: Reports) -> Self {
         Self {
             others: Some((me, reports)),
@@ -81,7 +81,7 @@ impl Passwords {
         }
     }
 
-    /// The highest counts of this node, for the others.
+    /// This node's highest failure counts, to report to the other nodes.
     pub fn wrong(&self) -> Vec<WrongPasswords> {
         let wrong = self.wrong.lock().unwrap_or_else(PoisonError::into_inner);
         let recent = wrong
@@ -114,13 +114,15 @@ impl Passwords {
         hash.ok_or(Error::Failed)
     }
 
-    /// Whether `password` has the hash `stored`. An unknown person, without a hash, takes as long.
+    /// Whether `password` matches the hash `stored`. The check takes as long for an unknown user,
+    /// who has no hash.
     ///
-    /// Tries are counted by the name and the address from which they come, so that nobody can lock
-    /// somebody else out.
+    /// Attempts are counted per name and client address, so that an attacker cannot lock a user
+    /// out.
     ///
     /// # Errors
-    /// [`Error::Busy`], or [`Error::Wait`] after too many wrong ones.
+    ///
+    /// [`Error::Busy`], or [`Error::Wait`] after too many failed attempts.
     pub async fn verify(
         &self,
         name: &str,
@@ -170,8 +172,8 @@ impl Passwords {
         }
     }
 
-    /// Runs `work` on a thread for passwords. It keeps its place even if the client hangs up, since the
-    /// work goes on.
+    /// Runs `work` on a password thread. It keeps its queue slot even if the client disconnects,
+    /// because the work continues.
     async fn work<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
@@ -180,7 +182,7 @@ impl Passwords {
         let place = place.try_acquire_owned().map_err(|_| Error::Busy)?;
         let (tell, done) = oneshot::channel();
         let task = Box::new(move || {
-            // Nobody may wait for the result any more.
+            // The receiver may have been dropped.
             drop(tell.send(work()));
             drop(place);
         });
@@ -191,8 +193,8 @@ impl Passwords {
 
 type Task = Box<dyn FnOnce() + Send>;
 
-/// Threads that only check passwords. On the threads of other blocking work, each would keep the memory
-/// of a check for a while.
+/// Dedicated threads for password checks. In the shared blocking pool, every thread would retain
+/// the memory of a check for a while.
 static THREADS: LazyLock<mpsc::Sender<Task>> = LazyLock::new(|| {
     let (sender, tasks) = mpsc::channel::<Task>();
     let tasks = Arc::new(Mutex::new(tasks));

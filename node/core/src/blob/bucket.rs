@@ -1,4 +1,4 @@
-//! Reads originals that lie in a bucket of a studio.
+//! Reads in-place originals from an external bucket.
 
 use std::fs::File;
 use std::io::Write;
@@ -17,13 +17,13 @@ use super::file_hash::hash_file;
 use super::transfer::{self, io, resume};
 use crate::origin::{self, Origin, Reading};
 
-/// Attempts without any progress until an object is given up.
+/// Maximum consecutive attempts without progress.
 const TRIES: u32 = 4;
-/// Pause after the first of them; it doubles.
+/// Initial backoff; doubles after each failed attempt.
 const PAUSE: Duration = Duration::from_secs(1);
 /// Longest time without data.
 const STALL: Duration = Duration::from_secs(30);
-/// Bytes that are written at once.
+/// Size of the write buffer.
 const WRITTEN_BYTES: usize = 4 << 20;
 
 /// Why an object cannot be read.
@@ -50,7 +50,7 @@ pub struct Object {
 impl Object {
     async fn open(&self, range: Range<u64>) -> Result<Reading, Error> {
         let reading = self.bucket.open_object(&self.key, Some(range)).await?;
-        // Listings have milliseconds, which the header of an answer has not.
+        // Compare whole seconds: listings have milliseconds, but response headers do not.
         let listed_s = self.state.modified_ns.div_euclid(1_000_000_000);
         let is_same = reading.size_bytes == self.state.size_bytes
             && reading.modified_ms.div_euclid(1000) == listed_s;
@@ -92,7 +92,7 @@ impl Object {
         Ok(())
     }
 
-    /// Writes what one request gives, and moves `offset` behind it.
+    /// Appends the response of one request to the file, and advances `offset`.
     async fn pour(&self, path: &Path, offset: &mut u64) -> Result<(), Error> {
         let mut stream = self.open(*offset..self.state.size_bytes).await?.stream;
         let mut collected = BytesMut::new();
@@ -120,10 +120,11 @@ impl Object {
 }
 
 impl Fetcher {
-    /// Fetches a file of a bucket whose content is not known yet, and returns its hash.
+    /// Fetches an object whose hash is not known yet into the store, and returns its hash.
     ///
     /// # Errors
-    /// The bucket does not give it, or this disk cannot store it.
+    ///
+    /// The download fails, or this disk cannot store the object.
     pub async fn take_in(&self, object: &Object) -> Result<BlobHash, transfer::Error> {
         self.check_space(object.state.size_bytes)?;
         let name = format!("{} {} {:?}", object.bucket.url(), object.key, object.state);
@@ -141,7 +142,7 @@ impl Fetcher {
         blocking(enter).await
     }
 
-    /// Goes on with an interrupted transfer.
+    /// Downloads `object` to `path`, resuming an interrupted transfer.
     pub(super) async fn download(&self, object: &Object, path: &Path) -> Result<(), Error> {
         let (to, size_bytes) = (path.to_owned(), object.state.size_bytes);
         let resumed_at = blocking(move || resume(&to, size_bytes));

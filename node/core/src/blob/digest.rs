@@ -1,4 +1,4 @@
-//! Hashes originals for other programs, which do not know BLAKE3.
+//! Hashes originals for other software that does not support BLAKE3.
 
 use futures::StreamExt as _;
 use media::checksum::{Algorithm, Hasher};

@@ -17,7 +17,7 @@ pub enum LocalStatus {
     Stays,
     /// No longer needed on this node.
     Goes,
-    /// The catalogue has never had a video of it.
+    /// No video in the catalogue has ever referred to it.
     Unknown,
 }
 

@@ -1,4 +1,4 @@
-//! Finds originals that stay on a studio's storage, in folders and buckets of this machine.
+//! Locates in-place originals in this machine's external folders and buckets.
 
 use std::collections::BTreeMap;
 use std::fs::Metadata;
@@ -12,7 +12,7 @@ use protocol::id::BlobHash;
 use super::bucket::Object;
 use crate::origin::Origin;
 
-/// Folders and buckets by name, and the catalogue, which knows what lies in them.
+/// Folders and buckets by name, and the catalogue, which lists their files.
 #[derive(Debug)]
 pub struct InPlace {
     pub folders: BTreeMap<String, PathBuf>,
@@ -58,7 +58,7 @@ impl InPlace {
     }
 }
 
-/// What shows that a file has changed.
+/// The size and modification time, used to detect that a file has changed.
 pub fn state(metadata: &Metadata) -> FileState {
     let modified_ns = i128::from(metadata.mtime()) * 1_000_000_000;
     let modified_ns = modified_ns + i128::from(metadata.mtime_nsec());
@@ -68,7 +68,7 @@ pub fn state(metadata: &Metadata) -> FileState {
     }
 }
 
-/// Times that no clock shows are cut to the nearest that fits.
+/// Clamps an out-of-range timestamp to `i64`.
 pub fn clamped(modified_ns: i128) -> i64 {
     i64::try_from(modified_ns).unwrap_or(if modified_ns < 0 { i64::MIN } else { i64::MAX })
 }

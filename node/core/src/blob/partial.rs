@@ -1,8 +1,7 @@
-//! Originals of which this node has only what its renders read.
+//! Partial copies of originals, with only the chunks that this node's renders read.
 //!
-//! A render of a few seconds needs a small part of a long film. Its chunks are fetched one by one
-//! into a file with holes, and verified by the chunk hashes of the original, which a node with
-//! a copy sends.
+//! A render of a few seconds needs a small part of a long video. Chunks are fetched on demand into
+//! a sparse file, and verified against chunk hashes from a node that has a full copy.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -23,15 +22,15 @@ use tracing::debug;
 
 use super::transfer::{self, Error, Fetcher, io};
 
-/// Chunks of one original that stay on the disk although no render reads them: the next render may
-/// need the index of the file, or the chunk at which it begins.
+/// Number of unused chunks to keep per original: the next render may need the file's index, or the
+/// chunk at which it starts.
 const SPARE_CHUNKS: usize = 256;
 /// How long the parts stay after the last render.
 const KEPT_FOR: Duration = Duration::from_mins(2);
-/// Extension of the files with holes.
+/// Extension of the sparse files.
 const EXTENSION: &str = "parts";
 
-/// Originals of which parts are here.
+/// This node's partial copies, by hash.
 pub(super) type Partials = tokio::sync::Mutex<BTreeMap<BlobHash, Arc<Partial>>>;
 
 /// Parts of one original.
@@ -47,7 +46,7 @@ pub(super) struct Partial {
 #[derive(Debug)]
 struct Chunks {
     known: BTreeMap<u32, Chunk>,
-    /// Counts the renders, so that the chunks that were used last are known.
+    /// Render counter, used as the clock for LRU eviction.
     renders: u64,
     left_at: Instant,
 }
@@ -69,7 +68,7 @@ pub struct Parts {
     held: Mutex<BTreeSet<u32>>,
 }
 
-/// Deletes what an earlier process left behind.
+/// Deletes partial copies left by an earlier process.
 pub(super) fn clean(folder: &Path) {
     let files = fs::read_dir(folder).into_iter().flatten().flatten();
     for path in files.map(|file| file.path()) {
@@ -191,7 +190,7 @@ impl Fetcher {
                 let Some(partial) = partial.upgrade() else {
                     return;
                 };
-                // One of them is that of the list.
+                // The two references are the map's and this task's.
                 let is_idle = Arc::strong_count(&partial) == 2;
                 if is_idle && partial.chunks().left_at.elapsed() >= KEPT_FOR {
                     partials.remove(&partial.hash);
@@ -207,7 +206,7 @@ impl Partial {
         self.chunks.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Frees the space of the chunks that nobody reads, but for those that were used last.
+    /// Evicts the least recently used idle chunks beyond [`SPARE_CHUNKS`].
     fn shrink(&self, chunks: &mut Chunks) {
         let idle = chunks.known.iter().filter(|(_, chunk)| chunk.readers == 0);
         let mut idle: Vec<(u64, u32)> = idle.map(|(index, chunk)| (chunk.used, *index)).collect();
@@ -216,7 +215,7 @@ impl Partial {
         for (_, index) in idle.into_iter().take(surplus) {
             let flags = FallocateFlags::PUNCH_HOLE | FallocateFlags::KEEP_SIZE;
             let offset = self.hashes.layout().offset(index);
-            // Where the file system has no holes, the space is freed with the file.
+            // If the file system cannot punch holes, the space is freed when the file is deleted.
             let _ = rustix::fs::fallocate(&self.file, flags, offset, CHUNK_SIZE.into());
             chunks.known.remove(&index);
         }

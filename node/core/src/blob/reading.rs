@@ -1,9 +1,8 @@
-//! Reads originals from this disk or from other nodes, and verifies each chunk before it is sent.
+//! Reads originals from this disk or other nodes, verifying each chunk before it is sent.
 //!
-//! A damaged chunk is replaced within the same answer by that of another node. If an original has
-//! no chunk hashes yet, because it has not been read as a whole since they were introduced, its
-//! last chunk is held back until the hash of the whole file is known to match, so a wrong answer is
-//! never complete.
+//! A damaged chunk is replaced by another node's copy within the same response. An original has no
+//! chunk hashes if it has not been read in full since they were introduced. Its last chunk is then
+//! held back until the hash of the whole file matches, so a corrupt response never completes.
 
 use std::fs::File;
 use std::io;
@@ -51,7 +50,7 @@ pub struct Original {
     size_bytes: u64,
     /// `None` if only other nodes have it.
     file: Option<Arc<File>>,
-    /// It lies on a studio's storage, and its hash is not known yet.
+    /// Set for in-place media whose hash is not known yet.
     is_unread: bool,
 }
 
@@ -247,9 +246,9 @@ pub(super) fn lost_chunks(
     Ok((0..layout.chunks()).filter(is_lost).collect())
 }
 
-/// For another node: the size of a blob and at most `length` of its bytes; `None` if it is missing
-/// or damaged here. Without chunk hashes the bytes are sent unverified, and the other node verifies
-/// the whole file. Behind the last byte follow the chunk hashes; see [`protocol::blob`]. Blocks.
+/// Serves another node: returns the size of a blob and at most `length` of its bytes, or `None` if
+/// it is missing or damaged here. Without chunk hashes the bytes are sent unverified, and the other
+/// node verifies the whole file. Offsets past the last byte address the chunk hashes. Blocks.
 pub(super) fn part(
     store: &Store,
     hash: &BlobHash,

@@ -51,7 +51,7 @@ async fn look(catalog: &Handle, store: &Store, damaged: &mut BTreeSet<BlobHash>)
     for hash in held {
         let videos: Vec<VideoId> = catalog.read(|catalog| {
             let videos = catalog.originals_of_blob(&hash);
-            // Of an original that lies on a studio's storage, a copy may have been fetched for a job.
+            // A copy of in-place media may just have been fetched for a job, so it does not count.
             let is_lost = |video: &&Video| video.copies.is_empty() && video.in_place.is_none();
             let lost = videos.filter(is_lost);
             lost.map(|video| video.id).collect()

@@ -1,4 +1,4 @@
-//! Renders a film in every way, and compares the results with what ffmpeg reads in the film.
+//! Runs every render task on a video and compares the results with ffmpeg's decode.
 
 use std::path::{Path, PathBuf};
 
@@ -21,7 +21,7 @@ use crate::acceptance::proxy;
 use crate::probe::probe;
 use crate::subclips::cut;
 
-/// What is wrong with the way in which the worker treats `path`.
+/// Probes and renders `path`, and returns the errors found.
 pub(super) fn check(path: &Path, expect: &str) -> Vec<String> {
     let found = match (probe(path), option(expect, "refused")) {
         (Ok(found), None) => found,
@@ -61,7 +61,7 @@ pub(super) fn check(path: &Path, expect: &str) -> Vec<String> {
     complaints
 }
 
-/// A film, and what the probe has found in it.
+/// A video and its probe result.
 #[derive(Clone, Copy)]
 struct Rendered<'a> {
     path: &'a Path,
@@ -72,7 +72,7 @@ struct Rendered<'a> {
 /// Results of one task that are still to be compared.
 struct Part<'a> {
     files: Vec<Streams>,
-    /// Gets the source and `files`, decoded.
+    /// Called with the decoded source and the decoded `files`.
     compare: Box<Comparison<'a>>,
     _folder: TempDir,
 }
@@ -110,7 +110,8 @@ impl<'a> Rendered<'a> {
         Ok(complaints)
     }
 
-    /// Whether track `number` has to sound as in the source. More channels are mixed.
+    /// Whether audio track `number` must match the source. Tracks with more than two channels are
+    /// downmixed, so they are not compared.
     fn is_compared(self, number: usize) -> bool {
         let track = &self.found.audio[number];
         track.channels <= 2
@@ -118,7 +119,7 @@ impl<'a> Rendered<'a> {
             && option(self.expect, "sound_of") != Some("none")
     }
 
-    /// A rendition of the whole film, in the size of the source.
+    /// A rendition of the whole video at the source's size.
     fn ladder(self) -> Result<Option<Part<'a>>, String> {
         let all = FrameRange {
             start: 0,
@@ -138,7 +139,7 @@ impl<'a> Rendered<'a> {
         }))
     }
 
-    /// The last segments of a film that can be entered anywhere.
+    /// The last segments of a video that supports random access.
     fn piece(self) -> Result<Option<Part<'a>>, String> {
         let video = &self.found.video;
         let segment = 2 * video.frame_rate.frames_in_ms(500);
@@ -209,7 +210,7 @@ impl<'a> Rendered<'a> {
         Ok((folder, file, manifest))
     }
 
-    /// Every sound rendition that contains a single track.
+    /// Every audio rendition that contains a single track.
     fn sound(self) -> Result<Option<Part<'a>>, String> {
         if self.found.audio.is_empty() {
             return Ok(None);
@@ -270,7 +271,7 @@ impl<'a> Rendered<'a> {
         if option(expect, "proxy") == Some("none") {
             return Ok(None);
         }
-        // Every preset gets its share of the films.
+        // Spread the test videos across the presets.
         let presets = Preset::built_in().into_iter();
         let presets = presets.filter(|preset| preset.size(&found.video).is_ok());
         let presets: Vec<Preset> = presets.collect();
@@ -374,7 +375,7 @@ fn shows(map: Option<&[u32]>) -> impl Fn(usize) -> usize {
     move |frame| map.map_or(frame, |map| map[frame] as usize)
 }
 
-/// Copies a result into the folder `REELMESH_KEEP`, to look at it.
+/// Copies a result into the folder `REELMESH_KEEP` for inspection.
 fn keep(file: &Path) {
     if let Some(folder) = std::env::var_os("REELMESH_KEEP") {
         let name = file.file_name().expect("a file");

@@ -1,18 +1,18 @@
-//! Compares pictures and sounds.
+//! Compares decoded frames and audio.
 //!
-//! Pictures are compared on a coarse grid, where encoding hardly shows and wrong colours, frames
-//! and rotations do. Sound is compared by its level over time.
+//! Frames are compared on a coarse grid, which hides encoding artefacts but reveals wrong colours,
+//! frames and rotations. Audio is compared by its level over time.
 
 use protocol::media::probe::Probe;
 
 use super::reference::{GRID, Picture, SAMPLE_RATE};
 
-/// Largest mean difference of a picture in one colour, in thousandths of a step of 255.
+/// Maximum mean difference of a frame in one colour channel, in thousandths of an 8-bit step.
 pub(super) const DIFFERENCE_MAX: u64 = 3000;
-/// The same for interlaced pictures, of which ffmpeg mixes the chroma of both fields, and for edit
-/// proxies, which are coded more coarsely.
+/// The limit for interlaced frames, where ffmpeg mixes the chroma of both fields, and for edit
+/// proxies, which are encoded more coarsely.
 pub(super) const COARSE_DIFFERENCE_MAX: u64 = 4000;
-/// Samples in a step of the level: 10 ms.
+/// Samples per level measurement: 10 ms.
 const STEP: usize = SAMPLE_RATE / 100;
 
 /// Compares frame `n` of `found` with the source frame that it has to show.
@@ -49,7 +49,7 @@ pub(super) fn same_pictures(
     Ok(())
 }
 
-/// Mean difference of two pictures in each colour, as thousandths of a step of 255.
+/// Mean difference of two frames per colour channel, in thousandths of an 8-bit step.
 fn difference(one: &Picture, other: &Picture) -> [u64; 3] {
     let mut sums = [0_u64; 3];
     for (place, (one, other)) in one.iter().zip(other).enumerate() {
@@ -59,7 +59,7 @@ fn difference(one: &Picture, other: &Picture) -> [u64; 3] {
     sums.map(|sum| sum * 1000 / fields)
 }
 
-/// Compares the sound of a result with that of its track in the source.
+/// Compares the audio of a result with its source track.
 pub(super) fn same_sound(facts: &Probe, wanted: &[f32], heard: &[f32]) -> Result<(), String> {
     let length_ns = facts.video.duration_ns.max(1);
     let steps = usize::try_from(length_ns / 10_000_000).expect("short");
@@ -95,8 +95,8 @@ fn levels(samples: &[f32]) -> Vec<f32> {
     steps.map(level).collect()
 }
 
-/// The time in steps by which `found` is later than `wanted` where both have their changes, and
-/// the share of steps in which the levels still differ.
+/// Returns the delay of `found` relative to `wanted`, in steps, that aligns them best, and the
+/// fraction of steps in which the levels still differ.
 fn compare_levels(wanted: &[f32], found: &[f32]) -> (i64, f64) {
     let at = |levels: &[f32], step: i64| {
         usize::try_from(step)
@@ -149,13 +149,13 @@ pub(super) fn frequency(samples: &[f32]) -> usize {
     (crossings * SAMPLE_RATE + middle.len() / 2) / middle.len().max(1)
 }
 
-/// Which sides of stereo samples are heard: `l`, `r`, `b` for both, `-` for none.
+/// Which stereo channels are audible: `l`, `r`, `b` for both, `-` for none.
 pub(super) fn side(samples: &[f32]) -> char {
     let peak = |side: usize| {
         let samples = samples.iter().skip(side).step_by(2);
         samples.fold(0.0_f32, |peak, sample| peak.max(sample.abs()))
     };
-    // Coding leaves a little of one side in the other.
+    // Encoding causes a little crosstalk between the channels.
     let is_heard = |side: usize| peak(side) > 0.02_f32.max(0.2 * peak(1 - side));
     match (is_heard(0), is_heard(1)) {
         (true, true) => 'b',

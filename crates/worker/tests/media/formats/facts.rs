@@ -1,8 +1,8 @@
-//! Facts that a film has to have, as the table of films writes them.
+//! Checks a probe result against the expectations in the table of test videos.
 
 use protocol::media::probe::{AudioTrack, Probe};
 
-/// What differs between `found` and the facts among `expect`, pairs of a name and a value.
+/// Lists the differences between `found` and the `name=value` pairs in `expect`.
 pub(super) fn compare(found: &Probe, expect: &str) -> Vec<String> {
     let pairs = expect.split_whitespace();
     let pairs = pairs.map(|pair| pair.split_once('=').expect("name=value"));
@@ -14,7 +14,7 @@ pub(super) fn compare(found: &Probe, expect: &str) -> Vec<String> {
     differences.collect()
 }
 
-/// What the probe says under the name `name` of an expectation.
+/// The probe's value for the expectation `name`.
 fn fact(found: &Probe, name: &str) -> String {
     let video = &found.video;
     let none = || "none".to_owned();
@@ -59,7 +59,7 @@ fn fact(found: &Probe, name: &str) -> String {
     }
 }
 
-/// Options among the expectations that are no facts.
+/// Names in an expectation that are test options rather than probe results.
 const OPTIONS: [&str; 6] = [
     "refused",
     "tones",

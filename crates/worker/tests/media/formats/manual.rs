@@ -1,4 +1,4 @@
-//! The manual's tables of formats are those of the films that are rendered as ffmpeg reads them.
+//! Checks that the manual's format tables match the test videos that render correctly.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -11,7 +11,7 @@ const PAGE: &str = "../../docs/rendering.md";
 const BEGIN: &str = "<!-- formats: written by the tests of the worker, REELMESH_BLESS=1 -->\n";
 const END: &str = "<!-- end of formats -->\n";
 
-/// Names of encoders of ffmpeg, and what they write.
+/// Maps ffmpeg encoder names to format names.
 const NAMES: [(&str, &str); 44] = [
     ("$AVC", "H.264"),
     ("libx264", "H.264"),
@@ -64,7 +64,7 @@ fn name(encoder: &str) -> Option<&'static str> {
     known.map(|(_, name)| *name)
 }
 
-/// The encoders that the last command of a film names behind `flag`.
+/// The formats whose encoders follow one of `flags` in a video's command.
 fn encoders<'a>(film: &'a Film, flags: &'a [&'a str]) -> impl Iterator<Item = &'static str> + 'a {
     let words: Vec<&str> = film.make.split([' ', ';']).collect();
     let behind = |pair: &[&str]| flags.contains(&pair[0]).then(|| name(pair[1])).flatten();
@@ -75,7 +75,7 @@ fn encoders<'a>(film: &'a Film, flags: &'a [&'a str]) -> impl Iterator<Item = &'
         .into_iter()
 }
 
-/// A table of codecs, with the endings of the films that have them.
+/// A table of codecs, with the file extensions of the test videos that use them.
 fn codecs(title: &str, films: &[Film], flags: &[&str]) -> String {
     let mut rows: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     for film in films {

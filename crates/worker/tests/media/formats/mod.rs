@@ -1,7 +1,7 @@
-//! Films as cameras, phones, editors and the web make them, each made by a command of ffmpeg.
+//! Tests with ffmpeg-generated videos like those from cameras, phones, NLEs and the web.
 //!
-//! What the worker finds and renders is compared with what ffmpeg reads in the same file:
-//! pictures, sound, timecode and facts. Whoever adds a codec adds a line to [`table`].
+//! The worker's probe and render results are compared with ffmpeg's reading of the same file:
+//! frames, audio, timecode and metadata. When adding a codec, add a row to [`table`].
 
 #![expect(clippy::print_stdout, reason = "the results are a table for people")]
 
@@ -45,7 +45,7 @@ fn random_films_are_rendered_as_ffmpeg_reads_them() {
     let seeds = from.parse::<u64>().expect("a number")..to.parse().expect("a number");
     run(seeds.map(random::film).collect(), |film| {
         let complaints = check_apart(film);
-        // Thousands of films fill a disk; the others can be looked at.
+        // Thousands of videos would fill the disk, so keep only the failing ones for inspection.
         if complaints.is_empty() {
             film.remove();
         }
@@ -53,7 +53,7 @@ fn random_films_are_rendered_as_ffmpeg_reads_them() {
     });
 }
 
-/// Files of the user's own: `make films FOLDER=path`.
+/// Checks your own files: `make films FOLDER=path`.
 #[test]
 #[ignore = "needs a folder in REELMESH_FILMS: make films FOLDER=path"]
 fn films_of_a_folder_are_rendered_as_ffmpeg_reads_them() {

@@ -1,10 +1,12 @@
-//! Films of random combinations of container, codec, rate, range, edit list, tracks and timecode.
+//! Generates test videos with random formats.
+//!
+//! They combine container, codec, rate, range, edit list, tracks and timecode.
 
 use std::fmt::Write as _;
 
 use super::sample::Film;
 
-/// A sequence of numbers that follows from its seed (splitmix64).
+/// A seeded pseudo-random number generator (splitmix64).
 struct Dice(u64);
 
 impl Dice {
@@ -54,7 +56,7 @@ const VP9: VideoEncoder = (
 const FFV1: VideoEncoder = ("-c:v ffv1 -pix_fmt yuv444p", false);
 const HUFFYUV: VideoEncoder = ("-c:v huffyuv -pix_fmt yuv422p", false);
 
-/// Ending, video encoders, audio encoders, and whether it keeps a timecode.
+/// File extension, video encoders, audio encoders, and whether it stores a timecode.
 type Container = (
     &'static str,
     &'static [VideoEncoder],
@@ -98,7 +100,7 @@ const CONTAINERS: [Container; 6] = [
     ("mxf", &[MPEG2, DNXHR], &["pcm_s16le", "pcm_s24le"], true),
 ];
 
-/// Rates that every one of these codecs has.
+/// Frame rates that all of these codecs support.
 const RATES: [(u32, u32); 8] = [
     (24000, 1001),
     (24, 1),
@@ -110,7 +112,7 @@ const RATES: [(u32, u32); 8] = [
     (60, 1),
 ];
 
-/// The film of `seed`.
+/// The test video for `seed`.
 pub(super) fn film(seed: u64) -> Film {
     let mut dice = Dice(seed);
     let (ending, encoders, audio, keeps_timecode) = dice.pick(&CONTAINERS);
@@ -167,7 +169,7 @@ pub(super) fn film(seed: u64) -> Film {
     if is_trimmed {
         // Between keyframes, at a whole frame: phones and QuickTime write such an edit list.
         let start = 1 + dice.below(60);
-        // A few frames more behind the end.
+        // A few extra frames after the end.
         let length = start + frames + 8;
         let _ = write!(
             make,

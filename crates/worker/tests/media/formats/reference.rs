@@ -1,5 +1,7 @@
-//! Reads films with ffmpeg, which decodes everything that is to be compared in one process: to start
-//! it takes longer than to decode a short film.
+//! Decodes reference frames and audio with ffmpeg.
+//!
+//! All files are decoded in one process, because starting ffmpeg takes longer than decoding a short
+//! video.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -7,15 +9,15 @@ use std::process::Command;
 
 use serde_json::Value;
 
-/// Size of the grid on which pictures are compared.
+/// Size of the grid on which frames are compared.
 pub(super) const GRID: (usize, usize) = (32, 18);
-/// Samples per second for comparing sound.
+/// Sample rate for comparing audio.
 pub(super) const SAMPLE_RATE: usize = 48_000;
 
-/// Mean red, green and blue in each field of the grid.
+/// Mean red, green and blue in each cell of the grid.
 pub(super) type Picture = Vec<u8>;
 
-/// What to decode of a file.
+/// The streams of a file to decode.
 #[derive(Debug, Clone)]
 pub(super) struct Streams {
     path: PathBuf,
@@ -23,13 +25,14 @@ pub(super) struct Streams {
     video: Option<(String, String)>,
     /// Numbers of audio streams.
     sounds: Vec<usize>,
-    /// Numbers of audio streams without a packet, with which ffmpeg would decode nothing at all.
+    /// Numbers of audio streams without packets. Mapping one would make ffmpeg decode nothing at
+    /// all.
     silent: Vec<usize>,
-    /// Samples in front of the first frame.
+    /// Audio samples before the first video frame.
     skipped: usize,
 }
 
-/// What ffmpeg has decoded of a file.
+/// ffmpeg's decoded output for a file.
 #[derive(Debug, Default)]
 pub(super) struct Decoded {
     /// All frames, upright.
@@ -39,8 +42,8 @@ pub(super) struct Decoded {
 }
 
 impl Streams {
-    /// The film that players show in a source, and the audio streams `sounds`. The film is decoded in
-    /// any case: without it, ffmpeg would count from the start of the sound.
+    /// Selects the video stream that players show, and the audio streams `sounds`. The video is
+    /// always decoded, because ffmpeg would otherwise count time from the start of the audio.
     pub(super) fn of_source(path: &Path, sounds: Vec<usize>) -> Result<Self, String> {
         let probe = Probe::of(path)?;
         let video = probe.video().ok_or("ffprobe finds no video")?;
@@ -128,8 +131,8 @@ pub(super) fn decode(files: &[Streams]) -> Result<Vec<Decoded>, String> {
     decoded.collect()
 }
 
-/// The filter option for the matrix of `video`, a stream of `path`; empty where ffmpeg takes the
-/// right one. It takes BT.601 for all sizes where a file says nothing; players go by the size. RGB
+/// The filter option for the matrix of `video`, a stream of `path`; empty if ffmpeg picks the right
+/// one. For untagged files ffmpeg always assumes BT.601, whereas players choose by frame size. RGB
 /// has no matrix.
 fn matrix(path: &Path, video: &Value) -> Result<String, String> {
     let side = |name: &str| video[name].as_u64().unwrap_or(0);
@@ -142,8 +145,8 @@ fn matrix(path: &Path, video: &Value) -> Result<String, String> {
     if is_rgb || is_known(video["color_space"].as_str().unwrap_or("unknown")) {
         return Ok(String::new());
     }
-    // The decoder of ProRes replaces what the container says by what the frames say, even if that
-    // is nothing. Players keep the container's.
+    // The ProRes decoder overrides the container's matrix with that of the frames, even if theirs
+    // is unspecified. Players keep the container's.
     let undecoded = Probe::with(path, &["-nofind_stream_info"])?;
     let number = &video["index"];
     let mut streams = undecoded.streams.iter();
@@ -159,7 +162,7 @@ fn matrix(path: &Path, video: &Value) -> Result<String, String> {
     Ok(format!(":in_color_matrix={matrix}"))
 }
 
-/// What `ffprobe` says about a file.
+/// The `ffprobe` output for a file.
 struct Probe {
     streams: Vec<Value>,
     format: Value,

@@ -1,25 +1,25 @@
-//! One film: a name, the command that makes it, and what must be found in it.
+//! A test video: its name, the command that generates it, and the expected probe result.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// One film.
+/// A test video.
 #[derive(Debug, Clone)]
 pub(crate) struct Film {
-    /// With the extension that users see.
+    /// File name, including the extension.
     pub(crate) name: String,
     /// Shell command that writes `$OUT`; see [`BRICKS`].
     pub(crate) make: String,
-    /// Facts that the probe must find, as `name=value` pairs; see [`super::facts`]. `refused=CODE` for a
-    /// film that must be refused.
+    /// Expected probe results as `name=value` pairs, or `refused=CODE` for a video that must be
+    /// rejected.
     pub(crate) expect: String,
-    /// Whether the film is part of every `make test`.
+    /// Whether the video is part of every `make test`.
     pub(crate) core: bool,
 }
 
-/// Words that the commands share: moving pictures, a white frame 50, a beep at the same time, and
-/// an encoder.
+/// Shell prelude shared by the commands: a moving pattern, a white flash at frame 50, a beep at the
+/// same time, and an encoder.
 const BRICKS: &str = r#"
 MOVING="-f lavfi -i testsrc2=s=640x360:r=25:d=4"
 FLASH="-f lavfi -i \"color=black:s=640x360:r=25:d=4,drawbox=c=white:t=fill:enable='eq(n,50)'\""

@@ -1,4 +1,4 @@
-//! Checks films in processes of their own, several at a time.
+//! Checks test videos in separate processes, several at a time.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -8,10 +8,10 @@ use std::time::{Duration, Instant};
 use super::check::check;
 use super::sample::Film;
 
-/// Longest check of one film.
+/// Time limit for checking one video.
 const TIMEOUT: Duration = Duration::from_mins(3);
 
-/// Checks one film in a process of its own, so that a crash or an endless loop is one complaint.
+/// Checks one video in a child process, so that a crash or a hang fails only that video.
 pub(super) fn check_apart(film: &Film) -> Vec<String> {
     let path = match film.file() {
         Ok(path) => path,
@@ -70,7 +70,7 @@ fn one_film() {
     }
 }
 
-/// Finds what is wrong with a film.
+/// Checks a video and returns its errors.
 pub(super) type Check = Box<dyn Fn() -> Vec<String> + Sync + Send>;
 
 /// Checks `films` on all cores, and prints a line for each.

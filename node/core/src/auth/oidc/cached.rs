@@ -1,4 +1,4 @@
-//! An answer of the provider that is used for an hour, and longer while there is no newer one.
+//! Caches a response from the identity provider for an hour, or longer if a refresh fails.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -8,10 +8,9 @@ use tracing::warn;
 
 use super::Error;
 
-/// How long an answer is used.
+/// Time to live of a cached response.
 const KNOWN_FOR: Duration = Duration::from_hours(1);
-/// Shortest time after an answer until the next request, however often something is asked that is not in
-/// it.
+/// Minimum time between refreshes caused by lookups that the cached response cannot satisfy.
 const EVERY: Duration = Duration::from_mins(1);
 /// Pause after a request that failed.
 const PAUSE: Duration = Duration::from_secs(10);
@@ -43,10 +42,12 @@ impl<T> Default for Known<T> {
 }
 
 impl<T> Known<T> {
-    /// The answer, read again if it is old or lacks what `is_enough` looks for.
+    /// Returns the cached response, refreshing it if it has expired or does not satisfy
+    /// `is_enough`.
     ///
     /// # Errors
-    /// It could not be read, and no older one is enough.
+    ///
+    /// The refresh failed, and no stale response satisfies `is_enough`.
     pub(super) async fn get(
         &self,
         is_enough: impl Fn(&T) -> bool,
@@ -58,7 +59,7 @@ impl<T> Known<T> {
         let _asking = if let Ok(asking) = self.asking.try_lock() {
             asking
         } else {
-            // Somebody asks already, and an older answer serves meanwhile.
+            // A refresh is already in flight, so serve the stale response.
             if let Some(old) = self.lock().old(&is_enough) {
                 return Ok(old);
             }
@@ -90,7 +91,7 @@ impl<T> Known<T> {
 }
 
 impl<T> State<T> {
-    /// What is known without a request; `None` if it is time for one.
+    /// The cached result; `None` if a refresh is due.
     fn known(&self, is_enough: &impl Fn(&T) -> bool) -> Option<Result<Arc<T>, Error>> {
         if let Some((answer, at)) = &self.answer {
             let life = if is_enough(answer) { KNOWN_FOR } else { EVERY };
@@ -102,7 +103,7 @@ impl<T> State<T> {
         (at.elapsed() < PAUSE).then(|| self.old(is_enough).ok_or_else(|| error.clone()))
     }
 
-    /// The last answer, whatever its age.
+    /// The last response regardless of its age, if it satisfies `is_enough`.
     fn old(&self, is_enough: &impl Fn(&T) -> bool) -> Option<Arc<T>> {
         let (answer, _) = self.answer.as_ref()?;
         is_enough(answer).then(|| Arc::clone(answer))
@@ -149,7 +150,7 @@ mod tests {
             got.await.map(|keys| keys.to_vec())
         };
         assert_eq!(ask(1, Ok(vec![1])).await, Ok(vec![1]));
-        // Nobody makes the node ask all the time by naming keys that do not exist.
+        // Unknown key ids must not trigger a request every time.
         assert_eq!(ask(2, Ok(vec![1, 2])).await, Ok(vec![1]));
         tokio::time::advance(EVERY).await;
         assert_eq!(ask(2, Err(lost())).await, Err(lost()));

@@ -1,5 +1,4 @@
-//! Signs people in with the directory of their company, by OpenID Connect: the authorisation code
-//! flow with PKCE (RFC 7636).
+//! Single sign-on with OpenID Connect: the authorisation code flow with PKCE (RFC 7636).
 
 mod cached;
 pub mod policy;
@@ -17,33 +16,34 @@ use reqwest::Url;
 use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
 
-/// Where the provider sends the browser back, if the pages are at `page`.
+/// The redirect URI for a web UI at the URL `page`.
 pub fn redirect_uri(page: &str) -> String {
     format!("{page}/api/v1/sign-in/oidc/callback")
 }
 
-/// A text as it stands in a form or a query.
+/// Percent-encodes `text` for a form or a query string.
 pub fn form_encoded(text: &str) -> String {
     let url = Url::parse_with_params("http://form/", [("", text)]);
     let query = url.ok().and_then(|url| url.query().map(str::to_owned));
     query.unwrap_or_default().trim_start_matches('=').to_owned()
 }
 
-/// What a browser keeps in a cookie until the provider sends it back, so that any node can go on.
+/// State of a sign-in. It is stored in a cookie until the provider redirects back, so that any node
+/// can complete the flow.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Flow {
-    /// Repeated by the provider in its answer.
+    /// Echoed by the provider in the callback.
     pub state: String,
     /// Repeated by the provider in the ID token.
     pub nonce: String,
-    /// Secret behind the PKCE challenge.
+    /// The PKCE code verifier.
     pub verifier: String,
     /// Where the browser goes after signing in.
     pub next: String,
-    /// Secret of the invitation whose person gets the account.
+    /// Secret of an invitation. The account is connected to the invited user.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub invitation: Option<String>,
-    /// Whether the person who is signed in gets the account.
+    /// Whether to connect the account to the user who is already signed in.
     #[serde(default)]
     pub connects: bool,
 }
@@ -76,13 +76,13 @@ impl Flow {
     }
 }
 
-/// What the directory says about a person.
+/// A user's account details from the identity provider.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Account {
     pub issuer: String,
     pub subject: String,
-    /// What the person signs in with here: the e-mail address, or else a user name.
-    /// `None` if the ID token has neither and the `UserInfo` endpoint failed.
+    /// The user's sign-in name here: the e-mail address, or else a user name. `None` if the ID
+    /// token has neither and the `UserInfo` endpoint failed.
     pub name: Option<String>,
     pub full_name: String,
     pub groups: Groups,
@@ -90,7 +90,7 @@ pub struct Account {
     pub session: Option<protocol::id::BlobHash>,
 }
 
-/// Who a logout token signs out.
+/// The user or session that a logout token signs out.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Logout {
     Subject(String),

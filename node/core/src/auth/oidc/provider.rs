@@ -1,4 +1,4 @@
-//! Talks to the provider: its description, its keys, and the exchange of a code for a token.
+//! Client for the identity provider: discovery, signing keys and the code exchange.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,14 +17,13 @@ use super::cached::Known;
 use super::token::{self, Expected, Jwk, Refusal};
 use super::{Account, Flow, Groups, form_encoded};
 
-/// Time limit for one answer of the provider.
+/// Timeout for one request to the provider.
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
-/// Largest answer in bytes.
+/// Maximum response size in bytes.
 const ANSWER_MAX_BYTES: usize = 1 << 20;
 /// Longest description of a failed connection in characters.
 const REASON_MAX_CHARS: usize = 300;
-/// Why the directory cannot sign somebody in. The text is a sentence for the person, without its full
-/// stop.
+/// Why single sign-on failed. The message is shown to the user and has no full stop.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     #[error("oidc.{key}: {problem}")]
@@ -37,7 +36,7 @@ pub enum Error {
     Token(#[from] Refusal),
 }
 
-/// The provider's description of itself (OpenID Connect Discovery 1.0, 3).
+/// The provider's metadata (OpenID Connect Discovery 1.0, 3).
 #[derive(Debug, Clone, Deserialize)]
 struct Description {
     issuer: String,
@@ -52,7 +51,7 @@ struct Description {
     token_endpoint_auth_methods_supported: Option<Vec<String>>,
 }
 
-/// The answer to a code (OpenID Connect Core 1.0, 3.1.3.3).
+/// The token response (OpenID Connect Core 1.0, 3.1.3.3).
 #[derive(Deserialize)]
 struct Tokens {
     id_token: String,
@@ -66,7 +65,7 @@ struct Keys {
     keys: Vec<Value>,
 }
 
-/// The company's directory; cheap to clone.
+/// Client for the identity provider; cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Provider {
     pub settings: Arc<Oidc>,
@@ -76,7 +75,7 @@ pub struct Provider {
 }
 
 impl Provider {
-    /// `None` if no directory is configured.
+    /// `None` if single sign-on is not configured.
     pub fn new(settings: Oidc) -> Option<Self> {
         settings.is_on().then(|| Self {
             settings: Arc::new(settings),
@@ -86,14 +85,16 @@ impl Provider {
         })
     }
 
-    /// Where the browser signs in. The provider sends it to `redirect_uri` then.
+    /// The authorisation URL at which the browser signs in. The provider then redirects to
+    /// `redirect_uri`.
     ///
     /// # Errors
-    /// The provider does not describe itself.
+    ///
+    /// Discovery failed.
     pub async fn address(&self, flow: &Flow, redirect_uri: &str) -> Result<String, Error> {
         let description = self.describe().await?;
         let mut scope = "openid profile email".to_owned();
-        // Some refuse a sign-in with a scope that they do not know.
+        // Some providers reject a sign-in with an unknown scope.
         for extra in ["groups", self.settings.groups_claim.as_str()] {
             let is_offered = description.scopes_supported.iter().any(|one| one == extra);
             if is_offered && !scope.split(' ').any(|one| one == extra) {
@@ -114,10 +115,11 @@ impl Provider {
         Ok(url.into())
     }
 
-    /// Exchanges the code that the browser brought for what the directory says about the person.
+    /// Exchanges the authorisation code for the user's account details.
     ///
     /// # Errors
-    /// The provider refuses, does not answer, or its token is not valid.
+    ///
+    /// The provider rejects the code or does not respond, or its token is invalid.
     pub async fn account(
         &self,
         flow: &Flow,
@@ -137,7 +139,7 @@ impl Provider {
                 let request = self.client().await?.get(address);
                 let found = answer::<Value>(request.bearer_auth(&tokens.access_token)).await;
                 let found = found.inspect_err(|error| warn!(%error, "the UserInfo request failed"));
-                // It could be that of somebody else (OpenID Connect Core 1.0, 5.3.2).
+                // The response could belong to another user (OpenID Connect Core 1.0, 5.3.2).
                 if found
                     .as_ref()
                     .is_ok_and(|found| found["sub"] != claims["sub"])
@@ -190,7 +192,7 @@ impl Provider {
             ("code_verifier", &flow.verifier),
         ];
         let methods = description.token_endpoint_auth_methods_supported.as_ref();
-        // Basic is what a provider supports that lists no methods.
+        // Basic authentication is the default if the provider lists no methods.
         let is_basic = methods.is_none_or(|all| all.iter().any(|one| one == "client_secret_basic"));
         let mut request = self.client().await?.post(&description.token_endpoint);
         match &secret {
@@ -209,18 +211,20 @@ impl Provider {
         answer(request).await
     }
 
-    /// The subject that the provider has signed out.
+    /// Verifies a logout token and returns the user or session that it signs out.
     ///
     /// # Errors
-    /// The token is not valid.
+    ///
+    /// The token is invalid.
     pub async fn signed_out(&self, text: &str, now: Timestamp) -> Result<super::Logout, Error> {
         let keys = self.keys(token::key_id(text)).await?;
         Ok(token::logout_token(text, &keys, self.expected(now))?)
     }
 
-    /// Tries each setting without signing anybody in, for `reelmesh doctor`.
+    /// Tests each setting without signing a user in, for `reelmesh doctor`.
     ///
     /// # Errors
+    ///
     /// Names the first setting that is wrong.
     pub async fn check(&self, redirect_uri: &str) -> Result<(), Error> {
         let wrong = |key: &'static str, problem: String| Error::Settings { key, problem };
@@ -235,7 +239,7 @@ impl Provider {
             let text = error.to_string();
             Error::Unreachable(text)
         })?;
-        // Nobody is signed in there, so the provider sends a known client back at once.
+        // There is no session at the provider, so it redirects back at once if it knows the client.
         let address = format!("{}&prompt=none", self.address(&flow, redirect_uri).await?);
         let asked = self.client().await?.get(address).send().await;
         let asked = asked.map_err(unreachable)?;
@@ -245,7 +249,7 @@ impl Provider {
             );
             return Err(wrong("client_id", problem));
         }
-        // A code that was never given out: only the client's secret decides how it is refused.
+        // Send an invalid code: the error shows whether the client secret was accepted.
         let exchanged = self
             .exchange(&description, &flow, "none", redirect_uri)
             .await;
@@ -318,7 +322,7 @@ impl Provider {
         let read = async || {
             let keys: Keys = answer(self.client().await?.get(&description.jwks_uri)).await?;
             let keys = keys.keys.into_iter();
-            // Keys of a kind that is not known here are for others.
+            // Ignore keys of unsupported types.
             Ok(keys
                 .filter_map(|key| serde_json::from_value(key).ok())
                 .collect())
@@ -330,8 +334,8 @@ impl Provider {
         self.keys.get(has_wanted, read).await
     }
 
-    /// Made at the first use, since it loads all certificates of the system. It follows no redirects, so
-    /// that only the configured provider and what it names is asked.
+    /// The HTTP client, created on first use because it loads all system certificates. It follows
+    /// no redirects, so it only contacts the configured provider and the endpoints in its metadata.
     async fn client(&self) -> Result<&Client, Error> {
         let make = || {
             drop(rustls::crypto::ring::default_provider().install_default());
@@ -348,14 +352,14 @@ impl Provider {
     }
 }
 
-/// Names the cause, such as a host name or a certificate, which reqwest leaves to the sources of its
-/// error.
+/// Converts the error with its source chain, where reqwest puts the cause, such as a DNS or
+/// certificate error.
 fn unreachable(error: reqwest::Error) -> Error {
     let causes = format!("{:#}", anyhow::Error::new(error.without_url()));
     Error::Unreachable(causes.chars().take(REASON_MAX_CHARS).collect())
 }
 
-/// Sends a request and reads the JSON answer, or the reason that the provider gives.
+/// Sends a request and parses the JSON response, or the provider's error.
 async fn answer<T: serde::de::DeserializeOwned>(
     request: reqwest::RequestBuilder,
 ) -> Result<T, Error> {
@@ -385,7 +389,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_lost_connection_names_its_cause() {
-        // A port that nobody else gets, and that answers nothing.
+        // Bind without listening, which reserves the port and refuses connections.
         let held = tokio::net::TcpSocket::new_v4().unwrap();
         held.bind("127.0.0.1:0".parse().unwrap()).unwrap();
         let settings = Oidc {

@@ -1,5 +1,6 @@
-//! Pure: verifies ID tokens (OpenID Connect Core 1.0, 3.1.3.7) and log-out tokens (Back-Channel
-//! Logout 1.0, 2.6), and reads what they say.
+//! Pure: verifies ID tokens and logout tokens, and reads their claims.
+//!
+//! See OpenID Connect Core 1.0, 3.1.3.7, and Back-Channel Logout 1.0, 2.6.
 
 #![deny(
     clippy::disallowed_methods,
@@ -17,7 +18,7 @@ use serde_json::Value;
 use super::Logout;
 use super::{Account, Groups};
 
-/// Difference between the clocks of the provider and of this cluster.
+/// Allowed clock skew between the provider and this cluster.
 const SKEW_S: i64 = 60;
 /// A token that was issued longer ago belongs to another sign-in.
 const AGE_MAX_S: i64 = 600;
@@ -85,7 +86,7 @@ impl Jwk {
     }
 }
 
-/// What a token must say.
+/// The values that a token's claims are checked against.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Expected<'a> {
     pub issuer: &'a str,
@@ -203,7 +204,7 @@ fn check_signature(key: &Jwk, alg: &str, signed: &[u8], found: &[u8]) -> Result<
         "ES256" => ("EC", "P-256", &signature::ECDSA_P256_SHA256_FIXED),
         "ES384" => ("EC", "P-384", &signature::ECDSA_P384_SHA384_FIXED),
         "EdDSA" => ("OKP", "Ed25519", &signature::ED25519),
-        // `none` above all.
+        // Most importantly, this rejects `none`.
         _ => return Err(Refusal::Algorithm),
     };
     if key.kty != kind || key.crv != curve {
@@ -225,7 +226,7 @@ fn subject(claims: &Value) -> Result<&str, Refusal> {
     subject.ok_or(Refusal::Subject)
 }
 
-/// Claims of an ID token that answers the sign-in with `nonce`.
+/// Verifies the ID token for the sign-in with `nonce`, and returns its claims.
 pub(super) fn id_token(
     token: &str,
     keys: &[Jwk],
@@ -265,8 +266,8 @@ fn session(claims: &Value) -> Option<protocol::id::BlobHash> {
     Some(protocol::id::BlobHash::of(sid.as_bytes()))
 }
 
-/// What the claims of the ID token say, or else those of the user info endpoint: providers are free to
-/// answer in either. `info` is `None` if that endpoint failed.
+/// Builds the account from the ID token's claims, falling back to the `UserInfo` response, because
+/// providers can use either. `info` is `None` if that endpoint failed.
 pub(super) fn account(claims: &Value, info: Option<&Value>, groups_claim: &str) -> Account {
     let is_complete = info.is_some();
     let info = info.unwrap_or(&Value::Null);

@@ -1,4 +1,4 @@
-//! Films that are special by their sound.
+//! Test videos with unusual audio.
 
 use super::Row;
 

@@ -1,4 +1,4 @@
-//! Films that are special by their container and what it says about its tracks.
+//! Test videos with unusual containers or track metadata.
 
 use super::Row;
 
@@ -103,7 +103,7 @@ pub(super) const EDITS: &[Row] = &[
         "frames=100",
     ),
     (
-        // The first block in the file is a frame that is shown later than the sound begins.
+        // The first block in the file is a frame that is shown after the audio starts.
         true,
         "sound-before-pictures.mkv",
         "out -f lavfi -i testsrc2=s=640x360:r=10:d=4 -itsoffset -0.15 $BEEP $AVC -bf 2 -c:a pcm_s16le",

@@ -1,6 +1,7 @@
-//! The table of films: a name, the command that makes it, and the facts that the probe must find.
+//! The table of test videos: name, generating command and expected probe result.
 //!
-//! `out` runs ffmpeg with these arguments and writes the film; `ff` names its own output.
+//! `out` runs ffmpeg with the given arguments and writes the video. `ff` takes an explicit output
+//! file.
 
 mod audio;
 mod containers;
@@ -11,7 +12,7 @@ use self::containers::{CONTAINERS, EDITS, RECORDINGS, TIMECODES, TRACKS};
 use self::video::{CODECS, COLOURS, RATES, SHAPES};
 use super::sample::Film;
 
-/// Every film, grouped by what is special about it.
+/// All test videos, grouped by the feature they cover.
 pub(crate) fn films() -> Vec<Film> {
     let groups: [&[Row]; 10] = [
         COLOURS, TRACKS, EDITS, TIMECODES, RECORDINGS, SOUNDS, CODECS, CONTAINERS, RATES, SHAPES,

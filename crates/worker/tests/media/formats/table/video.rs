@@ -1,4 +1,4 @@
-//! Films that are special by their colours, codecs, frame rates or shapes.
+//! Test videos with unusual colours, codecs, frame rates or geometry.
 
 use super::Row;
 
@@ -96,7 +96,7 @@ pub(super) const COLOURS: &[Row] = &[
     (
         false,
         "gray.mp4",
-        // ffmpeg takes the range of grey for full.
+        // ffmpeg assumes full range for greyscale.
         "out $MOVING -c:v libx264 -pix_fmt gray",
         "frames=100 pictures_of=none",
     ),
