@@ -61,10 +61,11 @@ impl FromStr for Secret {
     }
 }
 
-/// Characters of the hash that the terminal and the page both show.
+/// Length of the confirmation code, a prefix of the hash that both the CLI and the browser show.
 const CODE_CHARS: usize = 8;
 
-/// Shown in the terminal and on the page, so that people see whether they belong together.
+/// The confirmation code. The CLI and the browser both show it, so that the user can check that
+/// they match.
 pub fn device_code(key: &BlobHash) -> String {
     let text: String = key.to_string().chars().take(CODE_CHARS).collect();
     let (one, other) = text.split_at(text.len() / 2);

@@ -40,12 +40,12 @@ pub(crate) enum Command {
     /// Check or clean up the origin, the store of all rendered files.
     #[command(subcommand)]
     Origin(origin::Origin),
-    /// Check that this machine has everything a node needs, and say how to fix each failure.
+    /// Check that this machine has everything a node needs, and explain how to fix each failure.
     Doctor(doctor::Args),
     /// Media worker: reads one job from standard input. Started by the node, not by hand.
     #[command(name = "__worker", hide = true)]
     Worker(worker::Args),
-    /// Writes a short test reel, for `make run`.
+    /// Writes a short test video, for `make run`.
     #[command(name = "__reel", hide = true)]
     Reel(worker::ReelArgs),
 }

@@ -82,21 +82,21 @@ pub struct LogLine {
     pub text: String,
 }
 
-/// What to render again.
+/// Options for re-rendering a video.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(default, deny_unknown_fields)]
 pub struct RenderAgain {
-    /// Only render what is missing from the origin: renditions, files of subclips, edit proxies.
-    /// Otherwise the renditions are rendered in any case, and nothing else.
+    /// Only render the renditions, subclip files and edit proxies that are missing from the origin.
+    /// Otherwise, the renditions are always re-rendered, and nothing else is.
     pub missing: bool,
 }
 
-/// What will be rendered again.
+/// The items that were queued for re-rendering.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct RenderedAgain {
-    /// Whether the renditions for playback are rendered.
+    /// Whether the playback renditions are re-rendered.
     pub renditions: bool,
     /// Number of subclip files.
     pub clips: u32,

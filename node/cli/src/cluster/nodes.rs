@@ -226,7 +226,7 @@ fn row(node: &Node) -> [String; 11] {
     ]
 }
 
-/// What a user should know about the level of the cluster; empty if it is the newest.
+/// Describes a pending raise of the format level for the user; empty if the level is the newest.
 pub fn describe_level(level: &ClusterLevel, now: Timestamp) -> String {
     let Some(next) = level.next else {
         return String::new();
