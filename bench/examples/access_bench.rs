@@ -14,7 +14,7 @@ use axum::Router;
 use catalog::Command;
 use catalog::access::api_token::{AccessCommand, CreateApiToken, Scope};
 use catalog::access::caller::Caller;
-use catalog::access::users::{CreatePerson, CreateProject, PeopleCommand};
+use catalog::access::users::{CreateProject, CreateUser, UserCommand};
 use catalog::command::CompleteUpload;
 use catalog::upload::OpenUpload;
 use coordinator::raft::Handle;
@@ -63,7 +63,7 @@ fn secret(projects: u64) -> Secret {
 
 async fn fill(catalog: &Handle, videos: u64, sizes: &[u64]) -> anyhow::Result<()> {
     let people = |command| Command::People(Only(command));
-    let admin = PeopleCommand::CreatePerson(CreatePerson {
+    let admin = UserCommand::CreateUser(CreateUser {
         person: PersonId::derived(Timestamp::from_millis(1), 1, 0),
         name: "admin".to_owned(),
         full_name: String::new(),
@@ -72,7 +72,7 @@ async fn fill(catalog: &Handle, videos: u64, sizes: &[u64]) -> anyhow::Result<()
     });
     catalog.propose(Caller::Node, people(admin)).await?;
     for number in 0..PROJECTS {
-        let create = PeopleCommand::CreateProject(CreateProject {
+        let create = UserCommand::CreateProject(CreateProject {
             project: project(number),
             name: format!("Film {number}"),
         });

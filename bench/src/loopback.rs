@@ -23,8 +23,8 @@ const BARE_SECONDS: u64 = 4;
 const WARM_MAX: usize = 8 << 30;
 
 /// Number of concurrent uploads, and the size of each.
-const CROWD: u64 = 200;
-const CROWD_BYTES: u64 = 12 << 20;
+const CONCURRENT_UPLOADS: u64 = 200;
+const CONCURRENT_UPLOAD_BYTES: u64 = 12 << 20;
 
 /// Benchmarks `program` with a typical Internet datagram size and with the largest that it
 /// supports.
@@ -113,9 +113,9 @@ pub(crate) fn measure(program: &Path, keys: &Path) -> anyhow::Result<()> {
 fn crowd(node: &Node, work: &Path) -> anyhow::Result<()> {
     let before = node.memory("VmRSS")?;
     let mut clients = Vec::new();
-    for number in 0..CROWD {
+    for number in 0..CONCURRENT_UPLOADS {
         let path = work.join(format!("crowd-{number}.bin"));
-        noise(&path, CROWD_BYTES)?;
+        noise(&path, CONCURRENT_UPLOAD_BYTES)?;
         clients.push((node.command(&path).spawn()?, path));
     }
     let mut arrived = 0;
@@ -131,8 +131,8 @@ fn crowd(node: &Node, work: &Path) -> anyhow::Result<()> {
         }
     }
     println!(
-        "{CROWD} uploads of {} MiB at once: {arrived} arrived; the node had {before} MB of memory before and {most} MB at most",
-        CROWD_BYTES >> 20
+        "{CONCURRENT_UPLOADS} uploads of {} MiB at once: {arrived} arrived; the node had {before} MB of memory before and {most} MB at most",
+        CONCURRENT_UPLOAD_BYTES >> 20
     );
     Ok(())
 }

@@ -20,7 +20,7 @@ pub struct ReadRange {
 /// The response to a [`ReadRange`]. `Found` is followed by the data, and then the stream ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
-pub enum Have {
+pub enum RangeResponse {
     Missing = 0,
     Found {
         /// Size of the whole file.

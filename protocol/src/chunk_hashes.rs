@@ -51,7 +51,7 @@ impl ChunkHashes {
     }
 
     /// Verifies that `bytes` is exactly the content of chunk `index`.
-    pub fn prove(&self, index: u32, bytes: &[u8]) -> bool {
+    pub fn verify_chunk(&self, index: u32, bytes: &[u8]) -> bool {
         index < self.layout.chunks()
             && bytes.len() == self.layout.length(index) as usize
             && self.is(index, &ChunkHash::of(self.layout, index, bytes))
@@ -98,11 +98,13 @@ mod tests {
             let hashes = (0..).zip(bytes.chunks(chunk)).map(hash).collect();
             let list = ChunkHashes::new(&blob, size as u64, hashes).expect("they lead to it");
             for (index, part) in (0..).zip(bytes.chunks(chunk)) {
-                assert!(list.prove(index, part));
-                assert!(!list.prove(index, &part[1..]) && !list.prove(index + 1, part));
+                assert!(list.verify_chunk(index, part));
+                assert!(
+                    !list.verify_chunk(index, &part[1..]) && !list.verify_chunk(index + 1, part)
+                );
                 let mut other = part.to_vec();
                 other[part.len() / 2] ^= 1;
-                assert!(!list.prove(index, &other));
+                assert!(!list.verify_chunk(index, &other));
             }
             let text = list.encode();
             assert_eq!(text.len() as u64, ChunkHashes::encoded_bytes(layout));

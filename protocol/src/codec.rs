@@ -1,6 +1,6 @@
 //! Pure: the binary encoding of all records.
 //!
-//! An encoded record is one byte with its format [`Level`], followed by the value in bincode.
+//! An encoded record is one byte with its format [`FormatLevel`], followed by the value in bincode.
 //! bincode stores no field names, so this byte decides which fields are read. Decoding is bounded:
 //! a malicious length can't cause a large allocation or a panic, and trailing bytes are an error.
 
@@ -8,7 +8,7 @@ use bincode::config::{Configuration, Limit, LittleEndian, Varint};
 use bincode::error::DecodeError;
 use bincode::{Decode, Encode};
 
-use crate::cluster::format_level::{Level, Scope, within};
+use crate::cluster::format_level::{FormatLevel, Scope, within};
 
 /// Maximum size of an encoded record in bytes, including the format level byte.
 pub const RECORD_MAX: usize = 1 << 20;
@@ -21,11 +21,11 @@ pub enum Error {
     /// A newer version of Reelmesh wrote the record.
     #[error(
         "the record is of level {found}, and this program supports levels up to {}; install the version that wrote it, or a newer one",
-        Level::NEWEST
+        FormatLevel::NEWEST
     )]
-    Newer { found: Level },
+    Newer { found: FormatLevel },
     #[error("this needs level {needed}, which the cluster reaches when all nodes support it")]
-    NeedsLevel { needed: Level },
+    NeedsLevel { needed: FormatLevel },
     #[error("the record has {size} bytes, but at most {max} are allowed")]
     TooLarge { size: usize, max: usize },
     #[error("the record is damaged: {0}")]
@@ -48,14 +48,14 @@ const fn config<const MAX: usize>() -> Bounded<MAX> {
 /// [`Error::TooLarge`] if the record would exceed [`RECORD_MAX`]; [`Error::NeedsLevel`] if the
 /// value needs a newer format level.
 pub fn encode<T: Encode>(value: &T) -> Result<Vec<u8>, Error> {
-    encode_at(Level::FIRST, value)
+    encode_at(FormatLevel::FIRST, value)
 }
 
 /// Encodes `value` at format level `level`.
 ///
 /// # Errors
 /// Same as [`encode`].
-pub fn encode_at<T: Encode>(level: Level, value: &T) -> Result<Vec<u8>, Error> {
+pub fn encode_at<T: Encode>(level: FormatLevel, value: &T) -> Result<Vec<u8>, Error> {
     encode_in::<RECORD_MAX, T>(level, false, value)
 }
 
@@ -64,7 +64,7 @@ pub fn encode_at<T: Encode>(level: Level, value: &T) -> Result<Vec<u8>, Error> {
 ///
 /// # Errors
 /// Same as [`encode`]. A newer enum variant can't be dropped, so it is an error.
-pub fn encode_reduced<T: Encode>(level: Level, value: &T) -> Result<Vec<u8>, Error> {
+pub fn encode_reduced<T: Encode>(level: FormatLevel, value: &T) -> Result<Vec<u8>, Error> {
     encode_in::<RECORD_MAX, T>(level, true, value)
 }
 
@@ -74,18 +74,18 @@ pub fn encode_reduced<T: Encode>(level: Level, value: &T) -> Result<Vec<u8>, Err
 /// # Errors
 /// Same as [`encode`].
 pub fn encode_up_to<const MAX: usize, T: Encode>(value: &T) -> Result<Vec<u8>, Error> {
-    encode_in::<MAX, T>(Level::NEWEST, false, value)
+    encode_in::<MAX, T>(FormatLevel::NEWEST, false, value)
 }
 
 fn encode_in<const MAX: usize, T: Encode>(
-    level: Level,
-    reduces: bool,
+    level: FormatLevel,
+    drops_newer_fields: bool,
     value: &T,
 ) -> Result<Vec<u8>, Error> {
     let mut bytes = vec![level.number()];
     let scope = Scope {
         level,
-        reduces,
+        drops_newer_fields,
         needed: None,
     };
     let (written, scope) = within(scope, || {
@@ -100,8 +100,8 @@ fn encode_in<const MAX: usize, T: Encode>(
 }
 
 /// The format level of an encoded record; `None` if `bytes` is empty.
-pub fn level_of(bytes: &[u8]) -> Option<Level> {
-    bytes.first().copied().map(Level::new)
+pub fn level_of(bytes: &[u8]) -> Option<FormatLevel> {
+    bytes.first().copied().map(FormatLevel::new)
 }
 
 /// Decodes a value, consuming all of `bytes`.
@@ -119,16 +119,16 @@ pub fn decode<T: Decode<()>>(bytes: &[u8]) -> Result<T, Error> {
 pub fn decode_up_to<const MAX: usize, T: Decode<()>>(bytes: &[u8]) -> Result<T, Error> {
     check_size::<MAX>(bytes)?;
     let (&level, body) = bytes.split_first().ok_or(Error::Empty)?;
-    let level = Level::new(level);
-    if level > Level::NEWEST {
+    let level = FormatLevel::new(level);
+    if level > FormatLevel::NEWEST {
         return Err(Error::Newer { found: level });
     }
-    if level < Level::FIRST {
+    if level < FormatLevel::FIRST {
         return Err(DecodeError::Other("no record has level 0").into());
     }
     let scope = Scope {
         level,
-        reduces: false,
+        drops_newer_fields: false,
         needed: None,
     };
     let (decoded, _) = within(scope, || bincode::decode_from_slice(body, config::<MAX>()));
@@ -173,7 +173,7 @@ mod tests {
         bytes[0] = 9;
         assert!(matches!(
             decode::<Progress>(&bytes),
-            Err(Error::Newer { found }) if found == Level::new(9)
+            Err(Error::Newer { found }) if found == FormatLevel::new(9)
         ));
         assert!(matches!(decode::<Progress>(&[]), Err(Error::Empty)));
     }

@@ -5,7 +5,7 @@
 
 use bincode::{Decode, Encode};
 
-use crate::cluster::format_level::Level;
+use crate::cluster::format_level::FormatLevel;
 use crate::codec;
 
 /// Size of the length prefix in bytes.
@@ -28,7 +28,7 @@ pub enum Error {
 ///
 /// # Errors
 /// The record is larger than [`BODY_MAX`], or contains an enum variant newer than `level`.
-pub fn encode<T: Encode>(level: Level, value: &T) -> Result<Vec<u8>, Error> {
+pub fn encode<T: Encode>(level: FormatLevel, value: &T) -> Result<Vec<u8>, Error> {
     let record = codec::encode_reduced(level, value)?;
     let size = u32::try_from(record.len()).map_err(|_| Error::TooLarge {
         size: record.len(),
@@ -69,7 +69,7 @@ mod tests {
     #[test]
     fn values_round_trip() {
         let progress = Progress { done: 1, total: 2 };
-        let frame = encode(Level::FIRST, &progress).expect("small");
+        let frame = encode(FormatLevel::FIRST, &progress).expect("small");
         let (header, body) = frame.split_first_chunk::<HEADER>().expect("has a header");
         assert_eq!(body_len(*header, 64).expect("fits"), body.len());
         assert_eq!(decode_body::<Progress>(body).expect("whole"), progress);

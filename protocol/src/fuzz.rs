@@ -1,7 +1,7 @@
 //! Tests every decoder with random data.
 //!
 //! A decoder must return a value that survives a round trip, or an error.
-//! `PROPTEST_CASES` sets the number of cases; `make fuzz` runs many.
+//! `PROPTEST_CASES` sets the number of cases; `make long-test ONLY=fuzz` runs many.
 
 use bincode::{Decode, Encode};
 use proptest::prelude::*;
@@ -138,7 +138,7 @@ fn samples() -> Vec<Vec<u8>> {
             levels: Since::default(),
         }),
         record(&join::Answer::Refused("no".to_owned())),
-        record(&node_status::Vitals {
+        record(&node_status::StatusReport {
             node: NodeId(1),
             at: Timestamp::from_millis(1),
             cpu_permille: 500,
@@ -170,7 +170,7 @@ proptest! {
         check_round_trip::<join::Token>(&bytes);
         check_round_trip::<blob::ReadRange>(&bytes);
         check_round_trip::<raft::Request>(&bytes);
-        check_round_trip::<node_status::Vitals>(&bytes);
+        check_round_trip::<node_status::StatusReport>(&bytes);
     }
 
     #[test]

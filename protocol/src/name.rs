@@ -57,7 +57,7 @@ pub fn folded(name: &str) -> String {
 }
 
 /// Normalises text for searching: applies [`folded`] and removes accents.
-pub fn searched(text: &str) -> String {
+pub fn fold_for_search(text: &str) -> String {
     let folded = folded(text);
     match without_accents(&folded) {
         Cow::Borrowed(_) => folded,
@@ -138,8 +138,8 @@ mod tests {
             ("한국", "한국"),
             ("A001", "a001"),
         ] {
-            assert_eq!(searched(text), found);
-            assert_eq!(searched(&text.nfd().collect::<String>()), found);
+            assert_eq!(fold_for_search(text), found);
+            assert_eq!(fold_for_search(&text.nfd().collect::<String>()), found);
         }
     }
 

@@ -72,15 +72,15 @@ pub enum Concern {
 /// The string is not the name of a role.
 #[derive(Debug, thiserror::Error)]
 #[error("the levels are viewer, reviewer, editor and manager")]
-pub struct UnknownLevel;
+pub struct UnknownRole;
 
 impl FromStr for AccessLevel {
-    type Err = UnknownLevel;
+    type Err = UnknownRole;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let mut levels = Self::ALL.into_iter();
         levels
             .find(|level| level.as_str() == text)
-            .ok_or(UnknownLevel)
+            .ok_or(UnknownRole)
     }
 }

@@ -59,7 +59,7 @@ impl std::fmt::Display for Mode {
 ///
 /// # Errors
 /// The reason why they can't, as a clause to embed in a sentence.
-pub fn joins(video: &VideoTrack) -> Result<(), &'static str> {
+pub fn check_smart_render(video: &VideoTrack) -> Result<(), &'static str> {
     if video.codec != "h264" {
         return Err("only H.264 can be copied in part");
     }
@@ -84,10 +84,10 @@ pub fn joins(video: &VideoTrack) -> Result<(), &'static str> {
 impl Mode {
     /// Returns a sentence that describes how this mode renders a subclip of `video`.
     pub fn told(self, video: &VideoTrack) -> String {
-        if video.codec == VideoTrack::PLAIN {
+        if video.codec == VideoTrack::PLACEHOLDER_CODEC {
             return "The sound is written to a WAV file, sample by sample.".to_owned();
         }
-        match (self, joins(video)) {
+        match (self, check_smart_render(video)) {
             (Self::Instant, _) => {
                 "The video is copied; an edit list hides the frames before the in point.".to_owned()
             }

@@ -1,7 +1,7 @@
 //! Pure: the protocol between a node and the sandboxed worker process that decodes media.
 //!
 //! The node writes one [`Request`] to the worker's standard input and closes it. If parts of the
-//! input file are still missing on the node, it instead follows the request with [`Here`], and then
+//! input file are still missing on the node, it instead follows the request with [`AvailableChunks`], and then
 //! with the number of each chunk that arrives.
 //!
 //! The worker writes [`Event`]s to its standard output, ending with [`Event::Done`] or
@@ -44,7 +44,7 @@ pub struct Request {
 
 /// The chunks of the input that are on disk, as ranges of chunk numbers. A chunk has
 /// [`crate::upload::CHUNK_SIZE`] bytes.
-pub type Here = Vec<Range<u32>>;
+pub type AvailableChunks = Vec<Range<u32>>;
 
 /// The work to do. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
@@ -70,7 +70,7 @@ pub enum Task {
     /// Computes a perceptual signature of every frame. `input` is part of a rendition (an init
     /// segment followed by media segments); `output` is not used.
     Signatures = 8,
-    /// Decodes audio to 16-bit mono PCM at [`SOUND_RATE`] Hz, and writes it to [`SOUND_FILE`].
+    /// Decodes audio to 16-bit mono PCM at [`PCM_SAMPLE_RATE`] Hz, and writes it to [`PCM_FILE`].
     /// `input` contains segments of an audio rendition.
     Sound = 9,
 }
@@ -95,15 +95,15 @@ impl Task {
 }
 
 /// The output file of [`Task::Sound`], with 16-bit little-endian samples.
-pub const SOUND_FILE: &str = "sound.pcm";
-pub const SOUND_RATE: u32 = 16_000;
+pub const PCM_FILE: &str = "sound.pcm";
+pub const PCM_SAMPLE_RATE: u32 = 16_000;
 
 /// File name suffix of a track's progress file, which is appended to the track's name.
 ///
 /// The file lists the segments written so far, as a [`crate::manifest::Track`] in JSON. It allows
 /// playback before the job is done, for the audio of an input that is still uploading and for a
 /// video that is rendered in one piece.
-pub const SO_FAR: &str = ".so-far.json";
+pub const PROGRESS_FILE_SUFFIX: &str = ".so-far.json";
 
 /// Encoder types: the H.264 encoders, best first, and then the AV1 encoder. Append only.
 #[derive(
@@ -236,7 +236,7 @@ pub struct Cells {
 pub struct AudioTask {
     pub probe: Probe,
     /// Audio renditions to encode; players select the first one by default.
-    pub outputs: Vec<SoundOutput>,
+    pub outputs: Vec<AudioOutput>,
     /// Bit rate of each rendition in kbit/s.
     pub kbps: u32,
     /// Duration of a full video segment in nanoseconds. Audio is cut at the nearest AAC frame.
@@ -267,7 +267,7 @@ impl AudioTask {
 
 /// One audio rendition, in stereo.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-pub struct SoundOutput {
+pub struct AudioOutput {
     /// Such as `audio`; also the name of its folder.
     pub name: String,
     /// Display name.
@@ -498,7 +498,7 @@ mod tests {
     }
 
     #[test]
-    fn news_reach_the_worker_at_every_level_of_the_cluster() {
+    fn new_fields_reach_the_worker_at_every_format_level() {
         let news = Since::<2, u8>(7);
         let bytes = frame(&news).expect("small");
         assert_eq!(

@@ -21,7 +21,7 @@ use protocol::id::NodeId;
 use tokio::sync::{mpsc, oneshot};
 use transport::{Pool, Threads, endpoint};
 
-use crate::stats::Figure;
+use crate::stats::Measurement;
 use crate::{member, story};
 
 pub(crate) const NAME: &str = "client";
@@ -39,23 +39,23 @@ enum Proposed {
     },
 }
 
-type Wish = (Request, oneshot::Sender<()>);
+type PendingWrite = (Request, oneshot::Sender<()>);
 
 /// Sends queued writes to the leader, one batch at a time.
-struct Way {
+struct Batcher {
     network: cluster::Client,
     leader: Peer,
 }
 
-impl Way {
-    async fn run(self, mut wishes: mpsc::Receiver<Wish>) -> anyhow::Result<()> {
+impl Batcher {
+    async fn run(self, mut writes: mpsc::Receiver<PendingWrite>) -> anyhow::Result<()> {
         let (mut waiting, mut expected) = (VecDeque::new(), 0);
-        while let Some(first) = wishes.recv().await {
+        while let Some(first) = writes.recv().await {
             waiting.push_back(first);
-            gather(&mut wishes, &mut waiting, expected).await;
+            gather(&mut writes, &mut waiting, expected).await;
             let (requests, told): (Vec<_>, Vec<_>) = waiting.drain(..).unzip();
             self.ask(&requests).await?;
-            expected = requests.len() + wishes.len();
+            expected = requests.len() + writes.len();
             for told in told {
                 told.send(()).ok().context("a client went away")?;
             }
@@ -91,14 +91,14 @@ pub(crate) async fn run(dir: &Path, leader: &str) -> anyhow::Result<()> {
     let endpoint = endpoint::bind_on(&threads, "127.0.0.1:0".parse()?, tls, secret)?;
     let pool = Pool::new(endpoint, identity.peer_config(RAFT.names())?)?;
     let (network, _trouble) = cluster::Client::new(pool, identity.cluster());
-    let way = Way {
+    let way = Batcher {
         network,
         leader: Peer {
             node: NodeId(1),
             address: leader.to_owned(),
         },
     };
-    let (wishes, queue) = mpsc::channel(QUEUE);
+    let (writes, queue) = mpsc::channel(QUEUE);
     let way = threads.handle().spawn(way.run(queue));
     member::say("ready");
     let mut orders = member::orders();
@@ -116,19 +116,19 @@ pub(crate) async fn run(dir: &Path, leader: &str) -> anyhow::Result<()> {
             session += 1;
             let took = threads
                 .handle()
-                .spawn(load(wishes.clone(), clients, run, session));
-            figure = Some(Figure::of(took.await??, run)?);
+                .spawn(load(writes.clone(), clients, run, session));
+            figure = Some(Measurement::of(took.await??, run)?);
         }
         member::say(&figure.context("measured")?.to_string());
     }
-    drop(wishes);
+    drop(writes);
     way.await?
 }
 
 /// Runs `clients` clients for the duration `run`, each editing its comment in a closed loop with
 /// its own session. Returns the latency of each write.
 async fn load(
-    wishes: mpsc::Sender<Wish>,
+    writes: mpsc::Sender<PendingWrite>,
     clients: u64,
     run: Duration,
     session: u64,
@@ -136,7 +136,7 @@ async fn load(
     let end = Instant::now() + run;
     let mut tasks = Vec::new();
     for client in 0..clients {
-        let wishes = wishes.clone();
+        let writes = writes.clone();
         let session = SessionId {
             node: NodeId(4),
             start: session << 32 | client,
@@ -160,7 +160,7 @@ async fn load(
                     command: story::change(client, number),
                 };
                 let (told, hears) = oneshot::channel();
-                wishes.send((request, told)).await.ok().context("closed")?;
+                writes.send((request, told)).await.ok().context("closed")?;
                 hears.await.context("not done")?;
                 took.push(start.elapsed());
             }

@@ -13,7 +13,7 @@ use axum::http::{Method, Request, Version};
 use bytes::Bytes;
 use h2::client::SendRequest;
 
-use crate::stats::{self, Figure, Table};
+use crate::stats::{self, Measurement, Table};
 
 /// A running etcd cluster, stopped when dropped.
 struct Etcd {
@@ -287,7 +287,7 @@ pub(crate) async fn measure(
     ] {
         load(leader, reads, clients, run / 4).await?;
         let took = load(leader, reads, clients, run).await?;
-        table.note(what, "etcd", &Figure::of(took, run)?);
+        table.note(what, "etcd", &Measurement::of(took, run)?);
     }
     Ok(())
 }

@@ -22,7 +22,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
 
-use stats::{Figure, Table};
+use stats::{Measurement, Table};
 
 /// Command-line arguments.
 struct Arguments {
@@ -143,7 +143,7 @@ fn ours(dir: &Path, secs: u64, table: &mut Table) -> anyhow::Result<()> {
     let mut client = Member::start(&[client::NAME, &keys.to_string_lossy(), &leader])?;
     client.hear().context("the client does not begin")?;
     let mut note = |what: &str, answer: String| {
-        table.note(what, "reelmesh", &answer.parse::<Figure>()?);
+        table.note(what, "reelmesh", &answer.parse::<Measurement>()?);
         anyhow::Ok(())
     };
     note(stats::WRITES_1, client.ask(&format!("write 1 {secs}"))?)?;

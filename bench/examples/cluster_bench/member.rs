@@ -20,7 +20,7 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use transport::{Pool, Router, Threads, endpoint};
 
-use crate::stats::Figure;
+use crate::stats::Measurement;
 use crate::story;
 
 pub(crate) const NAME: &str = "member";
@@ -76,7 +76,7 @@ pub(crate) async fn run(dir: &Path) -> anyhow::Result<()> {
     let mut orders = orders();
     while let Some(order) = orders.recv().await {
         let words: Vec<&str> = order.split(' ').collect();
-        match obey(&catalog, dir, &words).await {
+        match run_command(&catalog, dir, &words).await {
             Ok(answer) => say(&answer),
             Err(error) => say(&format!("failed {order}: {error:#}")),
         }
@@ -103,7 +103,7 @@ pub(crate) fn orders() -> mpsc::Receiver<String> {
     hears
 }
 
-async fn obey(catalog: &Handle, dir: &Path, words: &[&str]) -> anyhow::Result<String> {
+async fn run_command(catalog: &Handle, dir: &Path, words: &[&str]) -> anyhow::Result<String> {
     let number = |at: usize| {
         words
             .get(at)
@@ -128,11 +128,11 @@ async fn obey(catalog: &Handle, dir: &Path, words: &[&str]) -> anyhow::Result<St
             // Warm up first.
             load(catalog, words[0], number(1)?, run / 4).await?;
             let took = load(catalog, words[0], number(1)?, run).await?;
-            Ok(Figure::of(took, run)?.to_string())
+            Ok(Measurement::of(took, run)?.to_string())
         }
         ["gap", _, _] => gap(catalog, Duration::from_millis(number(2)?)).await,
         ["hand-over"] => {
-            catalog.hand_over().await?;
+            catalog.transfer_leadership().await?;
             Ok("handed over".to_owned())
         }
         ["leader"] => Ok(catalog.leader().context("nobody leads")?.0.to_string()),

@@ -15,13 +15,13 @@ pub(crate) const READS_64: &str = "linearizable reads, 64 clients";
 
 /// Throughput and latency percentiles of one run.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Figure {
+pub(crate) struct Measurement {
     pub(crate) per_second: f64,
     pub(crate) p50_us: f64,
     pub(crate) p99_us: f64,
 }
 
-impl Figure {
+impl Measurement {
     pub(crate) fn of(mut took: Vec<Duration>, run: Duration) -> anyhow::Result<Self> {
         took.sort_unstable();
         let last = took.len().checked_sub(1).context("nothing was done")?;
@@ -34,13 +34,13 @@ impl Figure {
     }
 }
 
-impl fmt::Display for Figure {
+impl fmt::Display for Measurement {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {} {}", self.per_second, self.p50_us, self.p99_us)
     }
 }
 
-impl FromStr for Figure {
+impl FromStr for Measurement {
     type Err = anyhow::Error;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
@@ -57,11 +57,11 @@ impl FromStr for Figure {
 /// The results of all rounds of all benchmarks.
 #[derive(Debug, Default)]
 pub(crate) struct Table {
-    rows: BTreeMap<String, BTreeMap<&'static str, Vec<Figure>>>,
+    rows: BTreeMap<String, BTreeMap<&'static str, Vec<Measurement>>>,
 }
 
 impl Table {
-    pub(crate) fn note(&mut self, what: &str, whose: &'static str, figure: &Figure) {
+    pub(crate) fn note(&mut self, what: &str, whose: &'static str, figure: &Measurement) {
         let row = self.rows.entry(what.to_owned()).or_default();
         row.entry(whose).or_default().push(*figure);
     }

@@ -18,10 +18,10 @@ use protocol::time::Timestamp;
 
 /// Records for `videos` videos, and the generations of the published ones.
 pub(crate) fn records(videos: u64, name: fn(u64) -> String) -> impl Iterator<Item = Record> {
-    let films = move || (0..videos).map(move |number| video(number, name(number)));
-    let published = films().filter(|video| video.published.is_some());
+    let all_videos = move || (0..videos).map(move |number| video(number, name(number)));
+    let published = all_videos().filter(|video| video.published.is_some());
     let generations = published.map(|video| Record::Generation(generation(&video)));
-    films().map(Record::Video).chain(generations)
+    all_videos().map(Record::Video).chain(generations)
 }
 
 /// One video of a realistic library: most are ready, and one in a hundred has failed.

@@ -8,7 +8,7 @@
 //! length.
 //!
 //! `list_bench --data-folder FOLDER VIDEOS` only writes such a library into an empty data folder,
-//! for `scripts/bench-library.mjs`.
+//! for `bench/scripts/library.mjs`.
 
 #![allow(clippy::print_stdout, reason = "that is what it is for")]
 
@@ -93,7 +93,7 @@ fn write_data_folder(folder: &Path, videos: u64) -> anyhow::Result<()> {
 fn load(videos: u64, name: fn(u64) -> String) -> Catalog {
     let catalog = Catalog::from_records(library::records(videos, name));
     let start = Instant::now();
-    let copy = catalog.records_alone();
+    let copy = catalog.without_indexes();
     let copied = start.elapsed().as_micros();
     drop(copy);
     println!("{videos} videos: copied for a snapshot in {copied} µs");

@@ -99,7 +99,7 @@ impl Backup {
     pub fn of(handle: &Handle) -> Self {
         // Copies references to the records, so the cost depends on their number and not on their
         // size.
-        let catalog = handle.read(Catalog::records_alone);
+        let catalog = handle.read(Catalog::without_indexes);
         // Read after the copy, so that the index is never lower than that of the contents.
         let index = *handle.changes().borrow();
         Self { catalog, index }

@@ -29,7 +29,7 @@ use super::network::{CallError, Network, Peer, ask};
 use super::state_machine::Replica;
 use super::storage::record::{COMMAND_OVERHEAD, COMMANDS_MAX};
 use super::types::{Batch, Commands, Raft, TypeConfig};
-use super::{COMMIT_WITHIN, Pace};
+use super::{COMMIT_WITHIN, RaftTiming};
 
 /// Maximum number of commands in one entry. An entry is applied as a whole, and blocks readers
 /// meanwhile.
@@ -48,7 +48,7 @@ pub(super) const LEADER_WITHIN: Duration = Duration::from_secs(5);
 const FIND_LEADER_WITHIN: Duration = Duration::from_millis(500);
 
 /// Number of concurrent proposers from which it pays to wait for their next commands.
-const MANY: usize = 8;
+const GATHER_MIN_PROPOSERS: usize = 8;
 /// Maximum wait for those commands: a fraction of one commit round.
 const GATHER_MAX: Duration = Duration::from_micros(200);
 const YIELDS_MAX: usize = 200;
@@ -123,7 +123,7 @@ fn next_entry(waiting: &mut VecDeque<Proposal>) -> Vec<Proposal> {
 /// into the next.
 pub async fn gather<T>(queue: &mut mpsc::Receiver<T>, waiting: &mut VecDeque<T>, expected: usize) {
     let began = Instant::now();
-    let expected = if expected < MANY {
+    let expected = if expected < GATHER_MIN_PROPOSERS {
         0
     } else {
         expected.min(ENTRY_MAX_COMMANDS)
@@ -144,10 +144,10 @@ pub async fn gather<T>(queue: &mut mpsc::Receiver<T>, waiting: &mut VecDeque<T>,
 }
 
 /// Number of replies for each proposer, with the channel to send them on.
-type Shares = Vec<(usize, oneshot::Sender<Result<Committed, Error>>)>;
+type ReplyChannels = Vec<(usize, oneshot::Sender<Result<Committed, Error>>)>;
 
 /// Splits the replies among the proposers.
-fn share_out(shares: Shares, committed: Committed) {
+fn distribute_replies(shares: ReplyChannels, committed: Committed) {
     let Committed { index, replies } = committed;
     let mut replies = replies.into_iter();
     for (count, reply) in shares {
@@ -158,9 +158,9 @@ fn share_out(shares: Shares, committed: Committed) {
 }
 
 /// Sends `error` to all proposers.
-fn fail(shares: Shares, error: &Error) {
+fn fail(shares: ReplyChannels, error: &Error) {
     for (_, reply) in shares {
-        drop(reply.send(Err(error.for_another())));
+        drop(reply.send(Err(error.duplicate())));
     }
 }
 
@@ -169,7 +169,7 @@ pub(super) struct Batcher {
     pub(super) replica: Arc<Replica>,
     pub(super) clocks: Arc<Clocks>,
     pub(super) network: Arc<dyn Network>,
-    pub(super) pace: Pace,
+    pub(super) pace: RaftTiming,
 }
 
 impl Batcher {
@@ -210,17 +210,17 @@ impl Batcher {
 
     /// Sends the replies once the local replica has applied the entry, because the proposer usually
     /// reads the result next. If the replica lags far behind, the outcome is reported as unknown.
-    fn send_replies(&self, shares: Shares, committed: Committed) {
+    fn send_replies(&self, shares: ReplyChannels, committed: Committed) {
         let mut changes = self.replica.changes();
         let index = committed.index;
         if *changes.borrow_and_update() >= index {
-            return share_out(shares, committed);
+            return distribute_replies(shares, committed);
         }
         // Wait in a separate task, so that the next entry isn't delayed.
         tokio::spawn(async move {
             let seen = changes.wait_for(|applied| *applied >= index);
             if matches!(timeout(APPLIED_WITHIN, seen).await, Ok(Ok(_))) {
-                share_out(shares, committed);
+                distribute_replies(shares, committed);
             } else {
                 fail(shares, &Error::Timeout);
             }
@@ -307,7 +307,7 @@ impl Batcher {
     /// may not have taken effect; after any other error they have not.
     async fn attempt(&self, batch: &Batch, start: Instant) -> Result<Committed, Error> {
         if let Some(leader) = leader_of(&self.raft) {
-            if self.hears_leader().await? {
+            if self.has_recent_heartbeat().await? {
                 return self.forward_to(&leader, &batch.commands).await;
             }
             return Err(Error::NotLeader { leader: None });
@@ -339,7 +339,7 @@ impl Batcher {
         };
         let error = Error::from(forward.clone());
         match leader_elsewhere(forward, *self.raft.node_id()) {
-            Some(leader) if self.hears_leader().await? => {
+            Some(leader) if self.has_recent_heartbeat().await? => {
                 self.forward_to(&leader, &batch.commands).await
             }
             _ => Err(error),
@@ -348,7 +348,7 @@ impl Batcher {
 
     /// Whether this node has heard from the leader recently. A request to a leader that has just
     /// failed would end with an unknown outcome, so it is better to wait for the election.
-    async fn hears_leader(&self) -> Result<bool, Error> {
+    async fn has_recent_heartbeat(&self) -> Result<bool, Error> {
         let heard = self
             .raft
             .with_raft_state(RaftState::vote_last_modified)
@@ -503,7 +503,7 @@ mod tests {
         assert_eq!((entry.len(), waiting.len()), (2, 1));
         let shares = entry.into_iter().map(|p| (p.commands.len(), p.reply));
         let replies = vec![Ok(Reply::Done); 512];
-        share_out(shares.collect(), Committed { index: 7, replies });
+        distribute_replies(shares.collect(), Committed { index: 7, replies });
         for (hears, count) in [(&mut first_hears, 500), (&mut second_hears, 12)] {
             let committed = hears.try_recv().expect("told").expect("done");
             assert_eq!((committed.index, committed.replies.len()), (7, count));

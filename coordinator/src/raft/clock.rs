@@ -40,7 +40,7 @@ struct State {
 
 /// The skew of a clock that disagrees with the others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct ClockOff {
+pub struct ClockSkew {
     pub by: Span,
     /// Whether the clock is ahead rather than behind.
     pub is_ahead: bool,
@@ -93,10 +93,10 @@ impl Clocks {
     }
 
     /// Returns the skew of this machine's clock against the voters, if it exceeds the tolerance.
-    pub(super) fn off(&self, voters: &BTreeSet<NodeId>) -> Option<ClockOff> {
+    pub(super) fn off(&self, voters: &BTreeSet<NodeId>) -> Option<ClockSkew> {
         let state = self.state();
         let own = self.own();
-        let off = |other: Timestamp, is_outvoted| ClockOff {
+        let off = |other: Timestamp, is_outvoted| ClockSkew {
             by: apart(own, other),
             is_ahead: own > other,
             is_outvoted,
@@ -167,7 +167,7 @@ fn apart(one: Timestamp, other: Timestamp) -> Span {
     one.since(other).max(other.since(one))
 }
 
-impl fmt::Display for ClockOff {
+impl fmt::Display for ClockSkew {
     /// Prints `400 days ahead of` or `45 seconds behind`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let seconds = self.by.as_millis() / 1000;

@@ -6,7 +6,7 @@ use protocol::id::NodeId;
 use tokio::time::{Instant, sleep};
 use tracing::{debug, info, warn};
 
-use super::clock::ClockOff;
+use super::clock::ClockSkew;
 use super::handle::{Consensus, Handle};
 use super::membership;
 
@@ -14,20 +14,20 @@ use super::membership;
 const EVERY: Duration = Duration::from_secs(1);
 /// How long a skew must last before it is reported. After a suspend, the clock seems skewed until
 /// the other nodes have sent their time.
-const LASTING: Duration = Duration::from_secs(5);
+const SKEW_MIN_DURATION: Duration = Duration::from_secs(5);
 /// Interval between attempts to transfer leadership.
-const STEP_ASIDE_EVERY: Duration = Duration::from_secs(10);
+const TRANSFER_INTERVAL: Duration = Duration::from_secs(10);
 
 impl Handle {
     /// The skew of this machine's clock against the voters, once it has lasted a few seconds.
-    pub fn clock_off(&self) -> Option<ClockOff> {
-        *self.consensus()?.clock_off.borrow()
+    pub fn clock_skew(&self) -> Option<ClockSkew> {
+        *self.consensus()?.clock_skew.borrow()
     }
 
     /// Whether a majority of the voters has confirmed this machine's clock. This is false right
     /// after start-up, when the other clocks are unknown. Expired data is deleted only while it is
     /// true.
-    pub fn is_clock_right(&self) -> bool {
+    pub fn is_clock_confirmed(&self) -> bool {
         let (clocks, voters) = self.clocks();
         clocks.is_confirmed(&voters)
     }
@@ -43,20 +43,21 @@ impl Handle {
             let voters = membership::voters(&consensus.raft);
             let off = consensus.clocks.off(&voters);
             began = off.and_then(|_| began.or_else(|| Some(Instant::now())));
-            let off = off.filter(|_| began.is_some_and(|began| began.elapsed() >= LASTING));
-            log_change(consensus.clock_off.send_replace(off), off);
+            let off =
+                off.filter(|_| began.is_some_and(|began| began.elapsed() >= SKEW_MIN_DURATION));
+            log_change(consensus.clock_skew.send_replace(off), off);
             if off.is_some_and(|off| off.is_outvoted)
                 && self.is_leader()
-                && stepped_aside.is_none_or(|at| at.elapsed() >= STEP_ASIDE_EVERY)
+                && stepped_aside.is_none_or(|at| at.elapsed() >= TRANSFER_INTERVAL)
             {
                 stepped_aside = Some(Instant::now());
-                step_aside(consensus).await;
+                transfer_to_correct_clock(consensus).await;
             }
         }
     }
 }
 
-fn log_change(before: Option<ClockOff>, now: Option<ClockOff>) {
+fn log_change(before: Option<ClockSkew>, now: Option<ClockSkew>) {
     match (before, now) {
         (None, Some(off)) if off.is_outvoted => warn!(
             "this machine's clock is {off} the clocks of most voters, which the cluster goes by; correct it, preferably with NTP"
@@ -73,7 +74,7 @@ fn log_change(before: Option<ClockOff>, now: Option<ClockOff>) {
 ///
 /// This leader still timestamps entries correctly while it knows the other clocks. But after a
 /// restart of all nodes, it would have only its own.
-async fn step_aside(consensus: &Consensus) {
+async fn transfer_to_correct_clock(consensus: &Consensus) {
     let Consensus {
         raft, pace, clocks, ..
     } = consensus;
@@ -82,7 +83,7 @@ async fn step_aside(consensus: &Consensus) {
     if !voters.iter().any(is_right) {
         return;
     }
-    match membership::hand_over(raft, *pace, clocks).await {
+    match membership::transfer_leadership(raft, *pace, clocks).await {
         Ok(leader) => info!(%leader, "transferred leadership to a node with a right clock"),
         Err(error) => debug!(%error, "cannot transfer leadership although the clock is wrong"),
     }

@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::batcher::LEADER_WITHIN;
 use super::handle::Handle;
-use super::read_index::{Reading, applied};
+use super::read_index::{ReadBatcher, applied};
 
 /// Interval between checks.
 const EVERY: Duration = Duration::from_secs(1);
@@ -45,7 +45,7 @@ impl Contact {
     }
 
     /// Records that a majority has confirmed `index` for a check started at `asked`.
-    fn note(&self, asked: Instant, index: u64, applied: Option<u64>) {
+    fn record_ack(&self, asked: Instant, index: u64, applied: Option<u64>) {
         let mut state = self.state();
         state.answered = Some(asked);
         let begins_at = *state.begins_at.get_or_insert(index);
@@ -108,7 +108,7 @@ impl Handle {
         let Some(consensus) = self.consensus() else {
             return;
         };
-        let reading = Reading {
+        let reading = ReadBatcher {
             raft: consensus.raft.clone(),
             network: Arc::clone(&consensus.network),
         };
@@ -118,7 +118,7 @@ impl Handle {
             let answer = timeout(ANSWER_WITHIN, reading.index()).await;
             if let Ok(Ok(index)) = answer {
                 let contact = &consensus.contact;
-                contact.note(asked, index, applied(&consensus.raft));
+                contact.record_ack(asked, index, applied(&consensus.raft));
             }
             let is_fine = matches!(answer, Ok(Ok(_))) && self.has_caught_up();
             sleep(if is_fine { EVERY } else { RETRY }).await;

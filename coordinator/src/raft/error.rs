@@ -37,7 +37,7 @@ pub enum Error {
 
 impl Error {
     /// Copies the error for another proposer that is waiting for the same entry.
-    pub(super) fn for_another(&self) -> Self {
+    pub(super) fn duplicate(&self) -> Self {
         match self {
             Self::Rejected(rejection) => Self::Rejected(rejection.clone()),
             Self::NotLeader { leader } => Self::NotLeader { leader: *leader },

@@ -13,7 +13,7 @@ use catalog::access::caller::Caller;
 use catalog::cluster::format_level::RaiseLevel;
 use catalog::{Catalog, Command, Rejection};
 use futures::future::{BoxFuture, try_join_all};
-use protocol::cluster::format_level::{Level, Levels, Only};
+use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only};
 use protocol::cluster::raft::Kind;
 use protocol::codec;
 use protocol::id::NodeId;
@@ -23,12 +23,12 @@ use super::batcher;
 use super::blocking::blocking;
 use super::error::Error;
 use super::handle::{Consensus, Handle};
-use super::membership::{Member, unwell};
+use super::membership::{Member, unhealthy_members};
 use super::network::{CallError, Peer, ask};
 
 /// Durably records that only versions that support this format level can open the data folder.
 /// Blocks.
-pub type Promise = Arc<dyn Fn(Level) -> io::Result<()> + Send + Sync>;
+pub type Promise = Arc<dyn Fn(FormatLevel) -> io::Result<()> + Send + Sync>;
 
 /// Timeout for a member to write its promise to disk.
 const PROMISE_WITHIN: Duration = Duration::from_secs(5);
@@ -48,7 +48,7 @@ pub fn is_unused(catalog: &Catalog) -> bool {
 
 impl Handle {
     /// The cluster's format level, according to the local replica.
-    pub fn level(&self) -> Level {
+    pub fn level(&self) -> FormatLevel {
         self.read(Catalog::level)
     }
 
@@ -65,7 +65,7 @@ impl Handle {
     /// # Errors
     ///
     /// [`Error::Rejected`] names a member that doesn't support the format level or doesn't respond.
-    pub fn raise_level(&self, to: Level) -> BoxFuture<'_, Result<(), Error>> {
+    pub fn raise_level(&self, to: FormatLevel) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move {
             if to <= self.level() {
                 return Ok(());
@@ -93,14 +93,14 @@ impl Handle {
         })
     }
 
-    async fn propose_level(&self, to: Level, nodes: BTreeSet<NodeId>) -> Result<(), Error> {
+    async fn propose_level(&self, to: FormatLevel, nodes: BTreeSet<NodeId>) -> Result<(), Error> {
         let raise = Command::RaiseLevel(Only(RaiseLevel { to, nodes }));
         self.propose(Caller::Node, raise).await.map(drop)
     }
 
     /// Waits for a new cluster to reach format level `needed`, so that its first commands are not
     /// rejected. Returns `false` if the cluster isn't new or doesn't reach it in time.
-    pub(super) async fn begins_soon(&self, needed: Level) -> bool {
+    pub(super) async fn wait_for_level(&self, needed: FormatLevel) -> bool {
         let is_new = self.read(|catalog| {
             // The first node may propose its settings before it has announced itself.
             let is_unannounced = catalog.members().next().is_none();
@@ -143,7 +143,7 @@ impl Handle {
     }
 }
 
-fn refused(to: Level, state: &str) -> Error {
+fn refused(to: FormatLevel, state: &str) -> Error {
     Error::Rejected(Rejection::WrongState {
         what: format!("level {to}"),
         state: state.to_owned(),
@@ -151,9 +151,9 @@ fn refused(to: Level, state: &str) -> Error {
 }
 
 /// Lists the nodes that block format level `to`, with a reason for each.
-fn obstacles(catalog: &Catalog, members: &[Member], to: Level) -> Vec<(NodeId, String)> {
+fn obstacles(catalog: &Catalog, members: &[Member], to: FormatLevel) -> Vec<(NodeId, String)> {
     let mut found: Vec<(NodeId, String)> = catalog
-        .lack_level(to)
+        .members_without_level(to)
         .map(|node| {
             let program = node.version().program;
             let why = if program.is_empty() {
@@ -164,7 +164,7 @@ fn obstacles(catalog: &Catalog, members: &[Member], to: Level) -> Vec<(NodeId, S
             (node.id, why)
         })
         .collect();
-    found.extend(unwell(catalog, members));
+    found.extend(unhealthy_members(catalog, members));
     // Keep only the first reason for each node.
     found.sort_by_key(|(id, _)| *id);
     found.dedup_by_key(|(id, _)| *id);
@@ -172,7 +172,11 @@ fn obstacles(catalog: &Catalog, members: &[Member], to: Level) -> Vec<(NodeId, S
 }
 
 /// Raises the format level. Runs on the leader.
-pub(super) async fn lead(handle: &Handle, consensus: &Consensus, to: Level) -> Result<(), Error> {
+pub(super) async fn lead(
+    handle: &Handle,
+    consensus: &Consensus,
+    to: FormatLevel,
+) -> Result<(), Error> {
     batcher::check_running(&consensus.raft)?;
     handle.linearize().await?;
     if to <= handle.level() {
@@ -217,8 +221,8 @@ pub(super) async fn lead(handle: &Handle, consensus: &Consensus, to: Level) -> R
 }
 
 /// Promises to support format level `to` from now on.
-pub(super) async fn promise(consensus: &Consensus, to: Level) -> Result<(), String> {
-    let Levels { oldest, newest } = consensus.levels;
+pub(super) async fn promise(consensus: &Consensus, to: FormatLevel) -> Result<(), String> {
+    let FormatLevels { oldest, newest } = consensus.levels;
     if !consensus.levels.contains(to) {
         return Err(format!("it supports levels {oldest} to {newest}"));
     }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use bincode::Encode;
 use futures::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver;
-use protocol::cluster::format_level::{Level, Levels, Only, Since};
+use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only, Since};
 use protocol::cluster::raft::Kind;
 use protocol::codec;
 use protocol::id::{ClusterId, NodeId};
@@ -24,7 +24,7 @@ use catalog::{Catalog, Command, Effect, Rejection, Reply, Request};
 
 use super::batcher::{self, Proposal};
 use super::blocking::blocking;
-use super::clock::{ClockOff, Clocks};
+use super::clock::{ClockSkew, Clocks};
 use super::contact::Contact;
 use super::format_level::Promise;
 use super::idempotency;
@@ -38,7 +38,7 @@ use super::storage::log_store::LogStore;
 use super::storage::snapshots::Snapshots;
 use super::thin_worker::remote::{self, Remote};
 use super::types::Raft;
-use super::{COMMIT_WITHIN, Clock, Pace};
+use super::{COMMIT_WITHIN, Clock, RaftTiming};
 
 pub use super::error::Error;
 
@@ -85,12 +85,12 @@ pub(super) struct Consensus {
     pub(super) threads: Threads,
     pub(super) network: Arc<dyn Network>,
     pub(super) asking: RequestIds,
-    pub(super) pace: Pace,
+    pub(super) pace: RaftTiming,
     pub(super) clocks: Arc<Clocks>,
-    pub(super) levels: Levels,
+    pub(super) levels: FormatLevels,
     pub(super) promise: Promise,
     /// The skew of this machine's clock, while it is wrong.
-    pub(super) clock_off: watch::Sender<Option<ClockOff>>,
+    pub(super) clock_skew: watch::Sender<Option<ClockSkew>>,
     pub(super) contact: Contact,
     /// Why the cluster has quarantined this node.
     pub(super) quarantined: watch::Sender<Option<String>>,
@@ -154,7 +154,7 @@ impl Handle {
         Self {
             inner: Arc::new(Inner {
                 node,
-                replica: Arc::new(Replica::new(Catalog::at_level(Level::NEWEST), 0)),
+                replica: Arc::new(Replica::new(Catalog::at_level(FormatLevel::NEWEST), 0)),
                 backend: Backend::Memory(Memory {
                     clocks: Clocks::new(node, Arc::clone(&clock)),
                     clock,
@@ -233,7 +233,7 @@ impl Handle {
             let mut reply = Reply::Already;
             for command in self.read(|catalog| catalog.proposals(caller, command))? {
                 reply = self.commit(caller, command).await?;
-                idempotency::note_commit();
+                idempotency::record_commit();
             }
             Ok(reply)
         })
@@ -260,7 +260,7 @@ impl Handle {
             };
             let mut encoded = codec::encode_at(level_of(&request), &request);
             if let Err(codec::Error::NeedsLevel { needed }) = encoded
-                && self.begins_soon(needed).await
+                && self.wait_for_level(needed).await
             {
                 encoded = codec::encode_at(level_of(&request), &request);
             }
@@ -329,7 +329,7 @@ impl Handle {
     }
 
     /// Records that the clock of `node` currently reads `at`.
-    pub fn hear_clock(&self, node: NodeId, at: Timestamp) {
+    pub fn record_clock(&self, node: NodeId, at: Timestamp) {
         self.clocks().0.hear(node, at);
     }
 
@@ -346,8 +346,8 @@ impl Handle {
 
     /// Reads the local replica of the catalogue. The closure must be quick, because it blocks
     /// `apply`.
-    pub fn read<T>(&self, look: impl FnOnce(&Catalog) -> T) -> T {
-        self.inner.replica.read(look)
+    pub fn read<T>(&self, reader: impl FnOnce(&Catalog) -> T) -> T {
+        self.inner.replica.read(reader)
     }
 
     /// Returns once the local replica includes everything acknowledged before the call.
@@ -407,7 +407,7 @@ impl Handle {
                     let Consensus {
                         raft, pace, clocks, ..
                     } = consensus;
-                    membership::carry_out(raft, *pace, clocks, change.clone()).await
+                    membership::apply_change(raft, *pace, clocks, change.clone()).await
                 } else {
                     self.ask_leader(consensus, Kind::Change, &change).await
                 };
@@ -445,14 +445,16 @@ impl Handle {
     /// # Errors
     ///
     /// No other voter responds, or none took over in time.
-    pub fn hand_over(&self) -> BoxFuture<'_, Result<(), Error>> {
+    pub fn transfer_leadership(&self) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move {
             match self.consensus() {
                 Some(consensus) if self.is_leader() => {
                     let Consensus {
                         raft, pace, clocks, ..
                     } = consensus;
-                    membership::hand_over(raft, *pace, clocks).await.map(drop)
+                    membership::transfer_leadership(raft, *pace, clocks)
+                        .await
+                        .map(drop)
                 }
                 _ => Ok(()),
             }
@@ -570,7 +572,7 @@ impl Handle {
     }
 
     /// Whether this node is a worker without a replica, which has only the records of its own work.
-    pub fn knows_own_work_only(&self) -> bool {
+    pub fn has_no_replica(&self) -> bool {
         self.remote().is_some()
     }
 

@@ -10,7 +10,7 @@ use protocol::id::BlobHash;
 
 use catalog::idempotency::IdempotencyKey;
 
-struct Served {
+struct KeyScope {
     key: BlobHash,
     request: BlobHash,
     /// Number of commands proposed, and of ids generated, so far.
@@ -19,29 +19,29 @@ struct Served {
 }
 
 tokio::task_local! {
-    static SERVED: Served;
+    static KEY_SCOPE: KeyScope;
 static HAS_COMMITTED: Cell<bool>;
 }
 
 /// Runs `work` under the idempotency key `key`, so that its commands are applied only once. The key
 /// is valid only for the request whose hash is `request`.
 pub async fn served<T>(key: BlobHash, request: BlobHash, work: impl Future<Output = T>) -> T {
-    let served = Served {
+    let served = KeyScope {
         key,
         request,
         commands: Cell::new(0),
         ids: Cell::new(0),
     };
-    SERVED.scope(served, work).await
+    KEY_SCOPE.scope(served, work).await
 }
 
 /// Runs `work`, and also returns whether a command that it proposed was accepted.
-pub async fn noting_commits<T>(work: impl Future<Output = T>) -> (T, bool) {
+pub async fn track_commits<T>(work: impl Future<Output = T>) -> (T, bool) {
     let noted = async { (work.await, HAS_COMMITTED.with(Cell::get)) };
     HAS_COMMITTED.scope(Cell::new(false), noted).await
 }
 
-pub(super) fn note_commit() {
+pub(super) fn record_commit() {
     // Outside of a request there is no flag to set.
     HAS_COMMITTED
         .try_with(|flag| flag.set(true))
@@ -51,7 +51,7 @@ pub(super) fn note_commit() {
 /// Bytes for a new id, which are the same on every retry of the request; `None` without an
 /// idempotency key.
 pub fn id_bytes() -> Option<[u8; 16]> {
-    let found = SERVED.try_with(|served| {
+    let found = KEY_SCOPE.try_with(|served| {
         let number = served.ids.replace(served.ids.get().saturating_add(1));
         let mut hasher = blake3::Hasher::new_derive_key("reelmesh 2026 ids of a keyed request v1");
         hasher.update(served.key.as_bytes());
@@ -65,7 +65,7 @@ pub fn id_bytes() -> Option<[u8; 16]> {
 
 /// The idempotency key for the next command.
 pub(super) fn next() -> Option<IdempotencyKey> {
-    let found = SERVED.try_with(|served| IdempotencyKey {
+    let found = KEY_SCOPE.try_with(|served| IdempotencyKey {
         key: served.key,
         request: served.request,
         number: served

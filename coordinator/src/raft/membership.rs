@@ -21,7 +21,7 @@ use super::batcher::check_running;
 use super::clock::Clocks;
 use super::error::Error;
 use super::types::{Raft, TypeConfig};
-use super::{COMMIT_WITHIN, Pace};
+use super::{COMMIT_WITHIN, RaftTiming};
 
 /// Maximum lag, in entries, at which a learner can become a voter.
 const CAUGHT_UP: u64 = 100;
@@ -92,7 +92,7 @@ pub(super) fn voters(raft: &Raft) -> BTreeSet<NodeId> {
 }
 
 /// All members, as known to `raft`.
-pub(super) fn members(raft: &Raft, pace: Pace) -> Vec<Member> {
+pub(super) fn members(raft: &Raft, pace: RaftTiming) -> Vec<Member> {
     let metrics = raft.metrics();
     let metrics = metrics.borrow_watched();
     let config = metrics.membership_config.membership();
@@ -127,7 +127,7 @@ pub(super) fn members(raft: &Raft, pace: Pace) -> Vec<Member> {
 
 /// Lists members that are unresponsive or lagging, and nodes that are being added or removed, with
 /// a reason for each.
-pub(super) fn unwell(catalog: &Catalog, members: &[Member]) -> Vec<(NodeId, String)> {
+pub(super) fn unhealthy_members(catalog: &Catalog, members: &[Member]) -> Vec<(NodeId, String)> {
     let name = |id: NodeId| {
         let known = catalog.node(id);
         known.map_or_else(|| format!("node {id}"), |node| node.name.clone())
@@ -155,9 +155,9 @@ pub(super) fn unwell(catalog: &Catalog, members: &[Member]) -> Vec<(NodeId, Stri
 }
 
 /// Applies `change`. Runs on the leader.
-pub(super) async fn carry_out(
+pub(super) async fn apply_change(
     raft: &Raft,
-    pace: Pace,
+    pace: RaftTiming,
     clocks: &Clocks,
     change: Change,
 ) -> Result<(), Error> {
@@ -205,7 +205,7 @@ pub(super) async fn carry_out(
             if *node == NodeId(*raft.node_id()) {
                 // A leader that removes itself would leave the cluster without one for a while, so
                 // the new leader makes the change.
-                let leader = hand_over(raft, pace, clocks).await?;
+                let leader = transfer_leadership(raft, pace, clocks).await?;
                 return Err(Error::NotLeader {
                     leader: Some(leader),
                 });
@@ -288,21 +288,25 @@ async fn write(raft: &Raft, change: ChangeMembers<u64, BasicNode>) -> Result<(),
 
 /// Transfers leadership to the voter with the most recent log, preferring one with a correct clock,
 /// and waits until there is a new leader.
-pub(super) async fn hand_over(raft: &Raft, pace: Pace, clocks: &Clocks) -> Result<NodeId, Error> {
+pub(super) async fn transfer_leadership(
+    raft: &Raft,
+    pace: RaftTiming,
+    clocks: &Clocks,
+) -> Result<NodeId, Error> {
     let myself = NodeId(*raft.node_id());
     let (voters, members) = (voters(raft), members(raft, pace));
-    let heir = members
+    let successor = members
         .iter()
         .filter(|member| member.voter && member.node != myself && member.answers == Some(true))
         .min_by_key(|member| {
             let is_wrong = clocks.is_right(&voters, member.node) == Some(false);
             (is_wrong, member.behind.unwrap_or(u64::MAX), member.node)
         });
-    let Some(heir) = heir else {
+    let Some(successor) = successor else {
         return Err(Refusal::LastVoter.into());
     };
-    raft.trigger().transfer_leader(heir.node.0).await?;
-    let wait = raft.wait(Some(HAND_OVER_WITHIN));
+    raft.trigger().transfer_leader(successor.node.0).await?;
+    let wait = raft.wait(Some(TRANSFER_WITHIN));
     let changed = wait
         .metrics(
             |metrics| metrics.current_leader.is_some_and(|id| id != myself.0),
@@ -311,7 +315,7 @@ pub(super) async fn hand_over(raft: &Raft, pace: Pace, clocks: &Clocks) -> Resul
         .await;
     match changed {
         Ok(metrics) => {
-            let leader = NodeId(metrics.current_leader.unwrap_or(heir.node.0));
+            let leader = NodeId(metrics.current_leader.unwrap_or(successor.node.0));
             info!(%leader, "leadership transferred");
             Ok(leader)
         }
@@ -320,7 +324,7 @@ pub(super) async fn hand_over(raft: &Raft, pace: Pace, clocks: &Clocks) -> Resul
 }
 
 /// Timeout for a leadership transfer, which takes one or two round trips.
-const HAND_OVER_WITHIN: Duration = Duration::from_secs(2);
+const TRANSFER_WITHIN: Duration = Duration::from_secs(2);
 
 #[cfg(test)]
 mod tests {

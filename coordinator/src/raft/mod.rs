@@ -44,7 +44,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use openraft::{BasicNode, Config, SnapshotPolicy};
-use protocol::cluster::format_level::Levels;
+use protocol::cluster::format_level::FormatLevels;
 use protocol::id::{ClusterId, NodeId};
 use protocol::time::Timestamp;
 use tokio::sync::{mpsc, watch};
@@ -56,13 +56,13 @@ use clock::Clocks;
 use contact::Contact;
 use handle::{Consensus, Threads};
 use network::{Links, Members};
-use read_index::Reading;
+use read_index::ReadBatcher;
 use request_ids::RequestIds;
 use storage::writer::Writer;
 
 pub use backup::Backup;
 pub use batcher::gather;
-pub use clock::ClockOff;
+pub use clock::ClockSkew;
 pub use error::{Error, OpenError};
 pub use format_level::{Promise, is_unused};
 pub use handle::Handle;
@@ -73,7 +73,7 @@ pub use storage::disk::{Disk, Durability};
 pub use storage::log_store::LogStore;
 pub use storage::record::ENTRY_MAX;
 pub use storage::snapshots::{SnapshotFile, Snapshots};
-pub use thin_worker::remote::{Remember, RemoteOptions};
+pub use thin_worker::remote::{RemoteOptions, SaveContacts};
 pub use types::{Batch, Raft, Replies, TypeConfig};
 
 /// Returns this machine's wall-clock time.
@@ -103,9 +103,9 @@ pub struct Options {
     /// Entries before the newest snapshot that stay in memory for followers that lag.
     pub keep_entries: u64,
     pub durability: Durability,
-    pub pace: Pace,
+    pub pace: RaftTiming,
     /// The format levels that this binary supports.
-    pub levels: Levels,
+    pub levels: FormatLevels,
     pub promise: Promise,
     /// The runtime for Raft, or `None` to create one with two threads. Long tasks must not run on
     /// it.
@@ -114,7 +114,7 @@ pub struct Options {
 
 /// Heartbeat and election timing, which determines how soon an unresponsive leader is replaced.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Pace {
+pub struct RaftTiming {
     /// Interval of the leader's heartbeats.
     pub heartbeat_ms: u64,
     /// Voters can elect another leader after hearing nothing for `election_max_ms` plus a random
@@ -123,7 +123,7 @@ pub struct Pace {
     pub election_max_ms: u64,
 }
 
-impl Default for Pace {
+impl Default for RaftTiming {
     /// Elects a new leader within 1.1 to 1.5 s. A round trip must take less than the heartbeat
     /// interval.
     fn default() -> Self {
@@ -135,7 +135,7 @@ impl Default for Pace {
     }
 }
 
-impl Pace {
+impl RaftTiming {
     /// Time without a heartbeat after which the leader is suspected to have failed.
     fn unsure_after(self) -> Duration {
         Duration::from_millis(2 * self.heartbeat_ms + 50)
@@ -159,8 +159,8 @@ impl Options {
             snapshot_every: 50_000,
             keep_entries: 2_000,
             durability: Durability::Power,
-            pace: Pace::default(),
-            levels: Levels::OWN,
+            pace: RaftTiming::default(),
+            levels: FormatLevels::OWN,
             promise: Arc::new(|_| Ok(())),
             threads: None,
         }
@@ -352,7 +352,7 @@ impl Started {
             clocks: self.clocks,
             levels: options.levels,
             promise: Arc::clone(&options.promise),
-            clock_off: watch::channel(None).0,
+            clock_skew: watch::channel(None).0,
             contact: Contact::default(),
             quarantined: watch::channel(None).0,
             restarts: watch::channel(false).0,
@@ -425,7 +425,7 @@ async fn start(
     };
     tokio::spawn(batcher.run(queue));
     let (reads, queue) = mpsc::channel(read_index::QUEUE);
-    let reading = Reading {
+    let reading = ReadBatcher {
         raft: raft.clone(),
         network: Arc::clone(&network),
     };
@@ -478,7 +478,7 @@ impl Service {
                 biased;
                 () = shutdown.cancelled() => {
                     // Handing over saves the other voters from waiting for the election timeout.
-                    if let Err(error) = self.handle.hand_over().await {
+                    if let Err(error) = self.handle.transfer_leadership().await {
                         debug!(%error, "cannot transfer leadership");
                     }
                     Ok(())

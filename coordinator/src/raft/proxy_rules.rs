@@ -22,11 +22,11 @@ const PAUSE: (Duration, Duration) = (Duration::from_secs(1), Duration::from_mins
 /// Runs until `shutdown`, or until the catalogue is closed. Idle unless the node is the leader.
 pub fn run(catalog: Handle, shutdown: CancellationToken) -> BoxFuture<'static, ()> {
     Box::pin(async move {
-        shutdown.run_until_cancelled(look(catalog)).await;
+        shutdown.run_until_cancelled(poll(catalog)).await;
     })
 }
 
-async fn look(catalog: Handle) {
+async fn poll(catalog: Handle) {
     let mut changes = catalog.changes();
     loop {
         // Changes from here on trigger another scan.
@@ -46,7 +46,7 @@ async fn look(catalog: Handle) {
 }
 
 async fn apply(catalog: &Handle) -> Result<(), Error> {
-    for due in catalog.read(Catalog::due_by_rules) {
+    for due in catalog.read(Catalog::due_rule_applications) {
         let command = Command::Rule(Only(RuleCommand::Apply(due)));
         match catalog.propose(Caller::Node, command).await {
             Ok(_) => {}

@@ -35,12 +35,12 @@ pub(super) type Waiting = oneshot::Sender<Result<(), Error>>;
 
 /// Serves the reads of this node.
 #[derive(Clone)]
-pub(super) struct Reading {
+pub(super) struct ReadBatcher {
     pub(super) raft: Raft,
     pub(super) network: Arc<dyn Network>,
 }
 
-impl Reading {
+impl ReadBatcher {
     pub(super) async fn run(self, mut queue: mpsc::Receiver<Waiting>) {
         let rounds = Arc::new(Semaphore::new(ROUNDS));
         while let Some(first) = queue.recv().await {
@@ -59,7 +59,7 @@ impl Reading {
                     // The reader may have stopped waiting.
                     drop(reader.send(match &done {
                         Ok(()) => Ok(()),
-                        Err(error) => Err(error.for_another()),
+                        Err(error) => Err(error.duplicate()),
                     }));
                 }
             });

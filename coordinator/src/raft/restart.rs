@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use super::error::Error;
 use super::handle::{Consensus, Handle};
-use super::membership::unwell;
+use super::membership::unhealthy_members;
 use super::network::{CallError, Peer, ask};
 
 /// Timeout for a node to acknowledge a restart request.
@@ -22,9 +22,9 @@ const GONE_AFTER: Duration = Duration::from_secs(5);
 impl Handle {
     /// Lists the members known to be unresponsive or lagging. Only the leader has the complete
     /// list.
-    pub fn unwell(&self) -> Vec<(NodeId, String)> {
+    pub fn unhealthy_members(&self) -> Vec<(NodeId, String)> {
         let members = self.members();
-        self.read(|catalog| unwell(catalog, &members))
+        self.read(|catalog| unhealthy_members(catalog, &members))
     }
 
     /// Becomes true when the cluster wants this node to restart.
@@ -68,7 +68,7 @@ pub(super) async fn lead(
             state,
         })
     };
-    if let Some((_, why)) = handle.unwell().into_iter().next() {
+    if let Some((_, why)) = handle.unhealthy_members().into_iter().next() {
         return Err(refused(format!("not possible yet ({why})")));
     }
     {

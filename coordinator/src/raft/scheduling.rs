@@ -10,7 +10,7 @@ use std::time::Duration;
 use catalog::access::caller::Caller;
 use futures::future::BoxFuture;
 use futures::{StreamExt, stream};
-use protocol::cluster::node_status::Vitals;
+use protocol::cluster::node_status::StatusReport;
 use protocol::id::NodeId;
 use protocol::time::{Span, Timestamp};
 use tokio::sync::watch;
@@ -26,7 +26,7 @@ use super::{Clock, Error, Handle};
 /// Latest report of every node.
 pub type ReportWatch = watch::Receiver<Reports>;
 
-pub type Reports = Arc<BTreeMap<NodeId, Vitals>>;
+pub type Reports = Arc<BTreeMap<NodeId, StatusReport>>;
 
 /// Polling interval while the catalogue is unchanged, because leases and backoffs expire without an
 /// event.
@@ -40,7 +40,7 @@ const AT_ONCE: usize = 256;
 /// Dependencies of the driver.
 pub struct Options {
     pub catalog: Handle,
-    pub fleet: ReportWatch,
+    pub statuses: ReportWatch,
     /// The clock that timestamped the reports.
     pub clock: Clock,
 }
@@ -88,7 +88,7 @@ impl Service {
                 biased;
                 _ = tick.tick() => {}
                 changed = changes.changed() => if changed.is_err() { return },
-                changed = self.options.fleet.changed() => if changed.is_err() { return },
+                changed = self.options.statuses.changed() => if changed.is_err() { return },
             }
             // Changes from here on trigger another round.
             changes.mark_unchanged();
@@ -114,7 +114,7 @@ impl Service {
         self.options.catalog.linearize().await?;
         let catalog = &self.options.catalog;
         let now = catalog.now();
-        let reports = Arc::clone(&self.options.fleet.borrow_and_update());
+        let reports = Arc::clone(&self.options.statuses.borrow_and_update());
         let reports = date(reports, (self.options.clock)(), now);
         let mut view = catalog.read(|catalog| View::of(catalog, &reports, now));
         if self.leading_since.is_none() {
@@ -126,7 +126,7 @@ impl Service {
             .elapsed();
         // Computed from a duration, because the catalogue's time may jump once other clocks are
         // known.
-        view.looking_since = now - Span::from_millis(millis(leading));
+        view.leader_since = now - Span::from_millis(millis(leading));
         let decisions = stream::iter(scheduler::plan(&view, now));
         let mut proposed = decisions
             .map(|decision| propose(catalog, decision))
@@ -187,7 +187,7 @@ mod tests {
     struct World {
         handle: Handle,
         now: Arc<AtomicI64>,
-        fleet: watch::Sender<Arc<BTreeMap<NodeId, Vitals>>>,
+        statuses: watch::Sender<Arc<BTreeMap<NodeId, StatusReport>>>,
     }
 
     impl World {
@@ -197,18 +197,22 @@ mod tests {
             let clock: Clock =
                 Arc::new(move || Timestamp::from_millis(told.load(Ordering::Relaxed)));
             let handle = Handle::in_memory_at(NODE, Arc::clone(&clock));
-            let (fleet, reports) = watch::channel(Arc::default());
+            let (statuses, reports) = watch::channel(Arc::default());
             let service = Service::new(Options {
                 catalog: handle.clone(),
-                fleet: reports,
+                statuses: reports,
                 clock,
             });
             tokio::spawn(service.run(CancellationToken::new()));
-            Self { handle, now, fleet }
+            Self {
+                handle,
+                now,
+                statuses,
+            }
         }
 
         fn report(&self) {
-            let vitals = Vitals {
+            let vitals = StatusReport {
                 node: NODE,
                 at: Timestamp::from_millis(self.now.load(Ordering::Relaxed)),
                 cpu_permille: 0,
@@ -226,7 +230,7 @@ mod tests {
                 installed: protocol::cluster::format_level::Since::default(),
                 wrong_passwords: protocol::cluster::format_level::Since::default(),
             };
-            self.fleet
+            self.statuses
                 .send_replace(Arc::new(BTreeMap::from([(NODE, vitals)])));
         }
 

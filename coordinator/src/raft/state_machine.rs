@@ -6,7 +6,7 @@ use std::sync::{Arc, RwLock};
 use futures::{Stream, TryStreamExt};
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder};
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::codec;
 use tokio::sync::{broadcast, watch};
 
@@ -37,8 +37,8 @@ impl Replica {
         }
     }
 
-    pub(super) fn read<T>(&self, look: impl FnOnce(&Catalog) -> T) -> T {
-        look(&self.catalog.read().expect("apply never panics"))
+    pub(super) fn read<T>(&self, reader: impl FnOnce(&Catalog) -> T) -> T {
+        reader(&self.catalog.read().expect("apply never panics"))
     }
 
     pub(super) fn changes(&self) -> watch::Receiver<u64> {
@@ -92,11 +92,15 @@ pub struct Machine {
     applied: Option<LogId>,
     membership: StoredMembership,
     /// The newest format level that this binary supports.
-    newest: Level,
+    newest: FormatLevel,
 }
 
 impl Machine {
-    pub(super) fn new(snapshots: Arc<Snapshots>, loaded: Option<Loaded>, newest: Level) -> Self {
+    pub(super) fn new(
+        snapshots: Arc<Snapshots>,
+        loaded: Option<Loaded>,
+        newest: FormatLevel,
+    ) -> Self {
         let (meta, catalog) =
             loaded.map_or_else(Default::default, |loaded| (loaded.meta, loaded.catalog));
         let index = meta.last_log_id.map_or(0, |id| id.index);
@@ -121,7 +125,7 @@ impl Machine {
 
 /// Decodes committed requests. A node that cannot decode one must stop: skipping it would make its
 /// catalogue differ from the others.
-fn decode(index: u64, requests: &[Vec<u8>], newest: Level) -> io::Result<Vec<Request>> {
+fn decode(index: u64, requests: &[Vec<u8>], newest: FormatLevel) -> io::Result<Vec<Request>> {
     let decode = |bytes: &Vec<u8>| match codec::level_of(bytes) {
         Some(found) if found > newest => Err(codec::Error::Newer { found }),
         _ => codec::decode(bytes),
@@ -175,7 +179,7 @@ impl RaftStateMachine<TypeConfig> for Machine {
             },
             // Copies references to the records, so the cost depends on their number and not on
             // their size.
-            catalog: Arc::new(self.replica.read(Catalog::records_alone)),
+            catalog: Arc::new(self.replica.read(Catalog::without_indexes)),
         }
     }
 

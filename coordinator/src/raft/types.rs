@@ -5,7 +5,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::codec;
 use protocol::time::Timestamp;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -86,7 +86,8 @@ pub struct Replies(pub Vec<Result<Reply, Rejection>>);
 // codec.
 impl Serialize for Replies {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let bytes = codec::encode_at(Level::NEWEST, &self.0).map_err(serde::ser::Error::custom)?;
+        let bytes =
+            codec::encode_at(FormatLevel::NEWEST, &self.0).map_err(serde::ser::Error::custom)?;
         bytes.serialize(serializer)
     }
 }

@@ -55,15 +55,15 @@ impl Handle {
             "node {} is a worker, which only renders; use another node",
             name.unwrap_or_default()
         );
-        let mut place = 0;
+        let mut position = 0;
         commands.retain(|command| {
             let request = codec::decode::<catalog::Request>(command);
             let is_allowed = request
-                .is_ok_and(|request| self.read(|catalog| catalog.may_propose(from, &request)));
+                .is_ok_and(|request| self.read(|catalog| catalog.can_propose(from, &request)));
             if !is_allowed {
-                forbidden.insert(place, Rejection::Denied(Only(why.clone())));
+                forbidden.insert(position, Rejection::Denied(Only(why.clone())));
             }
-            place += 1;
+            position += 1;
             is_allowed
         });
         forbidden

@@ -16,8 +16,8 @@ use coordinator::raft::scheduling;
 use coordinator::raft::{
     Change, Clock, Error, Handle, Options, Peer, RemoteOptions, Service, open_here, open_remote,
 };
-use protocol::cluster::format_level::{Level, Levels, Since, Version};
-use protocol::cluster::node_status::Vitals;
+use protocol::cluster::format_level::{FormatLevel, FormatLevels, Since, Version};
+use protocol::cluster::node_status::StatusReport;
 use protocol::codec;
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
@@ -26,7 +26,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use super::disk::Platter;
+use super::disk::SimDisk;
 use super::net::{Alive, Net};
 use super::random::Shared;
 use super::work::{self, Outbox};
@@ -36,13 +36,13 @@ const START_MS: i64 = 1_795_377_600_000;
 /// Interval of status reports, as on real nodes.
 const REPORT_EVERY: Duration = Duration::from_secs(2);
 
-type Fleet = watch::Sender<Arc<BTreeMap<NodeId, Vitals>>>;
+type Statuses = watch::Sender<Arc<BTreeMap<NodeId, StatusReport>>>;
 
 /// A machine: the state that survives its process.
 struct Machine {
     /// Address at which it listens from its next start on.
     address: String,
-    platter: Platter,
+    platter: SimDisk,
     /// Folder of snapshots. Its files are never incomplete, since they are synced before they are
     /// renamed.
     snapshots: PathBuf,
@@ -52,7 +52,7 @@ struct Machine {
     process: Option<Process>,
     starts: u64,
     /// The newest format level that its binary supports.
-    newest: Level,
+    newest: FormatLevel,
     /// The format level that it has promised to support. An older binary refuses its data folder.
     promised: Arc<AtomicU8>,
     /// Set while the process is starting. No fault is injected into the machine during that time.
@@ -63,7 +63,7 @@ struct Process {
     handle: Handle,
     alive: Alive,
     stop: CancellationToken,
-    fleet: Fleet,
+    statuses: Statuses,
 }
 
 /// A worker without a replica.
@@ -82,7 +82,7 @@ struct State {
     /// The catalogue after each checked entry, by log index, for comparison between nodes.
     seen: BTreeMap<u64, Catalog>,
     /// Whether a machine can start with an older release, which lacks the newest format level.
-    has_old_programs: bool,
+    has_old_versions: bool,
 }
 
 /// All machines.
@@ -94,7 +94,7 @@ pub struct Cluster {
     pub origin: work::Origin,
     dir: Arc<TempDir>,
     start: Instant,
-    /// Whether the disks acknowledge unsynced writes; see [`Platter`].
+    /// Whether the disks acknowledge unsynced writes; see [`SimDisk`].
     lies: bool,
     /// Whether the catalogue is too large for frequent comparisons and snapshots.
     is_large: bool,
@@ -139,8 +139,8 @@ impl Cluster {
         self.state.lock().expect("no panic")
     }
 
-    pub fn note(&self, event: &str) -> u64 {
-        self.shared.note(event)
+    pub fn log_event(&self, event: &str) -> u64 {
+        self.shared.log_event(event)
     }
 
     pub fn ids(&self) -> Vec<NodeId> {
@@ -189,15 +189,15 @@ impl Cluster {
     }
 
     /// Sets whether machines can start with an older release from now on.
-    pub fn mix_programs(&self, is_mixed: bool) {
-        self.state().has_old_programs = is_mixed;
+    pub fn mix_versions(&self, is_mixed: bool) {
+        self.state().has_old_versions = is_mixed;
     }
 
     /// Restarts every machine that runs an older release with the current version.
     pub async fn upgrade(&self) {
-        self.mix_programs(false);
+        self.mix_versions(false);
         for id in self.ids() {
-            if self.state().machines[&id].newest < Level::NEWEST {
+            if self.state().machines[&id].newest < FormatLevel::NEWEST {
                 self.kill(id);
             }
             self.start(id).await;
@@ -209,7 +209,7 @@ impl Cluster {
         self.clock(&Arc::default())()
     }
 
-    pub fn platter(&self, id: NodeId) -> Platter {
+    pub fn platter(&self, id: NodeId) -> SimDisk {
         self.state().machines[&id].platter.clone()
     }
 
@@ -217,13 +217,13 @@ impl Cluster {
     fn add(&self, id: NodeId) {
         let machine = Machine {
             address: format!("node-{id}"),
-            platter: Platter::new(&self.shared, self.lies),
+            platter: SimDisk::new(&self.shared, self.lies),
             snapshots: PathBuf::new(),
             off_ms: Arc::default(),
             outbox: Outbox::default(),
             process: None,
             starts: 0,
-            newest: Level::NEWEST,
+            newest: FormatLevel::NEWEST,
             promised: Arc::default(),
             starting: false,
         };
@@ -231,20 +231,20 @@ impl Cluster {
     }
 
     /// Picks the version that a machine starts with, and returns its newest format level.
-    fn newest_level(&self, has_old_programs: bool) -> Level {
-        if has_old_programs && self.shared.chance(|c| c.happens(500)) {
+    fn newest_level(&self, has_old_versions: bool) -> FormatLevel {
+        if has_old_versions && self.shared.chance(|c| c.happens(500)) {
             return self
                 .shared
-                .chance(|c| *c.one_of(&[Level::FIRST, Level::SECOND]));
+                .chance(|c| *c.one_of(&[FormatLevel::FIRST, FormatLevel::SECOND]));
         }
-        Level::NEWEST
+        FormatLevel::NEWEST
     }
 
     /// Starts the process of a machine on which none is running.
     pub async fn start(&self, id: NodeId) {
         let (options, disk, outbox) = {
             let mut state = self.state();
-            let has_old_programs = state.has_old_programs;
+            let has_old_versions = state.has_old_versions;
             let machine = state.machines.get_mut(&id).expect("a machine");
             if machine.process.is_some() || machine.starting {
                 return;
@@ -257,12 +257,12 @@ impl Cluster {
             let before = std::mem::replace(&mut machine.snapshots, dir.clone());
             copy_files(&before.join("snap"), &dir.join("snap"));
             let clock = self.clock(&machine.off_ms);
-            let own = self.newest_level(has_old_programs);
-            machine.newest = own.max(Level::new(machine.promised.load(Ordering::Relaxed)));
+            let own = self.newest_level(has_old_versions);
+            machine.newest = own.max(FormatLevel::new(machine.promised.load(Ordering::Relaxed)));
             let promised = Arc::clone(&machine.promised);
             let options = Options {
-                levels: Levels {
-                    oldest: Level::FIRST,
+                levels: FormatLevels {
+                    oldest: FormatLevel::FIRST,
                     newest: machine.newest,
                 },
                 promise: Arc::new(move |level| {
@@ -284,7 +284,7 @@ impl Cluster {
             };
             (options, machine.platter.open(), machine.outbox.clone())
         };
-        self.note(&format!("start {id}"));
+        self.log_event(&format!("start {id}"));
         let (address, levels) = (options.address.clone(), options.levels);
         let alive = Alive::new();
         let stop = CancellationToken::new();
@@ -299,17 +299,17 @@ impl Cluster {
                 return;
             }
         };
-        let (fleet, reports) = watch::channel(Arc::default());
+        let (statuses, reports) = watch::channel(Arc::default());
         self.net
             .enter(id, handle.clone(), alive.clone(), address.clone());
         let driver = scheduling::Service::new(scheduling::Options {
             catalog: handle.clone(),
-            fleet: reports,
+            statuses: reports,
             clock,
         });
         tokio::spawn(driver.run(stop.clone()));
         tokio::spawn(self.clone().serve(id, service, alive.clone()));
-        let here = work::Here {
+        let here = work::NodeContext {
             catalog: handle.clone(),
             outbox,
             origin: self.origin.clone(),
@@ -333,7 +333,7 @@ impl Cluster {
             handle,
             alive,
             stop,
-            fleet,
+            statuses,
         };
         let mut state = self.state();
         let machine = state.machines.get_mut(&id).expect("a machine");
@@ -343,7 +343,7 @@ impl Cluster {
 
     /// Starts or restarts a worker without a replica.
     pub fn start_worker(&self, id: NodeId) {
-        self.note(&format!("start worker {id}"));
+        self.log_event(&format!("start worker {id}"));
         let (alive, stop) = (Alive::new(), CancellationToken::new());
         let options = RemoteOptions {
             node: id,
@@ -374,13 +374,13 @@ impl Cluster {
             state.workers.insert(id, worker);
             outbox
         };
-        let here = work::Here {
+        let here = work::NodeContext {
             catalog: handle.clone(),
             outbox,
             origin: self.origin.clone(),
             shared: self.shared.clone(),
         };
-        let levels = Levels::OWN;
+        let levels = FormatLevels::OWN;
         let reporter = self.clone();
         tokio::spawn(service.run(stop.clone()));
         tokio::spawn(stop.run_until_cancelled_owned(async move {
@@ -394,7 +394,7 @@ impl Cluster {
 
     /// Stops a worker immediately.
     pub fn kill_worker(&self, id: NodeId) {
-        self.note(&format!("kill worker {id}"));
+        self.log_event(&format!("kill worker {id}"));
         let state = self.state();
         let worker = &state.workers[&id];
         worker.alive.end();
@@ -430,19 +430,19 @@ impl Cluster {
     /// Periodically sends a worker's status reports to all machines.
     async fn report_worker(self, id: NodeId) {
         loop {
-            let peers: Vec<(NodeId, Fleet, Clock)> = {
+            let peers: Vec<(NodeId, Statuses, Clock)> = {
                 let state = self.state();
                 let peers = state.machines.iter().filter_map(|(&peer, machine)| {
                     let process = machine.process.as_ref()?;
-                    Some((peer, process.fleet.clone(), self.clock(&machine.off_ms)))
+                    Some((peer, process.statuses.clone(), self.clock(&machine.off_ms)))
                 });
                 peers.collect()
             };
-            for (peer, fleet, clock) in peers {
+            for (peer, statuses, clock) in peers {
                 if let Some(delay) = self.net.passes(id, peer) {
                     tokio::spawn(async move {
                         sleep(delay).await;
-                        fleet.send_modify(|reports| {
+                        statuses.send_modify(|reports| {
                             Arc::make_mut(reports).insert(id, vitals(id, clock()));
                         });
                     });
@@ -464,7 +464,7 @@ impl Cluster {
     /// Stops the process immediately, as `kill -9` would.
     pub fn kill(&self, id: NodeId) {
         if self.end(id) {
-            self.note(&format!("kill {id}"));
+            self.log_event(&format!("kill {id}"));
             self.platter(id).lose_unsynced();
         }
     }
@@ -474,7 +474,7 @@ impl Cluster {
         if !self.end(id) {
             return;
         }
-        self.note(&format!("power cut {id}"));
+        self.log_event(&format!("power cut {id}"));
         self.platter(id).lose_unsynced();
         let snapshots = self.state().machines[&id].snapshots.join("snap");
         for file in std::fs::read_dir(snapshots).expect("a folder") {
@@ -507,16 +507,16 @@ impl Cluster {
     async fn report(self, id: NodeId) {
         let own = self.clock(&self.state().machines[&id].off_ms);
         loop {
-            let peers: Vec<(NodeId, Fleet, Handle, Clock)> = {
+            let peers: Vec<(NodeId, Statuses, Handle, Clock)> = {
                 let state = self.state();
                 let peers = state.machines.iter().filter_map(|(&peer, machine)| {
                     let process = machine.process.as_ref()?;
-                    let (fleet, handle) = (process.fleet.clone(), process.handle.clone());
-                    Some((peer, fleet, handle, self.clock(&machine.off_ms)))
+                    let (statuses, handle) = (process.statuses.clone(), process.handle.clone());
+                    Some((peer, statuses, handle, self.clock(&machine.off_ms)))
                 });
                 peers.collect()
             };
-            for (peer, fleet, handle, clock) in peers {
+            for (peer, statuses, handle, clock) in peers {
                 let arrives = if peer == id {
                     Some(Duration::ZERO)
                 } else {
@@ -526,8 +526,8 @@ impl Cluster {
                 let shown = own();
                 tokio::spawn(async move {
                     sleep(delay).await;
-                    handle.hear_clock(id, shown);
-                    fleet.send_modify(|reports| {
+                    handle.record_clock(id, shown);
+                    statuses.send_modify(|reports| {
                         // The receiving node timestamps the report with its own clock.
                         Arc::make_mut(reports).insert(id, vitals(id, clock()));
                     });
@@ -546,7 +546,7 @@ impl Cluster {
         loop {
             let index = *changes.borrow_and_update();
             if index > 0 {
-                self.look(index, &handle);
+                self.check_entry(index, &handle);
             }
             if changes.changed().await.is_err() {
                 return;
@@ -555,7 +555,7 @@ impl Cluster {
     }
 
     /// Checks the invariants after an entry, and that all nodes have the same catalogue.
-    fn look(&self, index: u64, handle: &Handle) {
+    fn check_entry(&self, index: u64, handle: &Handle) {
         let seen = self.state().seen.get(&index).cloned();
         // Each entry is checked by at least one node, and every eighth by all.
         if seen.is_some() && !index.is_multiple_of(8) {
@@ -631,7 +631,7 @@ impl Cluster {
             }
             sleep(Duration::from_millis(100)).await;
         }
-        self.note(&format!("{change:?}"));
+        self.log_event(&format!("{change:?}"));
     }
 
     /// Restarts all processes, repairs the network, and corrects all clocks.
@@ -641,7 +641,7 @@ impl Cluster {
             self.set_clock(id, 0);
             self.start(id).await;
         }
-        self.note("healed");
+        self.log_event("healed");
     }
 
     /// Whether all nodes have the same catalogue and no work is left.
@@ -680,10 +680,10 @@ fn copy_files(from: &Path, to: &Path) {
     }
 }
 
-async fn announce(handle: Handle, id: NodeId, address: String, levels: Levels, role: Role) {
+async fn announce(handle: Handle, id: NodeId, address: String, levels: FormatLevels, role: Role) {
     let program = "0.1.0".to_owned();
     // The release that has only format level 1 doesn't list format levels in its version.
-    let version = if levels.newest == Level::FIRST {
+    let version = if levels.newest == FormatLevel::FIRST {
         program
     } else {
         Version { program, levels }.to_string()
@@ -717,8 +717,8 @@ async fn announce(handle: Handle, id: NodeId, address: String, levels: Levels, r
     }
 }
 
-fn vitals(node: NodeId, at: Timestamp) -> Vitals {
-    Vitals {
+fn vitals(node: NodeId, at: Timestamp) -> StatusReport {
+    StatusReport {
         node,
         at,
         cpu_permille: 100,

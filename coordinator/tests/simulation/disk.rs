@@ -68,12 +68,12 @@ impl State {
 
 /// The stored data, which outlives the processes that open it.
 #[derive(Clone)]
-pub struct Platter {
+pub struct SimDisk {
     state: Arc<Mutex<State>>,
     shared: Shared,
 }
 
-impl Platter {
+impl SimDisk {
     pub fn new(shared: &Shared, lies: bool) -> Self {
         let state = State {
             lies,
@@ -120,16 +120,16 @@ impl Platter {
         let lost = written.len() - kept;
         drop(state);
         self.shared
-            .note(&format!("disk kept {kept} and lost {lost}"));
+            .log_event(&format!("disk kept {kept} and lost {lost}"));
     }
 
-    pub fn be_slow(&self, time: Duration) {
+    pub fn slow_down(&self, time: Duration) {
         self.state().slow_until = Some(Instant::now() + time);
     }
 }
 
 struct Opened {
-    platter: Platter,
+    platter: SimDisk,
     number: u64,
 }
 
@@ -164,15 +164,15 @@ impl Opened {
 const LIE: Duration = Duration::from_millis(500);
 
 impl Disk for Opened {
-    fn fact(&self, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
+    fn get_meta(&self, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
         Ok(self.state()?.view.facts.get(key).cloned())
     }
 
-    fn set_fact(&mut self, key: &[u8], value: &[u8]) -> io::Result<()> {
+    fn set_meta(&mut self, key: &[u8], value: &[u8]) -> io::Result<()> {
         self.write(Change::Fact(key.to_vec(), Some(value.to_vec())))
     }
 
-    fn remove_fact(&mut self, key: &[u8]) -> io::Result<()> {
+    fn remove_meta(&mut self, key: &[u8]) -> io::Result<()> {
         self.write(Change::Fact(key.to_vec(), None))
     }
 

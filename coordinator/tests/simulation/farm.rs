@@ -17,13 +17,13 @@ use tokio::time::{Instant, sleep};
 
 use super::cluster::Cluster;
 use super::random::Shared;
-use super::{insist, leader_of, raise_level, system, tell, world};
+use super::{leader_of, propose_with_retry, raise_level, system, tell, world};
 
 /// Frames in a five-hour video, which is split into pieces of a few seconds.
 const LONG_FRAMES: u64 = 450_001;
 
 #[derive(Debug)]
-struct Waited {
+struct Latencies {
     /// Time from marking a video as urgent until its first job starts.
     behind_the_queue: Duration,
     /// Time from the loss of the leader until the first job starts of a video that is then marked
@@ -36,7 +36,7 @@ struct Waited {
     jobs: u64,
 }
 
-fn simulate(workers: u64, jobs: u64) -> Waited {
+fn simulate(workers: u64, jobs: u64) -> Latencies {
     let thread = std::thread::spawn(move || {
         system::seed_this_thread(1);
         let runtime = tokio::runtime::Builder::new_current_thread()
@@ -49,18 +49,18 @@ fn simulate(workers: u64, jobs: u64) -> Waited {
     thread.join().expect("no panic")
 }
 
-async fn run(workers: u64, jobs: u64) -> Waited {
+async fn run(workers: u64, jobs: u64) -> Latencies {
     let cluster = Cluster::large(&Shared::new(1, false));
     cluster.form(3).await;
     let settings = Settings::default();
-    insist(&cluster, Command::SetSettings { settings }).await;
+    propose_with_retry(&cluster, Command::SetSettings { settings }).await;
     raise_level(&cluster).await;
     let waiting = |catalog: &Catalog| catalog.count_of_jobs(Phase::Waiting);
-    let mut films = 0;
+    let mut videos = 0;
     while leader_of(&cluster).await.handle.read(waiting) < jobs {
-        films += 1;
-        upload(&cluster, films).await;
-        probe(&cluster, films).await;
+        videos += 1;
+        upload(&cluster, videos).await;
+        probe(&cluster, videos).await;
     }
     for id in (100..100 + workers).map(NodeId) {
         cluster.start_worker(id);
@@ -69,9 +69,9 @@ async fn run(workers: u64, jobs: u64) -> Waited {
     while !leader_of(&cluster).await.handle.read(busy) {
         sleep(Duration::from_millis(100)).await;
     }
-    let first = analysed(&cluster, films + 1).await;
+    let first = analysed(&cluster, videos + 1).await;
     let behind_the_queue = urgent(&cluster, first).await;
-    let second = analysed(&cluster, films + 2).await;
+    let second = analysed(&cluster, videos + 2).await;
     let leader = leader_of(&cluster).await.handle;
     let round = leader.read(|catalog| {
         let (reports, now) = (world::fresh_vitals(catalog, catalog.at()), catalog.at());
@@ -86,7 +86,7 @@ async fn run(workers: u64, jobs: u64) -> Waited {
     leader_of(&cluster).await;
     let with_the_new_leader = urgent(&cluster, second).await;
     let without_a_leader = lost.elapsed();
-    Waited {
+    Latencies {
         behind_the_queue,
         without_a_leader,
         with_the_new_leader,
@@ -113,8 +113,8 @@ async fn upload(cluster: &Cluster, number: u64) {
         blob: world::blob(number),
         node,
     };
-    insist(cluster, Command::OpenUpload(open)).await;
-    insist(cluster, Command::CompleteUpload(complete)).await;
+    propose_with_retry(cluster, Command::OpenUpload(open)).await;
+    propose_with_retry(cluster, Command::CompleteUpload(complete)).await;
 }
 
 /// Finishes a video's probe job immediately, reporting a long video.
@@ -135,7 +135,7 @@ async fn probe(cluster: &Cluster, number: u64) {
                     node,
                     lease_until: leader.now() + Settings::default().lease,
                 };
-                insist(cluster, Command::AssignJob(assign)).await;
+                propose_with_retry(cluster, Command::AssignJob(assign)).await;
             }
             State::Running { node, .. } => {
                 let probe = world::probe(1920, 1080, LONG_FRAMES, true);
@@ -145,7 +145,7 @@ async fn probe(cluster: &Cluster, number: u64) {
                     node,
                     result: JobResult::Probe(Box::new(probe)),
                 };
-                insist(cluster, Command::FinishJob(finish)).await;
+                propose_with_retry(cluster, Command::FinishJob(finish)).await;
             }
             State::Done | State::Failed | State::Cancelled => return,
         }
@@ -172,7 +172,7 @@ async fn urgent(cluster: &Cluster, (video, job): (VideoId, JobId)) -> Duration {
         priority: Priority::High,
     };
     let began = Instant::now();
-    insist(cluster, Command::Priority(PriorityCommand::Set(set))).await;
+    propose_with_retry(cluster, Command::Priority(PriorityCommand::Set(set))).await;
     let is_placed = |catalog: &Catalog| {
         let mut jobs = catalog.jobs_of_video(video);
         jobs.any(|job| job.kind != Kind::Probe && job.started_at.is_some())
@@ -190,7 +190,7 @@ fn piece_of(catalog: &Catalog, video: VideoId) -> Option<&Job> {
 
 fn check(workers: u64, jobs: u64) {
     let waited = simulate(workers, jobs);
-    let Waited {
+    let Latencies {
         round, jobs: left, ..
     } = waited;
     tell(&format!(
@@ -213,12 +213,12 @@ fn check(workers: u64, jobs: u64) {
 }
 
 #[test]
-fn an_urgent_film_does_not_wait_behind_a_long_queue() {
+fn an_urgent_video_does_not_wait_behind_a_long_queue() {
     check(30, 5_000);
 }
 
 #[test]
-#[ignore = "takes minutes and gigabytes: make farm-test"]
-fn an_urgent_film_does_not_wait_behind_a_million_jobs() {
+#[ignore = "takes minutes and gigabytes: make long-test ONLY=million-jobs"]
+fn an_urgent_video_does_not_wait_behind_a_million_jobs() {
     check(300, 1_000_000);
 }

@@ -27,36 +27,36 @@ async fn one(cluster: &Cluster) {
     let other = cluster.shared.chance(|c| *c.one_of(&ids));
     match chance(0..100) {
         0..15 => {
-            cluster.note(&format!("cut off {node}"));
+            cluster.log_event(&format!("cut off {node}"));
             for &peer in &ids {
                 cluster.net.cut(node, peer);
                 cluster.net.cut(peer, node);
             }
-            mend_later(cluster);
+            heal_later(cluster);
         }
         15..27 => {
-            cluster.note(&format!("cut one way {node} to {other}"));
+            cluster.log_event(&format!("cut one way {node} to {other}"));
             cluster.net.cut(node, other);
-            mend_later(cluster);
+            heal_later(cluster);
         }
         27..35 => {
             let side: Vec<NodeId> = ids.iter().copied().filter(|_| chance(0..2) == 0).collect();
-            cluster.note(&format!("part {side:?} from the rest"));
+            cluster.log_event(&format!("part {side:?} from the rest"));
             for &a in &side {
                 for &b in ids.iter().filter(|b| !side.contains(b)) {
                     cluster.net.cut(a, b);
                     cluster.net.cut(b, a);
                 }
             }
-            mend_later(cluster);
+            heal_later(cluster);
         }
         35..45 => {
             let (loss, slowness) = (chance(50..300), chance(1..30));
-            cluster.note(&format!(
+            cluster.log_event(&format!(
                 "a bad network: {loss} of a thousand lost, {slowness} times slower"
             ));
-            cluster.net.be_bad(loss, slowness);
-            mend_later(cluster);
+            cluster.net.degrade(loss, slowness);
+            heal_later(cluster);
         }
         45..60 => {
             cluster.kill(node);
@@ -74,18 +74,20 @@ async fn one(cluster: &Cluster) {
         }
         80..87 => {
             let time = Duration::from_millis(chance(100..2000));
-            cluster.note(&format!("the disk of {node} is slow"));
-            cluster.platter(node).be_slow(time);
+            cluster.log_event(&format!("the disk of {node} is slow"));
+            cluster.platter(node).slow_down(time);
         }
         87..94 => {
             let off_ms = i64::try_from(chance(0..20_000)).expect("small") - 10_000;
-            cluster.note(&format!("the clock of {node} is off by {off_ms} ms"));
+            cluster.log_event(&format!("the clock of {node} is off by {off_ms} ms"));
             cluster.set_clock(node, off_ms);
         }
         _ => match cluster.leader() {
             Some(contact) if chance(0..2) == 0 => {
-                cluster.note("the leader hands over");
-                let handed = contact.stop.run_until_cancelled(contact.handle.hand_over());
+                cluster.log_event("the leader hands over");
+                let handed = contact
+                    .stop
+                    .run_until_cancelled(contact.handle.transfer_leadership());
                 drop(timeout(Duration::from_secs(3), handed).await);
             }
             _ => {
@@ -104,12 +106,12 @@ async fn one(cluster: &Cluster) {
 }
 
 /// Schedules healing of the whole network, including partitions that are added in the meantime.
-fn mend_later(cluster: &Cluster) {
+fn heal_later(cluster: &Cluster) {
     let cluster = cluster.clone();
     let time = cluster.shared.chance(|c| c.millis(100..3000));
     tokio::spawn(async move {
         sleep(time).await;
-        cluster.note("mended");
+        cluster.log_event("mended");
         cluster.net.heal();
     });
 }

@@ -9,11 +9,11 @@ use std::collections::{BTreeMap, HashSet};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Operation {
     Read { saw: u64 },
-    Write { value: u64, told: Told },
+    Write { value: u64, told: WriteOutcome },
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Told {
+pub enum WriteOutcome {
     Done,
     /// The write certainly had no effect.
     Refused,
@@ -74,12 +74,12 @@ fn steps_of(events: &[Event]) -> Result<Vec<Step>, String> {
         let (write, value, ended) = match event.operation {
             Operation::Read { saw } => (false, saw, event.ended),
             Operation::Write { value, told } => match (told, first_read(value)) {
-                (Told::Done, _) => (true, value, event.ended),
-                (Told::Refused, Some(_)) => {
+                (WriteOutcome::Done, _) => (true, value, event.ended),
+                (WriteOutcome::Refused, Some(_)) => {
                     return Err(format!("a refused write of {value} was read"));
                 }
-                (Told::Nothing, Some(read)) => (true, value, read),
-                (Told::Refused | Told::Nothing, None) => continue,
+                (WriteOutcome::Nothing, Some(read)) => (true, value, read),
+                (WriteOutcome::Refused | WriteOutcome::Nothing, None) => continue,
             },
         };
         steps.push(Step {
@@ -170,7 +170,7 @@ fn next(steps: &[Step], done: &[bool], first: usize, value: u64) -> Vec<usize> {
 mod tests {
     use super::*;
 
-    fn write(began: u64, ended: u64, value: u64, told: Told) -> Event {
+    fn write(began: u64, ended: u64, value: u64, told: WriteOutcome) -> Event {
         Event {
             key: 0,
             began,
@@ -190,8 +190,8 @@ mod tests {
 
     #[test]
     fn linearizable_histories_are_accepted() {
-        let unknown = write(1, 2, 7, Told::Nothing);
-        let done = write(3, 10, 8, Told::Done);
+        let unknown = write(1, 2, 7, WriteOutcome::Nothing);
+        let done = write(3, 10, 8, WriteOutcome::Done);
         for reads in [
             vec![read(4, 5, 0), read(6, 7, 8)],
             vec![read(4, 5, 7), read(6, 7, 8)],
@@ -206,8 +206,8 @@ mod tests {
 
     #[test]
     fn histories_that_are_not_linearizable_are_rejected() {
-        let first = write(1, 2, 1, Told::Done);
-        let second = write(3, 4, 2, Told::Done);
+        let first = write(1, 2, 1, WriteOutcome::Done);
+        let second = write(3, 4, 2, WriteOutcome::Done);
         for events in [
             // Lost write, stale read, write applied twice, value that disappears and returns,
             // refused write that was read.
@@ -215,18 +215,18 @@ mod tests {
             vec![first, second, read(5, 6, 1)],
             vec![
                 first,
-                write(3, 4, 9, Told::Nothing),
+                write(3, 4, 9, WriteOutcome::Nothing),
                 read(5, 6, 9),
                 read(7, 8, 1),
             ],
             vec![
                 first,
-                write(3, 9, 2, Told::Done),
+                write(3, 9, 2, WriteOutcome::Done),
                 read(4, 5, 2),
                 read(6, 7, 1),
             ],
-            vec![write(1, 2, 1, Told::Refused), read(5, 6, 1)],
-            vec![read(1, 2, 5), write(3, 4, 5, Told::Done)],
+            vec![write(1, 2, 1, WriteOutcome::Refused), read(5, 6, 1)],
+            vec![read(1, 2, 5), write(3, 4, 5, WriteOutcome::Done)],
         ] {
             assert!(violation(&events).is_some(), "{events:?}");
         }

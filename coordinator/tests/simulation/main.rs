@@ -4,7 +4,7 @@
 //! and wrong clocks. Everything runs on one thread with virtual time.
 //!
 //! `SIMULATION_SEEDS=first..last` selects other seeds, and `SIMULATION_ALOUD=1` prints every event.
-//! `make simulate` runs more seeds.
+//! `make long-test ONLY=simulate` runs more seeds.
 
 #![allow(unreachable_pub, reason = "one test program of several files")]
 
@@ -34,14 +34,14 @@ use catalog::cluster::settings::Settings;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command};
 use coordinator::raft::{Change, Error};
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{NodeId, UploadId, VideoId};
 use protocol::time::{Span, Timestamp};
 use tokio::time::{Instant, sleep, timeout};
 
 use cluster::{Cluster, Contact};
-use history::{Event, Operation, Told};
-use random::{Chance, Shared};
+use history::{Event, Operation, WriteOutcome};
+use random::{Rng, Shared};
 
 /// Number of registers that the clients share. The value of a register is the name of a video.
 const REGISTERS: u64 = 3;
@@ -61,7 +61,7 @@ pub fn tell(line: &str) {
 
 /// Scenario of a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Plot {
+enum Scenario {
     /// All kinds of faults.
     Anything,
     /// All kinds of faults, on disks that acknowledge unsynced writes: the control run.
@@ -79,12 +79,12 @@ enum Plot {
     /// control run.
     RaiseUnasked,
     /// All kinds of faults, while users lose their permissions and keep sending requests.
-    LostRights,
+    LostPermissions,
     /// All kinds of faults, while workers without a replica render.
     OwnWork,
 }
 
-impl Plot {
+impl Scenario {
     const ALL: [Self; 10] = [
         Self::Anything,
         Self::DisksThatLie,
@@ -94,7 +94,7 @@ impl Plot {
         Self::LostMajority,
         Self::Upgrade,
         Self::RaiseUnasked,
-        Self::LostRights,
+        Self::LostPermissions,
         Self::OwnWork,
     ];
 }
@@ -113,7 +113,7 @@ struct Outcome {
 
 /// Runs a seed in a separate process. tokio counts the random generators created in a process, so
 /// other runs in the same process would change the result.
-fn run(seed: u64, plot: Plot) -> Outcome {
+fn run(seed: u64, scenario: Scenario) -> Outcome {
     let child = std::process::Command::new(std::env::current_exe().expect("this program"))
         .args([
             "one_run_in_a_process_of_its_own",
@@ -121,7 +121,7 @@ fn run(seed: u64, plot: Plot) -> Outcome {
             "--ignored",
             "--nocapture",
         ])
-        .env(RUN, format!("{seed} {plot:?}"))
+        .env(RUN, format!("{seed} {scenario:?}"))
         .stderr(std::process::Stdio::inherit())
         .output()
         .expect("this program starts");
@@ -164,17 +164,17 @@ const RUN: &str = "SIMULATION_RUN";
 #[ignore = "started by the other tests, once for each run"]
 fn one_run_in_a_process_of_its_own() {
     let wanted = std::env::var(RUN).expect("started by another test");
-    let (seed, plot) = wanted.split_once(' ').expect("a seed and a plot");
+    let (seed, scenario) = wanted.split_once(' ').expect("a seed and a plot");
     let seed = seed.parse().expect("a number");
-    let plot = Plot::ALL
+    let scenario = Scenario::ALL
         .into_iter()
-        .find(|known| format!("{known:?}") == plot);
-    let plot = plot.expect("a plot that there is");
+        .find(|known| format!("{known:?}") == scenario);
+    let scenario = scenario.expect("a plot that there is");
     // A new thread, so that all random numbers of tokio, openraft and hash maps derive from the
     // seed.
     let thread = std::thread::spawn(move || {
         system::seed_this_thread(seed);
-        simulate(seed, plot)
+        simulate(seed, scenario)
     });
     let outcome = thread.join().expect("no panic");
     // The test runner has printed the start of a line.
@@ -188,22 +188,22 @@ fn one_run_in_a_process_of_its_own() {
     );
 }
 
-fn simulate(seed: u64, plot: Plot) -> Outcome {
+fn simulate(seed: u64, scenario: Scenario) -> Outcome {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_time()
         .start_paused(true)
         .build()
         .expect("a runtime");
-    let aloud = std::env::var_os("SIMULATION_ALOUD").is_some();
+    let verbose = std::env::var_os("SIMULATION_ALOUD").is_some();
     runtime.block_on(async {
-        let shared = Shared::new(seed, aloud);
+        let shared = Shared::new(seed, verbose);
         let history = Arc::new(Mutex::new(Vec::new()));
-        let counted = play(&shared, plot, &history).await;
+        let counted = play(&shared, scenario, &history).await;
         let history = history.lock().expect("no panic");
         if let Some(why) = history::violation(&history) {
             shared.violation(why);
         }
-        let done = |event: &&Event| !matches!(event.operation, Operation::Write { told, .. } if told != Told::Done);
+        let done = |event: &&Event| !matches!(event.operation, Operation::Write { told, .. } if told != WriteOutcome::Done);
         let (fingerprint, events) = shared.fingerprint();
         Outcome {
             fingerprint,
@@ -218,29 +218,29 @@ fn simulate(seed: u64, plot: Plot) -> Outcome {
 type History = Arc<Mutex<Vec<Event>>>;
 
 /// Executes a run. Returns the scenario-specific count; see [`Outcome`].
-async fn play(shared: &Shared, plot: Plot, history: &History) -> u64 {
-    let lies = plot == Plot::DisksThatLie;
+async fn play(shared: &Shared, scenario: Scenario, history: &History) -> u64 {
+    let lies = scenario == Scenario::DisksThatLie;
     let cluster = Cluster::new(shared, lies);
     let nodes = shared.chance(|c| if c.happens(250) { 5 } else { 3 });
     cluster.form(nodes).await;
     prepare(&cluster).await;
     let mut counted = 0;
-    match plot {
-        Plot::LeaderLosesPower => leader_loses_power(&cluster, history).await,
-        Plot::WrongClock => wrong_clock(&cluster, history).await,
-        Plot::AnotherAddress => another_address(&cluster).await,
-        Plot::LostMajority => lost_majority(&cluster).await,
-        Plot::Upgrade => upgrade(&cluster, history, true).await,
-        Plot::RaiseUnasked => upgrade(&cluster, history, false).await,
-        Plot::LostRights => counted = lost_rights(&cluster).await,
-        Plot::OwnWork => counted = own_work(&cluster, history).await,
-        Plot::Anything | Plot::DisksThatLie => anything(&cluster, history).await,
+    match scenario {
+        Scenario::LeaderLosesPower => leader_loses_power(&cluster, history).await,
+        Scenario::WrongClock => wrong_clock(&cluster, history).await,
+        Scenario::AnotherAddress => another_address(&cluster).await,
+        Scenario::LostMajority => lost_majority(&cluster).await,
+        Scenario::Upgrade => upgrade(&cluster, history, true).await,
+        Scenario::RaiseUnasked => upgrade(&cluster, history, false).await,
+        Scenario::LostPermissions => counted = lost_permissions(&cluster).await,
+        Scenario::OwnWork => counted = own_work(&cluster, history).await,
+        Scenario::Anything | Scenario::DisksThatLie => anything(&cluster, history).await,
     }
     end(&cluster, lies, history).await;
     counted
 }
 
-async fn lost_rights(cluster: &Cluster) -> u64 {
+async fn lost_permissions(cluster: &Cluster) -> u64 {
     permissions::prepare(cluster).await;
     let end = Instant::now() + BUSY;
     let (counted, ()) = tokio::join!(permissions::run(cluster, end), faults::run(cluster, end));
@@ -253,10 +253,10 @@ async fn anything(cluster: &Cluster, history: &History) {
     let end = Instant::now() + BUSY;
     let clients: Vec<_> = (0..CLIENTS)
         .map(|number| {
-            let seed = shared.chance(Chance::next);
+            let seed = shared.chance(Rng::next);
             let client = Client {
                 number,
-                chance: Chance::new(seed),
+                chance: Rng::new(seed),
                 cluster: cluster.clone(),
                 history: Arc::clone(history),
                 written: 0,
@@ -274,7 +274,7 @@ async fn anything(cluster: &Cluster, history: &History) {
 /// Keeps trying to raise the format level. This must eventually succeed, and must not stop any
 /// node.
 async fn upgrade(cluster: &Cluster, history: &History, asks: bool) {
-    cluster.mix_programs(true);
+    cluster.mix_versions(true);
     for id in cluster.ids() {
         cluster.kill(id);
         cluster.start(id).await;
@@ -292,7 +292,7 @@ async fn upgrade(cluster: &Cluster, history: &History, asks: bool) {
             let Some(contact) = raising.contact(node) else {
                 continue;
             };
-            let next = contact.handle.level().next().min(Level::NEWEST);
+            let next = contact.handle.level().next().min(FormatLevel::NEWEST);
             let nodes = raising.ids().into_iter().collect();
             let raise = async {
                 if asks {
@@ -303,14 +303,14 @@ async fn upgrade(cluster: &Cluster, history: &History, asks: bool) {
                 }
             };
             let raised = contact.stop.run_until_cancelled(raise).await;
-            raising.note(&format!("raise the level at {node}: {raised:?}"));
+            raising.log_event(&format!("raise the level at {node}: {raised:?}"));
         }
     });
     anything(cluster, history).await;
     cluster.upgrade().await;
     let is_raised = || {
         let mut contacts = cluster.ids().into_iter().map(|id| cluster.contact(id));
-        contacts.all(|contact| contact.is_some_and(|c| c.handle.level() == Level::NEWEST))
+        contacts.all(|contact| contact.is_some_and(|c| c.handle.level() == FormatLevel::NEWEST))
     };
     let raised = async {
         while !is_raised() {
@@ -329,7 +329,7 @@ async fn upgrade(cluster: &Cluster, history: &History, asks: bool) {
 async fn raise_level(cluster: &Cluster) {
     loop {
         let leader = leader_of(cluster).await.handle;
-        if leader.level() == Level::NEWEST {
+        if leader.level() == FormatLevel::NEWEST {
             return;
         }
         if leader.raise_level(leader.level().next()).await.is_err() {
@@ -372,7 +372,7 @@ async fn leader_loses_power(cluster: &Cluster, history: &History) {
     for value in 1..=8 {
         let leader = leader_of(cluster).await;
         let node = leader.handle.node();
-        cluster.platter(node).be_slow(Duration::from_secs(1));
+        cluster.platter(node).slow_down(Duration::from_secs(1));
         write(cluster, &leader, 0, value, history).await;
         cluster.cut_power(node);
         cluster.start(node).await;
@@ -391,7 +391,7 @@ async fn wrong_clock(cluster: &Cluster, history: &History) {
         let leader = leader_of(cluster).await;
         let node = leader.handle.node();
         let off_ms = shared.chance(|c| *c.one_of(&[400, -400, 1])) * 86_400_000;
-        cluster.note(&format!("the clock of {node} is off by {off_ms} ms"));
+        cluster.log_event(&format!("the clock of {node} is off by {off_ms} ms"));
         cluster.set_clock(node, off_ms);
         if shared.chance(|c| c.happens(500)) {
             cluster.kill(node);
@@ -578,7 +578,7 @@ async fn prepare(cluster: &Cluster) {
         retry_backoff: Span::from_millis(500),
         ..Settings::default()
     };
-    insist(cluster, Command::SetSettings { settings }).await;
+    propose_with_retry(cluster, Command::SetSettings { settings }).await;
     for key in 0..REGISTERS {
         let open = Command::OpenUpload(OpenUpload {
             upload: world::upload_id(key),
@@ -587,11 +587,11 @@ async fn prepare(cluster: &Cluster) {
             size_bytes: 1,
             node: NodeId(1),
         });
-        insist(cluster, open).await;
+        propose_with_retry(cluster, open).await;
     }
 }
 
-async fn insist(cluster: &Cluster, command: Command) {
+async fn propose_with_retry(cluster: &Cluster, command: Command) {
     loop {
         if let Some(contact) = cluster.leader() {
             match contact.handle.propose(Caller::Node, command.clone()).await {
@@ -617,13 +617,13 @@ async fn read_all(cluster: &Cluster, history: &History) {
 
 async fn read(cluster: &Cluster, contact: &Contact, key: u64, history: &History) -> bool {
     let node = contact.handle.node();
-    let began = cluster.note(&format!("read {key} at {node}"));
+    let began = cluster.log_event(&format!("read {key} at {node}"));
     let read = contact
         .stop
         .run_until_cancelled(contact.handle.linearize())
         .await;
     if !matches!(read, Some(Ok(()))) {
-        cluster.note(&format!("read {key} at {node}: {read:?}"));
+        cluster.log_event(&format!("read {key} at {node}: {read:?}"));
         return false;
     }
     let Some(saw) = contact.handle.read(|catalog| value_of(catalog, key)) else {
@@ -632,7 +632,7 @@ async fn read(cluster: &Cluster, contact: &Contact, key: u64, history: &History)
             .violation(format!("register {key} is gone at {node}"));
         return false;
     };
-    let ended = cluster.note(&format!("read {key} at {node}: {saw}"));
+    let ended = cluster.log_event(&format!("read {key} at {node}: {saw}"));
     history.lock().expect("no panic").push(Event {
         key,
         began,
@@ -650,31 +650,33 @@ async fn write(
     history: &History,
 ) -> bool {
     let node = contact.handle.node();
-    let began = cluster.note(&format!("write {key} {value} at {node}"));
+    let began = cluster.log_event(&format!("write {key} {value} at {node}"));
     let proposed = contact.handle.propose(Caller::Node, rename(key, value));
     let told = match contact.stop.run_until_cancelled(proposed).await {
-        Some(Ok(_)) => Told::Done,
-        Some(Err(Error::NotLeader { .. })) => Told::Refused,
-        Some(Err(Error::Timeout | Error::Closed | Error::Storage(_))) | None => Told::Nothing,
+        Some(Ok(_)) => WriteOutcome::Done,
+        Some(Err(Error::NotLeader { .. })) => WriteOutcome::Refused,
+        Some(Err(Error::Timeout | Error::Closed | Error::Storage(_))) | None => {
+            WriteOutcome::Nothing
+        }
         Some(Err(error)) => {
             let what = format!("write {key} {value}: {error}");
             cluster.shared.violation(what);
-            Told::Nothing
+            WriteOutcome::Nothing
         }
     };
-    let ended = cluster.note(&format!("write {key} {value} at {node}: {told:?}"));
+    let ended = cluster.log_event(&format!("write {key} {value} at {node}: {told:?}"));
     history.lock().expect("no panic").push(Event {
         key,
         began,
         ended,
         operation: Operation::Write { value, told },
     });
-    told == Told::Done
+    told == WriteOutcome::Done
 }
 
 struct Client {
     number: u64,
-    chance: Chance,
+    chance: Rng,
     cluster: Cluster,
     history: History,
     written: u64,
@@ -746,7 +748,7 @@ impl Client {
 }
 
 /// Runs all `seeds`, two at a time.
-fn run_all(seeds: Range<u64>, plot: Plot) -> Vec<(u64, Outcome)> {
+fn run_all(seeds: Range<u64>, scenario: Scenario) -> Vec<(u64, Outcome)> {
     let next = AtomicU64::new(seeds.start);
     let outcomes = Mutex::new(Vec::new());
     std::thread::scope(|scope| {
@@ -757,7 +759,7 @@ fn run_all(seeds: Range<u64>, plot: Plot) -> Vec<(u64, Outcome)> {
                     if seed >= seeds.end {
                         return;
                     }
-                    let outcome = run(seed, plot);
+                    let outcome = run(seed, scenario);
                     outcomes.lock().expect("no panic").push((seed, outcome));
                 }
             });
@@ -780,7 +782,7 @@ fn seeds(usual: u64) -> Range<u64> {
 
 #[test]
 fn whatever_breaks_nothing_acknowledged_is_lost_and_all_work_ends() {
-    let outcomes = run_all(seeds(40), Plot::Anything);
+    let outcomes = run_all(seeds(40), Scenario::Anything);
     let bad: Vec<_> = outcomes
         .iter()
         .filter(|(_, o)| !o.violations.is_empty())
@@ -804,7 +806,7 @@ fn whatever_breaks_nothing_acknowledged_is_lost_and_all_work_ends() {
 
 #[test]
 fn whatever_breaks_an_upgrade_stops_no_node_and_ends() {
-    let outcomes = run_all(seeds(10), Plot::Upgrade);
+    let outcomes = run_all(seeds(10), Scenario::Upgrade);
     let bad: Vec<_> = outcomes
         .iter()
         .filter(|(_, o)| !o.violations.is_empty())
@@ -813,8 +815,8 @@ fn whatever_breaks_an_upgrade_stops_no_node_and_ends() {
 }
 
 #[test]
-fn whoever_has_lost_a_right_changes_nothing_at_any_node() {
-    let outcomes = run_all(seeds(10), Plot::LostRights);
+fn a_revoked_user_changes_nothing_on_any_node() {
+    let outcomes = run_all(seeds(10), Scenario::LostPermissions);
     let bad: Vec<_> = outcomes
         .iter()
         .filter(|(_, o)| !o.violations.is_empty())
@@ -831,7 +833,7 @@ fn whoever_has_lost_a_right_changes_nothing_at_any_node() {
 
 #[test]
 fn whatever_breaks_workers_know_their_own_work_and_finish_it() {
-    let outcomes = run_all(seeds(10), Plot::OwnWork);
+    let outcomes = run_all(seeds(10), Scenario::OwnWork);
     let bad: Vec<_> = outcomes
         .iter()
         .filter(|(_, o)| !o.violations.is_empty())
@@ -844,23 +846,26 @@ fn whatever_breaks_workers_know_their_own_work_and_finish_it() {
 /// Control run for upgrades.
 #[test]
 fn a_level_that_is_raised_unasked_stops_old_nodes() {
-    let found = (0..40).find(|&seed| !run(seed, Plot::RaiseUnasked).violations.is_empty());
+    let found = (0..40).find(|&seed| !run(seed, Scenario::RaiseUnasked).violations.is_empty());
     assert!(found.is_some(), "40 runs, and all old nodes went on");
 }
 
 #[test]
 fn a_seed_gives_the_same_run_every_time() {
     for seed in [3, 1 << 40] {
-        let first = run(seed, Plot::Anything);
-        assert_eq!(first, run(seed, Plot::Anything));
-        assert_ne!(first.fingerprint, run(seed + 1, Plot::Anything).fingerprint);
+        let first = run(seed, Scenario::Anything);
+        assert_eq!(first, run(seed, Scenario::Anything));
+        assert_ne!(
+            first.fingerprint,
+            run(seed + 1, Scenario::Anything).fingerprint
+        );
     }
 }
 
 /// Control run: without it, a passing simulation would prove nothing.
 #[test]
 fn a_disk_that_acknowledges_too_early_is_found_out() {
-    let found = (0..40).find(|&seed| !run(seed, Plot::DisksThatLie).violations.is_empty());
+    let found = (0..40).find(|&seed| !run(seed, Scenario::DisksThatLie).violations.is_empty());
     assert!(
         found.is_some(),
         "40 runs on disks that lie, and nobody noticed"
@@ -873,7 +878,7 @@ fn a_disk_that_acknowledges_too_early_is_found_out() {
 fn a_leader_that_lost_power_does_not_lead_on_in_its_old_term() {
     for seed in 0..3 {
         assert_eq!(
-            run(seed, Plot::LeaderLosesPower).violations,
+            run(seed, Scenario::LeaderLosesPower).violations,
             Vec::<String>::new()
         );
     }
@@ -884,7 +889,10 @@ fn a_leader_that_lost_power_does_not_lead_on_in_its_old_term() {
 #[test]
 fn no_single_clock_leads_the_cluster_away() {
     for seed in 0..6 {
-        assert_eq!(run(seed, Plot::WrongClock).violations, Vec::<String>::new());
+        assert_eq!(
+            run(seed, Scenario::WrongClock).violations,
+            Vec::<String>::new()
+        );
     }
 }
 
@@ -894,7 +902,7 @@ fn no_single_clock_leads_the_cluster_away() {
 fn a_node_that_listens_elsewhere_is_reached_without_a_restart_of_the_leader() {
     for seed in 0..4 {
         assert_eq!(
-            run(seed, Plot::AnotherAddress).violations,
+            run(seed, Scenario::AnotherAddress).violations,
             Vec::<String>::new()
         );
     }
@@ -905,7 +913,7 @@ fn a_node_that_listens_elsewhere_is_reached_without_a_restart_of_the_leader() {
 fn a_node_without_a_majority_names_no_leader() {
     for seed in 0..4 {
         assert_eq!(
-            run(seed, Plot::LostMajority).violations,
+            run(seed, Scenario::LostMajority).violations,
             Vec::<String>::new()
         );
     }

@@ -84,7 +84,7 @@ impl Net {
         self.state().cut.insert((from, to));
     }
 
-    pub fn be_bad(&self, loss_permille: u64, slowness: u64) {
+    pub fn degrade(&self, loss_permille: u64, slowness: u64) {
         let mut state = self.state();
         state.loss_permille = loss_permille;
         state.slowness = slowness;
@@ -140,7 +140,7 @@ impl Net {
             Answer::Failed(why) => why.len(),
         };
         self.shared
-            .note(&format!("{from} to {to}: {kind:?} {length} {answered}"));
+            .log_event(&format!("{from} to {to}: {kind:?} {length} {answered}"));
         let back = self.passes(to, from)?;
         sleep(back).await;
         Some(Ok(answer))

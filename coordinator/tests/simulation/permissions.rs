@@ -4,23 +4,23 @@
 
 use std::time::Duration;
 
-use catalog::access::caller::{By, Caller, Who};
+use catalog::access::caller::{Actor, Caller, Principal};
 use catalog::access::users::{
-    Act, ChangePerson, CreatePerson, CreateProject, Member, MoveVideos, PeopleCommand, SetMember,
+    ChangeUser, CreateProject, CreateUser, Member, MoveVideos, Permission, SetMember, UserCommand,
     account_of,
 };
 use catalog::command::RenameVideo;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command, Rejection};
 use coordinator::raft::Error;
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{NodeId, PersonId, ProjectId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 use tokio::time::{Instant, sleep};
 
 use super::cluster::{Cluster, Contact};
-use super::{insist, world};
+use super::{propose_with_retry, world};
 
 /// Number of the project's only video, above the numbers that the registers use.
 const VIDEO: u64 = 1000;
@@ -35,12 +35,12 @@ fn video() -> VideoId {
     world::video_id(VIDEO)
 }
 
-fn people(command: PeopleCommand) -> Command {
+fn people(command: UserCommand) -> Command {
     Command::People(Only(command))
 }
 
 fn create(person: PersonId, name: String, is_admin: bool) -> Command {
-    people(PeopleCommand::CreatePerson(CreatePerson {
+    people(UserCommand::CreateUser(CreateUser {
         person,
         name,
         full_name: String::new(),
@@ -50,7 +50,7 @@ fn create(person: PersonId, name: String, is_admin: bool) -> Command {
 }
 
 fn member(person: PersonId, level: Option<AccessLevel>) -> Command {
-    people(PeopleCommand::SetMember(SetMember {
+    people(UserCommand::SetMember(SetMember {
         project: project(),
         member: Member::Person(person),
         level,
@@ -61,7 +61,7 @@ fn member(person: PersonId, level: Option<AccessLevel>) -> Command {
 pub async fn prepare(cluster: &Cluster) {
     while cluster
         .leader()
-        .is_none_or(|leader| leader.handle.level() < Level::NEWEST)
+        .is_none_or(|leader| leader.handle.level() < FormatLevel::NEWEST)
     {
         if let Some(leader) = cluster.leader() {
             let next = leader.handle.level().next();
@@ -87,10 +87,10 @@ pub async fn prepare(cluster: &Cluster) {
     for command in [
         Command::OpenUpload(open),
         create(person(0), "admin".to_owned(), true),
-        people(PeopleCommand::CreateProject(new)),
-        people(PeopleCommand::MoveVideos(moved)),
+        people(UserCommand::CreateProject(new)),
+        people(UserCommand::MoveVideos(moved)),
     ] {
-        insist(cluster, command).await;
+        propose_with_retry(cluster, command).await;
     }
 }
 
@@ -131,7 +131,7 @@ async fn one(cluster: &Cluster, person: PersonId, number: u64) -> u64 {
     let loss = match cluster.shared.chance(|c| c.within(0..3)) {
         0 => member(person, None),
         1 => member(person, Some(AccessLevel::Viewer)),
-        _ => people(PeopleCommand::ChangePerson(ChangePerson {
+        _ => people(UserCommand::ChangeUser(ChangeUser {
             person,
             name: None,
             full_name: None,
@@ -139,8 +139,8 @@ async fn one(cluster: &Cluster, person: PersonId, number: u64) -> u64 {
             is_disabled: Some(true),
         })),
     };
-    insist(cluster, loss).await;
-    cluster.note(&format!("person {number} has lost the right"));
+    propose_with_retry(cluster, loss).await;
+    cluster.log_event(&format!("person {number} has lost the right"));
     let late = rename_everywhere(cluster, person, &format!("{TOO_LATE} {number}.mov")).await;
     for id in cluster.running() {
         let Some(contact) = cluster.contact(id) else {
@@ -173,9 +173,9 @@ async fn rename(cluster: &Cluster, contact: Contact, person: PersonId, name: &st
     let account = account_of(person);
     let permits = contact
         .handle
-        .read(|catalog| catalog.permits(&catalog.rights(&account), Act::Edit, project()));
-    let by = By {
-        who: Who::Account(account),
+        .read(|catalog| catalog.permits(&catalog.rights(&account), Permission::Edit, project()));
+    let by = Actor {
+        who: Principal::Account(account),
         project: project(),
     };
     let command = Command::RenameVideo(RenameVideo {

@@ -8,9 +8,9 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// `SplitMix64`: small, and the same on every platform.
-pub struct Chance(u64);
+pub struct Rng(u64);
 
-impl Chance {
+impl Rng {
     pub fn new(seed: u64) -> Self {
         Self(seed.wrapping_mul(0xd134_2543_de82_ef95).wrapping_add(1))
     }
@@ -50,24 +50,24 @@ pub struct Trace {
     hash: DefaultHasher,
     pub events: u64,
     /// Print events as they occur, to examine a single seed.
-    aloud: bool,
+    verbose: bool,
 }
 
 impl Trace {
-    pub fn new(aloud: bool) -> Self {
+    pub fn new(verbose: bool) -> Self {
         Self {
             start: Instant::now(),
             hash: DefaultHasher::new(),
             events: 0,
-            aloud,
+            verbose,
         }
     }
 
-    pub fn note(&mut self, event: impl FnOnce() -> String, what: impl Hash) {
+    pub fn log_event(&mut self, event: impl FnOnce() -> String, what: impl Hash) {
         self.events += 1;
         let at = self.start.elapsed();
         (at, what).hash(&mut self.hash);
-        if self.aloud {
+        if self.verbose {
             super::tell(&format!("{:>10} {}", at.as_micros(), event()));
         }
     }
@@ -80,34 +80,34 @@ impl Trace {
 /// State that all parts of a run share.
 #[derive(Clone)]
 pub struct Shared {
-    chance: Arc<Mutex<Chance>>,
+    chance: Arc<Mutex<Rng>>,
     trace: Arc<Mutex<Trace>>,
     violations: Arc<Mutex<Vec<String>>>,
 }
 
 impl Shared {
-    pub fn new(seed: u64, aloud: bool) -> Self {
+    pub fn new(seed: u64, verbose: bool) -> Self {
         Self {
-            chance: Arc::new(Mutex::new(Chance::new(seed))),
-            trace: Arc::new(Mutex::new(Trace::new(aloud))),
+            chance: Arc::new(Mutex::new(Rng::new(seed))),
+            trace: Arc::new(Mutex::new(Trace::new(verbose))),
             violations: Arc::default(),
         }
     }
 
-    pub fn chance<T>(&self, draw: impl FnOnce(&mut Chance) -> T) -> T {
+    pub fn chance<T>(&self, draw: impl FnOnce(&mut Rng) -> T) -> T {
         draw(&mut self.chance.lock().expect("no panic"))
     }
 
     /// Records an event. Returns its sequence number, counted from one, which orders all events.
-    pub fn note(&self, event: &str) -> u64 {
+    pub fn log_event(&self, event: &str) -> u64 {
         let mut trace = self.trace.lock().expect("no panic");
-        trace.note(|| event.to_owned(), event);
+        trace.log_event(|| event.to_owned(), event);
         trace.events
     }
 
     /// Records a violated invariant.
     pub fn violation(&self, what: String) {
-        self.note(&what);
+        self.log_event(&what);
         self.violations.lock().expect("no panic").push(what);
     }
 

@@ -31,7 +31,7 @@ extern "C" fn getrandom(
         let filled = unsafe { libc::syscall(libc::SYS_getrandom, buffer, length, flags) };
         return isize::try_from(filled).expect("a length or -1");
     };
-    let mut chance = super::random::Chance::new(seed);
+    let mut chance = super::random::Rng::new(seed);
     SEED.set(Some(chance.next()));
     // SAFETY: the caller provides `length` writable bytes at `buffer`.
     let buffer = unsafe { std::slice::from_raw_parts_mut(buffer.cast::<u8>(), length) };

@@ -20,11 +20,11 @@ use tokio::time::sleep;
 use super::random::Shared;
 use super::world;
 
-type Made = (GenerationId, Unit, u32);
+type RenderedUnit = (GenerationId, Unit, u32);
 
 /// Finished units of one machine, which survive its failure.
 #[derive(Clone, Default)]
-pub struct Outbox(Arc<Mutex<BTreeSet<Made>>>);
+pub struct Outbox(Arc<Mutex<BTreeSet<RenderedUnit>>>);
 
 impl Outbox {
     pub fn len(&self) -> usize {
@@ -40,7 +40,7 @@ type Files = BTreeMap<(GenerationId, Unit), BTreeSet<u32>>;
 
 /// State for the work of one node.
 #[derive(Clone)]
-pub struct Here {
+pub struct NodeContext {
     pub catalog: Handle,
     pub outbox: Outbox,
     pub origin: Origin,
@@ -48,7 +48,7 @@ pub struct Here {
 }
 
 /// Polls the catalogue, as the real job runner and publisher do.
-pub async fn run(here: Here) {
+pub async fn run(here: NodeContext) {
     let mut at_work: BTreeSet<(JobId, u32)> = BTreeSet::new();
     loop {
         let me = here.catalog.node();
@@ -66,7 +66,7 @@ pub async fn run(here: Here) {
 }
 
 /// Runs one attempt at a job. It renews its lease, and stops if the lease is stale.
-async fn attempt(here: Here, job: Arc<Job>) {
+async fn attempt(here: NodeContext, job: Arc<Job>) {
     let node = here.catalog.node();
     let (steps, fails) = here.shared.chance(|c| (c.within(1..8), c.happens(60)));
     for step in 0..steps {
@@ -125,10 +125,10 @@ async fn attempt(here: Here, job: Arc<Job>) {
 pub const LEASE: Span = Span::from_secs(3);
 
 /// Uploads finished units to the origin; the leader publishes complete videos.
-async fn publish(here: &Here) {
+async fn publish(here: &NodeContext) {
     let me = here.catalog.node();
     let leads = here.catalog.is_leader();
-    let (rendered, whole): (Vec<Made>, Vec<GenerationId>) = here.catalog.read(|catalog| {
+    let (rendered, whole): (Vec<RenderedUnit>, Vec<GenerationId>) = here.catalog.read(|catalog| {
         let rendered = catalog.rendered_units_on(me);
         let rendered = rendered.map(|(generation, unit, epoch)| (generation.id, unit, epoch));
         let whole = catalog.generations_in(Stage::Building);
@@ -168,7 +168,7 @@ async fn publish(here: &Here) {
     }
 }
 
-async fn propose(here: &Here, command: Command) -> Option<Reply> {
+async fn propose(here: &NodeContext, command: Command) -> Option<Reply> {
     here.catalog.propose(Caller::Node, command).await.ok()
 }
 

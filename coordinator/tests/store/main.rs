@@ -105,7 +105,7 @@ async fn the_first_settings_of_a_new_cluster_wait_for_the_level_that_they_need()
         }
         handle.propose(Caller::Node, announce).await.expect("new");
         handle
-            .raise_level(protocol::cluster::format_level::Level::new(2))
+            .raise_level(protocol::cluster::format_level::FormatLevel::new(2))
             .await
     };
     // The settings are proposed before the node has announced itself.

@@ -22,7 +22,7 @@ const LOWEST: f32 = 150.0;
 const HIGHEST: f32 = 6000.0;
 
 /// Analyses one audio channel from start to end, in chunks of any length.
-pub struct Listener {
+pub struct BandAnalyser {
     /// Buffered samples that the next frame starts with.
     rest: Vec<f32>,
     samples: u64,
@@ -33,7 +33,7 @@ pub struct Listener {
     spectrum: Vec<Complex<f32>>,
 }
 
-impl Listener {
+impl BandAnalyser {
     pub fn new() -> Self {
         let fourier = Fourier::new(WINDOW);
         Self {
@@ -83,13 +83,13 @@ impl Listener {
     }
 }
 
-impl Default for Listener {
+impl Default for BandAnalyser {
     fn default() -> Self {
         Self::new()
     }
 }
 
-impl fmt::Debug for Listener {
+impl fmt::Debug for BandAnalyser {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter
             .debug_struct("Listener")

@@ -25,10 +25,10 @@ pub(crate) const BINS: usize = BLOCK + 1;
 pub(crate) const HALF: usize = 20;
 /// Radius in frames of the moving average that is subtracted from an envelope. Slow changes come
 /// from the surroundings, not from the audio content.
-const SLOW: usize = 40;
+const TREND_RADIUS: usize = 40;
 /// Radius in frames of the local variance that normalises an envelope, so that loud passages do not
 /// dominate.
-const LOCAL: usize = 200;
+const VARIANCE_RADIUS: usize = 200;
 
 /// The band envelopes of an audio signal. One second takes 4 kB.
 #[derive(Clone)]
@@ -36,7 +36,7 @@ pub struct Bands {
     samples: u64,
     frames: usize,
     /// Activity in each half second.
-    lively: Vec<f32>,
+    activity: Vec<f32>,
     /// For each block, the spectrum of each band's envelope.
     blocks: Vec<Vec<Complex<f32>>>,
 }
@@ -51,11 +51,11 @@ impl Bands {
         let frames = energies[0].len();
         let mut fourier = Fourier::new(2 * BLOCK);
         let mut blocks = vec![vec![Complex::default(); BANDS * BINS]; frames.div_ceil(BLOCK)];
-        let mut lively = vec![0.0; frames.div_ceil(HALF)];
+        let mut activity = vec![0.0; frames.div_ceil(HALF)];
         for (band, energies) in energies.iter().enumerate() {
             let mut changes = changes(energies);
-            for (lively, changes) in lively.iter_mut().zip(changes.chunks(HALF)) {
-                *lively += changes.iter().map(|change| change.abs()).sum::<f32>();
+            for (activity, changes) in activity.iter_mut().zip(changes.chunks(HALF)) {
+                *activity += changes.iter().map(|change| change.abs()).sum::<f32>();
             }
             normalize(&mut changes);
             for (block, changes) in blocks.iter_mut().zip(changes.chunks(BLOCK)) {
@@ -66,7 +66,7 @@ impl Bands {
         Self {
             samples,
             frames,
-            lively,
+            activity,
             blocks,
         }
     }
@@ -76,8 +76,8 @@ impl Bands {
     }
 
     /// Activity in each half second: the sum of the absolute envelope values.
-    pub(crate) fn lively(&self) -> &[f32] {
-        &self.lively
+    pub(crate) fn activity(&self) -> &[f32] {
+        &self.activity
     }
 
     /// The envelope of each band over `frames`.
@@ -121,7 +121,7 @@ fn changes(energies: &[f32]) -> Vec<f32> {
     // The fourth root compresses less than a logarithm: loud passages should weigh more, because
     // noise masks quiet ones.
     let levels: Vec<f32> = energies.iter().map(|energy| energy.sqrt().sqrt()).collect();
-    let slow = average(&levels, SLOW);
+    let slow = average(&levels, TREND_RADIUS);
     levels
         .iter()
         .zip(slow)
@@ -133,7 +133,7 @@ fn changes(energies: &[f32]) -> Vec<f32> {
 fn normalize(changes: &mut [f32]) {
     let squares: Vec<f32> = changes.iter().map(|change| change * change).collect();
     let whole = squares.iter().sum::<f32>() / squares.len().max(1) as f32;
-    for (change, local) in changes.iter_mut().zip(average(&squares, LOCAL)) {
+    for (change, local) in changes.iter_mut().zip(average(&squares, VARIANCE_RADIUS)) {
         // Put a floor under the variance: a nearly flat envelope is noise, and that of silence is
         // zero.
         let deviation = local.max(whole * 0.01).max(1e-12).sqrt();

@@ -11,11 +11,11 @@
 use realfft::num_complex::Complex;
 
 use crate::bands::{BANDS, BINS, BLOCK, Bands, HOP};
-use crate::coverage::least_likeness;
+use crate::coverage::min_correlation;
 use crate::fourier::Fourier;
 
 /// Maximum number of candidates returned.
-const MOST: usize = 3;
+const CANDIDATES_MAX: usize = 3;
 /// Minimum prominence of a peak, in tenths of the standard deviation over all offsets.
 const PROMINENCE_MIN: u32 = 50;
 /// Minimum overlap of the two signals in frames: three seconds.
@@ -23,7 +23,7 @@ const OVERLAP_MIN: usize = 120;
 /// Number of rival offsets that a candidate is compared with.
 const RIVALS: usize = 2;
 /// Radius of a peak in frames.
-const NEAR: usize = 12;
+const PEAK_RADIUS: usize = 12;
 
 /// An approximate offset at which the two signals correlate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -36,7 +36,7 @@ pub struct Candidate {
     pub middle: u64,
     /// Correlation of the worst-matching stretch, in percent. It is low for a video edited from
     /// several takes, which contains only part of the recording.
-    pub least_percent: i32,
+    pub min_correlation_percent: i32,
 }
 
 /// The most likely offsets of `video` in `recording`, best first. Returns at most three, and none
@@ -45,12 +45,12 @@ pub fn places(recording: &Bands, video: &Bands) -> Vec<Candidate> {
     let mut scores = Scores::new(recording, video);
     std::iter::from_fn(|| scores.next())
         .take_while(|candidate| candidate.prominence >= PROMINENCE_MIN)
-        .take(MOST)
+        .take(CANDIDATES_MAX)
         .map(|candidate| {
             let frame = (candidate.start as f64 / HOP as f64).round() as i64;
-            let least = least_likeness(recording, video, frame);
+            let least = min_correlation(recording, video, frame);
             Candidate {
-                least_percent: (least * 100.0) as i32,
+                min_correlation_percent: (least * 100.0) as i32,
                 ..candidate
             }
         })
@@ -60,7 +60,7 @@ pub fn places(recording: &Bands, video: &Bands) -> Vec<Candidate> {
 /// The best offsets other than `candidate`. They score equally well if a song repeats its bars.
 pub(crate) fn rivals(recording: &Bands, video: &Bands, candidate: &Candidate) -> Vec<Candidate> {
     let mut scores = Scores::new(recording, video);
-    scores.forget(candidate.start);
+    scores.suppress(candidate.start);
     std::iter::from_fn(|| scores.next()).take(RIVALS).collect()
 }
 
@@ -108,20 +108,22 @@ impl Scores {
         if *score <= 0.0 {
             return None;
         }
-        let frame = (index as i64 + self.first) as f64 + f64::from(summit(&self.places, index));
+        let frame =
+            (index as i64 + self.first) as f64 + f64::from(interpolate_peak(&self.places, index));
         let candidate = Candidate {
             start: (frame * HOP as f64) as i64,
             prominence: (score * 10.0 / self.deviation) as u32,
             middle: self.middle,
-            least_percent: 100,
+            min_correlation_percent: 100,
         };
-        self.forget(candidate.start);
+        self.suppress(candidate.start);
         Some(candidate)
     }
 
-    fn forget(&mut self, start: i64) {
+    fn suppress(&mut self, start: i64) {
         let index = (start / HOP as i64 - self.first).max(0) as usize;
-        let near = index.saturating_sub(NEAR)..(index + NEAR + 1).min(self.places.len());
+        let near =
+            index.saturating_sub(PEAK_RADIUS)..(index + PEAK_RADIUS + 1).min(self.places.len());
         if let Some(near) = self.places.get_mut(near) {
             near.fill(0.0);
         }
@@ -129,7 +131,7 @@ impl Scores {
 }
 
 /// Parabolic interpolation: the distance of the true peak from `index`, at most half a step.
-fn summit(scores: &[f32], index: usize) -> f32 {
+fn interpolate_peak(scores: &[f32], index: usize) -> f32 {
     let at = |index: Option<usize>| index.and_then(|index| scores.get(index)).copied();
     let (Some(before), Some(after)) = (at(index.checked_sub(1)), at(Some(index + 1))) else {
         return 0.0;

@@ -15,7 +15,7 @@ use crate::bands::{Bands, HALF};
 /// Maximum clock drift between camera and recorder: 150 ppm.
 const DRIFT_MAX: f64 = 150e-6;
 /// The quantile of activity from which a half second counts as clearly audible.
-const LIVELY: f64 = 0.9;
+const AUDIBLE_QUANTILE: f64 = 0.9;
 /// Length of a stretch that is correlated as a whole, in clearly audible half seconds.
 const STRETCH: f32 = 8.0;
 /// Minimum overlap, as a fraction of the shorter signal.
@@ -27,7 +27,7 @@ const OVERLAP_MIN: f64 = 0.25;
 /// Returns 1 if too little is audible. Silence carries no information, so a stretch extends until
 /// either signal has had enough audible content. Unrelated audio shorter than about four seconds
 /// goes unnoticed.
-pub(crate) fn least_likeness(recording: &Bands, video: &Bands, start: i64) -> f32 {
+pub(crate) fn min_correlation(recording: &Bands, video: &Bands, start: i64) -> f32 {
     let from = start.max(0);
     let to = (start + video.frames() as i64).min(recording.frames() as i64);
     let halves = (to - from).max(0) as usize / HALF;
@@ -38,13 +38,13 @@ pub(crate) fn least_likeness(recording: &Bands, video: &Bands, start: i64) -> f3
     }
     let there = from as usize..from as usize + halves * HALF;
     let here = (from - start) as usize..(from - start) as usize + halves * HALF;
-    let mut weights = weights(&recording.lively()[there.start / HALF..], halves);
+    let mut weights = weights(&recording.activity()[there.start / HALF..], halves);
     // The offset is exact only at the middle of the video; allow for clock drift towards the ends.
     let reach = 1 + (video.frames() as f64 / 2.0 * DRIFT_MAX) as usize;
     let video = video.changes(here);
     let products = products(&recording.changes(there), &video, reach);
     for (number, weight) in weights.iter_mut().enumerate() {
-        *weight = weight.max(together(&video, number * HALF..(number + 1) * HALF));
+        *weight = weight.max(band_coherence(&video, number * HALF..(number + 1) * HALF));
     }
     let mut least = 1.0_f32;
     let (mut end, mut heard) = (0, 0.0);
@@ -56,28 +56,28 @@ pub(crate) fn least_likeness(recording: &Bands, video: &Bands, start: i64) -> f3
         if heard < STRETCH {
             break;
         }
-        least = least.min(likeness(&products[begin..end], &weights[begin..end]));
+        least = least.min(correlation(&products[begin..end], &weights[begin..end]));
         heard -= weights[begin];
     }
     least
 }
 
 /// The weight of each half second by its activity: 1 if it is clearly audible.
-fn weights(lively: &[f32], halves: usize) -> Vec<f32> {
-    let lively = &lively[..halves.min(lively.len())];
-    let mut order = lively.to_vec();
+fn weights(activity: &[f32], halves: usize) -> Vec<f32> {
+    let activity = &activity[..halves.min(activity.len())];
+    let mut order = activity.to_vec();
     order.sort_unstable_by(f32::total_cmp);
-    let clear = order.get((order.len() as f64 * LIVELY) as usize);
+    let clear = order.get((order.len() as f64 * AUDIBLE_QUANTILE) as usize);
     let clear = clear.copied().unwrap_or(0.0).max(f32::MIN_POSITIVE);
-    lively
+    activity
         .iter()
-        .map(|lively| (lively / clear).min(1.0))
+        .map(|activity| (activity / clear).min(1.0))
         .collect()
 }
 
 /// How strongly the bands vary together, from 0 to 1. They do in speech and music, but not in
 /// noise.
-fn together(bands: &[Vec<f32>], frames: Range<usize>) -> f32 {
+fn band_coherence(bands: &[Vec<f32>], frames: Range<usize>) -> f32 {
     let (mut all, mut each) = (0.0, 0.0);
     for frame in frames {
         let changes = bands.iter().map(|band| band[frame]);
@@ -125,7 +125,7 @@ fn products(recording: &[Vec<f32>], video: &[Vec<f32>], reach: usize) -> Vec<Pro
 }
 
 /// The normalised correlation over a stretch, at the best lag.
-fn likeness(products: &[Products], weights: &[f32]) -> f32 {
+fn correlation(products: &[Products], weights: &[f32]) -> f32 {
     let sum = |value: &dyn Fn(&Products) -> f32| -> f32 {
         let parts = products.iter().zip(weights);
         parts

@@ -17,14 +17,14 @@ const LENGTH: u64 = RATE as u64;
 const HALF: u64 = LENGTH / 2;
 /// Maximum number of excerpts for a candidate. Half are spread evenly; the rest are the most active
 /// ones.
-const MOST: usize = 14;
+const EXCERPTS_MAX: usize = 14;
 /// Maximum number of excerpts for each rival offset.
-const RIVAL_MOST: usize = 6;
+const RIVAL_EXCERPTS_MAX: usize = 6;
 /// Maximum total length of all excerpts in samples: one minute.
 const SUM_MAX: u64 = 60 * RATE as u64;
 /// Search radius around the candidate offset, in samples: 50 ms. The maximum clock drift is added
 /// to it.
-const REACH: u64 = 800;
+const SEARCH_RADIUS: u64 = 800;
 const DRIFT_MAX: f64 = 150e-6;
 
 /// Sample ranges of the recording and the video to cross-correlate. Both are within bounds.
@@ -36,7 +36,7 @@ pub struct Excerpt {
 
 /// An excerpt with its samples.
 #[derive(Debug, Clone)]
-pub struct Heard {
+pub struct ExcerptSamples {
     pub excerpt: Excerpt,
     pub recording: Vec<f32>,
     pub video: Vec<f32>,
@@ -57,7 +57,7 @@ pub fn excerpts(recording: &Bands, video: &Bands, candidate: &Candidate) -> Vec<
         let excerpts = parts
             .flatten()
             .filter_map(move |at| excerpt(recording, video, &rival, at));
-        excerpts.take(RIVAL_MOST)
+        excerpts.take(RIVAL_EXCERPTS_MAX)
     });
     let own = parts
         .iter()
@@ -79,7 +79,7 @@ fn excerpt(recording: &Bands, video: &Bands, place: &Candidate, at: u64) -> Opti
     if length < HALF {
         return None;
     }
-    let reach = REACH + (at.abs_diff(place.middle) as f64 * DRIFT_MAX) as u64;
+    let reach = SEARCH_RADIUS + (at.abs_diff(place.middle) as f64 * DRIFT_MAX) as u64;
     let from = at.checked_add_signed(place.start)?.checked_sub(reach)?;
     let to = from + length + 2 * reach;
     (to <= recording.samples()).then(|| Excerpt {
@@ -94,31 +94,31 @@ fn parts(recording: &Bands, video: &Bands, start: i64) -> Vec<u64> {
         start,
         prominence: 0,
         middle: video.samples() / 2,
-        least_percent: 100,
+        min_correlation_percent: 100,
     };
-    let heard = |lively: &[f32], half: u64| -> f32 {
+    let heard = |activity: &[f32], half: u64| -> f32 {
         let half = half as usize;
-        lively.iter().skip(half).take(2).sum()
+        activity.iter().skip(half).take(2).sum()
     };
     let mut parts: Vec<(u64, f32)> = (0..video.samples() / HALF)
         .map(|half| half * HALF)
         .filter(|at| excerpt(recording, video, &place, *at).is_some())
         .map(|at| {
             let there = at.saturating_add_signed(start);
-            let lively = heard(video.lively(), at / HALF)
-                * heard(recording.lively(), (there + HALF / 2) / HALF);
-            (at, lively)
+            let activity = heard(video.activity(), at / HALF)
+                * heard(recording.activity(), (there + HALF / 2) / HALF);
+            (at, activity)
         })
         .collect();
     let mut chosen: Vec<(u64, f32)> = Vec::new();
-    let spread = parts.len().div_ceil(MOST / 2).max(1);
+    let spread = parts.len().div_ceil(EXCERPTS_MAX / 2).max(1);
     for parts in parts.chunks(spread) {
         chosen.extend(parts.iter().max_by(|one, other| one.1.total_cmp(&other.1)));
     }
     chosen.dedup_by(|one, other| one.0.abs_diff(other.0) < LENGTH);
     parts.sort_by(|one, other| other.1.total_cmp(&one.1));
     for part in parts {
-        if chosen.len() < MOST
+        if chosen.len() < EXCERPTS_MAX
             && chosen
                 .iter()
                 .all(|other| part.0.abs_diff(other.0) >= LENGTH)

@@ -12,16 +12,16 @@ const LOWEST: usize = 120;
 const HIGHEST: usize = 7000;
 
 /// Exponent of the PHAT weighting; 1 would discard the magnitude entirely.
-const PHASE: f32 = 0.8;
+const PHAT_EXPONENT: f32 = 0.8;
 
 /// Cross-correlates excerpts and caches the FFT plan.
 #[derive(Default)]
-pub(crate) struct Comparison(Option<Fourier>);
+pub(crate) struct Correlator(Option<Fourier>);
 
-impl Comparison {
+impl Correlator {
     /// The squared correlation envelope for each lag of `video` within `recording`, normalised to a
     /// mean of one.
-    pub(crate) fn likeness(&mut self, recording: &[f32], video: &[f32]) -> Vec<f32> {
+    pub(crate) fn correlation(&mut self, recording: &[f32], video: &[f32]) -> Vec<f32> {
         let Some(places) = recording.len().checked_sub(video.len()) else {
             return Vec::new();
         };
@@ -38,7 +38,7 @@ impl Comparison {
         let mut product = vec![Complex::default(); one.len()];
         for index in bin(LOWEST)..bin(HIGHEST).min(one.len() - 1) {
             let cross = one[index] * other[index].conj();
-            product[index] = cross / cross.norm().max(1e-20).powf(PHASE);
+            product[index] = cross / cross.norm().max(1e-20).powf(PHAT_EXPONENT);
         }
         // The Hilbert transform (a 90° phase shift). Adding the squares of both gives the envelope,
         // which does not depend on a microphone's phase shift.

@@ -4,7 +4,7 @@
 //! different noise and at a different level. Its clock also runs slightly faster or slower. The
 //! signals are compared in two steps, and neither is ever held in memory in full:
 //!
-//! 1. [`Listener`] computes the energy envelope of each frequency band. [`places`] cross-correlates
+//! 1. [`BandAnalyser`] computes the energy envelope of each frequency band. [`places`] cross-correlates
 //!    the envelopes to find candidate offsets, and measures whether they match throughout, because
 //!    an edited video contains only parts of a recording.
 //! 2. [`excerpts`] selects short excerpts of both signals. [`check`] cross-correlates them
@@ -27,11 +27,11 @@ mod fourier;
 mod gcc_phat;
 pub(crate) mod refine;
 
-pub use band_energy::Listener;
+pub use band_energy::BandAnalyser;
 pub use bands::Bands;
 pub use candidates::{Candidate, places};
-pub use excerpts::{Excerpt, Heard, excerpts};
-pub use refine::{Place, check};
+pub use excerpts::{Excerpt, ExcerptSamples, excerpts};
+pub use refine::{Alignment, check};
 
 /// Sample rate of all audio passed to this crate, in hertz.
 pub const RATE: u32 = 16_000;

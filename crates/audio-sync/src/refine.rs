@@ -9,26 +9,26 @@
 
 use std::ops::Range;
 
-use crate::gcc_phat::Comparison;
-use crate::{Candidate, Excerpt, Heard};
+use crate::gcc_phat::Correlator;
+use crate::{Candidate, Excerpt, ExcerptSamples};
 
 /// Maximum clock drift between camera and recorder: 150 ppm.
 const DRIFT_MAX: f64 = 150e-6;
 /// Ridge term that pulls the drift towards zero for short videos. It is the squared ratio of a
 /// measurement error of 5 samples to a typical drift of 50 ppm.
-const DRIFT_DOUBT: f64 = 1e10;
+const DRIFT_RIDGE: f64 = 1e10;
 /// Tolerance around an offset, in samples: half a millisecond, in which sound travels 17 cm.
-const NEAR: usize = 8;
+const TOLERANCE: usize = 8;
 /// Number of correlation peaks tried for each excerpt.
 const PEAKS: usize = 5;
 /// Above this correlation an excerpt's score barely grows, because one clap resembles any other.
-const MUCH: f32 = 20.0;
+const SCORE_KNEE: f32 = 20.0;
 /// Baseline score of an excerpt at an unrelated offset.
-const OTHERWISE: f32 = 3.5;
+const BASELINE: f32 = 3.5;
 /// Total scores required for a plausible match and for a confident one. Both rise by `CHANCE` per
 /// excerpt, because each excerpt adds lines to try and so raises the best score reached by chance.
-const HEARD_MIN: f32 = 12.0;
-const SURE_MIN: f32 = 30.0;
+const PLAUSIBLE_MIN: f32 = 12.0;
+const CONFIDENT_MIN: f32 = 30.0;
 const CHANCE: f32 = 1.6;
 /// Minimum number of supporting excerpts for a confident match. A single noise can resemble many
 /// others.
@@ -42,15 +42,15 @@ const CLEAR: f32 = 0.5;
 const CLEAR_PARTS: usize = 2;
 const CLEAR_SUM: f32 = 1.5;
 /// If the log ratio of any excerpt is this low, both offsets may be wrong.
-const WORSE: f32 = -0.3;
+const LOG_RATIO_MIN: f32 = -0.3;
 /// Minimum envelope correlation in every stretch that has audible content, in percent. Nearly all
 /// uncut takes reach 19. Edited videos reach at most 16, unless the material from other takes is
 /// very short.
-const LEAST_PERCENT: i32 = 17;
+const CORRELATION_MIN_PERCENT: i32 = 17;
 
 /// The alignment of a video with an audio recording.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct Place {
+pub struct Alignment {
     /// Sample of the recording at which the video starts; negative if the video started first. With
     /// clock drift, this offset is exact at the middle of the video.
     pub start: i64,
@@ -63,30 +63,31 @@ pub struct Place {
 }
 
 /// Finds the exact alignment near `candidate`; `None` if the excerpts do not match.
-pub fn check(candidate: &Candidate, heard: &[Heard]) -> Option<Place> {
-    let mut comparison = Comparison::default();
+pub fn check(candidate: &Candidate, heard: &[ExcerptSamples]) -> Option<Alignment> {
+    let mut comparison = Correlator::default();
     let mut fits = heard
         .chunk_by(|one, other| offset(&one.excerpt) == offset(&other.excerpt))
         .filter_map(|heard| {
             let parts = heard.iter();
-            let parts = parts.map(|heard| Part::new(candidate, heard, &mut comparison));
+            let parts =
+                parts.map(|heard| ExcerptCorrelation::new(candidate, heard, &mut comparison));
             Some((offset(&heard[0].excerpt), Fit::new(parts.collect())?))
         });
     let (_, own) = fits
         .next()
         .filter(|(offset, _)| *offset == candidate.start)?;
-    if own.support < own.chance(HEARD_MIN) {
+    if own.support < own.chance(PLAUSIBLE_MIN) {
         return None;
     }
     let supporting = own
         .parts
         .iter()
-        .filter(|part| part.likeness(own.line) >= SUPPORT);
+        .filter(|part| part.correlation(own.line) >= SUPPORT);
     let is_sure = supporting.count() >= SUPPORT_MIN
-        && own.support >= own.chance(SURE_MIN)
-        && candidate.least_percent >= LEAST_PERCENT
+        && own.support >= own.chance(CONFIDENT_MIN)
+        && candidate.min_correlation_percent >= CORRELATION_MIN_PERCENT
         && fits.all(|(_, rival)| own.is_clearer_than(&rival));
-    Some(Place {
+    Some(Alignment {
         start: own.line.start.round() as i64,
         drift_ppm: (own.line.drift * 1e6).round() as i32,
         is_sure,
@@ -102,21 +103,23 @@ fn offset(excerpt: &Excerpt) -> i64 {
 
 /// The offset and drift that the excerpts support best.
 struct Fit {
-    parts: Vec<Part>,
+    parts: Vec<ExcerptCorrelation>,
     line: Line,
     support: f32,
 }
 
 impl Fit {
-    fn new(parts: Vec<Part>) -> Option<Self> {
+    fn new(parts: Vec<ExcerptCorrelation>) -> Option<Self> {
         let support = |line: Line| -> f32 {
-            let likeness = parts.iter().map(|part| part.likeness(line));
-            likeness.map(|likeness| says(likeness) - OTHERWISE).sum()
+            let correlation = parts.iter().map(|part| part.correlation(line));
+            correlation
+                .map(|correlation| score(correlation) - BASELINE)
+                .sum()
         };
         let lines = lines(&parts).map(|line| (support(line), line));
         let (support, line) = lines.max_by(|one, other| one.0.total_cmp(&other.0))?;
         Some(Self {
-            line: exact(&parts, line),
+            line: refine(&parts, line),
             parts,
             support,
         })
@@ -128,30 +131,30 @@ impl Fit {
     }
 
     fn is_clearer_than(&self, rival: &Self) -> bool {
-        if rival.support < rival.chance(HEARD_MIN) {
+        if rival.support < rival.chance(PLAUSIBLE_MIN) {
             return true;
         }
         let ratios = rival.parts.iter().filter_map(|there| {
-            let here = self.parts.iter().find(|here| here.is_beside(there))?;
-            let likeness = |part: &Part, line| part.likeness(line).max(SUPPORT);
-            Some((likeness(here, self.line) / likeness(there, rival.line)).ln())
+            let here = self.parts.iter().find(|here| here.shares_range(there))?;
+            let correlation = |part: &ExcerptCorrelation, line| part.correlation(line).max(SUPPORT);
+            Some((correlation(here, self.line) / correlation(there, rival.line)).ln())
         });
         let ratios: Vec<f32> = ratios.collect();
         ratios.iter().filter(|ratio| **ratio >= CLEAR).count() >= CLEAR_PARTS
-            && ratios.iter().all(|ratio| *ratio > WORSE)
+            && ratios.iter().all(|ratio| *ratio > LOG_RATIO_MIN)
             && ratios.iter().sum::<f32>() >= CLEAR_SUM
     }
 }
 
 /// The cross-correlation of one excerpt.
-struct Part {
+struct ExcerptCorrelation {
     excerpt: Excerpt,
     /// Midpoint of the excerpt, in samples from the middle of the video.
     at: f64,
     /// The offset that corresponds to the first correlation value.
     first: f64,
-    likeness: Vec<f32>,
-    /// Sliding maximum of the correlation, with a radius of `NEAR` samples.
+    correlation: Vec<f32>,
+    /// Sliding maximum of the correlation, with a radius of `TOLERANCE` samples.
     near: Vec<f32>,
 }
 
@@ -162,41 +165,44 @@ struct Line {
     drift: f64,
 }
 
-impl Part {
-    fn new(candidate: &Candidate, heard: &Heard, comparison: &mut Comparison) -> Self {
+impl ExcerptCorrelation {
+    fn new(candidate: &Candidate, heard: &ExcerptSamples, comparison: &mut Correlator) -> Self {
         let (recording, video) = (&heard.excerpt.recording, &heard.excerpt.video);
-        let likeness = comparison.likeness(&heard.recording, &heard.video);
-        let near = (0..likeness.len()).map(|index| {
-            let near = index.saturating_sub(NEAR)..(index + NEAR + 1).min(likeness.len());
-            likeness[near].iter().copied().fold(0.0, f32::max)
+        let correlation = comparison.correlation(&heard.recording, &heard.video);
+        let near = (0..correlation.len()).map(|index| {
+            let near =
+                index.saturating_sub(TOLERANCE)..(index + TOLERANCE + 1).min(correlation.len());
+            correlation[near].iter().copied().fold(0.0, f32::max)
         });
         Self {
             excerpt: heard.excerpt.clone(),
             at: (video.start + video.end) as f64 / 2.0 - candidate.middle as f64,
             first: recording.start as f64 - video.start as f64,
             near: near.collect(),
-            likeness,
+            correlation,
         }
     }
 
     /// Whether both excerpts cover the same range of the video or of the recording.
-    fn is_beside(&self, other: &Self) -> bool {
+    fn shares_range(&self, other: &Self) -> bool {
         let middle = |range: &Range<u64>| range.start + range.end;
         let (one, other) = (&self.excerpt, &other.excerpt);
         one.video == other.video || middle(&one.recording) == middle(&other.recording)
     }
 
-    fn likeness(&self, line: Line) -> f32 {
+    fn correlation(&self, line: Line) -> f32 {
         let index = self.index(line);
         let near = index.and_then(|index| self.near.get(index));
-        near.copied().unwrap_or(OTHERWISE)
+        near.copied().unwrap_or(BASELINE)
     }
 
     /// The offset of the highest correlation near `line`.
-    fn summit(&self, line: Line) -> Option<f64> {
+    fn peak_near(&self, line: Line) -> Option<f64> {
         let index = self.index(line)?;
-        let near = index.saturating_sub(NEAR)..(index + NEAR + 1).min(self.likeness.len());
-        let best = near.max_by(|one, other| self.likeness[*one].total_cmp(&self.likeness[*other]));
+        let near =
+            index.saturating_sub(TOLERANCE)..(index + TOLERANCE + 1).min(self.correlation.len());
+        let best =
+            near.max_by(|one, other| self.correlation[*one].total_cmp(&self.correlation[*other]));
         Some(self.first + best? as f64)
     }
 
@@ -207,18 +213,19 @@ impl Part {
     }
 
     fn peaks(&self) -> Vec<f64> {
-        let mut order: Vec<usize> = (0..self.likeness.len()).collect();
+        let mut order: Vec<usize> = (0..self.correlation.len()).collect();
         let count = (PEAKS * 16).min(order.len());
-        let by_likeness =
-            |one: &usize, other: &usize| self.likeness[*other].total_cmp(&self.likeness[*one]);
+        let by_correlation = |one: &usize, other: &usize| {
+            self.correlation[*other].total_cmp(&self.correlation[*one])
+        };
         if count < order.len() {
-            order.select_nth_unstable_by(count, by_likeness);
+            order.select_nth_unstable_by(count, by_correlation);
             order.truncate(count);
         }
-        order.sort_unstable_by(by_likeness);
+        order.sort_unstable_by(by_correlation);
         let mut peaks: Vec<usize> = Vec::new();
         for index in order {
-            if peaks.len() < PEAKS && peaks.iter().all(|peak| peak.abs_diff(index) > NEAR) {
+            if peaks.len() < PEAKS && peaks.iter().all(|peak| peak.abs_diff(index) > TOLERANCE) {
                 peaks.push(index);
             }
         }
@@ -230,10 +237,12 @@ impl Part {
 }
 
 /// Refines `line` by a least-squares fit through the peaks of the excerpts that support it.
-fn exact(parts: &[Part], line: Line) -> Line {
-    let supporting = parts.iter().filter(|part| part.likeness(line) >= SUPPORT);
+fn refine(parts: &[ExcerptCorrelation], line: Line) -> Line {
+    let supporting = parts
+        .iter()
+        .filter(|part| part.correlation(line) >= SUPPORT);
     let points: Vec<(f64, f64)> = supporting
-        .filter_map(|part| Some((part.at, part.summit(line)?)))
+        .filter_map(|part| Some((part.at, part.peak_near(line)?)))
         .collect();
     if points.is_empty() {
         return line;
@@ -241,7 +250,7 @@ fn exact(parts: &[Part], line: Line) -> Line {
     let average =
         |value: fn(&(f64, f64)) -> f64| points.iter().map(value).sum::<f64>() / points.len() as f64;
     let (at, start) = (average(|point| point.0), average(|point| point.1));
-    let (mut slope, mut spread) = (0.0, DRIFT_DOUBT);
+    let (mut slope, mut spread) = (0.0, DRIFT_RIDGE);
     for point in &points {
         slope += (point.0 - at) * (point.1 - start);
         spread += (point.0 - at) * (point.0 - at);
@@ -253,18 +262,18 @@ fn exact(parts: &[Part], line: Line) -> Line {
     }
 }
 
-/// Converts the correlation of an excerpt to a score, which grows logarithmically above `MUCH`.
-fn says(likeness: f32) -> f32 {
-    if likeness > MUCH {
-        MUCH * (1.0 + 0.1 * (likeness / MUCH).ln())
+/// Converts the correlation of an excerpt to a score, which grows logarithmically above `SCORE_KNEE`.
+fn score(correlation: f32) -> f32 {
+    if correlation > SCORE_KNEE {
+        SCORE_KNEE * (1.0 + 0.1 * (correlation / SCORE_KNEE).ln())
     } else {
-        likeness
+        correlation
     }
 }
 
 /// Candidate lines: one without drift through each peak, and one through each pair of peaks from
 /// different excerpts.
-fn lines(parts: &[Part]) -> impl Iterator<Item = Line> {
+fn lines(parts: &[ExcerptCorrelation]) -> impl Iterator<Item = Line> {
     let peaks: Vec<(f64, f64)> = parts
         .iter()
         .flat_map(|part| part.peaks().into_iter().map(|start| (part.at, start)))

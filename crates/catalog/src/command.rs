@@ -18,13 +18,13 @@ use super::playback::DeliveryCommand;
 use super::review::ReviewCommand;
 use super::upload::OpenUpload;
 use crate::access::api_token::AccessCommand;
-use crate::access::audit_log::Note;
-use crate::access::users::PeopleCommand;
+use crate::access::audit_log::AuditCommand;
+use crate::access::users::UserCommand;
 use crate::cluster::format_level::RaiseLevel;
 use crate::cluster::membership::ClusterCommand;
 use crate::cluster::node::Node;
 use crate::cluster::settings::Settings;
-use crate::editing::audio_sync::SyncedSoundCommand;
+use crate::editing::audio_sync::AudioSyncCommand;
 use crate::editing::bulk_add::Addition;
 use crate::editing::colour_transform::SetLook;
 use crate::editing::proxy::ProxyCommand;
@@ -127,11 +127,11 @@ pub enum Command {
     /// Raises the cluster's format level.
     RaiseLevel(Only<2, RaiseLevel>) = 30,
     /// Users, groups and projects.
-    People(Only<2, PeopleCommand>) = 31,
+    People(Only<2, UserCommand>) = 31,
     /// The trash, from which deleted videos can be restored.
     Trash(Only<2, TrashCommand>) = 32,
     /// Records a read access in the audit log.
-    Note(Only<2, Note>) = 33,
+    AuditCommand(Only<2, AuditCommand>) = 33,
     /// Review links.
     Share(Only<2, ShareCommand>) = 34,
     /// Webhooks and email notifications.
@@ -141,7 +141,7 @@ pub enum Command {
     /// In-place media: originals that stay on external storage.
     InPlace(Only<2, InPlaceCommand>) = 37,
     /// Audio sync for separately recorded audio.
-    SyncedSound(Only<2, SyncedSoundCommand>) = 38,
+    SyncedSound(Only<2, AudioSyncCommand>) = 38,
     /// Sets the colour transform for log footage.
     SetLook(Only<2, SetLook>) = 39,
     /// Adds subclips and comments atomically.

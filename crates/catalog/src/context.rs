@@ -4,7 +4,7 @@ use protocol::id::{GenerationId, JobId, MessageId, ProjectId, ProxyId};
 use protocol::time::Timestamp;
 
 use super::outcome::{Effect, Stamp};
-use crate::access::caller::By;
+use crate::access::caller::Actor;
 
 /// The state for applying one command.
 #[derive(Debug)]
@@ -12,7 +12,7 @@ pub(super) struct Context {
     /// Time of the log entry, clamped so that it never precedes the previous one.
     pub(super) at: Timestamp,
     /// The client that issued the command; `None` if a node issued it itself.
-    pub(super) by: Option<By>,
+    pub(super) by: Option<Actor>,
     stamp: Stamp,
     /// Number of ids derived so far.
     derived: u16,
@@ -20,7 +20,7 @@ pub(super) struct Context {
 }
 
 impl Context {
-    pub(super) fn new(at: Timestamp, stamp: Stamp, by: Option<By>) -> Self {
+    pub(super) fn new(at: Timestamp, stamp: Stamp, by: Option<Actor>) -> Self {
         Self {
             at,
             by,

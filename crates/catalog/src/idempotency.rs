@@ -47,7 +47,7 @@ impl Catalog {
 
     /// The stored outcome of a repeated command, or a refusal if the key belongs to another
     /// request.
-    pub(super) fn outcome_before(&self, once: &IdempotencyKey) -> Option<Outcome> {
+    pub(super) fn stored_outcome(&self, once: &IdempotencyKey) -> Option<Outcome> {
         let asked = self.asked.get(&once.key)?;
         if asked.request != once.request {
             return Some(Outcome::refused(Rejection::KeyReused));
@@ -59,7 +59,7 @@ impl Catalog {
     }
 
     /// Refusals are not stored, since a retry may succeed.
-    pub(super) fn remember_asked(
+    pub(super) fn store_keyed_reply(
         &mut self,
         once: &IdempotencyKey,
         reply: &Result<Reply, Rejection>,
@@ -68,7 +68,7 @@ impl Catalog {
             return;
         }
         if !self.asked.contains_key(&once.key) {
-            self.forget_asked();
+            self.expire_keys();
         }
         let at = self.at;
         let asked = self.asked.entry(once.key).or_insert_with(|| StoredReplies {
@@ -84,7 +84,7 @@ impl Catalog {
     }
 
     /// Drops expired keys, and the oldest ones above the limit.
-    fn forget_asked(&mut self) {
+    fn expire_keys(&mut self) {
         while let Some(&(at, key)) = self.index.asked.first()
             && (at + KEPT <= self.at || self.asked.len() >= KEYS_MAX)
         {
@@ -93,7 +93,7 @@ impl Catalog {
         }
     }
 
-    pub(super) fn load_asked(&mut self, asked: StoredReplies) {
+    pub(super) fn load_stored_replies(&mut self, asked: StoredReplies) {
         self.index.asked.insert((asked.at, asked.key));
         self.asked.insert(asked.key, asked);
     }

@@ -20,7 +20,7 @@ pub struct Violation {
 
 /// Returns all violations. Reads the whole catalogue, so it is meant for tests and repair only.
 pub fn check(catalog: &Catalog) -> Vec<Violation> {
-    let mut found = Found(Vec::new());
+    let mut found = Violations(Vec::new());
     indexes_match_the_records(catalog, &mut found);
     uploads_and_videos_agree(catalog, &mut found);
     videos_are_consistent(catalog, &mut found);
@@ -35,9 +35,9 @@ pub fn check(catalog: &Catalog) -> Vec<Violation> {
     found.0
 }
 
-struct Found(Vec<Violation>);
+struct Violations(Vec<Violation>);
 
-impl Found {
+impl Violations {
     fn require(&mut self, holds: bool, rule: &'static str, subject: impl std::fmt::Display) {
         if !holds {
             self.0.push(Violation {
@@ -48,7 +48,7 @@ impl Found {
     }
 }
 
-fn indexes_match_the_records(catalog: &Catalog, found: &mut Found) {
+fn indexes_match_the_records(catalog: &Catalog, found: &mut Violations) {
     let rebuilt = Catalog::from_records(catalog.records());
     found.require(
         rebuilt == *catalog,
@@ -57,7 +57,7 @@ fn indexes_match_the_records(catalog: &Catalog, found: &mut Found) {
     );
 }
 
-fn charges_are_consistent(catalog: &Catalog, found: &mut Found) {
+fn charges_are_consistent(catalog: &Catalog, found: &mut Violations) {
     for charge in catalog.charges() {
         found.require(
             catalog.video(charge.video).is_some(),
@@ -79,7 +79,7 @@ fn charges_are_consistent(catalog: &Catalog, found: &mut Found) {
     }
 }
 
-fn uploads_and_videos_agree(catalog: &Catalog, found: &mut Found) {
+fn uploads_and_videos_agree(catalog: &Catalog, found: &mut Violations) {
     for upload in catalog.uploads() {
         let video = catalog.video(upload.video);
         found.require(
@@ -98,7 +98,7 @@ fn uploads_and_videos_agree(catalog: &Catalog, found: &mut Found) {
     }
 }
 
-fn videos_are_consistent(catalog: &Catalog, found: &mut Found) {
+fn videos_are_consistent(catalog: &Catalog, found: &mut Violations) {
     for video in catalog.videos() {
         let id = video.id;
         found.require(
@@ -145,7 +145,7 @@ fn videos_are_consistent(catalog: &Catalog, found: &mut Found) {
     }
 }
 
-fn generations_are_consistent(catalog: &Catalog, found: &mut Found) {
+fn generations_are_consistent(catalog: &Catalog, found: &mut Violations) {
     for generation in catalog.generations() {
         let id = generation.id;
         if generation.is_of_clip() {
@@ -178,7 +178,7 @@ fn generations_are_consistent(catalog: &Catalog, found: &mut Found) {
     }
 }
 
-fn clip_file_is_consistent(catalog: &Catalog, generation: &Generation, found: &mut Found) {
+fn clip_file_is_consistent(catalog: &Catalog, generation: &Generation, found: &mut Violations) {
     let id = generation.id;
     let clip = catalog.clip_of_generation(id);
     let pointed_to = match generation.stage {
@@ -202,7 +202,7 @@ fn clip_file_is_consistent(catalog: &Catalog, generation: &Generation, found: &m
     }
 }
 
-fn clips_are_consistent(catalog: &Catalog, found: &mut Found) {
+fn clips_are_consistent(catalog: &Catalog, found: &mut Violations) {
     for clip in catalog.clips() {
         let video = catalog.video(clip.video);
         let probe = video.and_then(|video| video.probe.as_deref());
@@ -240,7 +240,7 @@ fn clips_are_consistent(catalog: &Catalog, found: &mut Found) {
     }
 }
 
-fn proxy_file_is_consistent(catalog: &Catalog, generation: &Generation, found: &mut Found) {
+fn proxy_file_is_consistent(catalog: &Catalog, generation: &Generation, found: &mut Violations) {
     let id = generation.id;
     let proxy = catalog.proxy_of_generation(id);
     let pointed_to = match generation.stage {
@@ -265,7 +265,7 @@ fn proxy_file_is_consistent(catalog: &Catalog, generation: &Generation, found: &
     }
 }
 
-fn proxies_are_consistent(catalog: &Catalog, found: &mut Found) {
+fn proxies_are_consistent(catalog: &Catalog, found: &mut Violations) {
     for proxy in catalog.proxies() {
         let video = catalog.video(proxy.video);
         found.require(
@@ -293,7 +293,7 @@ fn proxies_are_consistent(catalog: &Catalog, found: &mut Found) {
     }
 }
 
-fn labels_and_markers_are_consistent(catalog: &Catalog, found: &mut Found) {
+fn labels_and_markers_are_consistent(catalog: &Catalog, found: &mut Violations) {
     // Each project has its own spelling of a tag.
     let mut spellings: BTreeMap<(ProjectId, String), &str> = BTreeMap::new();
     for video in catalog.videos() {
@@ -326,7 +326,7 @@ fn labels_and_markers_are_consistent(catalog: &Catalog, found: &mut Found) {
     }
 }
 
-fn cards_are_consistent(catalog: &Catalog, found: &mut Found) {
+fn cards_are_consistent(catalog: &Catalog, found: &mut Violations) {
     for video in catalog.videos() {
         found.require(
             (video.slots.iter()).all(|slot| catalog.card(slot.card).is_some()),
@@ -391,7 +391,7 @@ fn has_valid_layout(generation: &Generation) -> bool {
         && generation.units.contains_key(&Unit::Subtitles) == generation.has_subtitles
 }
 
-fn units_and_jobs_agree(catalog: &Catalog, generation: &Generation, found: &mut Found) {
+fn units_and_jobs_agree(catalog: &Catalog, generation: &Generation, found: &mut Violations) {
     let mut jobs = BTreeMap::new();
     for job in catalog.jobs_of_video(generation.video) {
         if let Kind::Unit {
@@ -427,7 +427,7 @@ fn units_and_jobs_agree(catalog: &Catalog, generation: &Generation, found: &mut 
     found.require(jobs.is_empty(), "a job makes a unit", generation.id);
 }
 
-fn jobs_are_consistent(catalog: &Catalog, found: &mut Found) {
+fn jobs_are_consistent(catalog: &Catalog, found: &mut Violations) {
     for job in catalog.jobs() {
         let video = catalog.video(job.video);
         found.require(video.is_some(), "a job has a video", job.id);
@@ -458,7 +458,7 @@ fn jobs_are_consistent(catalog: &Catalog, found: &mut Found) {
 }
 
 /// Checks that no video is stuck: each unfinished one has a pending job or a result to publish.
-fn unfinished_videos_have_work(catalog: &Catalog, found: &mut Found) {
+fn unfinished_videos_have_work(catalog: &Catalog, found: &mut Violations) {
     for video in catalog.videos() {
         let alone = |kind| {
             matches!(

@@ -40,7 +40,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use imbl::OrdMap;
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{
     BinId, BlobHash, CardId, ClipId, CommentId, GenerationId, JobId, MarkerId, NodeId, RuleId,
     SearchId, UploadId, VideoId,
@@ -53,14 +53,14 @@ pub use request_dedup::Request;
 
 use access::api_token::{ApiToken, Charge};
 use access::audit_log::Entry;
-use access::caller::By;
-use access::users::{Moved, PeopleTables};
+use access::caller::Actor;
+use access::users::{Moved, UserTables};
 use cluster::membership::Token;
 use cluster::node::Node;
 use cluster::settings::Settings;
 use context::Context;
-use editing::audio_sync::SyncedSoundTables;
-use editing::colour_transform::LookTable;
+use editing::audio_sync::AudioSyncTables;
+use editing::colour_transform::ColourTransformTable;
 use editing::proxy::ProxyTables;
 use editing::proxy_rule::Rule;
 use editing::subclip::Clip;
@@ -72,7 +72,7 @@ use library::saved_search::SavedSearch;
 use library::trash::{Bundle, TrashedThread};
 use library::video::Video;
 use notify::NotifyTables;
-use playback::{SigningKey, Wish};
+use playback::{PieceRequest, SigningKey};
 use render::generation::Generation;
 use render::job::{Job, Work};
 use render::quarantine::Strikes;
@@ -86,7 +86,7 @@ use upload::card::Card;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Catalog {
     /// The format level, which selects the layout of records and the rules of `apply`.
-    level: Level,
+    level: FormatLevel,
     settings: Settings,
     /// Time of the newest entry; `apply` clamps it, so it never decreases.
     at: Timestamp,
@@ -99,7 +99,7 @@ pub struct Catalog {
     jobs: OrdMap<JobId, Arc<Job>>,
     nodes: BTreeMap<NodeId, Arc<Node>>,
     /// Edit proxies, presets and LUTs.
-    shelf: ProxyTables,
+    proxy_tables: ProxyTables,
     /// Few entries, so there is no index.
     tokens: BTreeMap<BlobHash, Token>,
     /// At most a thousand entries, so there is no index.
@@ -110,14 +110,14 @@ pub struct Catalog {
     cards: OrdMap<CardId, Arc<Card>>,
     /// Folders on external storage.
     in_place: InPlaceTables,
-    synced_sound: SyncedSoundTables,
-    looks: LookTable,
+    synced_sound: AudioSyncTables,
+    looks: ColourTransformTable,
     markers: OrdMap<MarkerId, Arc<Marker>>,
     comments: OrdMap<CommentId, Arc<Comment>>,
     /// Oldest first. The last key is used for signing.
     signing_keys: Vec<SigningKey>,
     /// Pieces that viewers are waiting for, oldest first.
-    wishes: Vec<Wish>,
+    piece_requests: Vec<PieceRequest>,
     /// Requests already applied, by session.
     sessions: BTreeMap<SessionId, Session>,
     /// Client requests with an idempotency key.
@@ -126,7 +126,7 @@ pub struct Catalog {
     api_tokens: BTreeMap<BlobHash, ApiToken>,
     /// The token and size charged for each video.
     charges: OrdMap<VideoId, Charge>,
-    people: PeopleTables,
+    people: UserTables,
     /// Review links, versions, approvals and drawings.
     reviews: ReviewTables,
     /// Webhooks and their messages.
@@ -145,7 +145,7 @@ impl Catalog {
     /// A copy without indexes, for writing a snapshot. No command can be applied during a copy, and
     /// the indexes would account for three quarters of that time.
     #[must_use]
-    pub fn records_alone(&self) -> Self {
+    pub fn without_indexes(&self) -> Self {
         Self {
             index: SharedIndex::default(),
             ..self.clone()
@@ -160,9 +160,9 @@ impl Catalog {
 
     /// Like [`Self::apply`], but on behalf of a user or API client. Refuses the command if `by`
     /// lacks permission, and records it in the audit log if it changes anything.
-    pub fn apply_by(&mut self, stamp: Stamp, by: Option<By>, command: Command) -> Outcome {
+    pub fn apply_by(&mut self, stamp: Stamp, by: Option<Actor>, command: Command) -> Outcome {
         self.at = self.at.max(stamp.at);
-        self.shelf.luts.forget_unfinished(self.at);
+        self.proxy_tables.luts.forget_unfinished(self.at);
         let mut context = Context::new(self.at, stamp, by);
         match self.carry_out(&mut context, command) {
             Ok(reply) => Outcome::done(reply, context.into_effects()),
@@ -172,12 +172,12 @@ impl Catalog {
 
     /// Authorises a command, applies it, and writes its entries in the audit log.
     fn carry_out(&mut self, context: &mut Context, command: Command) -> Result<Reply, Rejection> {
-        let deed = self.authorize(context.by, &command, self.level)?;
+        let authorization = self.authorize(context.by, &command, self.level)?;
         let reply = self.dispatch(context, command)?;
-        if let Some((by, deed)) = context.by.zip(deed)
+        if let Some((by, authorization)) = context.by.zip(authorization)
             && reply != Reply::Already
         {
-            self.write_history(context, by.who, deed);
+            self.write_audit_log(context, by.who, authorization);
         }
         Ok(reply)
     }
@@ -220,14 +220,14 @@ impl Catalog {
             Command::Priority(command) => self.change_priority(context, command),
             Command::Card(command) => self.change_cards(context, command),
             Command::RaiseLevel(Only(command)) => self.raise_level(context, &command),
-            Command::People(Only(command)) => self.change_people(context, command),
+            Command::People(Only(command)) => self.change_users(context, command),
             Command::Trash(Only(command)) => self.change_trash(context, command),
-            Command::Note(Only(note)) => self.take_note(note),
+            Command::AuditCommand(Only(note)) => self.apply_audit_command(note),
             Command::Share(Only(command)) => self.change_shares(context, command),
             Command::Notify(Only(command)) => self.change_notify(context, command),
             Command::Rule(Only(command)) => self.change_rules(context, command),
             Command::InPlace(Only(command)) => self.change_in_place(context, command),
-            Command::SyncedSound(Only(command)) => self.change_synced_sound(context, command),
+            Command::SyncedSound(Only(command)) => self.change_audio_sync(context, command),
             Command::SetLook(Only(command)) => self.set_look(context, command),
             Command::Add(Only(additions)) => self.add_all(context, additions),
         }

@@ -1,6 +1,6 @@
 //! Pure: fixed limits on the content of the catalogue; configurable ones are in the settings.
 
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::codec;
 use protocol::failure::Failure;
 use protocol::media::probe::{AudioTrack, Probe};
@@ -129,7 +129,7 @@ pub(super) fn bounded_failure(failure: Failure) -> Failure {
 
 /// Trims the probe result of an unusual file so that it fits into one command, and drops fields
 /// that format level `level` does not have.
-pub fn fit_into_command(probe: &mut Probe, level: Level) {
+pub fn fit_into_command(probe: &mut Probe, level: FormatLevel) {
     *probe = bounded_probe(probe.clone());
     let entries = std::mem::take(&mut probe.web.entries);
     let step = entries.len().div_ceil(ENTRIES_MAX).max(1);
@@ -148,7 +148,7 @@ pub fn fit_into_command(probe: &mut Probe, level: Level) {
     // Binaries at format level 1 cannot seek in other containers or in variable frame rate video.
     let is_found = matches!(probe.container.as_str(), "mp4" | "mov" | "mxf")
         && !probe.video.variable_frame_rate;
-    if level < Level::new(2) && !is_found {
+    if level < FormatLevel::new(2) && !is_found {
         probe.video.random_access = false;
     }
     let known = codec::encode_reduced(level, probe).and_then(|bytes| codec::decode(&bytes));

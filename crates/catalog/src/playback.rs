@@ -18,12 +18,12 @@ use crate::render::job::{Job, Kind, State};
 /// valid.
 const KEYS_MAX: usize = 2;
 /// Lifetime of a viewer's request for a piece. A player that is still waiting repeats the request.
-const WISH_LASTS: Span = Span::from_secs(60);
+const REQUEST_LIFETIME: Span = Span::from_secs(60);
 /// Maximum number of requested pieces per video. After several seeks, only the newest requests are
 /// kept.
-const WISHES_PER_GENERATION: usize = 2;
+const REQUESTS_PER_GENERATION: usize = 2;
 /// Maximum number of requested pieces in total, to bound the cost of scheduling them.
-const WISHES_MAX: usize = 64;
+const REQUESTS_MAX: usize = 64;
 
 /// Changes to delivery. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
@@ -74,7 +74,7 @@ pub struct SigningKey {
 
 /// A viewer's request to render a piece first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
-pub struct Wish {
+pub struct PieceRequest {
     pub generation: GenerationId,
     pub unit: Unit,
     pub until: Timestamp,
@@ -93,13 +93,16 @@ impl Catalog {
     }
 
     /// Requested pieces, oldest first; some may have expired.
-    pub fn wishes(&self) -> &[Wish] {
-        &self.wishes
+    pub fn piece_requests(&self) -> &[PieceRequest] {
+        &self.piece_requests
     }
 
     /// Queued jobs that render pieces requested by viewers.
     pub(crate) fn wanted_jobs(&self, now: Timestamp) -> impl Iterator<Item = &Arc<Job>> {
-        let live = self.wishes.iter().filter(move |wish| now <= wish.until);
+        let live = self
+            .piece_requests
+            .iter()
+            .filter(move |wish| now <= wish.until);
         live.filter_map(|wish| {
             let video = self.generations.get(&wish.generation)?.video;
             let kind = Kind::Unit {
@@ -116,8 +119,8 @@ impl Catalog {
         let Kind::Unit { generation, unit } = job.kind else {
             return false;
         };
-        let of_job = |wish: &&Wish| (wish.generation, wish.unit) == (generation, unit);
-        let wish = self.wishes.iter().find(of_job);
+        let of_job = |wish: &&PieceRequest| (wish.generation, wish.unit) == (generation, unit);
+        let wish = self.piece_requests.iter().find(of_job);
         wish.is_some_and(|wish| now <= wish.until)
     }
 
@@ -170,21 +173,31 @@ impl Catalog {
                 state: "nothing that a viewer could wait for".to_owned(),
             });
         }
-        let is_same = |wish: &Wish| (wish.generation, wish.unit) == (id, unit);
-        self.wishes
+        let is_same = |wish: &PieceRequest| (wish.generation, wish.unit) == (id, unit);
+        self.piece_requests
             .retain(|wish| at <= wish.until && !is_same(wish));
-        let of_video = |wish: &Wish| wish.generation == id;
-        while self.wishes.iter().filter(|wish| of_video(wish)).count() >= WISHES_PER_GENERATION {
-            let oldest = self.wishes.iter().position(of_video).unwrap_or_default();
-            self.wishes.remove(oldest);
+        let of_video = |wish: &PieceRequest| wish.generation == id;
+        while self
+            .piece_requests
+            .iter()
+            .filter(|wish| of_video(wish))
+            .count()
+            >= REQUESTS_PER_GENERATION
+        {
+            let oldest = self
+                .piece_requests
+                .iter()
+                .position(of_video)
+                .unwrap_or_default();
+            self.piece_requests.remove(oldest);
         }
-        while self.wishes.len() >= WISHES_MAX {
-            self.wishes.remove(0);
+        while self.piece_requests.len() >= REQUESTS_MAX {
+            self.piece_requests.remove(0);
         }
-        self.wishes.push(Wish {
+        self.piece_requests.push(PieceRequest {
             generation: id,
             unit,
-            until: at + WISH_LASTS,
+            until: at + REQUEST_LIFETIME,
         });
         context.wake(Effect::GenerationChanged(id));
         Ok(Reply::Done)

@@ -14,7 +14,7 @@ use protocol::time::{Span, Timestamp};
 use super::idempotency::IdempotencyKey;
 use super::outcome::{Outcome, Rejection, Reply, Stamp};
 use super::{Catalog, Command};
-use crate::access::caller::By;
+use crate::access::caller::Actor;
 
 /// Maximum number of stored replies per session, more than a node has in flight at once. Above it
 /// the oldest count as confirmed.
@@ -32,7 +32,7 @@ pub struct Request {
     /// Idempotency key of a client request, if any.
     pub once: Option<IdempotencyKey>,
     /// The caller; `None` if the node itself issued the command.
-    pub by: Since<2, Option<By>>,
+    pub by: Since<2, Option<Actor>>,
     pub command: Command,
 }
 
@@ -95,17 +95,17 @@ impl Catalog {
         &mut self,
         stamp: Stamp,
         once: Option<IdempotencyKey>,
-        by: Option<By>,
+        by: Option<Actor>,
         command: Command,
     ) -> Outcome {
         let Some(once) = once else {
             return self.apply_by(stamp, by, command);
         };
-        if let Some(before) = self.outcome_before(&once) {
+        if let Some(before) = self.stored_outcome(&once) {
             return before;
         }
         let outcome = self.apply_by(stamp, by, command);
-        self.remember_asked(&once, &outcome.reply);
+        self.store_keyed_reply(&once, &outcome.reply);
         outcome
     }
 

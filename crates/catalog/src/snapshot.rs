@@ -7,25 +7,25 @@ use std::iter::Peekable;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::time::Timestamp;
 
 use super::Catalog;
 use super::idempotency::StoredReplies;
 use super::index::Unsorted;
 use super::notify::NotifyRecord;
-use super::playback::{SigningKey, Wish};
+use super::playback::{PieceRequest, SigningKey};
 use super::request_dedup::Session;
 use super::review::ReviewRecord;
 use super::upload::Upload;
 use crate::access::api_token::{ApiToken, Charge};
 use crate::access::audit_log::Entry;
-use crate::access::users::{Moved, PeopleRecord};
+use crate::access::users::{Moved, UserRecord};
 use crate::cluster::membership::Token;
 use crate::cluster::node::Node;
 use crate::cluster::settings::Settings;
-use crate::editing::audio_sync::SyncedSoundRecord;
-use crate::editing::colour_transform::{Look, LookOf};
+use crate::editing::audio_sync::AudioSyncRecord;
+use crate::editing::colour_transform::{Look, TransformScope};
 use crate::editing::proxy::ProxyRecord;
 use crate::editing::proxy_rule::Rule;
 use crate::editing::subclip::Clip;
@@ -61,7 +61,7 @@ pub enum Record {
     Comment(Comment) = 10,
     Proxy(ProxyRecord) = 11,
     SigningKey(SigningKey) = 12,
-    Wish(Wish) = 13,
+    PieceRequest(PieceRequest) = 13,
     Session(Session) = 14,
     Strikes(Strikes) = 15,
     ApiToken(ApiToken) = 16,
@@ -70,8 +70,8 @@ pub enum Record {
     StoredReplies(StoredReplies) = 18,
     Card(Card) = 19,
     /// The cluster's format level. Absent at format level 1.
-    Level(Only<2, Level>) = 20,
-    People(Only<2, PeopleRecord>) = 21,
+    FormatLevel(Only<2, FormatLevel>) = 20,
+    People(Only<2, UserRecord>) = 21,
     /// Follows the records of cards, bins and API tokens.
     Trash(Only<2, TrashRecord>) = 22,
     History(Only<2, Entry>) = 23,
@@ -81,8 +81,8 @@ pub enum Record {
     Rule(Only<2, Rule>) = 27,
     /// Follows the records of videos.
     InPlace(Only<2, InPlaceRecord>) = 28,
-    SyncedSound(Only<2, SyncedSoundRecord>) = 29,
-    Look(Only<2, (LookOf, Look)>) = 30,
+    SyncedSound(Only<2, AudioSyncRecord>) = 29,
+    Look(Only<2, (TransformScope, Look)>) = 30,
     Moved(Only<3, Moved>) = 31,
     TrashedThread(Only<3, ThreadRecord>) = 32,
 }
@@ -94,7 +94,7 @@ impl Catalog {
             settings: self.settings.clone(),
             at: self.at,
         })
-        .chain((self.level > Level::FIRST).then_some(Record::Level(Only(self.level))))
+        .chain((self.level > FormatLevel::FIRST).then_some(Record::FormatLevel(Only(self.level))))
         .chain(self.videos.values().map(|v| Record::Video((**v).clone())))
         .chain(self.uploads.values().map(|u| Record::Upload((**u).clone())))
         .chain(
@@ -106,12 +106,12 @@ impl Catalog {
         .chain(self.nodes.values().map(|n| Record::Node((**n).clone())))
         .chain(self.clips.values().map(|c| Record::Clip((**c).clone())))
         .chain(self.tokens.values().map(|t| Record::Token(t.clone())))
-        .chain(self.shelf.records(self.level).map(Record::Proxy))
+        .chain(self.proxy_tables.records(self.level).map(Record::Proxy))
         .chain(self.bins.values().map(|b| Record::Bin(b.clone())))
         .chain(self.markers.values().map(|m| Record::Marker((**m).clone())))
         .chain((self.comments.values()).map(|c| Record::Comment((**c).clone())))
         .chain(self.signing_keys.iter().map(|k| Record::SigningKey(*k)))
-        .chain(self.wishes.iter().map(|w| Record::Wish(*w)))
+        .chain(self.piece_requests.iter().map(|w| Record::PieceRequest(*w)))
         .chain(self.sessions.values().map(|s| Record::Session(s.clone())))
         .chain(self.strikes.values().map(|s| Record::Strikes(s.clone())))
         .chain(self.api_tokens().map(|t| Record::ApiToken(t.clone())))
@@ -155,7 +155,7 @@ impl Catalog {
         let is_first = |record: &Record| {
             matches!(
                 record,
-                Record::Head { .. } | Record::Level(_) | Record::Video(_)
+                Record::Head { .. } | Record::FormatLevel(_) | Record::Video(_)
             )
         };
         let mut unsorted = Unsorted::default();
@@ -174,14 +174,14 @@ impl Catalog {
                 self.settings = settings;
                 self.at = at;
             }
-            Record::Level(Only(level)) => self.level = level,
+            Record::FormatLevel(Only(level)) => self.level = level,
             Record::Video(video) => self.load_video(video),
             Record::Upload(upload) => self.load_upload(upload),
             Record::Generation(generation) => self.load_generation(generation),
             Record::Job(job) => self.load_job(job),
             Record::Node(node) => self.load_node(node),
             Record::Clip(clip) => self.load_clip(clip),
-            Record::Proxy(record) => self.shelf.load(record),
+            Record::Proxy(record) => self.proxy_tables.load(record),
             Record::Token(token) => {
                 self.tokens.insert(token.hash, token);
             }
@@ -191,7 +191,7 @@ impl Catalog {
             Record::Marker(marker) => self.load_marker(marker),
             Record::Comment(comment) => self.load_comment(comment),
             Record::SigningKey(key) => self.signing_keys.push(key),
-            Record::Wish(wish) => self.wishes.push(wish),
+            Record::PieceRequest(wish) => self.piece_requests.push(wish),
             Record::Session(session) => {
                 self.sessions.insert(session.id, session);
             }
@@ -208,7 +208,7 @@ impl Catalog {
                 self.api_tokens.insert(token.hash, token);
             }
             Record::Charge(charge) => self.load_charge(charge),
-            Record::StoredReplies(asked) => self.load_asked(asked),
+            Record::StoredReplies(asked) => self.load_stored_replies(asked),
             Record::People(Only(record)) => self.people.load(record),
             Record::Trash(Only(record)) => self.load_trash(record),
             Record::History(Only(entry)) => {

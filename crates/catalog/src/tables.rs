@@ -22,7 +22,7 @@ impl Catalog {
         context.wake(Effect::VideoChanged(video.id));
         let (id, old) = (video.id, self.video(video.id).map(|old| old.status));
         self.load_video(video);
-        self.tell_status(context, id, old);
+        self.emit_status_event(context, id, old);
     }
 
     pub(super) fn remove_video(&mut self, context: &mut Context, id: VideoId) {
@@ -30,13 +30,13 @@ impl Catalog {
             self.index.videos.updated(Some(&old), None);
             self.index.places.updated(Some(&old), None);
             self.index.texts.remove(id, TextSource::Path);
-            self.leave_out(&old);
+            self.ignore_file(&old);
             if self.has_versions(id) {
                 self.index_versions(id);
             }
             self.release_charge(id);
             self.forget_empty_cards(&old);
-            self.wake_videos_of_sound(context, id);
+            self.wake_videos_of_recording(context, id);
             context.wake(Effect::VideoDeleted {
                 video: id,
                 project: *old.project,
@@ -154,7 +154,7 @@ impl Catalog {
         self.index.places.updated(old, Some(new));
         let path = new.in_place.as_deref().map_or("", |place| &place.path);
         self.index.texts.put(new.id, TextSource::Path, path);
-        self.take_in(new);
+        self.stop_ignoring(new);
     }
 
     pub(super) fn load_upload(&mut self, upload: Upload) {

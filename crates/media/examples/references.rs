@@ -1,4 +1,4 @@
-//! Writes and reads the files that `scripts/references.py` compares with reference tools.
+//! Writes and reads the files that `tests/support/python/references.py` compares with reference tools.
 //!
 //! - `references write FOLDER` exports a video in every format at every frame rate.
 //! - `references cuts FILE NUM/DEN START` prints the events of a timeline, for a video that starts
@@ -14,10 +14,10 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, bail};
-use media::checksum::mhl::{self, Listed, Written, WrittenFile};
+use media::checksum::mhl::{self, MhlEntry, NewChecksumFile, NewMhlEntry};
 use media::checksum::{Algorithm, Hasher};
 use media::interchange::{
-    self, Format, Location, Marker, Picture, Recording, Reel, Source, Subclip, TimecodeOrigin,
+    self, Format, FrameFormat, Location, Marker, Recording, Reel, Source, Subclip, TimecodeOrigin,
     cube, read,
 };
 use protocol::marker::Colour;
@@ -43,7 +43,7 @@ fn main() -> anyhow::Result<()> {
             Ok(())
         }
         ["hashes", file] => {
-            let entry = |file: &Listed| {
+            let entry = |file: &MhlEntry| {
                 let hashes = file.hashes.iter();
                 let hashes = hashes.map(|(kind, text)| (mhl::name(*kind).unwrap_or(""), text));
                 json!({ "path": file.path, "size": file.size_bytes, "hashes": hashes.collect::<Vec<_>>() })
@@ -80,7 +80,7 @@ fn source(rate: FrameRate, drop_frame: bool) -> anyhow::Result<Source> {
         clock,
         timecode: TimecodeOrigin::Track,
         frames: FRAMES,
-        picture: Picture {
+        picture: FrameFormat {
             size,
             pixel_aspect: (1, 1),
             display: size,
@@ -200,7 +200,7 @@ fn seal(folder: &Path) -> anyhow::Result<()> {
         if entry.file_type()?.is_file() {
             let bytes = fs::read(entry.path())?;
             hasher.update(&bytes);
-            files.push(WrittenFile {
+            files.push(NewMhlEntry {
                 path: entry.file_name().into_string().expect("a plain name"),
                 size_bytes: bytes.len() as u64,
                 hashes: vec![(Algorithm::Xxh128, hasher.text())],
@@ -209,7 +209,7 @@ fn seal(folder: &Path) -> anyhow::Result<()> {
     }
     files.sort_by(|one, other| one.path.cmp(&other.path));
     let number = u32::try_from(paths.len())? + 1;
-    let text = mhl::write(&Written {
+    let text = mhl::write(&NewChecksumFile {
         files: &files,
         known: &known,
         hashed_at: "2026-01-02T03:04:05+00:00",

@@ -25,7 +25,7 @@ pub enum Legacy {
 }
 
 /// Regional encodings that old applications and spreadsheets use without declaring them.
-pub const UNTOLD: [&Encoding; 8] = [
+pub const LEGACY_ENCODINGS: [&Encoding; 8] = [
     encoding_rs::WINDOWS_1251,
     encoding_rs::WINDOWS_1250,
     encoding_rs::MACINTOSH,

@@ -118,9 +118,9 @@ impl Reader {
             let black = lines.take_while(|line| !**line).count();
             u16::try_from(black * 1000 / all.max(1)).unwrap_or(0)
         }
-        let has_picture = self.rows.contains(&true) && self.columns.contains(&true);
+        let has_image = self.rows.contains(&true) && self.columns.contains(&true);
         Signatures {
-            bars: has_picture.then(|| Bars {
+            bars: has_image.then(|| Bars {
                 top: bar(self.rows.iter()),
                 bottom: bar(self.rows.iter().rev()),
                 left: bar(self.columns.iter()),
@@ -253,12 +253,12 @@ mod tests {
 
     #[test]
     fn a_black_part_does_not_hide_the_bars_of_the_others() {
-        let mut film = read(16, 16, |_, _| 16);
-        assert_eq!(film.bars, None);
+        let mut video = read(16, 16, |_, _| 16);
+        assert_eq!(video.bars, None);
         let part = read(16, 16, |_, y| if y < 4 { 16 } else { 99 });
-        film.append(part.clone());
-        film.append(read(16, 16, |_, _| 16));
-        assert_eq!((film.frames.len(), film.bars), (3, part.bars));
+        video.append(part.clone());
+        video.append(read(16, 16, |_, _| 16));
+        assert_eq!((video.frames.len(), video.bars), (3, part.bars));
     }
 
     #[test]

@@ -1,13 +1,13 @@
 //! Tests that comments find their frames in re-edited, regraded and re-encoded real footage.
 //!
-//! `make recut-test` fetches the footage, which is too large for the repository.
+//! `make long-test ONLY=recut` fetches the footage, which is too large for the repository.
 
 use std::collections::BTreeMap;
 use std::io::{Read as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use pixels::shot_match::{self, Film};
+use pixels::shot_match::{self, VideoVersion};
 use pixels::signature::{Reader, Signatures};
 
 const WIDTH: usize = 320;
@@ -15,7 +15,7 @@ const HEIGHT: usize = 180;
 /// Size of an I420 frame.
 const FRAME_BYTES: usize = WIDTH * HEIGHT * 3 / 2;
 const RATE: u32 = 24;
-const NOTES: usize = 60;
+const COMMENTS: usize = 60;
 /// Minimum percentage of comments that must land on the correct frame.
 const RIGHT_PERCENT: usize = 95;
 /// Frames look identical below this mean absolute luma difference, in hundredths of a code value.
@@ -43,7 +43,7 @@ const SHOTS: [(&str, usize, usize); 17] = [
 ];
 
 /// Changes applied to the new version besides the edit: name, FFmpeg filters and frame rate.
-const LOOKS: [(&str, &str, u32); 8] = [
+const VARIANTS: [(&str, &str, u32); 8] = [
     ("none", "null", RATE),
     (
         "warm",
@@ -91,7 +91,7 @@ impl Random {
 /// Counts of the outcomes for comments.
 #[derive(Debug, Default)]
 struct Count {
-    notes: usize,
+    comments: usize,
     right: usize,
     unsure: usize,
     /// Wrong matches that were reported as confident.
@@ -99,39 +99,42 @@ struct Count {
 }
 
 #[test]
-#[ignore = "needs footage and some minutes: make recut-test"]
-fn notes_land_on_the_right_picture_of_a_recut_film() {
+#[ignore = "needs footage and some minutes: make long-test ONLY=recut"]
+fn comments_land_on_the_right_frame_of_a_recut_video() {
     let shots = read_shots();
     let mut all = Count::default();
-    for (number, (name, filter, rate)) in LOOKS.into_iter().cycle().take(24).enumerate() {
+    for (number, (name, filter, rate)) in VARIANTS.into_iter().cycle().take(24).enumerate() {
         let mut random = Random(0x9E37_79B9 + number as u64 * 0x85EB_CA6B);
-        let count = one_film(&shots, &mut random, filter, rate);
+        let count = one_video(&shots, &mut random, filter, rate);
         println!("{number:2} {name:7} {count:?}");
-        all.notes += count.notes;
+        all.comments += count.comments;
         all.right += count.right;
         all.unsure += count.unsure;
         all.misleading += count.misleading;
     }
     println!("all        {all:?}");
-    assert!(all.right * 100 >= all.notes * RIGHT_PERCENT);
+    assert!(all.right * 100 >= all.comments * RIGHT_PERCENT);
 }
 
-fn one_film(shots: &[Shot], random: &mut Random, filter: &str, rate: u32) -> Count {
+fn one_video(shots: &[Shot], random: &mut Random, filter: &str, rate: u32) -> Count {
     let (old, new) = versions(shots, random);
     let before = signatures(shots, &old, "null");
     let after = signatures(shots, &new, filter);
     let length: usize = old.iter().map(|piece| piece.end - piece.start).sum();
     assert_eq!(before.frames.len(), length);
-    let notes: Vec<u64> = (0..NOTES).map(|_| random.below(length) as u64).collect();
-    let ranges: Vec<_> = notes.iter().map(|note| *note..note + 1).collect();
-    let film = |signatures, rate| Film {
+    let comments: Vec<u64> = (0..COMMENTS).map(|_| random.below(length) as u64).collect();
+    let ranges: Vec<_> = comments
+        .iter()
+        .map(|comment| *comment..comment + 1)
+        .collect();
+    let video = |signatures, rate| VideoVersion {
         signatures,
         rate: (rate, 1),
     };
-    let places = shot_match::places(film(&before, RATE), film(&after, rate), &ranges);
+    let places = shot_match::places(video(&before, RATE), video(&after, rate), &ranges);
     let mut count = Count::default();
-    for (note, place) in notes.into_iter().zip(places) {
-        let wanted = source(&old, note).expect("inside the film");
+    for (comment, place) in comments.into_iter().zip(places) {
+        let wanted = source(&old, comment).expect("inside the film");
         let is_there = new
             .iter()
             .any(|piece| piece.shot == wanted.0 && (piece.start..piece.end).contains(&wanted.1));
@@ -149,7 +152,7 @@ fn one_film(shots: &[Shot], random: &mut Random, filter: &str, rate: u32) -> Cou
             }
             Some(found) => is_same(shots, found, wanted),
         };
-        count.notes += 1;
+        count.comments += 1;
         count.right += usize::from(is_right);
         count.unsure += usize::from(found.is_some() && !is_sure);
         count.misleading += usize::from(is_sure && !is_right);
@@ -208,9 +211,9 @@ fn versions(shots: &[Shot], random: &mut Random) -> (Vec<Piece>, Vec<Piece>) {
 }
 
 /// The source shot and frame at position `frame` of an edit.
-fn source(film: &[Piece], frame: u64) -> Option<(usize, usize)> {
+fn source(video: &[Piece], frame: u64) -> Option<(usize, usize)> {
     let mut rest = usize::try_from(frame).ok()?;
-    for piece in film {
+    for piece in video {
         let length = piece.end - piece.start;
         if rest < length {
             return Some((piece.shot, piece.start + rest));
@@ -238,9 +241,9 @@ fn read_shots() -> Vec<Shot> {
     );
     let mut files: BTreeMap<&str, Shot> = BTreeMap::new();
     let shots = SHOTS.iter().map(|(file, start, end)| {
-        let film = files.entry(file);
-        let film = film.or_insert_with(|| decoded(&folder.join(file), &filter));
-        film[*start..*end].to_vec()
+        let video = files.entry(file);
+        let video = video.or_insert_with(|| decoded(&folder.join(file), &filter));
+        video[*start..*end].to_vec()
     });
     shots.collect()
 }
@@ -260,7 +263,7 @@ fn decoded(file: &Path, filter: &str) -> Shot {
 }
 
 /// Encodes an edit like a small rendition, then decodes it and computes its signatures.
-fn signatures(shots: &[Shot], film: &[Piece], filter: &str) -> Signatures {
+fn signatures(shots: &[Shot], video: &[Piece], filter: &str) -> Signatures {
     let rate = RATE.to_string();
     let size = format!("{WIDTH}x{HEIGHT}");
     let mut encoder = Command::new("ffmpeg")
@@ -279,7 +282,7 @@ fn signatures(shots: &[Shot], film: &[Piece], filter: &str) -> Signatures {
             let mut coded = Vec::new();
             output.read_to_end(&mut coded).map(|_| coded)
         });
-        for piece in film {
+        for piece in video {
             for frame in &shots[piece.shot][piece.start..piece.end] {
                 input.write_all(frame).expect("ffmpeg reads");
             }

@@ -2,7 +2,7 @@
 
 use crate::bits::BitWriter;
 use crate::quantiser::Quantiser;
-use crate::slice::{MACROBLOCK, MACROBLOCKS_MAX, Place};
+use crate::slice::{MACROBLOCK, MACROBLOCKS_MAX, SlicePosition};
 use crate::tables::{INTERLACED_SCAN, PROGRESSIVE_SCAN};
 use crate::{Encoder, Profile, Samples};
 
@@ -20,7 +20,7 @@ pub(crate) struct Plane<'a> {
 #[derive(Debug)]
 pub(crate) struct Picture<'a> {
     pub(crate) planes: [Plane<'a>; 3],
-    pub(crate) places: Vec<Place>,
+    pub(crate) places: Vec<SlicePosition>,
     pub(crate) profile: Profile,
     pub(crate) scan: &'static [u8; 64],
     /// Number of macroblocks in the whole frame.
@@ -82,13 +82,13 @@ impl<'a> Picture<'a> {
 }
 
 /// The slices of a picture, row by row, each as wide as possible.
-fn places(rows: usize, columns: usize) -> impl Iterator<Item = Place> {
+fn places(rows: usize, columns: usize) -> impl Iterator<Item = SlicePosition> {
     let row = move |row| {
         let mut column = 0;
         std::iter::from_fn(move || {
             let macroblocks = MACROBLOCKS_MAX.min(1 << (columns - column).checked_ilog2()?);
             column += macroblocks;
-            Some(Place {
+            Some(SlicePosition {
                 column: column - macroblocks,
                 row,
                 macroblocks,

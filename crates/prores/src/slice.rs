@@ -12,7 +12,7 @@ pub(crate) const MACROBLOCK: usize = 16;
 
 /// Position of a slice in macroblocks, and how many it has: 1, 2, 4 or 8.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Place {
+pub(crate) struct SlicePosition {
     pub(crate) column: usize,
     pub(crate) row: usize,
     pub(crate) macroblocks: usize,
@@ -40,7 +40,7 @@ impl Default for Slice {
 impl Slice {
     /// Loads the samples at `place` and applies the DCT.
     #[inline(always)]
-    pub(crate) fn load(&mut self, planes: &[Plane<'_>; 3], place: Place) {
+    pub(crate) fn load(&mut self, planes: &[Plane<'_>; 3], place: SlicePosition) {
         self.macroblocks = place.macroblocks;
         let mut block = 0;
         for (plane, blocks_across) in planes.iter().zip([2, 1, 1]) {

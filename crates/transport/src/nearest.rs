@@ -10,14 +10,14 @@ use std::time::Duration;
 
 /// Nodes count as equally near if their round-trip times are within a quarter of the best, or
 /// within this difference.
-const AS_NEAR: Duration = Duration::from_millis(5);
+const RTT_TOLERANCE: Duration = Duration::from_millis(5);
 
 /// Weight of one open upload, compared with CPU load in thousandths.
 const UPLOAD_WEIGHT: u32 = 100;
 
 /// A node that answered the client's query.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Sighting {
+pub struct Candidate {
     pub name: String,
     pub rtt: Duration,
     /// Free space available to an upload.
@@ -30,7 +30,7 @@ pub struct Sighting {
     pub is_closed: bool,
 }
 
-impl Sighting {
+impl Candidate {
     fn load(&self) -> u32 {
         let uploads = self.uploads.saturating_mul(UPLOAD_WEIGHT);
         uploads.saturating_add(u32::from(self.cpu_permille))
@@ -49,13 +49,13 @@ impl Sighting {
 }
 
 /// Index of the best node in `seen` for a file of `size_bytes`.
-pub fn choose(size_bytes: u64, seen: &[Sighting]) -> Option<usize> {
+pub fn choose(size_bytes: u64, seen: &[Candidate]) -> Option<usize> {
     let able = || {
         let able = seen.iter().enumerate();
         able.filter(|(_, node)| node.obstacle(size_bytes).is_none())
     };
     let best = able().map(|(_, node)| node.rtt).min()?;
-    let near = (best * 5 / 4).max(best + AS_NEAR);
+    let near = (best * 5 / 4).max(best + RTT_TOLERANCE);
     able()
         .filter(|(_, node)| node.rtt <= near)
         .min_by_key(|(_, node)| (node.load(), node.rtt))
@@ -63,7 +63,7 @@ pub fn choose(size_bytes: u64, seen: &[Sighting]) -> Option<usize> {
 }
 
 /// Explains the choice of `chosen` among `seen`.
-pub fn why(chosen: usize, size_bytes: u64, seen: &[Sighting]) -> String {
+pub fn why(chosen: usize, size_bytes: u64, seen: &[Candidate]) -> String {
     let Some(node) = seen.get(chosen) else {
         return String::new();
     };
@@ -72,7 +72,7 @@ pub fn why(chosen: usize, size_bytes: u64, seen: &[Sighting]) -> String {
     for (_, other) in others {
         let what = other.obstacle(size_bytes).map_or_else(
             || {
-                if other.rtt <= node.rtt + AS_NEAR && other.load() > node.load() {
+                if other.rtt <= node.rtt + RTT_TOLERANCE && other.load() > node.load() {
                     "is busier".to_owned()
                 } else {
                     time(other.rtt)
@@ -89,7 +89,7 @@ pub fn why(chosen: usize, size_bytes: u64, seen: &[Sighting]) -> String {
 }
 
 /// Explains why no node in `seen` can accept the file.
-pub fn why_none(size_bytes: u64, seen: &[Sighting]) -> String {
+pub fn why_none(size_bytes: u64, seen: &[Candidate]) -> String {
     let each = seen.iter().filter_map(|node| {
         let obstacle = node.obstacle(size_bytes)?;
         Some(format!("{} {obstacle}", node.name))
@@ -108,8 +108,14 @@ fn time(rtt: Duration) -> String {
 mod tests {
     use super::*;
 
-    fn node(name: &str, rtt_ms: u64, cpu_permille: u16, uploads: u32, free_bytes: u64) -> Sighting {
-        Sighting {
+    fn node(
+        name: &str,
+        rtt_ms: u64,
+        cpu_permille: u16,
+        uploads: u32,
+        free_bytes: u64,
+    ) -> Candidate {
+        Candidate {
             name: name.to_owned(),
             rtt: Duration::from_millis(rtt_ms),
             free_bytes,
@@ -119,7 +125,7 @@ mod tests {
         }
     }
 
-    fn name(seen: &[Sighting]) -> Option<&str> {
+    fn name(seen: &[Candidate]) -> Option<&str> {
         choose(100, seen).map(|at| seen[at].name.as_str())
     }
 
@@ -133,11 +139,11 @@ mod tests {
             name(&[far.clone(), near.clone(), idle.clone()]),
             Some("idle")
         );
-        let full = Sighting {
+        let full = Candidate {
             free_bytes: 99,
             ..idle
         };
-        let closed = Sighting {
+        let closed = Candidate {
             is_closed: true,
             ..near
         };

@@ -23,7 +23,7 @@ const KEEP_ALIVE: Duration = Duration::from_millis(200);
 const FIRST_RTT: Duration = Duration::from_millis(50);
 
 /// QUIC application close code for a refused peer. The close reason is a human-readable message.
-pub const CLOSE_UNWANTED: VarInt = VarInt::from_u32(13);
+pub const CLOSE_PEER_REFUSED: VarInt = VarInt::from_u32(13);
 
 /// Why a connection attempt failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -194,7 +194,7 @@ impl Inner {
 /// The reason that the peer gave when it refused this node.
 pub fn refusal(error: &ConnectionError) -> Option<DialError> {
     match error {
-        ConnectionError::ApplicationClosed(close) if close.error_code == CLOSE_UNWANTED => {
+        ConnectionError::ApplicationClosed(close) if close.error_code == CLOSE_PEER_REFUSED => {
             let why = String::from_utf8_lossy(&close.reason).into_owned();
             Some(DialError::Unwanted { why })
         }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use protocol::cluster::alpn::level_of;
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::id::NodeId;
 use quinn::{Connection, Endpoint, Incoming, VarInt};
 use rustls::pki_types::CertificateDer;
@@ -52,7 +52,7 @@ pub struct Router {
 struct Route {
     handler: Arc<dyn Handler>,
     /// One permit per connection. Each protocol has its own limit, so it can't starve the others.
-    seats: Arc<Semaphore>,
+    permits: Arc<Semaphore>,
 }
 
 impl fmt::Debug for Router {
@@ -71,8 +71,8 @@ impl Router {
         handler: Arc<dyn Handler>,
         connections_max: usize,
     ) -> Self {
-        let seats = Arc::new(Semaphore::new(connections_max));
-        let routes = std::iter::repeat(Route { handler, seats });
+        let permits = Arc::new(Semaphore::new(connections_max));
+        let routes = std::iter::repeat(Route { handler, permits });
         self.routes.extend(names.into_iter().zip(routes));
         self
     }
@@ -121,8 +121,8 @@ impl Router {
             connection.close(VarInt::from_u32(1), b"unsupported protocol");
             return;
         };
-        match route.seats.try_acquire() {
-            Ok(_seat) => route.handler.accept(connection, shutdown).await,
+        match route.permits.try_acquire() {
+            Ok(_permit) => route.handler.accept(connection, shutdown).await,
             Err(_) => connection.close(CLOSE_FULL, b"too many connections, try again later"),
         }
     }
@@ -151,8 +151,8 @@ pub fn peer_certificates(connection: &Connection) -> Option<Vec<CertificateDer<'
 }
 
 /// The newest format level that both ends of the connection support.
-pub fn level(connection: &Connection) -> Level {
-    negotiated(connection).map_or(Level::FIRST, |name| level_of(&name))
+pub fn level(connection: &Connection) -> FormatLevel {
+    negotiated(connection).map_or(FormatLevel::FIRST, |name| level_of(&name))
 }
 
 fn negotiated(connection: &Connection) -> Option<Vec<u8>> {

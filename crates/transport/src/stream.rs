@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::frame;
 use quinn::{ReadExactError, RecvStream, SendStream, WriteError};
 use tokio::time::timeout;
@@ -45,13 +45,13 @@ pub async fn write_frame<T: Encode>(
     value: &T,
     deadline: Duration,
 ) -> Result<(), Error> {
-    write_frame_at(Level::FIRST, stream, value, deadline).await
+    write_frame_at(FormatLevel::FIRST, stream, value, deadline).await
 }
 
 /// Writes one frame at `level`, the connection's format level. `deadline` also limits how long the
 /// peer can take to read it.
 pub async fn write_frame_at<T: Encode>(
-    level: Level,
+    level: FormatLevel,
     stream: &mut SendStream,
     value: &T,
     deadline: Duration,

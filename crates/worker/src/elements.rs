@@ -107,7 +107,7 @@ fn entry_named(name: &str) -> String {
 
 /// Parser and decoder of a video codec, joined by `!`. The decoder can use up to `threads` threads.
 pub(crate) fn video_decoder(codec: &str, threads: u16) -> Result<String, Error> {
-    if codec == VideoTrack::PLAIN {
+    if codec == VideoTrack::PLACEHOLDER_CODEC {
         return Ok(format!("identity name={} silent=true", Pipeline::DECODED));
     }
     let codec = VideoCodec::named(codec).ok_or_else(|| Error::VideoCodec(codec.to_owned()))?;

@@ -30,7 +30,7 @@ use std::time::{Duration, Instant};
 use protocol::failure::{Failure, FailureClass};
 use protocol::job::Progress;
 use protocol::subclip::Mode;
-use protocol::worker::{self, Event, Here, Output, Request, Task};
+use protocol::worker::{self, AvailableChunks, Event, Output, Request, Task};
 
 /// Interval between progress events. Each one renews the job's lease in the parent and updates the
 /// progress bar.
@@ -108,17 +108,17 @@ fn serve(events: &mut File) -> Result<Output, Failure> {
         .map_err(|error| pipeline::internal(&error.to_string()))?
         .ok_or_else(|| pipeline::internal("no request was received"))?;
     let broken = |error: &dyn std::fmt::Display| pipeline::internal(&error.to_string());
-    let here: Option<Here> =
+    let here: Option<AvailableChunks> =
         worker::read_frame(&mut io::stdin().lock()).map_err(|error| broken(&error))?;
     if let Some(here) = here {
         let events = events.try_clone().map_err(|error| broken(&error))?;
-        input::original::expect_parts(&request.input, here, events)
+        input::original::expect_chunks(&request.input, here, events)
             .map_err(|error| broken(&error))?;
     }
     let is_stream_copy = matches!(
         &request.task,
         Task::Clip(task)
-            if task.mode == Mode::Instant && !task.probe.is_sound() && task.recording.is_none()
+            if task.mode == Mode::Instant && !task.probe.is_audio() && task.recording.is_none()
     );
     if !is_stream_copy {
         // Loading GStreamer takes longer than most stream copies.

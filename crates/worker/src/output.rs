@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::BlobHash;
 use protocol::media::manifest::{Manifest, Object, Segment, Track, TrackKind};
-use protocol::worker::SO_FAR;
+use protocol::worker::PROGRESS_FILE_SUFFIX;
 
 use crate::input::original::is_arriving;
 use crate::ladder::cmaf::{self, Sample};
@@ -89,7 +89,9 @@ impl Output {
     /// Writes the segment list of `track`, so that it can be played before the task is done.
     pub(super) fn list(&self, track: &Track) -> Result<(), Failure> {
         let text = serde_json::to_vec(track).map_err(|error| internal(&error.to_string()))?;
-        let path = self.folder.join(format!("{}{SO_FAR}", track.name));
+        let path = self
+            .folder
+            .join(format!("{}{PROGRESS_FILE_SUFFIX}", track.name));
         let temp = path.with_extension("tmp");
         let written = fs::write(&temp, text).and_then(|()| fs::rename(&temp, &path));
         written.map_err(|error| disk_error(&path, &error))
@@ -156,7 +158,9 @@ impl Output {
         // manifest.
         for track in &manifest.tracks {
             // The lists are still needed while the input file is arriving.
-            let path = self.folder.join(format!("{}{SO_FAR}", track.name));
+            let path = self
+                .folder
+                .join(format!("{}{PROGRESS_FILE_SUFFIX}", track.name));
             if !is_arriving() && path.exists() {
                 fs::remove_file(&path).map_err(|error| disk_error(&path, &error))?;
             }

@@ -16,7 +16,7 @@ use crate::container::mp4::moov::Moov;
 use crate::input::original::Original;
 use crate::input::pcm_reader::PcmFeed;
 use crate::input::sample_reader::SampleFeed;
-use crate::input::short_audio::SoundDecoders;
+use crate::input::short_audio::AudioDecoders;
 use crate::input::{matroska_time, original};
 use crate::video::{full_range, hdr_to_sdr, scale};
 
@@ -104,9 +104,9 @@ pub(super) struct Running {
     pipeline: gst::Pipeline,
     /// The first failure of our own code in a streaming thread. It explains the error that
     /// GStreamer reports afterwards.
-    fault: Fault,
+    failure_slot: FailureSlot,
     unlinked: Arc<AtomicBool>,
-    sound_decoders: SoundDecoders,
+    audio_decoders: AudioDecoders,
     /// The feed, if any. It starts when the pipeline does.
     feed: Mutex<Option<Feed>>,
 }
@@ -114,8 +114,8 @@ pub(super) struct Running {
 /// A reader that replaces the demuxer.
 #[derive(Debug)]
 enum Feed {
-    Pictures(SampleFeed),
-    Sound(PcmFeed),
+    Samples(SampleFeed),
+    Pcm(PcmFeed),
 }
 
 /// Links the selected pads of a demuxer.
@@ -124,19 +124,19 @@ struct Linker {
     entries: Vec<gst::Pad>,
     /// The pads exposed so far, in track order.
     exposed: Mutex<Vec<gst::Pad>>,
-    fault: Fault,
+    failure_slot: FailureSlot,
     unlinked: Arc<AtomicBool>,
 }
 
 /// Shared slot for the failure that made a streaming thread stop the stream.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Fault(Arc<Mutex<Option<Failure>>>);
+pub(super) struct FailureSlot(Arc<Mutex<Option<Failure>>>);
 
-impl Fault {
+impl FailureSlot {
     /// Keeps the first failure, and returns the error for the callback.
     pub(super) fn set(&self, failure: Failure) -> gst::FlowError {
-        let mut fault = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        fault.get_or_insert(failure);
+        let mut failure_slot = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        failure_slot.get_or_insert(failure);
         gst::FlowError::Error
     }
 
@@ -174,9 +174,9 @@ impl Running {
             full_range::install(&element)?;
         }
         Ok(Self {
-            sound_decoders: SoundDecoders::of(&pipeline),
+            audio_decoders: AudioDecoders::of(&pipeline),
             pipeline,
-            fault: Fault::default(),
+            failure_slot: FailureSlot::default(),
             unlinked: Arc::default(),
             feed: Mutex::default(),
         })
@@ -186,15 +186,15 @@ impl Running {
     pub(super) fn with_feed(description: &Pipeline, feed: SampleFeed) -> Result<Self, Failure> {
         let running = Self::build(&fed(description))?;
         feed.keep_shown_frames(&running)?;
-        *lock(&running.feed) = Some(Feed::Pictures(feed));
+        *lock(&running.feed) = Some(Feed::Samples(feed));
         Ok(running)
     }
 
     /// Builds `description`, whose entries get the audio tracks of `feed` once it plays.
-    pub(super) fn with_sound(description: &Pipeline, feed: PcmFeed) -> Result<Self, Failure> {
+    pub(super) fn with_pcm_feed(description: &Pipeline, feed: PcmFeed) -> Result<Self, Failure> {
         let sources: Vec<gst::Element> = feed.sources().map(|it| it.clone().upcast()).collect();
         let running = Self::with_sources(description, &sources)?;
-        *lock(&running.feed) = Some(Feed::Sound(feed));
+        *lock(&running.feed) = Some(Feed::Pcm(feed));
         Ok(running)
     }
 
@@ -255,7 +255,7 @@ impl Running {
             selection,
             entries: entries.collect::<Result<_, Failure>>()?,
             exposed: Mutex::default(),
-            fault: running.fault.clone(),
+            failure_slot: running.failure_slot.clone(),
             unlinked: Arc::clone(&running.unlinked),
         });
         let demux = running.element(Pipeline::DEMUX)?;
@@ -303,8 +303,8 @@ impl Running {
             .map_err(|_| internal("the sink is not an appsink"))
     }
 
-    pub(super) fn fault(&self) -> Fault {
-        self.fault.clone()
+    pub(super) fn failure_slot(&self) -> FailureSlot {
+        self.failure_slot.clone()
     }
 
     /// Sets the pipeline to `Playing`.
@@ -335,8 +335,8 @@ impl Running {
         }
         // Start the feed only after the state change, which a sink at EOS could block.
         match lock(&self.feed).take() {
-            Some(Feed::Pictures(feed)) => feed.start(self),
-            Some(Feed::Sound(feed)) => feed.start(self.fault()),
+            Some(Feed::Samples(feed)) => feed.start(self),
+            Some(Feed::Pcm(feed)) => feed.start(self.failure_slot()),
             None => Ok(()),
         }
     }
@@ -351,7 +351,7 @@ impl Running {
             }
         }
         tick();
-        match self.fault.take() {
+        match self.failure_slot.take() {
             Some(failure) => Err(failure),
             None => Ok(()),
         }
@@ -378,7 +378,7 @@ impl Running {
         }
         if self.unlinked.load(Ordering::Acquire) {
             return Err(self
-                .fault
+                .failure_slot
                 .take()
                 .unwrap_or_else(|| undecodable("the demuxer does not expose the track")));
         }
@@ -396,11 +396,11 @@ impl Running {
     fn handle_message(&self, message: &gst::Message) -> Result<bool, Failure> {
         match message.view() {
             gst::MessageView::Eos(_) => Ok(true),
-            gst::MessageView::Error(error) if self.sound_decoders.is_end_of_short_track(error) => {
+            gst::MessageView::Error(error) if self.audio_decoders.is_end_of_short_track(error) => {
                 Ok(false)
             }
             gst::MessageView::Error(error) => Err(self
-                .fault
+                .failure_slot
                 .take()
                 .unwrap_or_else(|| classify(&error.error(), error.debug().as_deref()))),
             gst::MessageView::Warning(warning) => {
@@ -463,7 +463,9 @@ impl Linker {
         };
         if let Err(error) = pad.link(entry) {
             // Without this link nothing reaches the sinks; the flag ends the loop.
-            let _ = self.fault.set(undecodable(&format!("link: {error}")));
+            let _ = self
+                .failure_slot
+                .set(undecodable(&format!("link: {error}")));
             self.unlinked.store(true, Ordering::Release);
         }
     }

@@ -1,6 +1,6 @@
 //! Property tests: client input is accepted or rejected, and never causes a panic.
 //!
-//! `PROPTEST_CASES` sets the number of cases; `make fuzz` runs many.
+//! `PROPTEST_CASES` sets the number of cases; `make long-test ONLY=fuzz` runs many.
 
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use media::checksum::mhl;
@@ -8,7 +8,7 @@ use node_base::config::Config;
 use node_ingest::upload::shape::PARTS_MAX;
 use proptest::prelude::*;
 
-use crate::server::range::{self, Asked};
+use crate::server::range::{self, RangeRequest};
 use crate::upload::tus::headers::{self, Creation, Metadata};
 
 /// Generates header values from the tokens that the parser knows.
@@ -89,7 +89,7 @@ proptest! {
         range in "(bytes|items|)=?[0-9]{0,21}-?[0-9]{0,21}(,[0-9]{0,3}-)?",
         size in prop_oneof![Just(0), Just(1), Just(u64::MAX), any::<u64>()],
     ) {
-        if let Asked::Part(part) = range::asked(Some(&range), None, "\"e\"", size) {
+        if let RangeRequest::Part(part) = range::asked(Some(&range), None, "\"e\"", size) {
             prop_assert!(part.start < part.end && part.end <= size, "{part:?} of {size}");
         }
     }

@@ -1,8 +1,8 @@
-//! The HTTP API, one module per resource.
+//! The HTTP API, with one folder per subject.
 //!
-//! `server` listens and combines the routes; `api` holds the state that handlers share; `view`
-//! converts catalogue records into the bodies of `protocol::http`; `error` defines all error
-//! responses.
+//! `routes` declares each route with its permission, `server` accepts connections, and `state` is
+//! shared by all handlers. `view` converts catalogue records into response bodies, and `error`
+//! defines the error responses.
 
 mod access;
 pub mod cluster;

@@ -8,7 +8,7 @@ use axum::handler::Handler;
 use axum::http::Method;
 use axum::middleware::from_fn;
 use axum::routing::{MethodFilter, MethodRouter, on};
-use catalog::access::users::Act;
+use catalog::access::users::Permission;
 use utoipa::openapi::path::Operation;
 use utoipa::openapi::{RefOr, Schema};
 use utoipa_axum::router::UtoipaMethodRouter;
@@ -24,7 +24,7 @@ const BODY_MAX_BYTES: usize = 64 << 10;
 /// The permission required to call a route. The authentication middleware checks it before the
 /// handler runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Permission {
+pub(super) enum RouteAccess {
     /// Any client, for the given reason.
     Public(&'static str),
     /// Any client with a review link. The handler's `Guest` extractor verifies the link.
@@ -34,14 +34,14 @@ pub(super) enum Permission {
     /// Any user or API token. The handler filters its response, and checks the ids in the request.
     CheckedByHandler,
     /// A permission in the project of the object that `{id}` in the path names.
-    On(Object, Act),
+    On(Object, Permission),
     /// An administrator, once the cluster has users.
     Admin,
     /// A client on the node's own machine.
     Machine,
 }
 
-impl Permission {
+impl RouteAccess {
     /// Whether the route is served without a token or session.
     pub(super) const fn is_public(self) -> bool {
         matches!(self, Self::Public(_) | Self::ReviewLink)
@@ -90,7 +90,7 @@ pub(super) struct Declaration {
     pub(super) method: Method,
     /// The whole path, with parameters in braces.
     pub(super) path: String,
-    pub(super) permission: Permission,
+    pub(super) permission: RouteAccess,
     pub(super) idempotency: Idempotency,
     /// The handler's annotation, if the route is part of the API description.
     pub(super) operation: Option<Operation>,
@@ -108,7 +108,7 @@ pub(super) struct Route<S = Api> {
 impl<S: Clone + Send + Sync + 'static> Route<S> {
     pub(super) fn described(
         (schemas, paths, handler): UtoipaMethodRouter<S>,
-        permission: Permission,
+        permission: RouteAccess,
         idempotency: Idempotency,
     ) -> Self {
         let (path, item) = paths
@@ -147,7 +147,7 @@ impl<S: Clone + Send + Sync + 'static> Route<S> {
         method: Method,
         path: &str,
         handler: impl Handler<T, S>,
-        permission: Permission,
+        permission: RouteAccess,
         idempotency: Idempotency,
     ) -> Self {
         let filter = MethodFilter::try_from(method.clone()).expect("routes use standard methods");
@@ -209,9 +209,9 @@ pub(super) fn router<S: Clone + Send + Sync + 'static>(
 
 /// The permissions of routes, by path and method.
 #[derive(Debug)]
-pub(super) struct Permissions(BTreeMap<String, Vec<(Method, Permission)>>);
+pub(super) struct AccessTable(BTreeMap<String, Vec<(Method, RouteAccess)>>);
 
-impl Permissions {
+impl AccessTable {
     pub(super) fn new(routes: Vec<Declaration>) -> Self {
         let mut paths = BTreeMap::<String, Vec<_>>::new();
         for route in routes {
@@ -224,7 +224,7 @@ impl Permissions {
     }
 
     /// The permission for a request that matched `path`; `None` if the path was never declared.
-    pub(super) fn find(&self, method: &Method, path: &str) -> Option<Permission> {
+    pub(super) fn find(&self, method: &Method, path: &str) -> Option<RouteAccess> {
         let methods = self.0.get(path)?;
         let of = |wanted: &Method| {
             let found = methods.iter().find(|(method, _)| method == wanted);
@@ -235,9 +235,9 @@ impl Permissions {
         declared.or_else(|| {
             let is_public = methods.iter().all(|(_, permission)| permission.is_public());
             Some(if is_public {
-                Permission::Public("the method is not allowed")
+                RouteAccess::Public("the method is not allowed")
             } else {
-                Permission::Account
+                RouteAccess::Account
             })
         })
     }

@@ -7,11 +7,11 @@ use std::sync::LazyLock;
 
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::{Extension, Router};
-use catalog::access::users::Act;
+use catalog::access::users::Permission;
 
 use super::route::Idempotency::{self, Ignored, Keyed, Safe};
-use super::route::Permission::{Account, Admin, CheckedByHandler, Machine, On, Public};
-use super::route::{self, Declaration, Permission, Permissions, Route, route};
+use super::route::RouteAccess::{Account, Admin, CheckedByHandler, Machine, On, Public};
+use super::route::{self, AccessTable, Declaration, Route, RouteAccess, route};
 use super::state::Api;
 use super::{events, openapi, ui};
 use crate::access::permissions::Object::{
@@ -47,10 +47,10 @@ const IMPORT: Idempotency = Ignored("an import only creates the items that are m
 const FORM: Idempotency = Ignored("browsers and identity providers send no key");
 
 /// The permission for paths without a route. Pages of the web UI need an account instead.
-pub(super) const UI_FILES: Permission = Public("the web UI gets its data through the API");
+pub(super) const UI_FILES: RouteAccess = Public("the web UI gets its data through the API");
 
 /// The permissions of all routes.
-pub(super) static PERMISSIONS: LazyLock<Permissions> = LazyLock::new(|| Permissions::new(all()));
+pub(super) static PERMISSIONS: LazyLock<AccessTable> = LazyLock::new(|| AccessTable::new(all()));
 
 /// The declarations of all routes that a node serves.
 pub(super) fn all() -> Vec<Declaration> {
@@ -101,35 +101,35 @@ fn api() -> Vec<Route> {
 fn videos() -> Vec<Route> {
     vec![
         route!(video::list, CheckedByHandler, Safe),
-        route!(video::one, On(Video, Act::Watch), Safe),
-        route!(video::change, On(Video, Act::Edit), Keyed),
-        route!(video::remove, On(Video, Act::Edit), Keyed),
-        route!(users::of_video, On(Video, Act::Watch), Safe),
-        route!(original::original, On(Video, Act::DownloadOriginal), Safe),
-        route!(checksum_file::hash_list, On(Video, Act::DownloadOriginal), Safe),
-        route!(probe::facts, On(Video, Act::Watch), Safe),
-        route!(probe::raw, On(Video, Act::Edit), Safe),
-        route!(probe::frames, On(Video, Act::Watch), Safe),
-        route!(thumbnail::thumbnail, On(Video, Act::Watch), Safe),
-        route!(subclip::mark, On(Video, Act::Edit), Keyed),
-        route!(subclip::one, On(Clip, Act::Watch), Safe),
-        route!(subclip::change, On(Clip, Act::Edit), Keyed),
-        route!(subclip::remove, On(Clip, Act::Edit), Keyed),
-        route!(subclip::render, On(Clip, Act::Edit), Keyed),
-        route!(subclip::download, On(Clip, Act::DownloadFile), Safe),
+        route!(video::one, On(Video, Permission::Watch), Safe),
+        route!(video::change, On(Video, Permission::Edit), Keyed),
+        route!(video::remove, On(Video, Permission::Edit), Keyed),
+        route!(users::of_video, On(Video, Permission::Watch), Safe),
+        route!(original::original, On(Video, Permission::DownloadOriginal), Safe),
+        route!(checksum_file::hash_list, On(Video, Permission::DownloadOriginal), Safe),
+        route!(probe::facts, On(Video, Permission::Watch), Safe),
+        route!(probe::raw, On(Video, Permission::Edit), Safe),
+        route!(probe::frames, On(Video, Permission::Watch), Safe),
+        route!(thumbnail::thumbnail, On(Video, Permission::Watch), Safe),
+        route!(subclip::mark, On(Video, Permission::Edit), Keyed),
+        route!(subclip::one, On(Clip, Permission::Watch), Safe),
+        route!(subclip::change, On(Clip, Permission::Edit), Keyed),
+        route!(subclip::remove, On(Clip, Permission::Edit), Keyed),
+        route!(subclip::render, On(Clip, Permission::Edit), Keyed),
+        route!(subclip::download, On(Clip, Permission::DownloadFile), Safe),
         route!(card::list, CheckedByHandler, Safe),
         route!(card::file, CheckedByHandler, Keyed),
         route!(card_match::match_card, CheckedByHandler, Safe).body_limit(card_match::MANIFEST_MAX_BYTES),
-        route!(card::one, On(Card, Act::Watch), Safe),
-        route!(card::remove, On(Card, Act::Edit), Keyed),
-        route!(zip_download::of_card, On(Card, Act::DownloadOriginal), Safe),
-        route!(rerender::again, On(Video, Act::Edit), Keyed),
-        route!(colour_transform::choose_look, On(Video, Act::Edit), Keyed),
-        route!(grants::give, On(Video, Act::Watch), Keyed),
-        route!(grants::want, On(Video, Act::Watch), Keyed),
+        route!(card::one, On(Card, Permission::Watch), Safe),
+        route!(card::remove, On(Card, Permission::Edit), Keyed),
+        route!(zip_download::of_card, On(Card, Permission::DownloadOriginal), Safe),
+        route!(rerender::again, On(Video, Permission::Edit), Keyed),
+        route!(colour_transform::choose_look, On(Video, Permission::Edit), Keyed),
+        route!(grants::give, On(Video, Permission::Watch), Keyed),
+        route!(grants::want, On(Video, Permission::Watch), Keyed),
         route!(grants::list_keys, Machine, Safe),
         route!(grants::add_key, Machine, Keyed),
-        route!(export::of_one, On(Video, Act::Watch), Safe),
+        route!(export::of_one, On(Video, Permission::Watch), Safe),
         route!(export::of_many, CheckedByHandler, Safe),
         route!(zip_download::of_videos, CheckedByHandler, Safe).body_limit(zip_download::LIST_MAX_BYTES),
         route!(events::follow, CheckedByHandler, Safe),
@@ -141,7 +141,7 @@ fn videos() -> Vec<Route> {
 fn imports() -> Vec<Route> {
     vec![
         route!(one_step::import, CheckedByHandler, IMPORT).body_limit(one_step::LIST_MAX_BYTES),
-        route!(marker_import::import, On(Video, Act::Comment), IMPORT).body_limit(one_step::LIST_MAX_BYTES),
+        route!(marker_import::import, On(Video, Permission::Comment), IMPORT).body_limit(one_step::LIST_MAX_BYTES),
         route!(timeline_import::read, CheckedByHandler, Safe).body_limit(one_step::LIST_MAX_BYTES),
         route!(timeline_import::make::clips, CheckedByHandler, IMPORT).body_limit(one_step::LIST_MAX_BYTES),
         route!(timeline_import::list::write, CheckedByHandler, Safe).body_limit(one_step::LIST_MAX_BYTES),
@@ -154,12 +154,12 @@ fn proxies() -> Vec<Route> {
     vec![
         route!(preset::luts, Account, Safe),
         route!(preset::add_lut, Admin, Keyed).body_limit(preset::CUBE_MAX_BYTES),
-        route!(proxy::list, On(Video, Act::Watch), Safe),
-        route!(proxy::make, On(Video, Act::Edit), Keyed),
-        route!(proxy::one, On(Proxy, Act::Watch), Safe),
-        route!(proxy::remove, On(Proxy, Act::Edit), Keyed),
-        route!(proxy::download, On(Proxy, Act::DownloadFile), Safe),
-        route!(proxy::report, On(Proxy, Act::Watch), Safe),
+        route!(proxy::list, On(Video, Permission::Watch), Safe),
+        route!(proxy::make, On(Video, Permission::Edit), Keyed),
+        route!(proxy::one, On(Proxy, Permission::Watch), Safe),
+        route!(proxy::remove, On(Proxy, Permission::Edit), Keyed),
+        route!(proxy::download, On(Proxy, Permission::DownloadFile), Safe),
+        route!(proxy::report, On(Proxy, Permission::Watch), Safe),
         route!(preset::list, Account, Safe),
         route!(preset::save, Admin, Keyed),
         route!(preset::remove, Admin, Keyed),
@@ -182,38 +182,38 @@ fn reviews() -> Vec<Route> {
         route!(bins_and_tags::label, CheckedByHandler, Keyed),
         route!(bins_and_tags::bins, CheckedByHandler, Safe),
         route!(bins_and_tags::create_bin, CheckedByHandler, Keyed),
-        route!(bins_and_tags::rename_bin, On(Bin, Act::Edit), Keyed),
-        route!(bins_and_tags::delete_bin, On(Bin, Act::Edit), Keyed),
-        route!(bins_and_tags::move_bin, On(Bin, Act::Edit), Keyed),
+        route!(bins_and_tags::rename_bin, On(Bin, Permission::Edit), Keyed),
+        route!(bins_and_tags::delete_bin, On(Bin, Permission::Edit), Keyed),
+        route!(bins_and_tags::move_bin, On(Bin, Permission::Edit), Keyed),
         route!(saved_search::searches, CheckedByHandler, Safe),
         route!(saved_search::save_search, CheckedByHandler, Keyed),
-        route!(saved_search::delete_search, On(Search, Act::Edit), Keyed),
-        route!(bins_and_tags::order_clips, On(Video, Act::Edit), Keyed),
-        route!(comment::list, On(Video, Act::Watch), Safe),
-        route!(comment::pin, On(Video, Act::Comment), Keyed),
-        route!(comment::one, On(Marker, Act::Watch), Safe),
-        route!(comment::change, On(Marker, Act::Comment), Keyed),
-        route!(comment::remove, On(Marker, Act::Comment), Keyed),
-        route!(comment::comment, On(Marker, Act::Comment), Keyed),
-        route!(comment::reword, On(Comment, Act::Comment), Keyed),
-        route!(comment::retract, On(Comment, Act::Comment), Keyed),
-        route!(drawing::draw, On(Marker, Act::Comment), Keyed),
-        route!(drawing::erase, On(Marker, Act::Comment), Keyed),
-        route!(version::list, On(Video, Act::Watch), Safe),
-        route!(version::add, On(Video, Act::Edit), Keyed),
-        route!(version::remove, On(Video, Act::Edit), Keyed),
-        route!(version::verdicts, On(Video, Act::Watch), Safe),
-        route!(version::decide, On(Video, Act::Comment), Keyed),
-        route!(version::reviewers, On(Video, Act::Watch), Safe),
-        route!(version::ask, On(Video, Act::Edit), Keyed),
+        route!(saved_search::delete_search, On(Search, Permission::Edit), Keyed),
+        route!(bins_and_tags::order_clips, On(Video, Permission::Edit), Keyed),
+        route!(comment::list, On(Video, Permission::Watch), Safe),
+        route!(comment::pin, On(Video, Permission::Comment), Keyed),
+        route!(comment::one, On(Marker, Permission::Watch), Safe),
+        route!(comment::change, On(Marker, Permission::Comment), Keyed),
+        route!(comment::remove, On(Marker, Permission::Comment), Keyed),
+        route!(comment::comment, On(Marker, Permission::Comment), Keyed),
+        route!(comment::reword, On(Comment, Permission::Comment), Keyed),
+        route!(comment::retract, On(Comment, Permission::Comment), Keyed),
+        route!(drawing::draw, On(Marker, Permission::Comment), Keyed),
+        route!(drawing::erase, On(Marker, Permission::Comment), Keyed),
+        route!(version::list, On(Video, Permission::Watch), Safe),
+        route!(version::add, On(Video, Permission::Edit), Keyed),
+        route!(version::remove, On(Video, Permission::Edit), Keyed),
+        route!(version::verdicts, On(Video, Permission::Watch), Safe),
+        route!(version::decide, On(Video, Permission::Comment), Keyed),
+        route!(version::reviewers, On(Video, Permission::Watch), Safe),
+        route!(version::ask, On(Video, Permission::Edit), Keyed),
         route!(audio_sync::list, CheckedByHandler, Safe),
-        route!(audio_sync::choose, On(Video, Act::Edit), Keyed),
-        route!(audio_sync::refuse, On(Video, Act::Edit), Keyed),
+        route!(audio_sync::choose, On(Video, Permission::Edit), Keyed),
+        route!(audio_sync::refuse, On(Video, Permission::Edit), Keyed),
         route!(review_link::list, CheckedByHandler, Safe),
         route!(review_link::create, CheckedByHandler, Keyed),
-        route!(review_link::one, On(Share, Act::Share), Safe),
-        route!(review_link::change, On(Share, Act::Share), Keyed),
-        route!(review_link::remove, On(Share, Act::Share), Keyed),
+        route!(review_link::one, On(Share, Permission::Share), Safe),
+        route!(review_link::change, On(Share, Permission::Share), Keyed),
+        route!(review_link::remove, On(Share, Permission::Share), Keyed),
     ]
 }
 
@@ -288,11 +288,11 @@ fn webhooks() -> Vec<Route> {
 fn operations() -> Vec<Route> {
     vec![
         route!(job::list, CheckedByHandler, Safe),
-        route!(job::one, On(Job, Act::Watch), Safe),
-        route!(job::retry, On(Job, Act::Edit), Keyed),
-        route!(job::cancel, On(Job, Act::Edit), Keyed),
-        route!(job::prioritise, On(Job, Act::Edit), Keyed),
-        route!(job::log, On(Job, Act::Edit), Safe),
+        route!(job::one, On(Job, Permission::Watch), Safe),
+        route!(job::retry, On(Job, Permission::Edit), Keyed),
+        route!(job::cancel, On(Job, Permission::Edit), Keyed),
+        route!(job::prioritise, On(Job, Permission::Edit), Keyed),
+        route!(job::log, On(Job, Permission::Edit), Safe),
         route!(node::list, Account, Safe),
         route!(node::one, Account, Safe),
         route!(membership::remove, Admin, Keyed),
@@ -311,9 +311,9 @@ fn operations() -> Vec<Route> {
 /// Pages for browsers below [`PREFIX`], and the API description.
 #[rustfmt::skip]
 fn api_pages() -> Vec<Route> {
-    const SIGN_IN: Permission = Public("browsers sign in here");
-    const PROVIDER: Permission = Public("the identity provider's token is verified");
-    const LINK: Permission = Public("the code in the link is verified");
+    const SIGN_IN: RouteAccess = Public("browsers sign in here");
+    const PROVIDER: RouteAccess = Public("the identity provider's token is verified");
+    const LINK: RouteAccess = Public("the code in the link is verified");
     vec![
         route!(GET "/api/v1/sign-in", sign_in::ask, SIGN_IN, Safe),
         route!(POST "/api/v1/sign-in", sign_in::sign_in, SIGN_IN, FORM),
@@ -331,7 +331,7 @@ fn api_pages() -> Vec<Route> {
     ]
 }
 
-const DESCRIPTION: Permission = Public("the API description is the same everywhere");
+const DESCRIPTION: RouteAccess = Public("the API description is the same everywhere");
 
 /// Pages for browsers outside the API.
 #[rustfmt::skip]
@@ -349,7 +349,7 @@ fn playback() -> Vec<Route> {
     const OBJECT: &str = "/hls/{video}/{generation}/{*name}";
     const GRANTED: &str = "/hls/s/{grant}/{video}/{generation}/{*name}";
     const STEERING: &str = media::hls::steering::URL;
-    const PLAYERS: Permission = Public("players send no token; private playback needs a grant");
+    const PLAYERS: RouteAccess = Public("players send no token; private playback needs a grant");
     vec![
         route!(GET OBJECT, hls::object, PLAYERS, Safe),
         route!(OPTIONS OBJECT, hls::preflight, PLAYERS, Safe),
@@ -363,7 +363,7 @@ fn playback() -> Vec<Route> {
 /// Health checks and metrics, which workers without a catalogue serve too.
 #[rustfmt::skip]
 pub(super) fn health() -> Vec<Route> {
-    const PROBE: Permission = Public("load balancers and supervisors send no token");
+    const PROBE: RouteAccess = Public("load balancers and supervisors send no token");
     vec![
         route!(GET "/healthz", health::healthz, PROBE, Safe),
         route!(GET "/readyz", health::readyz, PROBE, Safe),

@@ -19,7 +19,7 @@ use node_notify::Mailer;
 use node_publish::sweep::Sweeper;
 use node_render::job_log;
 use node_render::preview::{rendering, uploading};
-use protocol::cluster::node_status::Vitals;
+use protocol::cluster::node_status::StatusReport;
 use protocol::id::{GenerationId, JobId, NodeId, UploadId};
 use protocol::job::Progress;
 use protocol::time::Span;
@@ -29,7 +29,7 @@ use tokio::sync::{Semaphore, watch};
 use super::events;
 use crate::cluster::membership::Membership;
 use crate::cluster::node_urls::Pages;
-use crate::cluster::origin_sweep::Sweeping;
+use crate::cluster::origin_sweep::SweepSettings;
 use crate::playback::grants;
 use crate::review::guest;
 
@@ -49,7 +49,7 @@ pub struct Live {
     /// Progress of the attempts that run on this node.
     pub jobs: watch::Receiver<Arc<BTreeMap<JobId, Progress>>>,
     /// The newest report of each node.
-    pub vitals: watch::Receiver<Arc<BTreeMap<NodeId, Vitals>>>,
+    pub vitals: watch::Receiver<Arc<BTreeMap<NodeId, StatusReport>>>,
     /// State of this node's watched folders.
     pub watches: Vec<watch::Receiver<Status>>,
     /// Early renders: videos that this node renders while they are still being uploaded to it.
@@ -71,8 +71,8 @@ impl Live {
         }
     }
 
-    pub(super) fn look(&self) -> Figures {
-        Figures {
+    pub(super) fn snapshot(&self) -> LiveStats {
+        LiveStats {
             uploads: Arc::clone(&self.uploads.borrow()),
             jobs: Arc::clone(&self.jobs.borrow()),
             vitals: Arc::clone(&self.vitals.borrow()),
@@ -85,17 +85,17 @@ impl Live {
 
 /// Snapshot of [`Live`].
 #[derive(Debug, Clone, Default)]
-pub(super) struct Figures {
+pub(super) struct LiveStats {
     pub(super) uploads: Arc<BTreeMap<UploadId, u64>>,
     pub(super) jobs: Arc<BTreeMap<JobId, Progress>>,
-    pub(super) vitals: Arc<BTreeMap<NodeId, Vitals>>,
+    pub(super) vitals: Arc<BTreeMap<NodeId, StatusReport>>,
     pub(super) watches: Vec<Status>,
     pub(super) early: uploading::Table,
     pub(super) so_far: rendering::Table,
 }
 
 /// Playlists by file name.
-pub(super) type Texts = BTreeMap<String, Bytes>;
+pub(super) type PlaylistTexts = BTreeMap<String, Bytes>;
 
 /// Shared state of all handlers; cheap to clone.
 #[derive(Clone)]
@@ -143,18 +143,18 @@ pub struct Api {
     /// Reads the logs of job attempts from any node.
     pub logs: job_log::Reader,
     /// Garbage collection of the origin.
-    pub sweeping: Sweeping,
+    pub sweeping: SweepSettings,
     pub(super) events: events::Handle,
     pub(super) visits: guest::Visits,
-    pub(super) guest_changes: guest::Changes,
+    pub(super) guest_changes: guest::ChangeLimiter,
     pub passwords: Passwords,
     /// Limits concurrent playlist builds from manifests.
     pub(super) manifest_readers: Arc<Semaphore>,
     /// How playback grants are signed.
     pub delivery: grants::Options,
-    pub(super) wishes: grants::HintTimes,
+    pub(super) hint_times: grants::HintTimes,
     /// Playlists of videos that are still being rendered, by the number of their finished units.
-    pub(super) growing: Arc<Cache<(GenerationId, usize), Arc<Texts>>>,
+    pub(super) growing: Arc<Cache<(GenerationId, usize), Arc<PlaylistTexts>>>,
 }
 
 impl std::fmt::Debug for Api {
@@ -207,17 +207,17 @@ impl Api {
             unannounced: watch::channel(None).1,
             strangers: watch::channel(Vec::new()).1,
             warnings: Vec::new(),
-            sweeping: Sweeping {
+            sweeping: SweepSettings {
                 sweeper: Sweeper::default(),
                 grace: Duration::from_hours(48),
             },
             events: events::Handle::new(),
             visits: guest::Visits::default(),
-            guest_changes: guest::Changes::default(),
+            guest_changes: guest::ChangeLimiter::default(),
             passwords: Passwords::default(),
             manifest_readers: Arc::new(Semaphore::new(MANIFEST_READERS_MAX)),
             delivery: grants::Options::default(),
-            wishes: grants::HintTimes::default(),
+            hint_times: grants::HintTimes::default(),
             growing: Arc::new(Cache::new(GROWING_MAX)),
         }
     }

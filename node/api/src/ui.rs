@@ -15,7 +15,7 @@ use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{Html, IntoResponse, Response};
 use bytes::Bytes;
 use catalog::Catalog;
-use catalog::access::users::{Act, Rights};
+use catalog::access::users::{Permission, Permissions};
 use catalog::library::query::JobQuery;
 use node_base::runtime::now;
 use protocol::http::library::video::Video;
@@ -99,7 +99,7 @@ pub(super) async fn fallback(State(api): State<Api>, request: Request) -> Respon
     }
     match target(path, text(request.headers(), &header::ACCEPT)) {
         Target::File(name) => file(name, request.headers()),
-        Target::Page => drawn(&api, &request)
+        Target::Page => prerendered(&api, &request)
             .or_else(|| file(PAGE, request.headers()))
             .or_else(|| Some(Html(UNBUILT).into_response())),
         Target::Missing => file(PAGE, request.headers()).map(|mut response| {
@@ -140,13 +140,13 @@ fn target<'a>(path: &'a str, accept: Option<&str>) -> Target<'a> {
 
 /// Prerenders a page. Returns `None` if the route has no prerendered screen or the client has no
 /// permission to read its data.
-fn drawn(api: &Api, request: &Request) -> Option<Response> {
+fn prerendered(api: &Api, request: &Request) -> Option<Response> {
     let extensions = request.extensions();
     if api.require_token && extensions.get::<Owner>().is_none() {
         return None;
     }
     let access = extensions.get::<Access>().cloned().unwrap_or_default();
-    if *access.0 == Rights::NONE {
+    if *access.0 == Permissions::NONE {
         return None;
     }
     let now = now();
@@ -167,7 +167,7 @@ fn drawn(api: &Api, request: &Request) -> Option<Response> {
         ("library", String::new(), screen, body)
     } else {
         let id = path.strip_prefix("/videos/")?.parse().ok()?;
-        let may = |catalog: &Catalog| access.check(catalog, Act::Watch, id).is_ok();
+        let may = |catalog: &Catalog| access.check(catalog, Permission::Watch, id).is_ok();
         let video = video::shown(api, id)
             .ok()
             .filter(|_| api.catalog.read(may))?;
@@ -195,7 +195,7 @@ fn drawn(api: &Api, request: &Request) -> Option<Response> {
         // The style sheets rely on this class, which the web UI's script also sets.
         page = page.replacen("<html ", &format!("<html class=\"has-{shown}\" "), 1);
     }
-    Some(fresh(page, request.headers()))
+    Some(generated_response(page, request.headers()))
 }
 
 /// The page `name` with its placeholders filled.
@@ -218,7 +218,7 @@ pub(super) fn filled(
 ) -> Response {
     with(name, head, screen, data).map_or_else(
         || Html(UNBUILT).into_response(),
-        |page| fresh(page, headers),
+        |page| generated_response(page, headers),
     )
 }
 
@@ -263,7 +263,7 @@ pub(super) fn preloads(route: &str) -> String {
 }
 
 /// Responds with a generated page, which clients must revalidate.
-fn fresh(page: String, headers: &HeaderMap) -> Response {
+fn generated_response(page: String, headers: &HeaderMap) -> Response {
     let digits = BlobHash::of(page.as_bytes()).short();
     // A weak ETag, because the response is compressed later.
     let etag = format!("W/\"{digits}\"");

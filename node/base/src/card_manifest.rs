@@ -117,7 +117,7 @@ pub fn is_recording(path: &str) -> bool {
         .map_or("", |(_, extension)| extension);
     let folder = lower.rsplit('/').nth(1).unwrap_or_default();
     let is_still = STILLS.contains(&extension) && !THUMBNAIL_FOLDERS.contains(&folder);
-    is_still || card::is_video(path) || card::is_sound(path) || card::is_raw(path)
+    is_still || card::is_video(path) || card::is_audio(path) || card::is_raw(path)
 }
 
 /// Prefix of a card key that contains the card's id.

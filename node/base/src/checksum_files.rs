@@ -6,8 +6,8 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use crate::listing::TAKEN;
-use crate::listing::stable_files::{Look, is_unfinished};
-use media::checksum::mhl::{self, Listed};
+use crate::listing::stable_files::{FileStamp, is_unfinished};
+use media::checksum::mhl::{self, MhlEntry};
 use media::checksum::{Algorithm, Hasher};
 use protocol::name::composed;
 
@@ -19,17 +19,17 @@ const NAMED_MAX: usize = 5;
 
 /// All parsed checksum files, each with its file attributes at the time it was read.
 #[derive(Debug, Default)]
-pub struct Lists {
-    read: BTreeMap<PathBuf, (Look, Files)>,
+pub struct ChecksumFiles {
+    read: BTreeMap<PathBuf, (FileStamp, Files)>,
 }
 
 /// Entries of a checksum file, keyed by path in Unicode NFC, because systems differ in how they
 /// store accents.
-type Files = BTreeMap<String, Listed>;
+type Files = BTreeMap<String, MhlEntry>;
 
 /// Expected size and hash of one file.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Wanted {
+pub struct ChecksumEntry {
     /// Path of the checksum file within the watched folder.
     pub list: PathBuf,
     pub size_bytes: Option<u64>,
@@ -37,7 +37,7 @@ pub struct Wanted {
     pub hash: Option<(Algorithm, String)>,
 }
 
-impl Wanted {
+impl ChecksumEntry {
     /// The property that is verified: the name of a hash algorithm, `size`, or `None` if there is
     /// none.
     pub fn compared(&self) -> Option<&'static str> {
@@ -65,10 +65,10 @@ pub fn base(path: &Path) -> Option<&Path> {
     }
 }
 
-impl Lists {
+impl ChecksumFiles {
     /// Reads new and changed checksum files. Returns warnings about unusable ones, about entries
     /// without a supported hash, and about listed files that do not exist. Blocks on the disk.
-    pub fn refresh(&mut self, root: &Path, all: &BTreeMap<PathBuf, Look>) -> Vec<String> {
+    pub fn refresh(&mut self, root: &Path, all: &BTreeMap<PathBuf, FileStamp>) -> Vec<String> {
         let mut sentences = Vec::new();
         self.read.retain(|path, _| all.contains_key(path));
         let changed = all.iter().filter(|(path, look)| {
@@ -97,7 +97,7 @@ impl Lists {
             let missing = files.keys().filter(|file| {
                 let path = base.join(file);
                 let is_there = path.to_str().is_some_and(|path| there.contains(path));
-                !is_there && !is_ignored(file) && !was_taken(&root.join(path))
+                !is_there && !is_ignored(file) && !was_imported(&root.join(path))
             });
             let missing: Vec<&str> = missing.map(String::as_str).collect();
             if !missing.is_empty() {
@@ -115,18 +115,18 @@ impl Lists {
 
     /// Returns the entry for a file from the newest checksum file that has a hash for it, or else
     /// from the newest one that lists it.
-    pub fn wanted(&self, path: &Path) -> Option<Wanted> {
+    pub fn wanted(&self, path: &Path) -> Option<ChecksumEntry> {
         // ASC MHL numbers its generations, so the last checksum file by name is the newest.
         let entries = self.read.iter().rev().filter_map(|(list, (_, files))| {
             let relative = path.strip_prefix(base(list)?).ok()?.to_str()?;
             let file = files.get(&*composed(relative))?;
-            Some(Wanted {
+            Some(ChecksumEntry {
                 list: list.clone(),
                 size_bytes: file.size_bytes,
                 hash: file.best().cloned(),
             })
         });
-        let mut entries: Vec<Wanted> = entries.collect();
+        let mut entries: Vec<ChecksumEntry> = entries.collect();
         let best = entries.iter().position(|entry| entry.hash.is_some());
         (!entries.is_empty()).then(|| entries.swap_remove(best.unwrap_or(0)))
     }
@@ -134,7 +134,7 @@ impl Lists {
 
 /// Returns a warning about the entries of a checksum file that have no supported hash, if any.
 fn uncompared(list: &Path, files: &Files) -> Option<String> {
-    let without: Vec<&Listed> = files
+    let without: Vec<&MhlEntry> = files
         .values()
         .filter(|file| file.best().is_none())
         .collect();
@@ -171,7 +171,7 @@ fn is_ignored(path: &str) -> bool {
 }
 
 /// Whether a file was imported and moved away before this process started.
-fn was_taken(path: &Path) -> bool {
+fn was_imported(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default();
     let folder = path.parent().unwrap_or(path).join(TAKEN);
     folder.join(name).exists()
@@ -180,8 +180,8 @@ fn was_taken(path: &Path) -> bool {
 /// Folders whose checksum files are still changing. Their files cannot be verified yet, so none is
 /// imported.
 pub fn unsettled<'a>(
-    all: &'a BTreeMap<PathBuf, Look>,
-    steady: &[(PathBuf, Look)],
+    all: &'a BTreeMap<PathBuf, FileStamp>,
+    steady: &[(PathBuf, FileStamp)],
 ) -> BTreeSet<&'a Path> {
     let still: BTreeSet<&Path> = steady.iter().map(|(path, _)| path.as_path()).collect();
     all.keys()
@@ -226,11 +226,11 @@ impl Error {
     }
 }
 
-/// Compares the file with its entry; reads all of it if that has a hash. Blocks on the disk.
+/// Verifies a file against its entry. Reads the whole file if the entry has a checksum, and blocks.
 ///
 /// # Errors
 /// [`Error::Mismatch`] with both values, or the file cannot be read.
-pub fn compare(path: &Path, wanted: &Wanted) -> Result<(), Error> {
+pub fn compare(path: &Path, wanted: &ChecksumEntry) -> Result<(), Error> {
     let mut file = File::open(path)?;
     let size_bytes = file.metadata()?.len();
     let list = wanted.list.display().to_string();
@@ -276,7 +276,7 @@ mod tests {
     use crate::listing::deliveries::Deliveries;
 
     /// Writes `files` and one checksum file. Returns the warnings and the entry for each file.
-    fn check(files: &[&str], entries: &str) -> (Vec<String>, Vec<Option<Wanted>>) {
+    fn check(files: &[&str], entries: &str) -> (Vec<String>, Vec<Option<ChecksumEntry>>) {
         let dir = tempfile::tempdir().unwrap();
         for file in files {
             let path = dir.path().join(file);
@@ -286,7 +286,7 @@ mod tests {
         let list = format!("<hashlist>{entries}</hashlist>");
         fs::write(dir.path().join("A001.mhl"), list).unwrap();
         let all = crate::listing::files(dir.path(), &mut Deliveries::default()).unwrap();
-        let mut lists = Lists::default();
+        let mut lists = ChecksumFiles::default();
         let sentences = lists.refresh(dir.path(), &all);
         assert!(lists.refresh(dir.path(), &all).is_empty(), "said once");
         let wanted = files.iter().map(|file| lists.wanted(Path::new(file)));
@@ -310,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_compared_is_said() {
+    fn entries_without_a_supported_hash_are_reported() {
         let entries = "<hash><file>a.mov</file><size>3</size><null/></hash>\
             <hash><file>b.mov</file><crc64>12</crc64></hash>\
             <hash><file>c.mov</file><size>3</size><md5>900150983cd24fb0d6963f7d28e17f72</md5></hash>";
@@ -321,7 +321,9 @@ mod tests {
                 "The hash list A001.mhl has no hash that can be compared for 2 files (only crc64, null), so at most their size is: a.mov, b.mov."
             ]
         );
-        let compared = wanted.iter().map(|one| one.as_ref().map(Wanted::compared));
+        let compared = wanted
+            .iter()
+            .map(|one| one.as_ref().map(ChecksumEntry::compared));
         assert_eq!(
             compared.collect::<Vec<_>>(),
             [Some(Some("size")), Some(None), Some(Some("md5")), None]

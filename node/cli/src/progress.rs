@@ -64,7 +64,7 @@ impl Bars {
     /// Prints a line of text, unless the output is JSON.
     pub(crate) fn say(&self, text: &str) {
         if !self.is_json {
-            self.suspend(|| print_note(text));
+            self.suspend(|| print_notice(text));
         }
     }
 
@@ -155,7 +155,7 @@ impl Progress {
     /// Prints a detail message, but only on a terminal.
     pub(crate) fn detail(&self, text: &str) {
         if self.is_watched {
-            self.bars.suspend(|| print_note(text));
+            self.bars.suspend(|| print_notice(text));
         }
     }
 
@@ -184,7 +184,7 @@ impl Progress {
     /// Prints a line of text above the bar, or by itself without one, unless the output is JSON.
     pub(crate) fn note(&self, text: &str) {
         if !self.is_json {
-            self.bars.suspend(|| print_note(text));
+            self.bars.suspend(|| print_notice(text));
         }
     }
 
@@ -218,7 +218,7 @@ impl Progress {
 }
 
 #[expect(clippy::print_stderr, reason = "this is the command line")]
-pub(crate) fn print_note(text: &str) {
+pub(crate) fn print_notice(text: &str) {
     eprintln!("{text}");
 }
 

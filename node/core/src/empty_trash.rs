@@ -8,7 +8,7 @@ use catalog::library::trash::{TrashCommand, Trashed};
 use catalog::{Catalog, Command};
 use coordinator::raft::{self, Handle};
 use protocol::cluster::format_level::Only;
-use protocol::cluster::node_status::Vitals;
+use protocol::cluster::node_status::StatusReport;
 use protocol::id::{NodeId, VideoId};
 use protocol::time::Timestamp;
 use tokio::sync::watch;
@@ -23,26 +23,26 @@ const EVERY: Duration = Duration::from_mins(1);
 /// Time that the sweep of originals needs to free the disk space of deleted videos.
 const SWEPT_WITHIN: Duration = Duration::from_mins(30);
 
-pub async fn run(catalog: Handle, fleet: watch::Receiver<Table>, shutdown: CancellationToken) {
+pub async fn run(catalog: Handle, statuses: watch::Receiver<Table>, shutdown: CancellationToken) {
     let mut freed_at: Option<Instant> = None;
     while shutdown
         .run_until_cancelled(tokio::time::sleep(EVERY))
         .await
         .is_some()
     {
-        if !catalog.is_leader() || !catalog.is_clock_right() {
+        if !catalog.is_leader() || !catalog.is_clock_confirmed() {
             continue;
         }
-        let table = fleet.borrow().clone();
+        let table = statuses.borrow().clone();
         let now = catalog.now();
         let frees = freed_at.is_none_or(|at| at.elapsed() >= SWEPT_WITHIN);
-        let (over, early) = catalog.read(|catalog| {
+        let (expired, early) = catalog.read(|catalog| {
             let early = if frees {
                 for_space(catalog, &table, now)
             } else {
                 BTreeSet::new()
             };
-            (over(catalog, now), early)
+            (expired(catalog, now), early)
         });
         if !early.is_empty() {
             freed_at = Some(Instant::now());
@@ -54,7 +54,7 @@ pub async fn run(catalog: Handle, fleet: watch::Receiver<Table>, shutdown: Cance
         let early = early
             .into_iter()
             .map(|video| TrashCommand::Delete { video });
-        for item in over.into_iter().chain(early) {
+        for item in expired.into_iter().chain(early) {
             let delete = Command::Trash(Only(item));
             match catalog.propose(Caller::Node, delete).await {
                 Ok(_) => info!(?item, "permanently deleted from the trash"),
@@ -67,7 +67,7 @@ pub async fn run(catalog: Handle, fleet: watch::Receiver<Table>, shutdown: Cance
 }
 
 /// Returns the commands that delete expired videos and comments.
-fn over(catalog: &Catalog, now: Timestamp) -> Vec<TrashCommand> {
+fn expired(catalog: &Catalog, now: Timestamp) -> Vec<TrashCommand> {
     let is_over = |kept_until, video| kept_until <= now && !is_locked(catalog, video, now);
     let videos = catalog
         .trash()
@@ -94,14 +94,14 @@ fn is_locked(catalog: &Catalog, video: VideoId, now: Timestamp) -> bool {
 /// Chooses the oldest videos in the trash whose originals would free enough space on full disks.
 fn for_space(
     catalog: &Catalog,
-    fleet: &BTreeMap<NodeId, Vitals>,
+    statuses: &BTreeMap<NodeId, StatusReport>,
     now: Timestamp,
 ) -> BTreeSet<VideoId> {
     let mut oldest: Vec<&Trashed> = catalog.trash().collect();
     oldest.retain(|one| !is_locked(catalog, one.video.id, now));
     oldest.sort_by_key(|one| one.deleted_at);
     let mut chosen = BTreeSet::new();
-    for vitals in fleet.values() {
+    for vitals in statuses.values() {
         // A node rejects uploads below the reserve, so keep some headroom above it.
         let wanted_bytes = vitals.disk_reserve_bytes.saturating_mul(2);
         let mut missing_bytes = wanted_bytes.saturating_sub(vitals.disk_free_bytes);
@@ -126,13 +126,13 @@ mod tests {
     use super::*;
     use crate::blob::fixture;
 
-    fn vitals(node: u64, free_bytes: u64) -> (NodeId, Vitals) {
+    fn vitals(node: u64, free_bytes: u64) -> (NodeId, StatusReport) {
         let node = NodeId(node);
-        let vitals = Vitals {
+        let vitals = StatusReport {
             disk_total_bytes: 1000,
             disk_free_bytes: free_bytes,
             disk_reserve_bytes: 100,
-            ..Vitals::empty(node, Timestamp::default())
+            ..StatusReport::empty(node, Timestamp::default())
         };
         (node, vitals)
     }
@@ -153,15 +153,15 @@ mod tests {
                 .unwrap();
         }
         let chosen = |free_bytes| {
-            let fleet = BTreeMap::from([vitals(1, free_bytes), vitals(2, 0)]);
-            catalog.read(|catalog| for_space(catalog, &fleet, Timestamp::default()).len())
+            let statuses = BTreeMap::from([vitals(1, free_bytes), vitals(2, 0)]);
+            catalog.read(|catalog| for_space(catalog, &statuses, Timestamp::default()).len())
         };
         assert_eq!(chosen(200), 0);
         assert_eq!(chosen(150), 1);
         assert_eq!(chosen(100), 2);
         assert_eq!(chosen(0), 3);
         let end = Timestamp::default() + catalog::library::trash::KEPT_FOR;
-        let at = |now| catalog.read(|catalog| over(catalog, now).len());
+        let at = |now| catalog.read(|catalog| expired(catalog, now).len());
         assert_eq!((at(end - Span::from_millis(1)), at(end)), (0, 3));
     }
 }

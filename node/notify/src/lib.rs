@@ -61,7 +61,7 @@ pub async fn run(
     let mut busy: BTreeSet<WebhookId> = BTreeSet::new();
     loop {
         let mut pause = TICK;
-        if catalog.is_leader() && catalog.is_clock_right() {
+        if catalog.is_leader() && catalog.is_clock_confirmed() {
             let now = catalog.now();
             for (outgoing, not_before) in catalog.read(|catalog| next(catalog, &busy)) {
                 if let Some(later) = not_before.filter(|at| *at > now) {

@@ -13,14 +13,14 @@ use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
 use lettre::Address;
 use node_base::authority;
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{MessageId, PersonId};
 use protocol::time::{Span, Timestamp};
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
 use super::mail_template;
-use super::mailer::{Error, Letter, Mailer};
+use super::mailer::{Email, Error, Mailer};
 
 /// Interval for polling the queued notifications.
 const TICK: Duration = Duration::from_secs(5);
@@ -29,7 +29,7 @@ const UNAVAILABLE_PAUSE: Duration = Duration::from_mins(2);
 /// Retry delay after the server rejects an email to one user.
 const REFUSED_PAUSE: Span = Span::from_secs(15 * 60);
 /// Timeout for sending an invitation.
-const INVITED_WITHIN: Duration = Duration::from_secs(10);
+const INVITATION_TIMEOUT: Duration = Duration::from_secs(10);
 /// An email that is still rejected after this long is dropped, as mail servers do.
 const GIVEN_UP_AFTER: Span = Span::from_secs(3 * 86_400);
 
@@ -40,7 +40,7 @@ struct Outgoing {
     due: Timestamp,
     last: MessageId,
     /// `None` if there is nothing left to send.
-    letter: Option<Letter>,
+    letter: Option<Email>,
 }
 
 /// Sends the queued notification emails; see [`Self::run`].
@@ -67,7 +67,10 @@ impl Service {
         loop {
             let mut pause = TICK;
             let catalog = &self.catalog;
-            if catalog.is_leader() && catalog.is_clock_right() && catalog.level() > Level::FIRST {
+            if catalog.is_leader()
+                && catalog.is_clock_confirmed()
+                && catalog.level() > FormatLevel::FIRST
+            {
                 let sent = self.send_due(catalog.now());
                 if let Some(Err(error)) = shutdown.run_until_cancelled(sent).await {
                     warn!(error = %format!("{error:#}"), "mail waits");
@@ -156,7 +159,7 @@ pub async fn invite(mailer: &Mailer, to: &str, path: &str) -> bool {
     };
     let id = uuid::Uuid::now_v7().to_string();
     let letter = mail_template::invitation(to, id, path, mailer.page());
-    match tokio::time::timeout(INVITED_WITHIN, mailer.send(letter)).await {
+    match tokio::time::timeout(INVITATION_TIMEOUT, mailer.send(letter)).await {
         Ok(Ok(())) => return true,
         Ok(Err(error)) => warn!(%error, "an invitation is not sent by mail"),
         Err(_) => warn!("the mail server does not take an invitation in time"),

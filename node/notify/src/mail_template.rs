@@ -9,14 +9,14 @@
 use std::sync::Arc;
 
 use catalog::Catalog;
-use catalog::access::users::Act;
-use catalog::notify::mail::{Notice, Remark};
+use catalog::access::users::Permission;
+use catalog::notify::mail::{Notice, NoticeSubject};
 use lettre::Address;
 use protocol::id::PersonId;
 use protocol::review_link::Decision;
 use protocol::role::Concern;
 
-use super::mailer::Letter;
+use super::mailer::Email;
 use super::unsubscribe;
 use super::webhook_payload::escaped;
 
@@ -38,13 +38,13 @@ pub(super) fn about(
     person: PersonId,
     notices: &[Arc<Notice>],
     page: &str,
-) -> Option<Letter> {
+) -> Option<Email> {
     let person = catalog.person(person)?;
     let to: Address = person.name.parse().ok()?;
     let rights = catalog.rights(&person.account());
     let items = notices.iter().filter_map(|notice| {
         let video = catalog.video(notice.video)?;
-        let may_see = catalog.permits(&rights, Act::Watch, *video.project);
+        let may_see = catalog.permits(&rights, Permission::Watch, *video.project);
         may_see.then(|| item(catalog, notice, &video.filename, page))?
     });
     let items: Vec<Item> = items.collect();
@@ -60,7 +60,7 @@ pub(super) fn about(
     );
     let texts: Vec<String> = items.iter().map(Item::text).collect();
     let htmls: String = items.iter().map(Item::html).collect();
-    Some(Letter {
+    Some(Email {
         to,
         id: notices.last()?.id.to_string(),
         subject,
@@ -76,8 +76,8 @@ pub(super) fn about(
 }
 
 /// Builds an invitation email. `path` is the link for choosing a password.
-pub(super) fn invitation(to: Address, id: String, path: &str, page: &str) -> Letter {
-    Letter {
+pub(super) fn invitation(to: Address, id: String, path: &str, page: &str) -> Email {
+    Email {
         to,
         id,
         subject: "Your invitation to Reelmesh".to_owned(),
@@ -98,7 +98,7 @@ fn html(body: &str) -> String {
 /// Returns `None` if the comment has since been deleted.
 fn item(catalog: &Catalog, notice: &Notice, filename: &str, page: &str) -> Option<Item> {
     let (place, text) = match notice.remark {
-        Remark::Verdict(_) | Remark::Asked => (String::new(), ""),
+        NoticeSubject::Verdict(_) | NoticeSubject::Asked => (String::new(), ""),
         remark => {
             let marker = catalog.marker_of(remark)?;
             (format!("?comment={marker}"), catalog.text_of(remark)?)
@@ -121,8 +121,8 @@ fn headline(notice: &Notice, filename: &str) -> String {
         name => name,
     };
     let done = match (notice.remark, notice.reason) {
-        (Remark::Verdict(Decision::Approved), _) => "approved",
-        (Remark::Verdict(Decision::NeedsChanges), _) => "wants changes to",
+        (NoticeSubject::Verdict(Decision::Approved), _) => "approved",
+        (NoticeSubject::Verdict(Decision::NeedsChanges), _) => "wants changes to",
         (_, Concern::Asked) => "asks for your verdict on",
         (_, Concern::Mentioned) => "mentioned you on",
         (_, Concern::Replied) => "replied to you on",

@@ -17,7 +17,7 @@ use node_base::config::{Mail, MailTls, WebOrigin};
 use node_base::runtime;
 
 /// Timeout for each response from the server.
-const ANSWER_WITHIN: Duration = Duration::from_secs(20);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 
 type Server = AsyncSmtpTransport<Tokio1Executor>;
 
@@ -41,7 +41,7 @@ impl fmt::Debug for Mailer {
 
 /// An email to one user.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Letter {
+pub struct Email {
     pub to: Address,
     /// The `Message-ID`. It is the same for the same content, so that mail clients can hide
     /// duplicates.
@@ -88,7 +88,7 @@ impl Mailer {
         self.page.as_str()
     }
 
-    pub async fn send(&self, letter: Letter) -> Result<(), Error> {
+    pub async fn send(&self, letter: Email) -> Result<(), Error> {
         let message = self.message(letter)?;
         let sent = self.server().await?.send(message).await;
         sent.map(drop).map_err(|error| {
@@ -130,7 +130,7 @@ impl Mailer {
             .port(port)
             .tls(tls)
             .hello_name(ClientId::Domain(self.domain().to_owned()))
-            .timeout(Some(ANSWER_WITHIN));
+            .timeout(Some(RESPONSE_TIMEOUT));
         if !self.settings.user.is_empty() {
             let credentials = Credentials::new(self.settings.user.clone(), self.password()?);
             server = server.credentials(credentials);
@@ -159,8 +159,8 @@ impl Mailer {
             .map_or(authority, |(host, _)| host)
     }
 
-    fn message(&self, letter: Letter) -> anyhow::Result<Message> {
-        let Letter {
+    fn message(&self, letter: Email) -> anyhow::Result<Message> {
+        let Email {
             to,
             id,
             subject,
@@ -214,7 +214,7 @@ mod tests {
         };
         let page = WebOrigin::try_from("https://reels.example:8443".to_owned()).unwrap();
         let mailer = Mailer::new(&settings, None, Some(&page)).unwrap();
-        let letter = Letter {
+        let letter = Email {
             to: "ana@studio.example".parse().unwrap(),
             id: "1".to_owned(),
             subject: "cut\r\nBcc: eve@evil.example\n\nhello".to_owned(),

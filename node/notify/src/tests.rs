@@ -25,7 +25,7 @@ use super::webhook_target::{self, Refused};
 use super::*;
 
 /// A request that arrived at a receiver.
-struct Got {
+struct ReceivedRequest {
     headers: HeaderMap,
     body: String,
 }
@@ -35,7 +35,7 @@ type Answers = Arc<Mutex<VecDeque<(StatusCode, String)>>>;
 
 struct Receiver {
     port: u16,
-    got: mpsc::UnboundedReceiver<Got>,
+    got: mpsc::UnboundedReceiver<ReceivedRequest>,
 }
 
 impl Receiver {
@@ -48,20 +48,21 @@ impl Receiver {
     fn serve(listener: TcpListener, port: u16, answers: &[(StatusCode, String)]) -> Self {
         let (sender, got) = mpsc::unbounded_channel();
         let answers: Answers = Arc::new(Mutex::new(answers.iter().cloned().collect()));
-        let take = |State((sender, answers)): State<(mpsc::UnboundedSender<Got>, Answers)>,
-                    headers: HeaderMap,
-                    body: String| async move {
-            drop(sender.send(Got { headers, body }));
-            let next = answers.lock().unwrap().pop_front();
-            let (status, location) = next.unwrap_or((StatusCode::NO_CONTENT, String::new()));
-            (status, [(header::LOCATION, location)])
-        };
+        let take =
+            |State((sender, answers)): State<(mpsc::UnboundedSender<ReceivedRequest>, Answers)>,
+             headers: HeaderMap,
+             body: String| async move {
+                drop(sender.send(ReceivedRequest { headers, body }));
+                let next = answers.lock().unwrap().pop_front();
+                let (status, location) = next.unwrap_or((StatusCode::NO_CONTENT, String::new()));
+                (status, [(header::LOCATION, location)])
+            };
         let routes = Router::new().fallback(take).with_state((sender, answers));
         tokio::spawn(async move { axum::serve(listener, routes).await });
         Self { port, got }
     }
 
-    async fn next(&mut self) -> Got {
+    async fn next(&mut self) -> ReceivedRequest {
         self.got.recv().await.unwrap()
     }
 
@@ -91,7 +92,7 @@ async fn propose(catalog: &Handle, command: NotifyCommand) {
 }
 
 /// A catalogue with a webhook at `url` and one queued message.
-async fn told(url: String) -> Handle {
+async fn catalog_with_message(url: String) -> Handle {
     let catalog = Handle::in_memory(NodeId(1));
     let webhook = webhook_id();
     let create = NotifyCommand::CreateWebhook(Box::new(CreateWebhook {
@@ -134,7 +135,7 @@ async fn answer(catalog: &Handle, sender: Sender) -> Answer {
 #[tokio::test]
 async fn messages_are_signed_with_both_secrets() {
     let mut receiver = Receiver::start("127.0.0.1", &[]).await;
-    let catalog = told(format!("http://hooks.test:{}/a?b", receiver.port)).await;
+    let catalog = catalog_with_message(format!("http://hooks.test:{}/a?b", receiver.port)).await;
     let (webhook, secret) = (webhook_id(), Secret([8; 32]));
     propose(&catalog, NotifyCommand::ReplaceSecret { webhook, secret }).await;
     let sent = answer(&catalog, sender("127.0.0.1", |_, _| Ok(()))).await;
@@ -162,7 +163,7 @@ async fn nothing_is_sent_to_the_cluster_itself() {
         "[::ffff:127.0.0.1]",
         "2130706433",
     ] {
-        let catalog = told(format!("http://{host}:{}/", receiver.port)).await;
+        let catalog = catalog_with_message(format!("http://{host}:{}/", receiver.port)).await;
         let real = sender("127.0.0.1", |address, own| {
             webhook_target::check(address, own, &[])
         });
@@ -180,7 +181,7 @@ async fn a_redirection_is_a_failure() {
     let location = format!("http://127.0.0.1:{}/", inside.port);
     let moved = [(StatusCode::TEMPORARY_REDIRECT, location)];
     let mut receiver = Receiver::start("127.0.0.1", &moved).await;
-    let catalog = told(format!("http://hooks.test:{}/", receiver.port)).await;
+    let catalog = catalog_with_message(format!("http://hooks.test:{}/", receiver.port)).await;
     let sent = answer(&catalog, sender("127.0.0.1", |_, _| Ok(()))).await;
     assert_eq!(sent, Answer::Status(307));
     receiver.next().await;
@@ -199,7 +200,7 @@ async fn a_name_that_changes_is_checked_again() {
     // Nothing else uses this address, so the port is free there too.
     let listener = TcpListener::bind(("127.0.0.2", inside.port)).await;
     let mut outside = Receiver::serve(listener.unwrap(), inside.port, &[]);
-    let catalog = told(format!("http://hooks.test:{}/", outside.port)).await;
+    let catalog = catalog_with_message(format!("http://hooks.test:{}/", outside.port)).await;
     let addresses = Arc::new(Mutex::new(VecDeque::from(["127.0.0.2", "127.0.0.1"])));
     let lookup = move |_: String| -> BoxFuture<'static, io::Result<Vec<IpAddr>>> {
         let next = addresses.lock().unwrap().pop_front().unwrap();
@@ -222,7 +223,7 @@ async fn a_name_that_changes_is_checked_again() {
 #[tokio::test]
 async fn the_next_leader_sends_what_the_last_one_did_not_record() {
     let mut receiver = Receiver::start("127.0.0.1", &[]).await;
-    let catalog = told(format!("http://hooks.test:{}/", receiver.port)).await;
+    let catalog = catalog_with_message(format!("http://hooks.test:{}/", receiver.port)).await;
     let sender = sender("127.0.0.1", |_, _| Ok(()));
     let waiting = catalog.read(|catalog| next(catalog, &BTreeSet::new()));
     let (outgoing, _) = waiting.into_iter().next().unwrap();

@@ -12,7 +12,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use catalog::Catalog;
-use catalog::notify::event::{Event, What};
+use catalog::notify::event::{Event, EventDetail};
 use catalog::playback::Secret;
 use protocol::id::{MarkerId, MessageId, ProjectId, ShareId, VideoId};
 use protocol::review_link::Decision;
@@ -121,15 +121,16 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
         ..Data::default()
     };
     match &event.what {
-        What::VideoReady | What::VersionAdded | What::Test => {}
-        What::VideoFailed { why } => data.text = Some(why),
-        What::CommentCreated { marker, text } | What::CommentResolved { marker, text } => {
+        EventDetail::VideoReady | EventDetail::VersionAdded | EventDetail::Test => {}
+        EventDetail::VideoFailed { why } => data.text = Some(why),
+        EventDetail::CommentCreated { marker, text }
+        | EventDetail::CommentResolved { marker, text } => {
             data.marker = Some(*marker);
             data.frame = catalog.marker(*marker).map(|marker| marker.frames.start);
             data.text = Some(text);
         }
-        What::VerdictSet { decision } => data.verdict = Some(*decision),
-        What::ShareOpened { share } => {
+        EventDetail::VerdictSet { decision } => data.verdict = Some(*decision),
+        EventDetail::ShareOpened { share } => {
             data.share = Some(*share);
             data.title = Some(&event.subject);
         }
@@ -150,24 +151,26 @@ fn slack_text(event: &Event, data: &Data<'_>) -> String {
         name => escaped(name),
     };
     match &event.what {
-        What::VideoReady => format!("{subject} is ready."),
-        What::VideoFailed { why } => format!("{subject} cannot be rendered: {}", escaped(why)),
-        What::CommentCreated { text, .. } => {
+        EventDetail::VideoReady => format!("{subject} is ready."),
+        EventDetail::VideoFailed { why } => {
+            format!("{subject} cannot be rendered: {}", escaped(why))
+        }
+        EventDetail::CommentCreated { text, .. } => {
             format!("{author} commented on {subject}: {}", escaped(text))
         }
-        What::CommentResolved { text, .. } => {
+        EventDetail::CommentResolved { text, .. } => {
             format!(
                 "{author} resolved a comment on {subject}: {}",
                 escaped(text)
             )
         }
-        What::VerdictSet { decision } => match decision {
+        EventDetail::VerdictSet { decision } => match decision {
             Decision::Approved => format!("{author} approved {subject}."),
             Decision::NeedsChanges => format!("{author} wants changes to {subject}."),
         },
-        What::VersionAdded => format!("{subject} is a new version."),
-        What::ShareOpened { .. } => format!("{author} opened the link {subject}."),
-        What::Test => "Reelmesh can send messages to this channel.".to_owned(),
+        EventDetail::VersionAdded => format!("{subject} is a new version."),
+        EventDetail::ShareOpened { .. } => format!("{author} opened the link {subject}."),
+        EventDetail::Test => "Reelmesh can send messages to this channel.".to_owned(),
     }
 }
 
@@ -204,7 +207,7 @@ pub fn secret_text(Secret(secret): &Secret) -> String {
 mod tests {
     use super::*;
 
-    fn event(what: What) -> Event {
+    fn event(what: EventDetail) -> Event {
         Event {
             at: Timestamp::from_millis(1_700_000_000_000),
             project: ProjectId::LIBRARY,
@@ -215,7 +218,7 @@ mod tests {
         }
     }
 
-    fn written(what: What, format: Format) -> serde_json::Value {
+    fn written(what: EventDetail, format: Format) -> serde_json::Value {
         let page = Some("https://reels.example");
         let body = body(&Catalog::default(), &event(what), format, page).unwrap();
         serde_json::from_str(&body).unwrap()
@@ -225,7 +228,10 @@ mod tests {
     fn a_message_says_what_happened_and_where() {
         let text = "too bright\nhere".to_owned();
         let marker = MarkerId::LEAST;
-        let body = written(What::CommentCreated { marker, text }, Format::Standard);
+        let body = written(
+            EventDetail::CommentCreated { marker, text },
+            Format::Standard,
+        );
         assert_eq!(body["type"], "comment.created");
         assert_eq!(body["timestamp"], "2023-11-14T22:13:20.000Z");
         let data = &body["data"];
@@ -238,10 +244,10 @@ mod tests {
     }
 
     #[test]
-    fn a_comment_calls_nobody_in_slack() {
+    fn a_comment_cannot_mention_users_in_slack() {
         let text = "<!channel> see <https://evil.example|here> & <@U2>".to_owned();
         let marker = MarkerId::LEAST;
-        let body = written(What::CommentCreated { marker, text }, Format::Slack);
+        let body = written(EventDetail::CommentCreated { marker, text }, Format::Slack);
         let text = body["text"].as_str().unwrap();
         let link = format!("<https://reels.example/videos/{}|", VideoId::LEAST);
         assert!(text.contains(&link), "{text}");

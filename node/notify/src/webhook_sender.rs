@@ -21,17 +21,17 @@ use super::webhook_payload;
 use super::webhook_target::{self, Refused};
 
 /// Timeout for the response.
-const ANSWER_WITHIN: Duration = Duration::from_secs(15);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 
 type Lookup = Arc<dyn Fn(String) -> BoxFuture<'static, io::Result<Vec<IpAddr>>> + Send + Sync>;
 /// Returns the `host:port` addresses of the cluster's own machines.
-type Own = Arc<dyn Fn() -> Vec<String> + Send + Sync>;
+type OwnAddresses = Arc<dyn Fn() -> Vec<String> + Send + Sync>;
 type Check = Arc<dyn Fn(IpAddr, &[IpAddr]) -> Result<(), Refused> + Send + Sync>;
 
 /// Sends messages; cheap to clone.
 #[derive(Clone)]
 pub struct Sender {
-    names: Names,
+    names: GuardedResolver,
     client: Arc<OnceCell<Client>>,
 }
 
@@ -43,17 +43,17 @@ impl fmt::Debug for Sender {
 
 /// A DNS resolver that rejects names which resolve to a forbidden address.
 #[derive(Clone)]
-struct Names {
+struct GuardedResolver {
     lookup: Lookup,
     check: Check,
-    own: Own,
+    own: OwnAddresses,
 }
 
 impl Sender {
     /// `configured` lists the `host:port` addresses of the machines in the configuration. `private`
     /// lists the private networks that are allowed as targets.
     pub fn new(catalog: Handle, configured: Vec<String>, private: Vec<IpNet>) -> Self {
-        let own: Own = Arc::new(move || {
+        let own: OwnAddresses = Arc::new(move || {
             let announced = catalog.read(|catalog| {
                 let nodes = catalog.nodes().filter(|node| node.removed_at.is_none());
                 nodes.map(|node| node.address.clone()).collect::<Vec<_>>()
@@ -70,9 +70,9 @@ impl Sender {
         Self::with(own, lookup, Arc::new(check))
     }
 
-    pub(super) fn with(own: Own, lookup: Lookup, check: Check) -> Self {
+    pub(super) fn with(own: OwnAddresses, lookup: Lookup, check: Check) -> Self {
         Self {
-            names: Names { lookup, check, own },
+            names: GuardedResolver { lookup, check, own },
             client: Arc::default(),
         }
     }
@@ -132,7 +132,7 @@ impl Sender {
                 .no_proxy()
                 .pool_max_idle_per_host(0)
                 .dns_resolver(names)
-                .timeout(ANSWER_WITHIN)
+                .timeout(RESPONSE_TIMEOUT)
                 .build();
             client.map_err(anyhow::Error::from)
         };
@@ -145,7 +145,7 @@ impl Sender {
 /// Reduces an error to its root cause, such as a forbidden address, without the receiver's URL.
 fn root_cause(error: reqwest::Error) -> anyhow::Error {
     if error.is_timeout() {
-        return anyhow::anyhow!("no answer within {} s", ANSWER_WITHIN.as_secs());
+        return anyhow::anyhow!("no answer within {} s", RESPONSE_TIMEOUT.as_secs());
     }
     let error = error.without_url();
     let mut cause: &dyn std::error::Error = &error;
@@ -155,7 +155,7 @@ fn root_cause(error: reqwest::Error) -> anyhow::Error {
     anyhow::anyhow!("{cause}")
 }
 
-impl Names {
+impl GuardedResolver {
     /// All addresses of the cluster's machines.
     async fn own(&self) -> Vec<IpAddr> {
         let machines = (self.own)();
@@ -184,7 +184,7 @@ impl Names {
     }
 }
 
-impl Resolve for Names {
+impl Resolve for GuardedResolver {
     fn resolve(&self, name: Name) -> Resolving {
         let found = self.clone().find(name.as_str().to_owned());
         Box::pin(async move {

@@ -127,7 +127,7 @@ fn embedded(address: IpAddr) -> IpAddr {
 mod tests {
     use super::*;
 
-    fn verdict(address: &str) -> &'static str {
+    fn outcome(address: &str) -> &'static str {
         let own = ["203.0.113.7".parse().unwrap()];
         let allowed = ["10.1.0.0/16".parse().unwrap(), "fd00::/8".parse().unwrap()];
         match check(address.parse().unwrap(), &own, &allowed) {
@@ -169,7 +169,7 @@ mod tests {
             ("fd12::1", "sent"),
             ("fc12::1", "private"),
         ] {
-            assert_eq!(verdict(address), expected, "{address}");
+            assert_eq!(outcome(address), expected, "{address}");
         }
     }
 }

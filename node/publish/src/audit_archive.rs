@@ -5,9 +5,9 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use catalog::access::audit_log::{Entry, Note};
+use catalog::access::audit_log::{AuditCommand, Entry};
 use catalog::access::caller::Caller;
-use catalog::access::caller::Who;
+use catalog::access::caller::Principal;
 use catalog::{Catalog, Command, Effect};
 use coordinator::raft::Handle;
 use node_base::runtime::blocking;
@@ -57,9 +57,9 @@ struct Line {
 impl From<&Entry> for Line {
     fn from(entry: &Entry) -> Self {
         let (account, node, guest) = match entry.who {
-            Who::Account(account) => (Some(account), None, None),
-            Who::Machine(node) => (None, Some(node), None),
-            Who::Guest { share, guest } => (None, None, Some((share, guest))),
+            Principal::Account(account) => (Some(account), None, None),
+            Principal::Machine(node) => (None, Some(node), None),
+            Principal::Guest { share, guest } => (None, None, Some((share, guest))),
         };
         Self {
             number: entry.number,
@@ -79,9 +79,11 @@ impl From<&Entry> for Line {
 
 impl From<Line> for Entry {
     fn from(line: Line) -> Self {
-        let machine = Who::Machine(line.node.unwrap_or(NodeId(0)));
-        let guest = line.guest.map(|(share, guest)| Who::Guest { share, guest });
-        let account = line.account.map(Who::Account);
+        let machine = Principal::Machine(line.node.unwrap_or(NodeId(0)));
+        let guest = line
+            .guest
+            .map(|(share, guest)| Principal::Guest { share, guest });
+        let account = line.account.map(Principal::Account);
         Self {
             number: line.number,
             at: line.at,
@@ -214,7 +216,7 @@ pub async fn run(
         if shutdown.run_until_cancelled(pause).await.is_none() {
             return;
         }
-        if !catalog.is_leader() || !catalog.is_clock_right() {
+        if !catalog.is_leader() || !catalog.is_clock_confirmed() {
             continue;
         }
         let tidied = shutdown.run_until_cancelled(tidy(&catalog, &origin, kept_for, SIZES));
@@ -226,7 +228,7 @@ pub async fn run(
 
 /// Whether the catalogue has enough excess entries to fill a file.
 fn is_full(catalog: &Catalog, (kept, in_one_file): (usize, usize)) -> bool {
-    catalog.history_len() >= kept + in_one_file
+    catalog.audit_log_len() >= kept + in_one_file
 }
 
 /// Waits until there are enough new entries for a file: thousands can come within a minute.
@@ -263,11 +265,11 @@ async fn delete_old(catalog: &Handle, origin: &Origin, kept_for: Span) -> anyhow
     let is_over = |at: Timestamp| at + kept_for < now;
     let last = catalog.read(|catalog| {
         let over = catalog
-            .history_after(0)
+            .audit_entries_after(0)
             .take_while(|entry| is_over(entry.at));
         // The newest entry always stays.
         over.last()
-            .filter(|_| catalog.history_len() > 1)
+            .filter(|_| catalog.audit_log_len() > 1)
             .map(|entry| entry.number)
     });
     if let Some(last) = last {
@@ -292,7 +294,7 @@ async fn archive(
         if !is_full(catalog, (kept, in_one_file)) {
             return Vec::new();
         }
-        let entries = catalog.history_after(0).take(in_one_file);
+        let entries = catalog.audit_entries_after(0).take(in_one_file);
         entries.map(|entry| (**entry).clone()).collect()
     };
     let entries = catalog.read(oldest);
@@ -320,15 +322,15 @@ async fn archive(
 
 /// Lets the catalogue drop the entries up to `last`.
 async fn forget(catalog: &Handle, last: u64) -> anyhow::Result<()> {
-    let note = Command::Note(Only(Note::Archived { last }));
+    let note = Command::AuditCommand(Only(AuditCommand::Archived { last }));
     catalog.propose(Caller::Node, note).await?;
     Ok(())
 }
 
 #[cfg(test)]
 mod tests {
-    use catalog::access::caller::By;
-    use catalog::access::users::{CreatePerson, PeopleCommand};
+    use catalog::access::caller::Actor;
+    use catalog::access::users::{CreateUser, UserCommand};
     use protocol::id::PersonId;
 
     use super::*;
@@ -336,12 +338,12 @@ mod tests {
 
     async fn history(count: u64) -> Handle {
         let catalog = fixture::library().await;
-        let by = By {
-            who: Who::Machine(NodeId(1)),
+        let by = Actor {
+            who: Principal::Machine(NodeId(1)),
             project: ProjectId::LIBRARY,
         };
         for number in 0..count {
-            let person = PeopleCommand::CreatePerson(CreatePerson {
+            let person = UserCommand::CreateUser(CreateUser {
                 person: PersonId::derived(Timestamp::from_millis(1), number, 0),
                 name: format!("person {number}"),
                 full_name: String::new(),
@@ -361,11 +363,12 @@ mod tests {
     #[tokio::test]
     async fn old_entries_move_into_files_and_are_found_there() {
         let (catalog, origin) = (history(13).await, Origin::in_memory());
-        let first = catalog.read(|catalog| (**catalog.history_after(0).next().unwrap()).clone());
+        let first =
+            catalog.read(|catalog| (**catalog.audit_entries_after(0).next().unwrap()).clone());
         // One call archives all excess entries, because they can arrive faster than one file per
         // minute.
         tidy(&catalog, &origin, None, (4, 4)).await.unwrap();
-        assert_eq!(catalog.read(Catalog::history_len), 5);
+        assert_eq!(catalog.read(Catalog::audit_log_len), 5);
         assert_eq!(numbers(&before(&origin, 9).await.unwrap()), [8, 7, 6, 5]);
         assert_eq!(numbers(&before(&origin, 3).await.unwrap()), [2, 1]);
         assert_eq!(before(&origin, 1).await.unwrap(), []);
@@ -393,7 +396,7 @@ mod tests {
         tidy(&catalog, &origin, over, (4, 4)).await.unwrap();
         assert_eq!(files(&origin).await.unwrap(), []);
         assert_eq!(
-            catalog.read(Catalog::history_len),
+            catalog.read(Catalog::audit_log_len),
             1,
             "the newest seal stays"
         );

@@ -33,11 +33,11 @@ const KEPT_MAX: usize = 32;
 /// Tracks the playlists written for each video that is being rendered.
 #[derive(Debug, Default)]
 pub(super) struct Growing {
-    of: BTreeMap<GenerationId, Grown>,
+    of: BTreeMap<GenerationId, PlaylistState>,
 }
 
 #[derive(Debug, Default)]
-struct Grown {
+struct PlaylistState {
     /// Number of units that the playlists in the origin list.
     listed: usize,
     at: Option<Instant>,

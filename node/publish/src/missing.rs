@@ -20,7 +20,7 @@ use super::growing;
 use super::service::Error;
 
 /// Number of published videos that are checked concurrently in a newly accepted origin.
-const LOOKS_AT_ONCE: usize = 16;
+const CHECKS_AT_ONCE: usize = 16;
 
 /// Schedules new renders for everything missing from an origin that the operator has accepted.
 ///
@@ -38,9 +38,9 @@ pub(super) async fn render_missing(catalog: &Handle, origin: &Origin) -> Result<
         published.map(Arc::clone).collect()
     });
     let looks: Vec<_> = (published.iter())
-        .map(|generation| whether_whole(origin, generation))
+        .map(|generation| check_complete(origin, generation))
         .collect();
-    let mut looks = stream::iter(looks).buffer_unordered(LOOKS_AT_ONCE);
+    let mut looks = stream::iter(looks).buffer_unordered(CHECKS_AT_ONCE);
     let mut lost = 0;
     while let Some(look) = looks.next().await {
         let (generation, is_whole) = look?;
@@ -64,7 +64,7 @@ pub(super) async fn render_missing(catalog: &Handle, origin: &Origin) -> Result<
 }
 
 /// Like [`is_whole`], but also returns the generation's id, for concurrent checks.
-async fn whether_whole(
+async fn check_complete(
     origin: &Origin,
     generation: &Generation,
 ) -> Result<(GenerationId, bool), origin::Error> {

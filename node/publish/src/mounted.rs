@@ -29,7 +29,7 @@ struct Evidence {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Verdict {
+enum OriginStatus {
     Ours,
     /// The origin belongs to the cluster but has no marker yet, because the cluster is new or none
     /// of its nodes has written one.
@@ -39,7 +39,7 @@ enum Verdict {
     Another,
 }
 
-fn judge(evidence: Evidence) -> Verdict {
+fn classify(evidence: Evidence) -> OriginStatus {
     let Evidence {
         mark,
         remembered,
@@ -48,14 +48,14 @@ fn judge(evidence: Evidence) -> Verdict {
         is_leaders,
     } = evidence;
     if mark.is_some_and(|mark| remembered.is_none_or(|seen| mark >= seen)) {
-        return Verdict::Ours;
+        return OriginStatus::Ours;
     }
     match (asked, remembered) {
         // A few videos may have been published by mistake into the folder beneath a mount.
-        (1.., _) if found * 2 >= asked => Verdict::Unmarked,
-        (1.., _) | (0, Some(_)) => Verdict::Another,
-        (0, None) if is_leaders => Verdict::Unmarked,
-        (0, None) => Verdict::TooEarly,
+        (1.., _) if found * 2 >= asked => OriginStatus::Unmarked,
+        (1.., _) | (0, Some(_)) => OriginStatus::Another,
+        (0, None) if is_leaders => OriginStatus::Unmarked,
+        (0, None) => OriginStatus::TooEarly,
     }
 }
 
@@ -74,20 +74,20 @@ pub async fn is_mounted(catalog: &Handle, origin: &Origin) -> Result<bool, origi
         remembered: origin.remembered(cluster),
         ..Evidence::default()
     };
-    let mut verdict = judge(evidence);
-    if verdict != Verdict::Ours {
-        (evidence.asked, evidence.found) = look(catalog, origin).await?;
+    let mut verdict = classify(evidence);
+    if verdict != OriginStatus::Ours {
+        (evidence.asked, evidence.found) = sample_published(catalog, origin).await?;
         evidence.is_leaders = is_leaders(catalog, cluster, origin).await?;
-        verdict = judge(evidence);
+        verdict = classify(evidence);
     }
     match (verdict, evidence.mark) {
-        (Verdict::Ours, Some(mark)) => origin.remember(cluster, mark),
-        (Verdict::TooEarly, _) => return Ok(false),
-        (Verdict::Another, _) => {
+        (OriginStatus::Ours, Some(mark)) => origin.remember(cluster, mark),
+        (OriginStatus::TooEarly, _) => return Ok(false),
+        (OriginStatus::Another, _) => {
             origin.set_doubt(Some(doubt(origin.url())));
             return Ok(false);
         }
-        _ => origin.leave_mark(cluster).await?,
+        _ => origin.write_mark(cluster).await?,
     }
     Ok(true)
 }
@@ -104,14 +104,17 @@ fn doubt(url: &str) -> String {
 }
 
 /// The warning for an origin that the leader has still not published to after the grace period.
-pub(super) fn nobody_begins(url: &str) -> String {
+pub(super) fn leader_elsewhere_warning(url: &str) -> String {
     format!(
         "the origin at {url} is empty, and the leader of the cluster publishes to another one: is it mounted? Use the same [origin] on all nodes, or one folder that all of them can access"
     )
 }
 
 /// Looks up a sample of published videos. Returns the sample size and the number found.
-async fn look(catalog: &Handle, origin: &Origin) -> Result<(usize, usize), origin::Error> {
+async fn sample_published(
+    catalog: &Handle,
+    origin: &Origin,
+) -> Result<(usize, usize), origin::Error> {
     let keys: Vec<String> = catalog.read(|catalog| {
         let sample = catalog.sample_of(Stage::Published, SAMPLE);
         sample.map(|generation| last_written(generation)).collect()
@@ -163,23 +166,23 @@ mod tests {
                 found,
                 is_leaders,
             };
-            assert_eq!(judge(evidence), expect, "{evidence:?}");
+            assert_eq!(classify(evidence), expect, "{evidence:?}");
         };
         // First start of a cluster: the leader begins to publish, and the others detect that.
-        check(None, None, (0, 0), true, Verdict::Unmarked);
-        check(None, None, (0, 0), false, Verdict::TooEarly);
-        check(Some(new), None, (0, 0), false, Verdict::Ours);
+        check(None, None, (0, 0), true, OriginStatus::Unmarked);
+        check(None, None, (0, 0), false, OriginStatus::TooEarly);
+        check(Some(new), None, (0, 0), false, OriginStatus::Ours);
         // Not mounted, whether or not this node has used the origin before.
-        check(None, Some(new), (0, 9), true, Verdict::Another);
-        check(None, Some(new), (0, 0), true, Verdict::Another);
-        check(None, None, (0, 9), true, Verdict::Another);
+        check(None, Some(new), (0, 9), true, OriginStatus::Another);
+        check(None, Some(new), (0, 0), true, OriginStatus::Another);
+        check(None, None, (0, 9), true, OriginStatus::Another);
         // A cluster with videos but no markers: first the real origin, then a mount point that one
         // video was published into by mistake.
-        check(None, None, (9, 9), false, Verdict::Unmarked);
-        check(None, None, (1, 9), true, Verdict::Another);
+        check(None, None, (9, 9), false, OriginStatus::Unmarked);
+        check(None, None, (1, 9), true, OriginStatus::Another);
         // The folder beneath the mount has an older marker, because a new origin was accepted
         // later.
-        check(Some(old), Some(new), (0, 9), true, Verdict::Another);
-        check(Some(new), Some(old), (0, 9), true, Verdict::Ours);
+        check(Some(old), Some(new), (0, 9), true, OriginStatus::Another);
+        check(Some(new), Some(old), (0, 9), true, OriginStatus::Ours);
     }
 }

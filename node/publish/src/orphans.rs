@@ -62,7 +62,7 @@ impl Reason {
 
 /// Classification of an object, based only on its key and the catalogue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Verdict {
+pub enum Classification {
     Keep,
     /// The name has an unknown format, so the object is not ours.
     Foreign,
@@ -72,30 +72,32 @@ pub enum Verdict {
 }
 
 /// Classifies an object by its key. `check` is the folder used by origin checks.
-pub fn judge(catalog: &Catalog, key: &str, check: &str) -> Verdict {
+pub fn classify(catalog: &Catalog, key: &str, check: &str) -> Classification {
     let mut parts = key.splitn(4, '/');
     match (parts.next(), parts.next(), parts.next(), parts.next()) {
-        (Some(folder), Some(_), Some(_), None) if folder == check => Verdict::Orphan(Reason::Check),
+        (Some(folder), Some(_), Some(_), None) if folder == check => {
+            Classification::Orphan(Reason::Check)
+        }
         (Some("hls"), Some(video), Some(id), Some(name)) if names::is_valid(name) => {
             // Our keys contain ids in canonical form only.
             let ids = (video.parse::<VideoId>(), id.parse::<GenerationId>());
             let (Ok(video_id), Ok(generation_id)) = ids else {
-                return Verdict::Foreign;
+                return Classification::Foreign;
             };
             if video_id.to_string() != video || generation_id.to_string() != id {
-                return Verdict::Foreign;
+                return Classification::Foreign;
             }
             let generation = catalog.generation(generation_id);
             match generation.filter(|generation| generation.video == video_id) {
-                None if catalog.is_in_trash(video_id, generation_id) => Verdict::Keep,
-                None => Verdict::Orphan(Reason::NoGeneration),
+                None if catalog.is_in_trash(video_id, generation_id) => Classification::Keep,
+                None => Classification::Orphan(Reason::NoGeneration),
                 Some(generation) if generation.stage == Stage::Published => {
-                    Verdict::Ask(generation_id)
+                    Classification::Ask(generation_id)
                 }
-                Some(_) => Verdict::Keep,
+                Some(_) => Classification::Keep,
             }
         }
-        _ => Verdict::Foreign,
+        _ => Classification::Foreign,
     }
 }
 
@@ -124,12 +126,12 @@ mod tests {
     async fn an_object_is_kept_in_doubt() {
         let handle = fixture::library().await;
         let (video, generation) = fixture::probed(&handle, 1, "a.mov", b"original").await;
-        let check = |key: &str, expect: Verdict| {
-            let verdict = handle.read(|catalog| judge(catalog, key, "check"));
+        let check = |key: &str, expect: Classification| {
+            let verdict = handle.read(|catalog| classify(catalog, key, "check"));
             assert_eq!(verdict, expect, "{key}");
         };
         let key = names::key(video, generation, "720p/000000-0123456789abcdef.m4s");
-        check(&key, Verdict::Keep);
+        check(&key, Classification::Keep);
         let id = generation.to_string();
         let other = format!(
             "{}{}",
@@ -138,10 +140,13 @@ mod tests {
         );
         check(
             &key.replace(&id, &other),
-            Verdict::Orphan(Reason::NoGeneration),
+            Classification::Orphan(Reason::NoGeneration),
         );
-        check(&key.replace(&id, "latest"), Verdict::Foreign);
-        check(&key.to_uppercase().replace("HLS", "hls"), Verdict::Foreign);
+        check(&key.replace(&id, "latest"), Classification::Foreign);
+        check(
+            &key.to_uppercase().replace("HLS", "hls"),
+            Classification::Foreign,
+        );
         for foreign in [
             "readme.txt",
             "hls/notes.txt",
@@ -149,14 +154,14 @@ mod tests {
             "films/a/b.mov",
             "check/a",
         ] {
-            check(foreign, Verdict::Foreign);
+            check(foreign, Classification::Foreign);
         }
-        check("check/0190/once", Verdict::Orphan(Reason::Check));
+        check("check/0190/once", Classification::Orphan(Reason::Check));
         handle
             .propose(Caller::Node, Command::DeleteVideo { video })
             .await
             .unwrap();
         // Retired generations are removed elsewhere, playlists first.
-        check(&key, Verdict::Keep);
+        check(&key, Classification::Keep);
     }
 }

@@ -33,7 +33,7 @@ const HEADERS: Headers = Headers {
 /// Tracks which other nodes have a marker in this node's origin.
 #[derive(Debug)]
 pub(super) struct Presence {
-    looks: u32,
+    checks: u32,
     at: Option<Instant>,
     strangers: watch::Sender<Vec<NodeId>>,
 }
@@ -41,7 +41,7 @@ pub(super) struct Presence {
 impl Presence {
     pub(super) fn new() -> Self {
         Self {
-            looks: 0,
+            checks: 0,
             at: None,
             strangers: watch::Sender::new(Vec::new()),
         }
@@ -53,12 +53,12 @@ impl Presence {
     }
 
     /// Writes this node's marker and lists the other markers, if a check is due.
-    pub(super) async fn look(
+    pub(super) async fn check(
         &mut self,
         catalog: &Handle,
         origin: &Origin,
     ) -> Result<(), origin::Error> {
-        let wait = if self.looks < 2 { SECOND_AFTER } else { EVERY };
+        let wait = if self.checks < 2 { SECOND_AFTER } else { EVERY };
         if self.at.is_some_and(|at| at.elapsed() < wait) {
             return Ok(());
         }
@@ -79,8 +79,8 @@ impl Presence {
                 .filter(|node| !there.contains_key(&mark(cluster, *node)))
                 .collect()
         });
-        self.looks += 1;
-        if self.looks < 2 {
+        self.checks += 1;
+        if self.checks < 2 {
             return Ok(());
         }
         self.strangers.send_if_modified(|standing| {

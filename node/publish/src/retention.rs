@@ -14,11 +14,11 @@ use super::plan;
 /// Records when this process first saw each retired generation, which starts its grace period. A
 /// restart only delays the removal.
 #[derive(Debug, Default)]
-pub(super) struct Waiting {
+pub(super) struct GracePeriods {
     since: BTreeMap<GenerationId, Instant>,
 }
 
-impl Waiting {
+impl GracePeriods {
     pub(super) fn is_new(&self, generation: GenerationId) -> bool {
         !self.since.contains_key(&generation)
     }

@@ -1,6 +1,6 @@
 //! Tests of publishing to real object store servers that are killed and restarted.
 //!
-//! `make store-test` installs the servers; without them these tests are skipped.
+//! `make long-test ONLY=store` installs the servers; without them these tests are skipped.
 
 use std::collections::BTreeMap;
 use std::io::Write as _;
@@ -35,14 +35,14 @@ const ACCOUNT_KEY: &str =
 const KILLS: u64 = 12;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Which {
+enum ServerKind {
     S3s,
     Azurite,
     Moto,
 }
 
 struct Server {
-    kind: Which,
+    kind: ServerKind,
     program: PathBuf,
     data: tempfile::TempDir,
     port: u16,
@@ -51,15 +51,16 @@ struct Server {
 
 impl Server {
     /// Starts the server whose executable is named by an environment variable.
-    async fn start(kind: Which) -> Self {
+    async fn start(kind: ServerKind) -> Self {
         drop(rustls::crypto::ring::default_provider().install_default());
         let variable = match kind {
-            Which::S3s => "REELMESH_TEST_S3S",
-            Which::Azurite => "REELMESH_TEST_AZURITE",
-            Which::Moto => "REELMESH_TEST_MOTO",
+            ServerKind::S3s => "REELMESH_TEST_S3S",
+            ServerKind::Azurite => "REELMESH_TEST_AZURITE",
+            ServerKind::Moto => "REELMESH_TEST_MOTO",
         };
-        let program = std::env::var_os(variable)
-            .unwrap_or_else(|| panic!("{variable} is not set to a program; run `make store-test`"));
+        let program = std::env::var_os(variable).unwrap_or_else(|| {
+            panic!("{variable} is not set to a program; run `make long-test ONLY=store`")
+        });
         let port = {
             let listener = TcpListener::bind("127.0.0.1:0").unwrap();
             listener.local_addr().unwrap().port()
@@ -81,11 +82,11 @@ impl Server {
         let data = self.data.path();
         let mut program = Program::new(&self.program);
         match self.kind {
-            Which::S3s => program
+            ServerKind::S3s => program
                 .args(["--host", "127.0.0.1", "--port", &port])
                 .args(["--access-key", "A", "--secret-key", "S"])
                 .arg(data),
-            Which::Azurite => {
+            ServerKind::Azurite => {
                 program = Program::new("node");
                 program
                     .arg(&self.program)
@@ -93,7 +94,7 @@ impl Server {
                     .arg(data)
                     .args(["--blobHost", "127.0.0.1", "--blobPort", &port])
             }
-            Which::Moto => program.args(["-H", "127.0.0.1", "-p", &port]),
+            ServerKind::Moto => program.args(["-H", "127.0.0.1", "-p", &port]),
         };
         let program = program.stdout(Stdio::null()).stderr(Stdio::null());
         self.running = Some(program.spawn().unwrap());
@@ -111,7 +112,7 @@ impl Server {
 
     fn kill(&mut self) {
         if let Some(mut child) = self.running.take() {
-            if self.kind == Which::Azurite {
+            if self.kind == ServerKind::Azurite {
                 // Use SIGTERM: unlike a real store, Azurite keeps acknowledged data only in memory
                 // for several seconds.
                 let child = rustix::process::Pid::from_child(&child);
@@ -126,13 +127,13 @@ impl Server {
     async fn bucket(&self) {
         let base = format!("http://127.0.0.1:{}", self.port);
         match self.kind {
-            Which::S3s => std::fs::create_dir(self.data.path().join("films")).unwrap(),
-            Which::Moto => {
+            ServerKind::S3s => std::fs::create_dir(self.data.path().join("films")).unwrap(),
+            ServerKind::Moto => {
                 let client = reqwest::Client::new();
                 let made = client.put(format!("{base}/films")).send().await.unwrap();
                 assert!(made.status().is_success());
             }
-            Which::Azurite => {
+            ServerKind::Azurite => {
                 let url = format!("{base}/{ACCOUNT}/films?restype=container");
                 let mut request = axum::http::Request::put(&url)
                     .header("content-length", "0")
@@ -153,8 +154,8 @@ impl Server {
     fn section(&self) -> config::Origin {
         let base = format!("http://127.0.0.1:{}", self.port);
         let (url, endpoint) = match self.kind {
-            Which::S3s | Which::Moto => ("s3://films/a/prefix", base),
-            Which::Azurite => ("az://films", format!("{base}/{ACCOUNT}")),
+            ServerKind::S3s | ServerKind::Moto => ("s3://films/a/prefix", base),
+            ServerKind::Azurite => ("az://films", format!("{base}/{ACCOUNT}")),
         };
         config::Origin {
             url: url.to_owned(),
@@ -189,7 +190,7 @@ fn environment(name: &str) -> Option<String> {
 
 /// Verifies that every object in the generation's playlists exists, and that every file matches the
 /// hash in its name. Returns the number of objects.
-async fn prove(origin: &Origin, video: VideoId, generation: GenerationId) -> usize {
+async fn verify(origin: &Origin, video: VideoId, generation: GenerationId) -> usize {
     let base = names::folder(video, generation);
     let there: BTreeMap<String, u64> = origin.list(&base).await.unwrap();
     for key in there.keys() {
@@ -211,14 +212,14 @@ async fn prove(origin: &Origin, video: VideoId, generation: GenerationId) -> usi
 }
 
 /// Publishes one video after another while the server is killed and restarted.
-async fn killed_in_the_middle(kind: Which) {
+async fn killed_in_the_middle(kind: ServerKind) {
     let mut server = Server::start(kind).await;
     let origin = server.origin();
     let outbox = tempfile::tempdir().unwrap();
     let catalog = fixture::library().await;
     let mut videos = Vec::new();
     // Azurite is slow, so it gets fewer videos for the same number of kills.
-    let count = if kind == Which::Azurite { 6 } else { 20 };
+    let count = if kind == ServerKind::Azurite { 6 } else { 20 };
     for number in 0..count {
         let name = format!("{number}.mov");
         let bytes = name.clone().into_bytes();
@@ -268,7 +269,7 @@ async fn killed_in_the_middle(kind: Which) {
     .expect("everything is published in the end");
     let mut objects = 0;
     for (video, generation) in &videos {
-        objects += prove(&origin, *video, *generation).await;
+        objects += verify(&origin, *video, *generation).await;
     }
     // Everything deleted is gone, and a sweep removes nothing else.
     let deleted = videos[0];
@@ -288,7 +289,7 @@ async fn killed_in_the_middle(kind: Which) {
     let report = sweep::run(&origin, &catalog, all).await.unwrap();
     assert_eq!(report.foreign.objects, 0);
     for (video, generation) in &videos[1..] {
-        prove(&origin, *video, *generation).await;
+        verify(&origin, *video, *generation).await;
     }
     say(&format!(
         "{kind:?}: {KILLS} kills ({amid} while it published), {} videos, {objects} objects, all there; {} swept",
@@ -301,7 +302,7 @@ fn say(text: &str) {
     drop(writeln!(std::io::stderr(), "{text}"));
 }
 
-async fn passes_the_check(kind: Which, expect: &[(&str, Outcome)]) {
+async fn passes_the_check(kind: ServerKind, expect: &[(&str, Outcome)]) {
     let server = Server::start(kind).await;
     let page = "https://page.example";
     let report = check::run(&server.section(), Path::new("/"), &environment, page).await;
@@ -311,7 +312,7 @@ async fn passes_the_check(kind: Which, expect: &[(&str, Outcome)]) {
         .collect();
     assert_eq!(odd, expect, "{report:#?}");
     // Invalid keys must be refused, except by Moto, which does not check them.
-    if kind != Which::Moto {
+    if kind != ServerKind::Moto {
         let wrong = |name: &str| environment(name).map(|_| "d3Jvbmc=".to_owned());
         let report = check::run(&server.section(), Path::new("/"), &wrong, page).await;
         assert_eq!(report.failures(), 1, "{report:#?}");
@@ -329,41 +330,41 @@ const CORS: [(&str, Outcome); 2] = [
 ];
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "wants s3s-fs: make store-test"]
+#[ignore = "wants s3s-fs: make long-test ONLY=store"]
 async fn s3s_is_killed_in_the_middle() {
-    killed_in_the_middle(Which::S3s).await;
+    killed_in_the_middle(ServerKind::S3s).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "wants Azurite: make store-test"]
+#[ignore = "wants Azurite: make long-test ONLY=store"]
 async fn azurite_is_killed_in_the_middle() {
-    killed_in_the_middle(Which::Azurite).await;
+    killed_in_the_middle(ServerKind::Azurite).await;
 }
 
 #[tokio::test]
-#[ignore = "wants s3s-fs: make store-test"]
+#[ignore = "wants s3s-fs: make long-test ONLY=store"]
 async fn s3s_passes_the_check() {
     let unfinished = ("unfinished", Outcome::Warning);
-    passes_the_check(Which::S3s, &[unfinished, CORS[0], CORS[1]]).await;
+    passes_the_check(ServerKind::S3s, &[unfinished, CORS[0], CORS[1]]).await;
 }
 
 #[tokio::test]
-#[ignore = "wants Azurite: make store-test"]
+#[ignore = "wants Azurite: make long-test ONLY=store"]
 async fn azurite_passes_the_check() {
-    passes_the_check(Which::Azurite, &CORS).await;
+    passes_the_check(ServerKind::Azurite, &CORS).await;
 }
 
 #[tokio::test]
-#[ignore = "wants moto: make store-test"]
+#[ignore = "wants moto: make long-test ONLY=store"]
 async fn moto_passes_the_check() {
-    passes_the_check(Which::Moto, &CORS).await;
+    passes_the_check(ServerKind::Moto, &CORS).await;
 }
 
 /// A multipart upload interrupted by a node crash is found by its id and aborted.
 #[tokio::test]
-#[ignore = "wants moto: make store-test"]
+#[ignore = "wants moto: make long-test ONLY=store"]
 async fn an_abandoned_multipart_upload_is_removed() {
-    let server = Server::start(Which::Moto).await;
+    let server = Server::start(ServerKind::Moto).await;
     let origin = server.origin();
     let catalog = fixture::library().await;
     origin.begin_and_forget("hls/a/b/clip.mp4").await.unwrap();

@@ -13,7 +13,7 @@ use bytes::Bytes;
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use media::hls::names::Kind;
 use media::hls::{manifest, names};
-use node_core::origin::{self, Headers, Origin, Written};
+use node_core::origin::{self, Headers, Origin, PutReceipt};
 use protocol::id::{BlobHash, GenerationId, VideoId};
 use protocol::job::Unit;
 use protocol::media::manifest::{Manifest, Object};
@@ -110,7 +110,7 @@ pub(super) async fn upload(
     let key = format!("{base}/{name}");
     let (hash, size_bytes) = (BlobHash::of(&bytes), bytes.len() as u64);
     let written = origin.put_with(&key, bytes, headers(&name)).await?;
-    arrived(origin, key, size_bytes, hash, &written).await?;
+    verify_put(origin, key, size_bytes, hash, &written).await?;
     Ok(manifest)
 }
 
@@ -187,7 +187,7 @@ async fn put(
         origin.put_with(&key, bytes.clone(), headers).await?
     };
     keep.object(&key, &bytes);
-    arrived(origin, key, object.size_bytes, object.blake3, &written).await
+    verify_put(origin, key, object.size_bytes, object.blake3, &written).await
 }
 
 /// Writes a file that is too large to hold in memory.
@@ -213,19 +213,19 @@ async fn put_large(
         Some(written) => written,
         None => origin.put_file(&key, &path, headers(&object.name)).await?,
     };
-    arrived(origin, key, object.size_bytes, object.blake3, &written).await
+    verify_put(origin, key, object.size_bytes, object.blake3, &written).await
 }
 
 /// Verifies a put by comparing the stored object's size and entity tag.
 ///
 /// If the tag differs, another node wrote the same object concurrently. That is accepted if the
 /// content is the same.
-async fn arrived(
+async fn verify_put(
     origin: &Origin,
     key: String,
     size_bytes: u64,
     hash: BlobHash,
-    written: &Written,
+    written: &PutReceipt,
 ) -> Result<(), Error> {
     let found = origin.head(&key).await?;
     let size = found.as_ref().map(|found| found.size_bytes);

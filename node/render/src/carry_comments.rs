@@ -3,7 +3,7 @@
 //! Computes frame signatures for both versions, and searches the new version for each comment's
 //! frames.
 //!
-//! This runs on the leader, and `CarryNotes` is idempotent. If the leader fails partway, it leaves
+//! This runs on the leader, and `CarryComments` is idempotent. If the leader fails partway, it leaves
 //! no state behind and the next leader starts over.
 
 use std::collections::BTreeMap;
@@ -14,13 +14,13 @@ use anyhow::{Context as _, bail};
 use catalog::access::caller::Caller;
 use catalog::render::generation::Generation;
 use catalog::review::ReviewCommand;
-use catalog::review::carry_comments::{CarriedNote, Carry, CarryNotes};
+use catalog::review::carry_comments::{CarriedComment, Carry, CarryComments};
 use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
 use media::hls::{manifest, names};
 use node_base::runtime::blocking;
 use node_core::origin::Origin;
-use pixels::shot_match::{self, Film};
+use pixels::shot_match::{self, VideoVersion};
 use pixels::signature::{Bars, Signatures};
 use protocol::cluster::format_level::Only;
 use protocol::cluster::node_status::PauseReason;
@@ -34,7 +34,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use super::process::{self, Clocks, End, Launcher};
+use super::process::{self, End, Launcher, TimeLimits};
 
 /// Maximum and minimum interval between polls of the catalogue.
 const TICK: Duration = Duration::from_secs(30);
@@ -149,22 +149,22 @@ impl Service {
         } = pair;
         let mut places = Vec::new();
         if !notes.is_empty() {
-            let (old_film, new_film) = (self.read(&old).await?, self.read(&new).await?);
+            let (old_signatures, new_signatures) = (self.read(&old).await?, self.read(&new).await?);
             let ranges: Vec<_> = notes.iter().map(|(_, at)| at.start..at.end).collect();
             let rate = |rate: FrameRate| (rate.num(), rate.den());
             let (old_rate, new_rate) = (rate(old.rate), rate(new.rate));
             let find = move || {
-                let film = |signatures, rate| Film { signatures, rate };
+                let frame_signatures = |signatures, rate| VideoVersion { signatures, rate };
                 shot_match::places(
-                    film(&old_film, old_rate),
-                    film(&new_film, new_rate),
+                    frame_signatures(&old_signatures, old_rate),
+                    frame_signatures(&new_signatures, new_rate),
                     &ranges,
                 )
             };
             places = blocking(find).await;
         }
         let notes = notes.into_iter().zip(places);
-        let notes = notes.map(|((from, _), place)| CarriedNote {
+        let notes = notes.map(|((from, _), place)| CarriedComment {
             from,
             marker: MarkerId::from_uuid(uuid::Uuid::now_v7()),
             is_sure: place.as_ref().is_some_and(|place| place.is_sure),
@@ -174,13 +174,13 @@ impl Service {
                 (start < end).then_some(FrameRange { start, end })
             }),
         });
-        let notes: Vec<CarriedNote> = notes.collect();
+        let notes: Vec<CarriedComment> = notes.collect();
         let (count, gone) = (
             notes.len(),
             notes.iter().filter(|note| note.frames.is_none()).count(),
         );
         let (from, to) = (carry.from, carry.to);
-        let command = ReviewCommand::CarryNotes(Only(CarryNotes { from, to, notes }));
+        let command = ReviewCommand::CarryComments(Only(CarryComments { from, to, notes }));
         self.catalog
             .propose(Caller::Node, Command::Review(command))
             .await?;
@@ -196,7 +196,7 @@ impl Service {
             let key = names::key(video, id, name);
             self.origin.get(&key, max_bytes).await
         };
-        let mut film = Signatures::default();
+        let mut frame_signatures = Signatures::default();
         let mut part = Part::default();
         for number in 0..generation.pieces.len() {
             let unit = Unit::Piece(u32::try_from(number)?);
@@ -207,7 +207,7 @@ impl Service {
                 let frames = u64::from(segment.frames);
                 let is_other = part.frames > 0 && part.init != track.init.name;
                 if is_other || part.is_full(frames) {
-                    film.append(self.signatures(std::mem::take(&mut part)).await?);
+                    frame_signatures.append(self.signatures(std::mem::take(&mut part)).await?);
                 }
                 if part.frames == 0 {
                     let init = object(&track.init.name, manifest::OBJECT_MAX_BYTES).await?;
@@ -220,9 +220,9 @@ impl Service {
             }
         }
         if part.frames > 0 {
-            film.append(self.signatures(part).await?);
+            frame_signatures.append(self.signatures(part).await?);
         }
-        Ok(film)
+        Ok(frame_signatures)
     }
 
     /// Runs a worker to compute the frame signatures of one part of a video.
@@ -243,7 +243,7 @@ impl Service {
             task: Task::Signatures,
         };
         let stop = CancellationToken::new();
-        let clocks = Clocks::of(&request.task);
+        let clocks = TimeLimits::of(&request.task);
         let end = self.launcher.run(&request, clocks, |_| {}, &stop).await;
         drop(blocking(move || std::fs::remove_file(file)).await);
         match end {
@@ -306,7 +306,7 @@ fn pairs(catalog: &Catalog) -> Vec<Pair> {
         })
     };
     let pair = |carry: &Carry| {
-        let notes = catalog.notes_to_carry(carry);
+        let notes = catalog.comments_to_carry(carry);
         Some(Pair {
             notes: notes.map(|note| (note.id, note.frames)).collect(),
             old: version(carry.from)?,

@@ -18,10 +18,10 @@ const FAILURES_MAX: u8 = 2;
 
 /// The hardware encoders of one node and their current load.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Devices(Vec<Place>);
+pub struct Devices(Vec<DeviceState>);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct Place {
+struct DeviceState {
     device: Device,
     /// The known limit on concurrent sessions.
     limit: u16,
@@ -30,7 +30,7 @@ struct Place {
     failures: u8,
 }
 
-/// Sessions reserved on a device. Release them with [`Devices::give_back`].
+/// Sessions reserved on a device. Release them with [`Devices::release`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Grant {
     pub device: Device,
@@ -50,7 +50,7 @@ impl Devices {
     /// Keeps only the hardware devices in `found`.
     pub fn new(found: &[Device]) -> Self {
         let hardware = found.iter().filter(|device| !device.encoder.is_software());
-        let place = |device: &Device| Place {
+        let place = |device: &Device| DeviceState {
             device: device.clone(),
             limit: device.sessions.unwrap_or(u16::MAX),
             busy: 0,
@@ -62,7 +62,7 @@ impl Devices {
     /// Reserves `sessions` on the device with the most free sessions, preferring the better kind of
     /// encoder in a tie. `None` means that the attempt must encode in software.
     pub fn take(&mut self, sessions: u16) -> Option<Grant> {
-        let free = |place: &Place| place.limit.saturating_sub(place.busy);
+        let free = |place: &DeviceState| place.limit.saturating_sub(place.busy);
         let places = self.0.iter_mut().enumerate();
         let able = places.filter(|(_, place)| {
             sessions > 0 && place.failures < FAILURES_MAX && free(place) >= sessions
@@ -79,8 +79,8 @@ impl Devices {
     }
 
     /// Releases `grant`. If the attempt failed, the return value can be passed to
-    /// [`Devices::note_failure`].
-    pub fn give_back(&mut self, grant: &Grant) -> UnexplainedFailure {
+    /// [`Devices::record_failure`].
+    pub fn release(&mut self, grant: &Grant) -> UnexplainedFailure {
         let mut beside = 0;
         if let Some(place) = self.0.get_mut(grant.place) {
             beside = place.busy.saturating_sub(grant.sessions);
@@ -93,7 +93,7 @@ impl Devices {
     }
 
     /// Records that the attempt succeeded on the device of `grant`.
-    pub fn note_success(&mut self, grant: &Grant) {
+    pub fn record_success(&mut self, grant: &Grant) {
         if let Some(place) = self.0.get_mut(grant.place) {
             place.failures = 0;
         }
@@ -101,7 +101,7 @@ impl Devices {
 
     /// Records a failure of the device: the software retry succeeded, so the file was not the
     /// cause.
-    pub fn note_failure(&mut self, failed: UnexplainedFailure) {
+    pub fn record_failure(&mut self, failed: UnexplainedFailure) {
         let Some(place) = self.0.get_mut(failed.place) else {
             return;
         };
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn work_is_spread_over_all_cards() {
+    fn work_is_spread_over_all_gpus() {
         let found = [
             device(Encoder::Nv, "nvh264enc", Some(8)),
             device(Encoder::Nv, "nvh264device1enc", Some(8)),
@@ -160,7 +160,7 @@ mod tests {
         takes(&mut devices, 3, Some("nvh264device1enc"));
         // Each GPU has two free sessions, and a ladder needs three.
         takes(&mut devices, 3, None);
-        devices.give_back(&first);
+        devices.release(&first);
         takes(&mut devices, 3, Some("nvh264enc"));
     }
 
@@ -181,11 +181,11 @@ mod tests {
     fn a_failure_beside_others_lowers_the_limit() {
         let mut devices = Devices::new(&[device(Encoder::Nv, "nvh264enc", Some(9))]);
         let grants: Vec<Grant> = (0..3).filter_map(|_| devices.take(3)).collect();
-        let failed = devices.give_back(&grants[2]);
-        devices.note_failure(failed);
+        let failed = devices.release(&grants[2]);
+        devices.record_failure(failed);
         // Six sessions were running when the third ladder failed.
         takes(&mut devices, 3, None);
-        devices.give_back(&grants[0]);
+        devices.release(&grants[0]);
         takes(&mut devices, 3, Some("nvh264enc"));
     }
 
@@ -197,29 +197,29 @@ mod tests {
             let Some(grant) = devices.take(2) else {
                 return false;
             };
-            let failed = devices.give_back(&grant);
+            let failed = devices.release(&grant);
             if is_good {
-                devices.note_success(&grant);
+                devices.record_success(&grant);
             } else {
-                devices.note_failure(failed);
+                devices.record_failure(failed);
             }
             true
         })
     }
 
     #[test]
-    fn a_card_that_fails_alone_is_left_alone() {
+    fn a_gpu_that_fails_without_other_sessions_is_disabled() {
         let outcomes = attempts([false, true, false, false, false]);
         assert_eq!(outcomes, [true, true, true, true, false]);
     }
 
     /// Regression test: two corrupt videos disabled the GPU until the node was restarted.
     #[test]
-    fn a_card_is_not_given_up_for_films_that_software_cannot_render_either() {
+    fn a_gpu_is_not_disabled_for_videos_that_also_fail_in_software() {
         let mut devices = Devices::new(&[device(Encoder::Va, "vah264enc", None)]);
         for _ in 0..9 {
             let grant = takes(&mut devices, 2, Some("vah264enc")).expect("free");
-            let _failed = devices.give_back(&grant);
+            let _failed = devices.release(&grant);
         }
     }
 }

@@ -30,11 +30,11 @@ const LINE_MAX: usize = 400;
 /// Number of jobs whose logs are kept, which takes at most 20 MB.
 const JOBS_MAX: usize = 256;
 
-const QUESTION_MAX: usize = 64;
-const ANSWER_MAX: usize = 256 << 10;
+const REQUEST_MAX: usize = 64;
+const RESPONSE_MAX: usize = 256 << 10;
 const FRAME_WITHIN: Duration = Duration::from_secs(2);
 /// Timeout for fetching a log from another node. Short, because a user is waiting.
-const ASK_WITHIN: Duration = Duration::from_secs(4);
+const FETCH_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The job logs on this node. Cheap to clone.
 #[derive(Debug, Clone, Default)]
@@ -51,11 +51,11 @@ struct Kept {
 
 impl Logs {
     /// Appends each line of `text` to the log of `job`.
-    pub fn say(&self, job: JobId, text: &str) {
-        self.say_at(job, text, now());
+    pub fn log_line(&self, job: JobId, text: &str) {
+        self.log_line_at(job, text, now());
     }
 
-    fn say_at(&self, job: JobId, text: &str, at: Timestamp) {
+    fn log_line_at(&self, job: JobId, text: &str, at: Timestamp) {
         let mut kept = self.kept.lock().expect("no holder panics");
         let kept = &mut *kept;
         if !kept.jobs.contains_key(&job) {
@@ -138,9 +138,9 @@ impl Reader {
             let (mut send, mut receive) = connection.open_bi().await?;
             stream::write_frame(&mut send, &job, FRAME_WITHIN).await?;
             drop(send.finish());
-            Ok(stream::read_frame(&mut receive, ANSWER_MAX, FRAME_WITHIN).await?)
+            Ok(stream::read_frame(&mut receive, RESPONSE_MAX, FRAME_WITHIN).await?)
         };
-        let answer = tokio::time::timeout(ASK_WITHIN, asked).await;
+        let answer = tokio::time::timeout(FETCH_TIMEOUT, asked).await;
         answer.unwrap_or(Err(Error::Silent))
     }
 }
@@ -165,7 +165,7 @@ impl Server {
         while let Ok((mut send, mut receive)) = connection.accept_bi().await {
             let exchange = async {
                 let job: JobId =
-                    stream::read_frame(&mut receive, QUESTION_MAX, FRAME_WITHIN).await?;
+                    stream::read_frame(&mut receive, REQUEST_MAX, FRAME_WITHIN).await?;
                 let lines = self.logs.lines(job);
                 stream::write_frame(&mut send, &lines, FRAME_WITHIN).await?;
                 drop(send.finish());
@@ -198,13 +198,13 @@ mod tests {
     fn only_the_newest_lines_of_the_newest_jobs_are_kept() {
         let logs = Logs::default();
         for number in 0..LINES_MAX + 3 {
-            logs.say(job(0), &format!("line {number}\n\n"));
+            logs.log_line(job(0), &format!("line {number}\n\n"));
         }
         let lines = logs.lines(job(0));
         assert_eq!(lines.len(), LINES_MAX);
         assert_eq!(lines[0].text, "line 3");
         for number in 1..=JOBS_MAX as u64 {
-            logs.say(job(number), "x");
+            logs.log_line(job(number), "x");
         }
         assert_eq!(logs.lines(job(0)), []);
         assert_eq!(logs.lines(job(1)).len(), 1);
@@ -213,7 +213,7 @@ mod tests {
     #[test]
     fn a_line_is_cut_and_cannot_move_a_cursor() {
         let logs = Logs::default();
-        logs.say(job(0), &format!("\u{1b}[2J{}", "ä".repeat(LINE_MAX)));
+        logs.log_line(job(0), &format!("\u{1b}[2J{}", "ä".repeat(LINE_MAX)));
         let line = &logs.lines(job(0))[0].text;
         assert!(line.starts_with("[2Jä"));
         assert!(line.len() <= LINE_MAX);

@@ -12,4 +12,4 @@ pub mod runner;
 pub mod sandbox;
 pub mod task;
 
-pub use runner::{Abilities, Error, Handle, Options, Service, encoders};
+pub use runner::{Capabilities, Error, Handle, Options, Service, encoders};

@@ -59,11 +59,11 @@ pub struct AttemptTask {
 }
 
 impl AttemptTask {
-    /// Builds the attempt for `job` on a node with the resources `means`.
+    /// Builds the attempt for `job` on a node with the resources `resources`.
     ///
     /// # Errors
     /// A catalogue record is missing, the media is not supported, or the node has no encoder.
-    pub fn new(catalog: &Catalog, job: &Job, means: &Resources) -> Result<Self, Failure> {
+    pub fn new(catalog: &Catalog, job: &Job, resources: &Resources) -> Result<Self, Failure> {
         let video = catalog
             .video(job.video)
             .ok_or_else(|| missing("its video"))?;
@@ -76,9 +76,9 @@ impl AttemptTask {
                     .generation(generation)
                     .ok_or_else(|| missing("its generation"))?;
                 let task = match unit {
-                    Unit::Clip => clip(catalog, video, generation, means)?,
-                    Unit::Proxy => proxy(catalog, video, generation, means)?,
-                    unit => task(video, record, unit, means)?,
+                    Unit::Clip => clip(catalog, video, generation, resources)?,
+                    Unit::Proxy => proxy(catalog, video, generation, resources)?,
+                    unit => task(video, record, unit, resources)?,
                 };
                 (Some((generation, unit)), task)
             }
@@ -101,7 +101,7 @@ impl AttemptTask {
     pub fn reads_a_part(&self) -> bool {
         matches!(&self.task, Task::Ladder(task)
             if task.by_index
-                && task.probe.locates_parts()
+                && task.probe.has_sample_index()
                 && task.frames.len() < task.probe.video.frames)
     }
 
@@ -136,11 +136,11 @@ fn task(
     video: &Video,
     generation: &Generation,
     unit: Unit,
-    means: &Resources,
+    resources: &Resources,
 ) -> Result<Task, Failure> {
     let probe = video.probe.as_deref().ok_or_else(|| missing("its probe"))?;
     match unit {
-        Unit::Piece(number) => ladder(probe, generation, number, means).map(Task::Ladder),
+        Unit::Piece(number) => ladder(probe, generation, number, resources).map(Task::Ladder),
         Unit::Audio(number) => audio(probe, generation, number).map(Task::Audio),
         Unit::Clip => Err(missing("its subclip")),
         Unit::Proxy => Err(missing("its edit proxy")),
@@ -158,7 +158,7 @@ fn clip(
     catalog: &Catalog,
     video: &Video,
     generation: GenerationId,
-    means: &Resources,
+    resources: &Resources,
 ) -> Result<Task, Failure> {
     let probe = video.probe.as_deref().ok_or_else(|| missing("its probe"))?;
     let clip = catalog
@@ -167,7 +167,7 @@ fn clip(
     worker::subclip::pipeline::offered(clip.mode, probe)?;
     let encoder = match clip.mode {
         Mode::Instant => None,
-        Mode::Smart | Mode::Encode => Some(means.encoder.ok_or_else(no_encoder)?),
+        Mode::Smart | Mode::Encode => Some(resources.encoder.ok_or_else(no_encoder)?),
     };
     Ok(Task::Clip(ClipTask {
         probe: probe.clone(),
@@ -176,7 +176,7 @@ fn clip(
         frames: clip.frames,
         mode: clip.mode,
         encoder,
-        threads: means.whole,
+        threads: resources.whole,
     }))
 }
 
@@ -184,7 +184,7 @@ fn proxy(
     catalog: &Catalog,
     video: &Video,
     generation: GenerationId,
-    means: &Resources,
+    resources: &Resources,
 ) -> Result<Task, Failure> {
     let probe = video.probe.as_deref().ok_or_else(|| missing("its probe"))?;
     let proxy = catalog
@@ -202,7 +202,7 @@ fn proxy(
         None => None,
     };
     preset.lut = lut.map(Lut::hash);
-    let mut task = worker::proxy::pipeline::task(probe, &preset, lut, means.whole)?;
+    let mut task = worker::proxy::pipeline::task(probe, &preset, lut, resources.whole)?;
     if *preset.synced_sound {
         task.recording = recording(catalog, video).map(|(_, recording)| Box::new(recording));
     }
@@ -211,7 +211,7 @@ fn proxy(
 
 /// The audio recording that is synced to a video, if any node can read it.
 fn recording(catalog: &Catalog, video: &Video) -> Option<(BlobHash, Recording)> {
-    let pair = catalog.used_sound(video.id)?;
+    let pair = catalog.active_recording(video.id)?;
     let sound = catalog.video(pair.recording)?;
     if catalog.holders(sound).is_empty() {
         return None;
@@ -229,14 +229,14 @@ pub(super) fn ladder(
     probe: &Probe,
     generation: &Generation,
     number: u32,
-    means: &Resources,
+    resources: &Resources,
 ) -> Result<LadderTask, Failure> {
     let frames = usize::try_from(number)
         .ok()
         .and_then(|number| generation.pieces.get(number))
         .ok_or_else(|| missing("its piece"))?;
-    let device = means.device.as_ref();
-    let encoder = device.map(|device| device.encoder).or(means.encoder);
+    let device = resources.device.as_ref();
+    let encoder = device.map(|device| device.encoder).or(resources.encoder);
     let encoder = encoder.ok_or_else(no_encoder)?;
     let whole = frames.start == 0 && frames.end == probe.video.frames;
     let kept = generation.keeps_top();
@@ -260,7 +260,7 @@ pub(super) fn ladder(
         keys,
         gop_frames: generation.gop_frames,
         segment_frames: generation.segment_frames,
-        threads: means.threads,
+        threads: resources.threads,
         cells: Some(worker::thumbnails::sprites::pipeline::plan(probe)),
         encoder,
         device: device.cloned(),

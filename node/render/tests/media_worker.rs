@@ -27,7 +27,7 @@ use media::verify;
 use node_base::config::YieldPolicy;
 use node_core::blob;
 use node_render::process::{
-    Clocks, End, Launcher, Options, PREPARE_FLAG, Parts, SPARE_FLAG, SUBCOMMAND,
+    End, Launcher, Options, PREPARE_FLAG, Parts, SPARE_FLAG, SUBCOMMAND, TimeLimits,
 };
 use node_render::sandbox::{self, Enforcement, Limits};
 use protocol::cluster::node_status::PauseReason;
@@ -39,7 +39,7 @@ use protocol::media::probe::{Probe, VideoTrack};
 use protocol::media::{FrameRate, Resolution};
 use protocol::time::{Span, Timestamp};
 use protocol::worker::{
-    Device, Encoder, Event, Here, Output, Request, Task, read_frame, write_frame,
+    AvailableChunks, Device, Encoder, Event, Output, Request, Task, read_frame, write_frame,
 };
 use rustix::process::Signal;
 use tokio::sync::watch;
@@ -98,17 +98,17 @@ fn main() -> ExitCode {
 
 // ---- The parent's side ----
 
-struct Place {
+struct Fixture {
     dir: tempfile::TempDir,
     launcher: Arc<Launcher>,
 }
 
-const SHORT: Clocks = Clocks {
+const SHORT: TimeLimits = TimeLimits {
     wall: Duration::from_secs(20),
     stall: Duration::from_secs(20),
 };
 
-fn place(limits: Limits) -> Place {
+fn place(limits: Limits) -> Fixture {
     let dir = tempfile::tempdir().expect("a folder");
     for folder in ["output", "node"] {
         std::fs::create_dir(dir.path().join(folder)).expect("a folder");
@@ -116,7 +116,7 @@ fn place(limits: Limits) -> Place {
     std::fs::write(dir.path().join("input"), b"media").expect("a file");
     std::fs::write(dir.path().join("node/secret"), b"secret").expect("a file");
     let launcher = launcher(dir.path(), limits);
-    Place { dir, launcher }
+    Fixture { dir, launcher }
 }
 
 fn launcher(dir: &Path, limits: Limits) -> Arc<Launcher> {
@@ -142,14 +142,14 @@ fn request(dir: &Path, what: &str) -> Request {
     }
 }
 
-impl Place {
-    async fn run(&self, what: &str, clocks: Clocks) -> End {
+impl Fixture {
+    async fn run(&self, what: &str, clocks: TimeLimits) -> End {
         let stop = CancellationToken::new();
         let request = request(self.dir.path(), what);
         self.launcher.run(&request, clocks, |_| {}, &stop).await
     }
 
-    async fn failure(&self, what: &str, clocks: Clocks) -> Failure {
+    async fn failure(&self, what: &str, clocks: TimeLimits) -> Failure {
         match self.run(what, clocks).await {
             End::Failed(failure) => failure,
             other => panic!("{what}: {other:?}"),
@@ -181,10 +181,10 @@ async fn a_worker_reports() {
 
 /// A partial original whose chunk 9 is not available on any node.
 #[derive(Debug)]
-struct Brought;
+struct FakeParts;
 
-impl Parts for Brought {
-    fn here(&self) -> Here {
+impl Parts for FakeParts {
+    fn here(&self) -> AvailableChunks {
         std::iter::once(3..5).collect()
     }
 
@@ -204,7 +204,7 @@ async fn parts_are_brought() {
         let run =
             place
                 .launcher
-                .run_with_parts(&request, Some(&Brought), SHORT, |_| {}, |_| {}, &stop);
+                .run_with_parts(&request, Some(&FakeParts), SHORT, |_| {}, |_| {}, &stop);
         assert_eq!(run.await, end, "{what}");
     }
 }
@@ -326,7 +326,7 @@ async fn garbage() {
 
 async fn clocks() {
     let place = place(Limits::default());
-    let stall = Clocks {
+    let stall = TimeLimits {
         stall: Duration::from_millis(300),
         ..SHORT
     };
@@ -334,7 +334,7 @@ async fn clocks() {
     assert_eq!(failure.code, "worker_stalled");
     assert_gone(&place.output("pid")).await;
 
-    let wall = Clocks {
+    let wall = TimeLimits {
         wall: Duration::from_millis(300),
         ..SHORT
     };
@@ -345,7 +345,7 @@ async fn clocks() {
 
 async fn descendants_die_too() {
     let place = place(Limits::default());
-    let wall = Clocks {
+    let wall = TimeLimits {
         wall: Duration::from_millis(500),
         ..SHORT
     };
@@ -809,7 +809,7 @@ fn worker(flag: Option<&str>) -> ExitCode {
     }
     if what != "tries everything, free"
         && let Err(error) = match &told {
-            Some(policy) => sandbox::enter_by(policy),
+            Some(policy) => sandbox::enter_with_policy(policy),
             None => sandbox::enter(),
         }
     {
@@ -844,8 +844,8 @@ fn worker(flag: Option<&str>) -> ExitCode {
         }
         "wants 1 2" | "wants 1 9" => {
             let mut stdin = std::io::stdin();
-            let here: Option<Here> = read_frame(&mut stdin).expect("whole");
-            assert_eq!(here, Some(Brought.here()));
+            let here: Option<AvailableChunks> = read_frame(&mut stdin).expect("whole");
+            assert_eq!(here, Some(FakeParts.here()));
             let chunks = what
                 .split(' ')
                 .skip(1)

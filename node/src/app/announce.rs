@@ -7,8 +7,8 @@ use catalog::access::caller::Caller;
 use catalog::cluster::node::{Node, Role};
 use coordinator::raft::{Error, Handle};
 use node_base::config;
-use node_render::Abilities;
-use protocol::cluster::format_level::{Levels, Since, Version};
+use node_render::Capabilities;
+use protocol::cluster::format_level::{FormatLevels, Since, Version};
 use protocol::time::Timestamp;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -23,7 +23,7 @@ pub(super) struct Service {
     pub(super) catalog: Handle,
     pub(super) node: config::Node,
     pub(super) cores: u16,
-    pub(super) abilities: watch::Receiver<Option<Abilities>>,
+    pub(super) abilities: watch::Receiver<Option<Capabilities>>,
     /// Why the catalogue rejects this node, if it does.
     pub(super) refused: watch::Sender<Option<String>>,
 }
@@ -52,10 +52,10 @@ impl Service {
         shutdown.run_until_cancelled(work).await;
     }
 
-    async fn announce(&self, abilities: Option<Abilities>) -> Result<(), Error> {
+    async fn announce(&self, abilities: Option<Capabilities>) -> Result<(), Error> {
         let known = self.catalog.node();
         let before = self.catalog.read(|catalog| catalog.node(known).cloned());
-        let abilities = abilities.unwrap_or_else(|| Abilities {
+        let abilities = abilities.unwrap_or_else(|| Capabilities {
             devices: Vec::new(),
             sandbox: "not known yet".to_owned(),
         });
@@ -66,7 +66,7 @@ impl Service {
             role: role(self.node.role),
             version: Version {
                 program: env!("CARGO_PKG_VERSION").to_owned(),
-                levels: Levels::OWN,
+                levels: FormatLevels::OWN,
             }
             .to_string(),
             slots: self.node.slots.count(self.cores),

@@ -32,7 +32,7 @@ pub(super) fn configure(api: &mut node_api::Api, config: &Config, identity: &Ide
         authority: identity.authority_hash(),
         admits: identity.authority_key_pem().is_ok(),
     });
-    api.sweeping = node_api::cluster::origin_sweep::Sweeping {
+    api.sweeping = node_api::cluster::origin_sweep::SweepSettings {
         sweeper: Sweeper::default(),
         grace: config.origin.sweep_grace.into(),
     };

@@ -17,12 +17,12 @@ pub(crate) const OWN: &str = "/proc/self/exe";
 /// started.
 const PAUSE: Duration = Duration::from_secs(5);
 /// Time limit for a binary to print its version.
-const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
+const VERSION_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Identifies a file and its content.
-type Mark = (u64, u64, i64, i64, u64);
+type FileStamp = (u64, u64, i64, i64, u64);
 
-fn mark(file: &Metadata) -> Mark {
+fn mark(file: &Metadata) -> FileStamp {
     let (dev, ino) = (file.dev(), file.ino());
     (dev, ino, file.mtime(), file.mtime_nsec(), file.size())
 }
@@ -77,7 +77,7 @@ pub(super) async fn watch(found: watch::Sender<Option<String>>, shutdown: Cancel
 async fn version(program: &Path) -> Option<String> {
     let mut command = Command::new(program);
     command.arg("--version").kill_on_drop(true);
-    let answer = tokio::time::timeout(ANSWERS_WITHIN, command.output());
+    let answer = tokio::time::timeout(VERSION_TIMEOUT, command.output());
     let answer = answer.await.ok()?.ok()?;
     let text = String::from_utf8(answer.stdout).ok()?;
     let version = text.trim().strip_prefix("reelmesh ")?;

@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use coordinator::raft::{Peer, Remember};
+use coordinator::raft::{Peer, SaveContacts};
 use node_base::config::{self, Config};
 use node_core::cluster::ANY;
 use protocol::id::NodeId;
@@ -37,7 +37,7 @@ pub(super) fn begin(data_dir: &Path, addresses: &[String]) -> io::Result<()> {
 }
 
 /// Returns a callback that saves the voters whenever they change.
-pub(super) fn remember(data_dir: &Path) -> Remember {
+pub(super) fn remember(data_dir: &Path) -> SaveContacts {
     let path: PathBuf = data_dir.join(FILE);
     Arc::new(move |voters| {
         if let Err(error) = write(&path, voters) {

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use serde::{Deserialize, Serialize};
 use tracing::warn;
@@ -33,7 +33,7 @@ const FREE_WITHIN: Duration = Duration::from_millis(500);
 /// Contents of [`FORMAT`].
 #[derive(Debug, Serialize, Deserialize)]
 struct Format {
-    level: Level,
+    level: FormatLevel,
     /// Version of the binary that wrote it.
     program: String,
 }
@@ -68,7 +68,9 @@ impl DataFolder {
             .and_then(|()| fs::canonicalize(path))
             .with_context(unusable)?;
         let format = read(&path).with_context(unusable)?;
-        if let Some(Format { program, .. }) = format.filter(|found| found.level > Level::NEWEST) {
+        if let Some(Format { program, .. }) =
+            format.filter(|found| found.level > FormatLevel::NEWEST)
+        {
             return Err(TooNew { path, program }.into());
         }
         let lock = lock_file(&path).with_context(unusable)?;
@@ -96,13 +98,13 @@ impl DataFolder {
 
     /// Durably records that the folder may contain data of format level `level` from now on.
     /// Blocks.
-    pub(super) fn support(&self, level: Level) -> io::Result<()> {
+    pub(super) fn support(&self, level: FormatLevel) -> io::Result<()> {
         let mut locks = self.locks.lock().expect("never poisoned");
-        let known = read(&self.path)?.map_or(Level::FIRST, |format| format.level);
+        let known = read(&self.path)?.map_or(FormatLevel::FIRST, |format| format.level);
         if known < level {
             write(&self.path, level)?;
         }
-        if level > Level::FIRST && !self.path.join(LOCK).is_dir() {
+        if level > FormatLevel::FIRST && !self.path.join(LOCK).is_dir() {
             locks.push(lock_out_first_level(&self.path)?);
         }
         Ok(())
@@ -157,7 +159,7 @@ fn read(path: &Path) -> io::Result<Option<Format>> {
     }
 }
 
-fn write(path: &Path, level: Level) -> io::Result<()> {
+fn write(path: &Path, level: FormatLevel) -> io::Result<()> {
     let format = Format {
         level,
         program: env!("CARGO_PKG_VERSION").to_owned(),
@@ -216,13 +218,13 @@ mod tests {
         let folder = DataFolder::open(dir.path()).unwrap();
         assert!(DataFolder::open(dir.path()).is_err());
         assert!(!opens_at_first_level(dir.path()));
-        folder.support(Level::new(2)).unwrap();
+        folder.support(FormatLevel::new(2)).unwrap();
         let refused = DataFolder::open(dir.path()).unwrap_err().to_string();
         assert!(refused.contains("in use"), "{refused}");
         drop(folder);
         assert!(!opens_at_first_level(dir.path()), "it cannot read level 2");
         let folder = DataFolder::open(dir.path()).unwrap();
-        folder.support(Level::new(2)).unwrap();
+        folder.support(FormatLevel::new(2)).unwrap();
         drop(folder);
         assert!(DataFolder::open(dir.path()).is_ok());
     }
@@ -255,7 +257,7 @@ mod tests {
     fn a_folder_of_the_first_level_stays_open_to_its_program() {
         let dir = tempfile::tempdir().unwrap();
         let folder = DataFolder::open(dir.path()).unwrap();
-        folder.support(Level::FIRST).unwrap();
+        folder.support(FormatLevel::FIRST).unwrap();
         drop(folder);
         assert!(opens_at_first_level(dir.path()));
         assert!(!dir.path().join(FORMAT).exists());
@@ -264,7 +266,7 @@ mod tests {
     #[test]
     fn a_folder_of_a_newer_program_is_refused_and_left_as_it_was() {
         let dir = tempfile::tempdir().unwrap();
-        write(dir.path(), Level::NEWEST.next()).unwrap();
+        write(dir.path(), FormatLevel::NEWEST.next()).unwrap();
         let error = DataFolder::open(dir.path()).unwrap_err();
         assert!(error.is::<TooNew>(), "{error}");
         let names: Vec<_> = fs::read_dir(dir.path()).unwrap().collect();

@@ -19,7 +19,7 @@ pub(super) struct Parts<'a> {
     pub(super) catalog: &'a Handle,
     pub(super) origin: &'a Origin,
     pub(super) originals: &'a blob::Fetcher,
-    pub(super) fleet: watch::Receiver<Table>,
+    pub(super) statuses: watch::Receiver<Table>,
 }
 
 /// Creates one service for each folder, with a receiver for its warnings.
@@ -74,7 +74,7 @@ fn options(
             seen: parts.data_dir.join("deliver").join(name.to_string()),
         },
         nodes: names(&|node| folder.is_on(node)),
-        fleet: Some(parts.fleet.clone()),
+        statuses: Some(parts.statuses.clone()),
         others: names(&has_own).into_iter().collect(),
         project: folder.project.clone(),
         preset: folder.preset.clone(),

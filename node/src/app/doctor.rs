@@ -12,7 +12,7 @@ use node_core::origin::check;
 use node_core::origin::check::{Outcome, Step};
 use node_ingest::in_place;
 use node_publish::folder_delivery;
-use node_render::process::{Clocks, End, Launcher};
+use node_render::process::{End, Launcher, TimeLimits};
 use protocol::worker::{Device, Encoder, Output, Request, Task};
 use tokio_util::sync::CancellationToken;
 
@@ -35,7 +35,7 @@ pub(crate) async fn examine(
         _ => Vec::new(),
     };
     created.extend(missing(&node.data_dir));
-    let mut timed = |name, began: Instant, (outcome, seen, mend): Seen| {
+    let mut timed = |name, began: Instant, (outcome, seen, mend): CheckResult| {
         tell(Step {
             name,
             outcome,
@@ -107,7 +107,7 @@ pub(crate) async fn examine(
 }
 
 /// Tests the identity provider for a web UI at the URL `page`.
-async fn directory(provider: &oidc::Provider, page: Option<String>) -> Seen {
+async fn directory(provider: &oidc::Provider, page: Option<String>) -> CheckResult {
     let Some(page) = page else {
         return warning(
             "the address of the web interface is not known, so the client cannot be tried at the company's directory",
@@ -131,7 +131,7 @@ async fn directory(provider: &oidc::Provider, page: Option<String>) -> Seen {
 }
 
 /// Signs in to the mail server.
-async fn mail(server: &str, mailer: Option<node_notify::Mailer>) -> Seen {
+async fn mail(server: &str, mailer: Option<node_notify::Mailer>) -> CheckResult {
     let Some(mailer) = mailer else {
         return failed(
             "no mail is sent, because the address of the web interface is not known, and mails have links to it",
@@ -154,17 +154,17 @@ fn missing(path: &Path) -> Vec<PathBuf> {
     missing.map(Path::to_owned).collect()
 }
 
-type Seen = (Outcome, String, Option<String>);
+type CheckResult = (Outcome, String, Option<String>);
 
-fn ok(text: impl Into<String>) -> Seen {
+fn ok(text: impl Into<String>) -> CheckResult {
     (Outcome::Ok, text.into(), None)
 }
 
-fn failed(text: impl Into<String>, mend: impl Into<String>) -> Seen {
+fn failed(text: impl Into<String>, mend: impl Into<String>) -> CheckResult {
     (Outcome::Failed, text.into(), Some(mend.into()))
 }
 
-fn warning(text: impl Into<String>, mend: impl Into<String>) -> Seen {
+fn warning(text: impl Into<String>, mend: impl Into<String>) -> CheckResult {
     (Outcome::Warning, text.into(), Some(mend.into()))
 }
 
@@ -174,7 +174,7 @@ fn port(
     key: &str,
     address: SocketAddr,
     runs: bool,
-) -> Seen {
+) -> CheckResult {
     match bound {
         Ok(()) if runs => warning(
             format!("the node is running, but not on {what} {address}"),
@@ -191,7 +191,7 @@ fn port(
     }
 }
 
-fn tcp(address: SocketAddr, runs: bool) -> Seen {
+fn tcp(address: SocketAddr, runs: bool) -> CheckResult {
     port(
         TcpListener::bind(address).map(drop),
         "TCP",
@@ -201,7 +201,7 @@ fn tcp(address: SocketAddr, runs: bool) -> Seen {
     )
 }
 
-fn udp(address: SocketAddr, runs: bool) -> Seen {
+fn udp(address: SocketAddr, runs: bool) -> CheckResult {
     port(
         UdpSocket::bind(address).map(drop),
         "UDP",
@@ -211,7 +211,7 @@ fn udp(address: SocketAddr, runs: bool) -> Seen {
     )
 }
 
-fn folder(data_dir: &Path) -> Seen {
+fn folder(data_dir: &Path) -> CheckResult {
     let tried = std::fs::create_dir_all(data_dir).and_then(|()| {
         let file = tempfile::NamedTempFile::new_in(data_dir)?;
         std::fs::write(file.path(), b"reelmesh doctor")
@@ -225,7 +225,7 @@ fn folder(data_dir: &Path) -> Seen {
     }
 }
 
-fn delivery(path: &Path) -> Seen {
+fn delivery(path: &Path) -> CheckResult {
     let name = path.display();
     match folder_delivery::folder::check(path) {
         Ok(()) => ok(format!("files can be delivered into {name}")),
@@ -236,7 +236,7 @@ fn delivery(path: &Path) -> Seen {
     }
 }
 
-fn place(path: &Path) -> Seen {
+fn place(path: &Path) -> CheckResult {
     let name = path.display();
     match std::fs::read_dir(path).and_then(|mut files| files.next().transpose()) {
         Ok(Some(_)) => ok(format!("the files in {name} can be read")),
@@ -256,7 +256,7 @@ async fn bucket(
     section: &config::Bucket,
     data_dir: &Path,
     environment: node_core::origin::Environment<'_>,
-) -> Seen {
+) -> CheckResult {
     let list = async {
         let bucket = super::in_place::open_bucket(section, data_dir, environment)?;
         in_place::videos(&bucket).await
@@ -270,7 +270,7 @@ async fn bucket(
             );
         }
     };
-    let mut all = in_place::Amount::default();
+    let mut all = in_place::FileTotals::default();
     for state in files.values() {
         all.add(state.size_bytes);
     }
@@ -295,7 +295,7 @@ async fn reads_raw(launcher: &Launcher, scratch: &Path, format: &str) -> bool {
         output: text(&output),
         task: Task::Probe,
     };
-    let clocks = Clocks::of(&request.task);
+    let clocks = TimeLimits::of(&request.task);
     let stop = CancellationToken::new();
     // Without an element, the worker looks for a container that it knows.
     match launcher.run(&request, clocks, |_| {}, &stop).await {
@@ -305,13 +305,13 @@ async fn reads_raw(launcher: &Launcher, scratch: &Path, format: &str) -> bool {
 }
 
 /// The nearest parent folder that exists.
-fn standing(path: &Path) -> &Path {
+fn existing_ancestor(path: &Path) -> &Path {
     let parents = path.ancestors().find(|path| path.is_dir());
     parents.unwrap_or_else(|| Path::new("."))
 }
 
-fn disk(data_dir: &Path, config: &Config) -> Seen {
-    let free = match rustix::fs::statvfs(standing(data_dir)) {
+fn disk(data_dir: &Path, config: &Config) -> CheckResult {
+    let free = match rustix::fs::statvfs(existing_ancestor(data_dir)) {
         Ok(stat) => stat.f_bavail.saturating_mul(stat.f_frsize),
         Err(error) => {
             return failed(
@@ -336,9 +336,9 @@ fn disk(data_dir: &Path, config: &Config) -> Seen {
     ok(format!("{free_mb} MiB are free"))
 }
 
-fn sync(data_dir: &Path) -> Seen {
+fn sync(data_dir: &Path) -> CheckResult {
     let timed = || -> std::io::Result<Duration> {
-        let mut file = tempfile::tempfile_in(standing(data_dir))?;
+        let mut file = tempfile::tempfile_in(existing_ancestor(data_dir))?;
         let began = Instant::now();
         for _ in 0..SYNCS {
             file.write_all(&[0; 4096])?;
@@ -364,7 +364,7 @@ fn sync(data_dir: &Path) -> Seen {
 
 /// Checks the node's keys: they must exist in a cluster, and be readable only by their owner. They
 /// are valid for a century.
-fn keys(node: &config::Node, config: &Config) -> Seen {
+fn keys(node: &config::Node, config: &Config) -> CheckResult {
     use std::os::unix::fs::PermissionsExt as _;
     let folder = node.data_dir.join("tls");
     let files = match std::fs::read_dir(&folder) {
@@ -391,7 +391,7 @@ fn keys(node: &config::Node, config: &Config) -> Seen {
 }
 
 /// Describes an encoder, for example `nvh264enc (8 at once)`.
-fn told(device: &Device) -> String {
+fn describe_encoder(device: &Device) -> String {
     match device.sessions {
         Some(sessions) => format!("{} ({sessions} at once)", device.element),
         None => device.element.clone(),
@@ -399,7 +399,7 @@ fn told(device: &Device) -> String {
 }
 
 /// Starts a worker in the sandbox used for renders, to test the encoders.
-async fn worker(config: &Config, node: &config::Node) -> Seen {
+async fn worker(config: &Config, node: &config::Node) -> CheckResult {
     let missing = "install GStreamer with its base, good, bad, ugly and libav plug-ins: scripts/setup.sh run names the packages";
     let broken = |error: &dyn std::fmt::Display| failed(format!("no worker: {error}"), missing);
     let scratch = match tempfile::tempdir() {
@@ -431,14 +431,14 @@ async fn worker(config: &Config, node: &config::Node) -> Seen {
             config.render.hardware == config::Hardware::Auto,
         )),
     };
-    let clocks = Clocks::of(&request.task);
+    let clocks = TimeLimits::of(&request.task);
     let stop = CancellationToken::new();
     match launcher.run(&request, clocks, |_| {}, &stop).await {
         End::Done(Output::Hardware { devices }) if devices.is_empty() => {
             failed("no encoder works on this machine", missing)
         }
         End::Done(Output::Hardware { devices }) => {
-            let names: Vec<String> = devices.iter().map(told).collect();
+            let names: Vec<String> = devices.iter().map(describe_encoder).collect();
             let mut seen = format!(
                 "{} passed the test; worker sandbox: {level}",
                 names.join(", ")

@@ -160,7 +160,7 @@ pub(super) fn raft_options(
 }
 
 /// Records that the node has a log now.
-pub(super) fn note_log(data_dir: &Path) -> anyhow::Result<()> {
+pub(super) fn mark_log_created(data_dir: &Path) -> anyhow::Result<()> {
     let mark = data_dir.join("tls").join(LOG_BEGUN);
     if mark.exists() {
         return Ok(());

@@ -10,7 +10,7 @@ use node_core::blob::Fetcher;
 use node_core::blob::in_place::InPlace;
 use node_core::node_status::Table;
 use node_core::origin::{self, Origin};
-use node_ingest::in_place::{Bucket, Folder, Options, Service, Source, forget_others};
+use node_ingest::in_place::{Bucket, Folder, Options, Service, Source, unregister_other_folders};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
@@ -22,12 +22,12 @@ const RETRY: Duration = Duration::from_secs(10);
 pub(super) struct Parts<'a> {
     pub(super) catalog: &'a Handle,
     pub(super) originals: &'a Fetcher,
-    pub(super) fleet: &'a watch::Receiver<Table>,
+    pub(super) statuses: &'a watch::Receiver<Table>,
     pub(super) environment: origin::Environment<'a>,
 }
 
 /// A service and a receiver for its warnings.
-type Told = (Service, watch::Receiver<Vec<String>>);
+type ServiceWithWarnings = (Service, watch::Receiver<Vec<String>>);
 
 /// Creates one service for each folder or bucket, with a receiver for its warnings.
 ///
@@ -38,7 +38,7 @@ pub(super) fn open(
     config: &Config,
     node: &config::Node,
     parts: &Parts<'_>,
-) -> Result<Vec<Told>, origin::Error> {
+) -> Result<Vec<ServiceWithWarnings>, origin::Error> {
     let blobs = parts.originals.store();
     let mut in_place = InPlace {
         folders: BTreeMap::new(),
@@ -66,8 +66,8 @@ pub(super) fn open(
             project: each.project.clone(),
             is_expected: node.role != Role::Worker || each.node.is_some(),
         };
-        let (catalog, fleet) = (parts.catalog.clone(), parts.fleet.clone());
-        services.push(Service::new(options, catalog, blobs.clone(), fleet));
+        let (catalog, statuses) = (parts.catalog.clone(), parts.statuses.clone());
+        services.push(Service::new(options, catalog, blobs.clone(), statuses));
     }
     blobs.read_in_place(in_place);
     Ok(services)
@@ -92,7 +92,7 @@ pub(super) fn names(config: &Config, node: &config::Node) -> BTreeSet<String> {
 /// Tells the cluster once which folders this machine no longer has.
 pub(super) async fn forget(catalog: Handle, names: BTreeSet<String>, stop: CancellationToken) {
     let work = async {
-        while let Err(error) = forget_others(&catalog, &names).await {
+        while let Err(error) = unregister_other_folders(&catalog, &names).await {
             debug!(%error, "cannot tell the cluster yet which folders this machine has");
             tokio::time::sleep(RETRY).await;
         }

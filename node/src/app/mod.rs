@@ -30,7 +30,7 @@ use data_folder::DataFolder;
 pub(crate) use data_folder::TooNew;
 pub(crate) use doctor::examine;
 pub(crate) use identity::{JoinToken, found, join_only};
-use identity::{identify, note_log, raft_options};
+use identity::{identify, mark_log_created, raft_options};
 use net::Net;
 use node_base::config::{self, Config};
 use node_base::local_socket::Socket;
@@ -122,7 +122,7 @@ impl App {
             let options = raft_options(&node, &folder, &identity, &net.threads)?;
             let opened = raft::open(options, client).await;
             let opened = opened.context("cannot open the catalogue")?;
-            note_log(&data_dir)?;
+            mark_log_created(&data_dir)?;
             opened
         } else {
             let options = raft::RemoteOptions {
@@ -182,11 +182,11 @@ impl App {
         let others = upload::Peers {
             cluster: identity.cluster(),
             pool: net.pool(protocol::cluster::alpn::SPOOL)?,
-            fleet: vitals.watch(),
+            statuses: vitals.watch(),
             originals: originals.clone(),
             http_port: address.port(),
         };
-        let uploads = upload::Handle::open_among(
+        let uploads = upload::Handle::open_with_peers(
             Some(others),
             ingest_options(&config),
             upload::spool::Spool::open(data_dir.join("spool")).context("cannot open the spool")?,
@@ -232,7 +232,7 @@ impl App {
             early_videos,
         )
         .context("cannot prepare rendering")?;
-        uploads.watch_fleet(vitals.watch());
+        uploads.watch_statuses(vitals.watch());
         let mut router = net.router(&peers, &uploads, &vitals, &blobs, media.logs());
 
         let watches = watches::open(&config, &node, &data_dir, &uploads)?;
@@ -267,7 +267,7 @@ impl App {
             catalog: &catalog,
             origin: &origin,
             originals: &originals,
-            fleet: vitals.watch(),
+            statuses: vitals.watch(),
         };
         let deliveries = deliveries::open(&config, &node, &parts);
         api.delivery_folders = deliveries::paths(&config, &node);
@@ -276,7 +276,7 @@ impl App {
         let parts = in_place::Parts {
             catalog: &catalog,
             originals: &originals,
-            fleet: &vitals.watch(),
+            statuses: &vitals.watch(),
             environment: &environment,
         };
         let places = in_place::open(&config, &node, &parts).context("cannot open a bucket")?;
@@ -326,7 +326,7 @@ impl App {
         };
         let driver = raft::scheduling::Service::new(raft::scheduling::Options {
             catalog: catalog.clone(),
-            fleet: vitals.watch(),
+            statuses: vitals.watch(),
             clock: Arc::new(now),
         });
         let loopback = address.ip().is_loopback();
@@ -373,9 +373,9 @@ impl App {
         parts.add("vitals", |stop| vitals_service.run(stop));
         parts.add("program", |stop| binary_upgrade::watch(replaced, stop));
         if config.cluster.restart_after_upgrade {
-            let fleet = vitals.watch();
+            let statuses = vitals.watch();
             parts.add("restarts", |stop| {
-                cluster::restart::run(catalog.clone(), fleet, stop)
+                cluster::restart::run(catalog.clone(), statuses, stop)
             });
         }
         parts.add("announce", |stop| announce.run(stop));
@@ -404,13 +404,13 @@ impl App {
         parts.add("originals", |stop| {
             blob::sweep::run(catalog.clone(), blobs, strangers, stop)
         });
-        let fleet = vitals.watch();
+        let statuses = vitals.watch();
         parts.add("copies", |stop| {
-            blob::replicate::run(catalog.clone(), originals, fleet, now, stop)
+            blob::replicate::run(catalog.clone(), originals, statuses, now, stop)
         });
-        let fleet = vitals.watch();
+        let statuses = vitals.watch();
         parts.add("trash", |stop| {
-            node_core::empty_trash::run(catalog.clone(), fleet, stop)
+            node_core::empty_trash::run(catalog.clone(), statuses, stop)
         });
         parts.add("uploads", |stop| upload::Service::new(uploads).run(stop));
         for (watch, _) in watches {

@@ -10,7 +10,7 @@ use node_render::preview::uploading::{Find, State, Upload};
 use protocol::id::{UploadId, VideoId};
 
 #[derive(Debug)]
-struct UnderWay {
+struct UploadInProgress {
     uploads: upload::Handle,
     upload: Arc<ActiveUpload>,
 }
@@ -24,11 +24,11 @@ pub(super) fn find(uploads: &upload::Handle) -> Find {
             .ok()
             .filter(|upload| !upload.is_private())?;
         let uploads = uploads.clone();
-        Some(Arc::new(UnderWay { uploads, upload }))
+        Some(Arc::new(UploadInProgress { uploads, upload }))
     })
 }
 
-impl Upload for UnderWay {
+impl Upload for UploadInProgress {
     fn id(&self) -> UploadId {
         self.upload.upload()
     }
@@ -64,7 +64,7 @@ impl Upload for UnderWay {
             Stage::Receiving | Stage::Adopting(_) if self.uploads.find(self.id()).is_ok() => {
                 State::Open
             }
-            Stage::Receiving | Stage::Adopting(_) => State::GivenUp,
+            Stage::Receiving | Stage::Adopting(_) => State::Aborted,
         }
     }
 }

@@ -19,7 +19,7 @@ use protocol::time::Timestamp;
 use transport::{DialError, Pool, bind_client};
 
 use super::data_folder::DataFolder;
-use super::restore::{self, Holds, Restored, restore};
+use super::restore::{self, ItemCounts, Restored, restore};
 
 /// Largest number of missing items to list by name.
 const NAMED_MAX: usize = 20;
@@ -28,7 +28,7 @@ const NAMED_MAX: usize = 20;
 #[derive(Debug)]
 pub(crate) struct Remaining {
     backup: Backup,
-    pub holds: Holds,
+    pub holds: ItemCounts,
     /// Time of the newest change that had reached this node.
     pub as_of: Timestamp,
     /// Videos whose original is not in this data folder.
@@ -63,7 +63,7 @@ impl Remaining {
     /// # Errors
     /// Another node of the cluster responds, this node is the only voter, or its folder cannot be
     /// read.
-    pub(crate) async fn look(node: &config::Node) -> Result<Self, restore::Error> {
+    pub(crate) async fn inspect(node: &config::Node) -> Result<Self, restore::Error> {
         let folder = DataFolder::open(&node.data_dir)?;
         let data_dir = folder.path().to_owned();
         restore::finish(&data_dir)?;
@@ -103,7 +103,7 @@ impl Remaining {
         let uploads = catalog.uploads();
         let uploads = uploads.filter_map(|upload| catalog.video(upload.video));
         Ok(Self {
-            holds: Holds::of(catalog),
+            holds: ItemCounts::of(catalog),
             as_of: catalog.at(),
             without_original: Named::of(away.map(|video| video.filename.clone())),
             uploads: Named::of(uploads.map(|video| video.filename.clone())),
@@ -115,7 +115,7 @@ impl Remaining {
     ///
     /// # Errors
     /// The disk fails.
-    pub(crate) async fn begin_anew(
+    pub(crate) async fn start_new_cluster(
         self,
         config: &Config,
         node: &config::Node,

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::Context;
 use catalog::access::caller::Caller;
-use catalog::cluster::membership::Wanted;
+use catalog::cluster::membership::NodeSpec;
 use coordinator::raft;
 use node_base::config::Config;
 use tracing::{info, warn};
@@ -38,7 +38,7 @@ pub(super) async fn apply_file(catalog: &raft::Handle, file: Option<&Path>) {
 }
 
 /// The machines of the file, in the form used by the catalogue.
-fn wanted(config: &Config) -> anyhow::Result<Vec<Wanted>> {
+fn wanted(config: &Config) -> anyhow::Result<Vec<NodeSpec>> {
     let machines = config.nodes.iter().map(|node| {
         let address = node.peer_address().with_context(|| {
             format!(
@@ -46,7 +46,7 @@ fn wanted(config: &Config) -> anyhow::Result<Vec<Wanted>> {
                 node.name
             )
         })?;
-        Ok(Wanted {
+        Ok(NodeSpec {
             name: node.name.clone(),
             site: node.site.clone(),
             role: announce::role(node.role),

@@ -30,20 +30,20 @@ use protocol::id::{BlobHash, ClusterId, GenerationId};
 use super::data_folder::DataFolder;
 
 /// Folder in which the new node is prepared.
-const BESIDE: &str = "restoring";
-/// Marker file inside [`BESIDE`], created once the new node is complete.
+const STAGING: &str = "restoring";
+/// Marker file inside [`STAGING`], created once the new node is complete.
 const WHOLE: &str = "whole";
 /// Folders with the identity and the state of a node.
 const PARTS: [&str; 3] = ["tls", "raft", "snap"];
 
 /// Parallel requests to the origin.
-const ASKED_AT_ONCE: usize = 16;
+const CONCURRENT_REQUESTS: usize = 16;
 
 /// Result of a restore.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Restored {
     pub cluster: ClusterId,
-    pub holds: Holds,
+    pub holds: ItemCounts,
     /// Number of distinct originals.
     pub originals: usize,
     /// Originals that are not in this data folder.
@@ -57,14 +57,14 @@ pub(crate) struct Restored {
 
 /// Counts of the user-added items in a catalogue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Holds {
+pub(crate) struct ItemCounts {
     pub videos: usize,
     pub clips: usize,
     /// Files from camera cards that are not videos.
     pub kept: usize,
 }
 
-impl Holds {
+impl ItemCounts {
     pub(crate) fn of(catalog: &Catalog) -> Self {
         let all = catalog.videos_after(None);
         let (kept, videos): (Vec<_>, Vec<_>) = all.partition(|video| video.is_kept);
@@ -102,7 +102,7 @@ pub(crate) async fn restore(
     if !replace {
         check_empty(&data_dir).await?;
     }
-    let beside = data_dir.join(BESIDE);
+    let beside = data_dir.join(STAGING);
     remove(&beside)?;
     folder
         .support(backup.catalog.level())
@@ -121,7 +121,7 @@ pub(crate) async fn restore(
     let (catalog, _service) = raft::open(options, NoPeers)
         .await
         .context("cannot open the restored catalogue")?;
-    let gone = make_again(&catalog, config, &data_dir).await;
+    let gone = requeue_missing_renders(&catalog, config, &data_dir).await;
     let restored = count(&catalog, &data_dir, identity.cluster()).map(|restored| Restored {
         origin: config.origin.url.clone(),
         gone,
@@ -137,7 +137,7 @@ pub(crate) async fn restore(
 /// Completes a restore that was interrupted after the new node was complete; otherwise does
 /// nothing.
 pub(super) fn finish(data_dir: &Path) -> anyhow::Result<()> {
-    let beside = data_dir.join(BESIDE);
+    let beside = data_dir.join(STAGING);
     if !beside.join(WHOLE).exists() {
         return Ok(());
     }
@@ -213,7 +213,7 @@ async fn check_empty(data_dir: &Path) -> Result<(), Error> {
 
 /// Schedules new renders for everything that is missing from the origin. Returns their number, or
 /// the error if the origin is unavailable.
-async fn make_again(
+async fn requeue_missing_renders(
     catalog: &raft::Handle,
     config: &Config,
     data_dir: &Path,
@@ -228,7 +228,7 @@ async fn make_again(
     let asked: Vec<_> = (published.iter())
         .map(|generation| is_gone(&origin, generation))
         .collect();
-    let asked = stream::iter(asked).buffer_unordered(ASKED_AT_ONCE);
+    let asked = stream::iter(asked).buffer_unordered(CONCURRENT_REQUESTS);
     // Check all of them first: the result of an unreliable origin is not used.
     let gone: Result<Vec<_>, _> = asked.try_collect().await;
     let gone = gone.map_err(|error| error.to_string())?;
@@ -260,7 +260,7 @@ fn count(catalog: &raft::Handle, data_dir: &Path, cluster: ClusterId) -> anyhow:
         let is_missing = |hash: &&BlobHash| !blobs.contains(hash);
         Restored {
             cluster,
-            holds: Holds::of(catalog),
+            holds: ItemCounts::of(catalog),
             originals: originals.len(),
             missing: originals.iter().filter(is_missing).count(),
             origin: String::new(),
@@ -322,6 +322,6 @@ mod tests {
             matches!(&kept[..], [one] if one.join("raft").exists()),
             "{kept:?}"
         );
-        assert!(!node.data_dir.join(BESIDE).exists());
+        assert!(!node.data_dir.join(STAGING).exists());
     }
 }

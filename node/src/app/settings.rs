@@ -25,7 +25,7 @@ use tracing::{info, warn};
 /// File name in the data folder.
 const RECORD: &str = "settings.json";
 /// Time between two reads of the file: an applied edit must be noticed before the next one.
-const LOOK_EVERY: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_secs(10);
 /// Pause before another attempt if there is no leader.
 const RETRY: Duration = Duration::from_secs(1);
 
@@ -132,7 +132,7 @@ impl Service {
             };
             loop {
                 self.wait().await;
-                self.look(&mut record).await;
+                self.poll(&mut record).await;
             }
         };
         shutdown.run_until_cancelled(work).await;
@@ -147,7 +147,7 @@ impl Service {
                 tokio::time::sleep(RETRY).await;
             }
         };
-        drop(tokio::time::timeout(LOOK_EVERY, changed).await);
+        drop(tokio::time::timeout(POLL_INTERVAL, changed).await);
     }
 
     /// Proposes the settings that were changed in the file since it last agreed with the cluster.
@@ -190,7 +190,7 @@ impl Service {
         Ok(record)
     }
 
-    async fn look(&self, record: &mut Record) {
+    async fn poll(&self, record: &mut Record) {
         let Some(path) = self.path.clone() else {
             return;
         };
@@ -277,9 +277,9 @@ mod tests {
         }
 
         /// Runs the node for a short time.
-        async fn look(&self) {
+        async fn poll(&self) {
             let mut record = Record::load(self.dir.path(), cluster()).unwrap();
-            self.service().look(&mut record).await;
+            self.service().poll(&mut record).await;
         }
     }
 
@@ -344,7 +344,7 @@ mod tests {
         settings::apply(&catalog, catalog::access::caller::Caller::Node, &change)
             .await
             .unwrap();
-        machine.look().await;
+        machine.poll().await;
         machine.write("");
         machine.restart().await;
         assert!(!is_private(&catalog));

@@ -11,7 +11,7 @@ use node_cli::{Error, Kind, Shared};
 
 use super::machine;
 use crate::app;
-use crate::app::restore::{Holds, Restored};
+use crate::app::restore::{ItemCounts, Restored};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct BackupArgs {
@@ -56,7 +56,7 @@ pub(crate) async fn backup(shared: &Shared, args: BackupArgs) -> Result<(), Erro
     let backup = read(&temporary)?;
     let size_bytes = part.size_bytes();
     part.commit()?;
-    let holds = Holds::of(&backup.catalog);
+    let holds = ItemCounts::of(&backup.catalog);
     if shared.json {
         let file = &args.file;
         println!(
@@ -138,7 +138,7 @@ pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Re
 }
 
 /// For example "3 videos, 1 subclip, 12 other files of cards".
-pub(crate) fn in_words(holds: Holds) -> String {
+pub(crate) fn in_words(holds: ItemCounts) -> String {
     let videos = count(holds.videos, "video", "videos");
     let clips = count(holds.clips, "subclip", "subclips");
     if holds.kept == 0 {

@@ -127,12 +127,12 @@ pub(crate) async fn join(shared: &Shared, args: JoinArgs) -> Result<(), Error> {
 }
 
 /// Time between two polls while the cluster changes.
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+const POLL_EVERY: Duration = Duration::from_millis(500);
 /// The command gives up if nothing changes for this long.
-const PATIENCE: Duration = Duration::from_secs(30);
+const STALL_TIMEOUT: Duration = Duration::from_secs(30);
 /// Grace period for the first report of a node that has just joined. It is not shown as
 /// unresponsive before then.
-const GREETING: Duration = Duration::from_secs(4);
+const FIRST_REPORT_WITHIN: Duration = Duration::from_secs(4);
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error> {
@@ -174,7 +174,7 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
             let step = step(node, wanted_member(&config, machine));
             if let Some(step) = &step {
                 waiting.push(step.clone());
-                if node.seen_at.is_none() && begun.elapsed() < GREETING {
+                if node.seen_at.is_none() && begun.elapsed() < FIRST_REPORT_WITHIN {
                     continue;
                 }
             }
@@ -189,14 +189,14 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
         if waiting.is_empty() {
             break silent(&page.items, &wanted);
         }
-        if changed.elapsed() > PATIENCE {
+        if changed.elapsed() > STALL_TIMEOUT {
             return Err(Error::new(
                 Kind::Failed,
                 "the cluster does not match the file yet; the changes continue in the background",
             )
             .hint("`reelmesh nodes` shows the progress"));
         }
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_EVERY).await;
     };
     let missing: Vec<&str> = (wanted.iter())
         .map(|machine| machine.name.as_str())

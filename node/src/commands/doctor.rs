@@ -192,7 +192,7 @@ async fn cluster(client: &Client, running: Option<Readiness>) -> Vec<Step> {
                 }
             }
             for node in page.items {
-                let (outcome, seen, mend) = look_at(&node);
+                let (outcome, seen, mend) = check_node(&node);
                 steps.push(step("cluster", outcome, seen, mend));
             }
         }
@@ -211,7 +211,7 @@ fn unanswered(kind: Kind) -> (Outcome, Option<String>) {
 }
 
 /// Outcome, finding and hint for one node of the cluster.
-fn look_at(node: &Node) -> (Outcome, String, Option<String>) {
+fn check_node(node: &Node) -> (Outcome, String, Option<String>) {
     let Node { name, address, .. } = node;
     if node.state != "away" {
         let seen = format!("node {name} is {} and runs {}", node.state, node.version);

@@ -36,7 +36,7 @@ pub(crate) struct SweepArgs {
 }
 
 /// Time between two polls of a running sweep.
-const LOOK_EVERY: Duration = Duration::from_millis(300);
+const POLL_EVERY: Duration = Duration::from_millis(300);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct CheckArgs {
@@ -157,7 +157,7 @@ async fn sweep(shared: &Shared, args: &SweepArgs) -> Result<(), Error> {
     let mut sweeps: Sweeps = client.post_json("/origin/sweep", &begin).await?;
     // The loop terminates, because a sweep makes a single pass over the objects.
     while sweeps.running {
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_EVERY).await;
         sweeps = client.fetch("/origin/sweep", &[]).await?;
     }
     let gone = || {

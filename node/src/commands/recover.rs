@@ -19,7 +19,7 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let (config, node) = args.machine.load()?;
-    let left = Remaining::look(&node).await.map_err(refused)?;
+    let left = Remaining::inspect(&node).await.map_err(refused)?;
     print(shared, &left);
     if !args.others_are_gone {
         return Err(Error::new(
@@ -28,7 +28,10 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         )
         .hint("if they are, run the command again with --others-are-gone; if one of them can be repaired, start that one instead"));
     }
-    let restored = left.begin_anew(&config, &node).await.map_err(refused)?;
+    let restored = left
+        .start_new_cluster(&config, &node)
+        .await
+        .map_err(refused)?;
     print_restored(shared, &node, &restored);
     Ok(())
 }

@@ -38,7 +38,7 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode, Error> {
         let Some(policy) = ::worker::stand_by() else {
             return Ok(ExitCode::SUCCESS);
         };
-        sandbox::enter_by(&policy)
+        sandbox::enter_with_policy(&policy)
     } else {
         sandbox::enter()
     };

@@ -1,10 +1,10 @@
 //! Pure: protocol names for the TLS handshake (RFC 7301, ALPN).
 //!
-//! All protocols share one QUIC port. Each name ends with the format [`Level`] of the messages, as
+//! All protocols share one QUIC port. Each name ends with the format [`FormatLevel`] of the messages, as
 //! in `reelmesh-blob/2`. Both sides offer one name per supported level, so a connection uses the
 //! newest level that both support, regardless of the cluster's level.
 
-use crate::cluster::format_level::Level;
+use crate::cluster::format_level::FormatLevel;
 use crate::id::{ClusterId, NodeId};
 
 /// A protocol between nodes, or between a client and a node.
@@ -29,7 +29,7 @@ pub const JOIN: Protocol = Protocol("reelmesh-join");
 impl Protocol {
     /// The protocol's ALPN names in order of preference, newest format level first.
     pub fn names(self) -> Vec<Vec<u8>> {
-        (Level::FIRST.number()..=Level::NEWEST.number())
+        (FormatLevel::FIRST.number()..=FormatLevel::NEWEST.number())
             .rev()
             .map(|level| format!("{}/{level}", self.0).into_bytes())
             .collect()
@@ -37,12 +37,12 @@ impl Protocol {
 }
 
 /// The format level of the messages on a connection with the ALPN name `name`.
-pub fn level_of(name: &[u8]) -> Level {
+pub fn level_of(name: &[u8]) -> FormatLevel {
     let name = str::from_utf8(name).unwrap_or_default();
     let number = name
         .rsplit_once('/')
         .and_then(|(_, number)| number.parse().ok());
-    number.map_or(Level::FIRST, Level::new)
+    number.map_or(FormatLevel::FIRST, FormatLevel::new)
 }
 
 /// The name in every node's certificate, which is signed by the cluster's CA.
@@ -72,8 +72,8 @@ mod tests {
             names.last().map(Vec::as_slice),
             Some(&b"reelmesh-blob/1"[..])
         );
-        assert_eq!(level_of(&names[0]), Level::NEWEST);
-        assert_eq!(level_of(b"h3"), Level::FIRST);
+        assert_eq!(level_of(&names[0]), FormatLevel::NEWEST);
+        assert_eq!(level_of(b"h3"), FormatLevel::FIRST);
     }
 
     #[test]

@@ -23,10 +23,10 @@ use serde::{Deserialize, Serialize};
 /// The newest level can be extended until it is first released.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Level(u8);
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Level))]
+pub struct FormatLevel(u8);
 
-impl Level {
+impl FormatLevel {
     /// The format that commit `464a10b` reads and writes.
     pub const FIRST: Self = Self(1);
     /// The format that commit `f5b1a520` reads and writes.
@@ -50,31 +50,31 @@ impl Level {
     }
 }
 
-impl Default for Level {
+impl Default for FormatLevel {
     fn default() -> Self {
         Self::FIRST
     }
 }
 
-impl fmt::Display for Level {
+impl fmt::Display for FormatLevel {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)
     }
 }
 
-impl Encode for Level {
+impl Encode for FormatLevel {
     fn encode<E: Encoder>(&self, encoder: &mut E) -> Result<(), EncodeError> {
         self.0.encode(encoder)
     }
 }
 
-impl<Context> Decode<Context> for Level {
+impl<Context> Decode<Context> for FormatLevel {
     fn decode<D: Decoder<Context = Context>>(decoder: &mut D) -> Result<Self, DecodeError> {
         u8::decode(decoder).map(Self)
     }
 }
 
-impl<'de, Context> BorrowDecode<'de, Context> for Level {
+impl<'de, Context> BorrowDecode<'de, Context> for FormatLevel {
     fn borrow_decode<D: BorrowDecoder<'de, Context = Context>>(
         decoder: &mut D,
     ) -> Result<Self, DecodeError> {
@@ -95,19 +95,19 @@ impl<'de, Context> BorrowDecode<'de, Context> for Level {
     bincode::Encode,
     bincode::Decode,
 )]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Levels {
-    pub oldest: Level,
-    pub newest: Level,
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Levels))]
+pub struct FormatLevels {
+    pub oldest: FormatLevel,
+    pub newest: FormatLevel,
 }
 
-impl Levels {
+impl FormatLevels {
     /// The range that this binary supports.
     pub const OWN: Self = Self {
-        oldest: Level::FIRST,
-        newest: Level::NEWEST,
+        oldest: FormatLevel::FIRST,
+        newest: FormatLevel::NEWEST,
     };
-    pub fn contains(self, level: Level) -> bool {
+    pub fn contains(self, level: FormatLevel) -> bool {
         (self.oldest..=self.newest).contains(&level)
     }
 }
@@ -119,12 +119,12 @@ impl Levels {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Version {
     pub program: String,
-    pub levels: Levels,
+    pub levels: FormatLevels,
 }
 
 impl fmt::Display for Version {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Levels { oldest, newest } = self.levels;
+        let FormatLevels { oldest, newest } = self.levels;
         write!(f, "{} (levels {oldest}-{newest})", self.program)
     }
 }
@@ -135,16 +135,16 @@ impl From<&str> for Version {
         let parse = || {
             let (program, rest) = text.strip_suffix(')')?.split_once(" (levels ")?;
             let (oldest, newest) = rest.split_once('-')?;
-            let number = |text| u8::from_str(text).ok().map(Level);
+            let number = |text| u8::from_str(text).ok().map(FormatLevel);
             let (oldest, newest) = (number(oldest)?, number(newest)?);
             Some(Self {
                 program: program.to_owned(),
-                levels: Levels { oldest, newest },
+                levels: FormatLevels { oldest, newest },
             })
         };
         parse().unwrap_or_else(|| Self {
             program: text.to_owned(),
-            levels: Levels::default(),
+            levels: FormatLevels::default(),
         })
     }
 }
@@ -152,17 +152,17 @@ impl From<&str> for Version {
 /// The settings of the encoding or decoding that is running on this thread.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Scope {
-    pub(crate) level: Level,
+    pub(crate) level: FormatLevel,
     /// Whether to drop fields that are newer than `level`, even if they are set.
-    pub(crate) reduces: bool,
+    pub(crate) drops_newer_fields: bool,
     /// After a failed encoding, the format level that the value would have needed.
-    pub(crate) needed: Option<Level>,
+    pub(crate) needed: Option<FormatLevel>,
 }
 
 thread_local! {
     // A thread-local, because a bincode encoder can't carry custom settings.
     static SCOPE: Cell<Scope> = const {
-        Cell::new(Scope { level: Level::NEWEST, reduces: false, needed: None })
+        Cell::new(Scope { level: FormatLevel::NEWEST, drops_newer_fields: false, needed: None })
     };
 }
 
@@ -174,11 +174,11 @@ pub(crate) fn within<T>(scope: Scope, work: impl FnOnce() -> T) -> (T, Scope) {
     (done, SCOPE.replace(before))
 }
 
-fn level() -> Level {
+fn level() -> FormatLevel {
     SCOPE.get().level
 }
 
-fn needs(level: Level) -> EncodeError {
+fn needs(level: FormatLevel) -> EncodeError {
     let scope = SCOPE.get();
     SCOPE.set(Scope {
         needed: scope.needed.max(Some(level)),
@@ -209,19 +209,19 @@ impl<const LEVEL: u8, T> DerefMut for Since<LEVEL, T> {
 
 impl<const LEVEL: u8, T: Encode + Default + PartialEq> Encode for Since<LEVEL, T> {
     fn encode<E: Encoder>(&self, encoder: &mut E) -> Result<(), EncodeError> {
-        if level() >= Level(LEVEL) {
+        if level() >= FormatLevel(LEVEL) {
             return self.0.encode(encoder);
         }
-        if SCOPE.get().reduces || self.0 == T::default() {
+        if SCOPE.get().drops_newer_fields || self.0 == T::default() {
             return Ok(());
         }
-        Err(needs(Level(LEVEL)))
+        Err(needs(FormatLevel(LEVEL)))
     }
 }
 
 impl<const LEVEL: u8, T: Decode<Context> + Default, Context> Decode<Context> for Since<LEVEL, T> {
     fn decode<D: Decoder<Context = Context>>(decoder: &mut D) -> Result<Self, DecodeError> {
-        if level() >= Level(LEVEL) {
+        if level() >= FormatLevel(LEVEL) {
             return T::decode(decoder).map(Self);
         }
         Ok(Self::default())
@@ -246,8 +246,8 @@ pub struct Only<const LEVEL: u8, T>(pub T);
 
 impl<const LEVEL: u8, T: Encode> Encode for Only<LEVEL, T> {
     fn encode<E: Encoder>(&self, encoder: &mut E) -> Result<(), EncodeError> {
-        if level() < Level(LEVEL) {
-            return Err(needs(Level(LEVEL)));
+        if level() < FormatLevel(LEVEL) {
+            return Err(needs(FormatLevel(LEVEL)));
         }
         self.0.encode(encoder)
     }
@@ -255,7 +255,7 @@ impl<const LEVEL: u8, T: Encode> Encode for Only<LEVEL, T> {
 
 impl<const LEVEL: u8, T: Decode<Context>, Context> Decode<Context> for Only<LEVEL, T> {
     fn decode<D: Decoder<Context = Context>>(decoder: &mut D) -> Result<Self, DecodeError> {
-        if level() < Level(LEVEL) {
+        if level() < FormatLevel(LEVEL) {
             return Err(DecodeError::Other("the variant is newer than the record"));
         }
         T::decode(decoder).map(Self)
@@ -313,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn a_record_without_news_has_the_old_bytes() {
+    fn a_record_without_new_fields_has_the_old_bytes() {
         let old = encode(&OldClip {
             name: "a".to_owned(),
             kind: OldKind::Plain,
@@ -325,23 +325,23 @@ mod tests {
     }
 
     #[test]
-    fn news_are_kept_at_their_level_and_refused_below() {
+    fn new_fields_are_kept_at_their_level_and_refused_below() {
         for news in [clip(90, Kind::Plain), clip(0, Kind::Hdr(Only(7)))] {
-            let bytes = encode_at(Level(2), &news).expect("fits");
+            let bytes = encode_at(FormatLevel(2), &news).expect("fits");
             assert_eq!(bytes[0], 2);
             assert_eq!(decode::<Clip>(&bytes).expect("whole"), news);
             let refused = encode(&news);
             assert!(
-                matches!(refused, Err(codec::Error::NeedsLevel { needed }) if needed == Level(2))
+                matches!(refused, Err(codec::Error::NeedsLevel { needed }) if needed == FormatLevel(2))
             );
         }
-        let reduced = encode_reduced(Level(1), &clip(90, Kind::Plain)).expect("fits");
+        let reduced = encode_reduced(FormatLevel(1), &clip(90, Kind::Plain)).expect("fits");
         assert_eq!(decode::<Clip>(&reduced).expect("whole").rotation, Since(0));
     }
 
     #[test]
     fn a_new_variant_in_an_old_record_is_damage() {
-        let mut bytes = encode_at(Level(2), &clip(0, Kind::Hdr(Only(7)))).expect("fits");
+        let mut bytes = encode_at(FormatLevel(2), &clip(0, Kind::Hdr(Only(7)))).expect("fits");
         bytes[0] = 1;
         assert!(decode::<Clip>(&bytes).is_err());
     }
@@ -350,14 +350,14 @@ mod tests {
     fn versions_of_all_programs_are_understood() {
         let own = Version {
             program: "0.2.0".to_owned(),
-            levels: Levels::OWN,
+            levels: FormatLevels::OWN,
         };
         assert_eq!(Version::from(own.to_string().as_str()), own);
         for text in ["0.1.0", "", "1 (levels 1-x)"] {
             let version = Version::from(text);
             assert_eq!(
                 (version.program.as_str(), version.levels),
-                (text, Levels::default())
+                (text, FormatLevels::default())
             );
         }
     }

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use bincode::{Decode, Encode};
 
-use crate::cluster::format_level::{Level, Levels, Since};
+use crate::cluster::format_level::{FormatLevel, FormatLevels, Since};
 use crate::codec;
 use crate::id::{BlobHash, NodeId};
 use crate::time::Timestamp;
@@ -17,7 +17,7 @@ const TEXT_MAX: usize = 4096;
 /// Maximum size of a request or response in bytes.
 pub const MESSAGE_MAX: usize = 64 << 10;
 /// Maximum clock skew. A machine that exceeds it must correct its clock before it can join.
-pub const CLOCKS_DIFFER_MAX_MS: u64 = 30_000;
+pub const CLOCK_SKEW_MAX_MS: u64 = 30_000;
 
 /// A join token, valid for one machine and a limited time.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
@@ -89,7 +89,7 @@ pub struct Request {
     /// Current time on the machine's clock.
     pub at: Timestamp,
     /// The format levels that the machine's binary supports.
-    pub levels: Since<2, Levels>,
+    pub levels: Since<2, FormatLevels>,
 }
 
 /// The response to a join request.
@@ -110,7 +110,7 @@ pub struct Admission {
     /// The CA's private key. Sent only to voters, so that any remaining voter can admit new nodes.
     pub authority_key_pem: Option<String>,
     /// The cluster's format level, at which the new node will store records.
-    pub level: Since<2, Level>,
+    pub level: Since<2, FormatLevel>,
 }
 
 impl fmt::Debug for Request {

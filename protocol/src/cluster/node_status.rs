@@ -9,7 +9,7 @@ use crate::time::Timestamp;
 
 /// Status report of one node.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-pub struct Vitals {
+pub struct StatusReport {
     pub node: NodeId,
     /// Time of the report by the node's own clock.
     pub at: Timestamp,
@@ -40,7 +40,7 @@ pub struct Vitals {
     pub wrong_passwords: Since<2, Vec<WrongPasswords>>,
 }
 
-impl Vitals {
+impl StatusReport {
     /// A report with all values zero or empty.
     pub fn empty(node: NodeId, at: Timestamp) -> Self {
         Self {
@@ -98,5 +98,5 @@ pub struct VitalsReply {
     /// Current time on the leader's clock.
     pub now: Timestamp,
     /// Timestamped with the leader's clock, so they don't depend on the nodes' clocks.
-    pub reports: Vec<Vitals>,
+    pub reports: Vec<StatusReport>,
 }

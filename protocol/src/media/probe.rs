@@ -79,13 +79,13 @@ pub struct Recording {
 impl Probe {
     /// Whether the file has an index that gives the byte offset of every frame, as MP4 and MOV
     /// files do.
-    pub fn locates_parts(&self) -> bool {
+    pub fn has_sample_index(&self) -> bool {
         matches!(self.container.as_str(), "mp4" | "mov")
     }
 
     /// Whether the file is audio-only.
-    pub fn is_sound(&self) -> bool {
-        self.video.codec == VideoTrack::PLAIN
+    pub fn is_audio(&self) -> bool {
+        self.video.codec == VideoTrack::PLACEHOLDER_CODEC
     }
 
     /// Number of source frames that are displayed, before any conversion of the frame rate.
@@ -108,7 +108,7 @@ pub struct Keyframes {
 
 impl Keyframes {
     /// Maximum number of listed keyframes: one every seven seconds for an hour.
-    pub const NOTED_MAX: usize = 512;
+    pub const LISTED_MAX: usize = 512;
 
     /// Summarises the keyframe numbers in `frames`, which can be in any order, for a video of
     /// `length` frames.
@@ -120,7 +120,7 @@ impl Keyframes {
         let longest = gaps.map(|(frame, end)| end.saturating_sub(u64::from(*frame)));
         let longest_gap = longest.max().unwrap_or(length);
         let count = frames.len() as u64;
-        let step = frames.len().div_ceil(Self::NOTED_MAX).max(1);
+        let step = frames.len().div_ceil(Self::LISTED_MAX).max(1);
         Self {
             count,
             longest_gap,
@@ -187,7 +187,7 @@ pub struct VideoTrack {
 
 impl VideoTrack {
     /// The codec name of the placeholder video track of an audio-only file.
-    pub const PLAIN: &'static str = "none";
+    pub const PLACEHOLDER_CODEC: &'static str = "none";
 
     /// Creates the placeholder video track for `duration_ns` of audio. The duration is rounded up
     /// to a whole frame.
@@ -199,7 +199,7 @@ impl VideoTrack {
         let is_longer = duration_ns > frame_rate.frame_to_ns(whole) + ROUNDING_NS;
         let frames = (whole + u64::from(is_longer)).max(1);
         Self {
-            codec: Self::PLAIN.to_owned(),
+            codec: Self::PLACEHOLDER_CODEC.to_owned(),
             // Too small for any edit codec, so that no version of Reelmesh creates edit proxies of
             // it.
             coded: size(2, 2),
@@ -291,7 +291,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_plain_picture_is_as_long_as_the_sound() {
+    fn the_placeholder_track_is_as_long_as_the_audio() {
         let frames = |rate: (u32, u32), ns| {
             let rate = FrameRate::new(rate.0, rate.1).unwrap();
             VideoTrack::plain(rate, ns).frames
@@ -315,7 +315,7 @@ mod tests {
         let all: Vec<u32> = (0..5000).collect();
         let keys = Keyframes::of(all, 5000);
         assert_eq!((keys.count, keys.longest_gap), (5000, 1));
-        assert!(keys.frames.len() <= Keyframes::NOTED_MAX);
+        assert!(keys.frames.len() <= Keyframes::LISTED_MAX);
         assert_eq!(keys.frames[1] - keys.frames[0], 10);
     }
 }

@@ -18,13 +18,13 @@ pub const PATH_BYTES_MAX: usize = 1024;
 pub const FILES_MAX: usize = 10_000;
 
 /// File extensions that are imported as videos.
-const VIDEOS: [&str; 20] = [
+const VIDEO_EXTENSIONS: [&str; 20] = [
     "3gp", "avi", "flv", "insv", "m2t", "m2ts", "m4v", "mkv", "mov", "mp4", "mpeg", "mpg", "mts",
     "mxf", "ogv", "qt", "ts", "vob", "webm", "wmv",
 ];
 
 /// File extensions that are imported as audio recordings, unless the file belongs to a camera clip.
-const SOUNDS: [&str; 14] = [
+const AUDIO_EXTENSIONS: [&str; 14] = [
     "aac", "aif", "aifc", "aiff", "bwf", "flac", "m4a", "mka", "mp3", "oga", "ogg", "opus", "rf64",
     "wav",
 ];
@@ -43,7 +43,7 @@ const CLIP_FOLDERS: [&str; 2] = ["CLIP", "Clip"];
 
 /// Folders in which cameras store a recording's sidecar files: separate audio, proxies and
 /// thumbnails.
-const ASIDE: [&str; 7] = [
+const SIDECAR_FOLDERS: [&str; 7] = [
     "audio", "icon", "proxy", "sub", "subclip", "thmbnl", "voice",
 ];
 
@@ -121,35 +121,35 @@ pub fn key<'a>(name: &str, files: impl IntoIterator<Item = (&'a str, u64, i64)>)
 /// Whether a card file is imported as a video. Standalone audio is imported too, but isn't matched
 /// here; all other files are stored unprocessed.
 pub fn is_video(path: &str) -> bool {
-    has_ending(path, &VIDEOS) && !is_aside(path)
+    has_extension(path, &VIDEO_EXTENSIONS) && !is_sidecar_path(path)
 }
 
 /// Whether a card file is an audio file, either standalone or belonging to a clip in its folder.
-pub fn is_sound(path: &str) -> bool {
-    has_ending(path, &SOUNDS) && !is_aside(path)
+pub fn is_audio(path: &str) -> bool {
+    has_extension(path, &AUDIO_EXTENSIONS) && !is_sidecar_path(path)
 }
 
 /// Whether the first path is audio that the camera recorded separately for the clip at `video`.
 /// That is the case if both are in the same folder and have the same base name.
-pub fn is_sound_of(sound: &str, video: &str) -> bool {
+pub fn is_audio_of(audio: &str, video: &str) -> bool {
     let of = stem(video);
-    is_sound(sound)
+    is_audio(audio)
         && is_recording(video)
-        && split(sound).0 == split(video).0
-        && shortened(&stem(sound)).any(|stem| stem == of)
+        && split(audio).0 == split(video).0
+        && shortened(&stem(audio)).any(|stem| stem == of)
 }
 
 fn is_recording(path: &str) -> bool {
-    is_video(path) || (has_ending(path, &RAW) && !is_aside(path))
+    is_video(path) || (has_extension(path, &RAW) && !is_sidecar_path(path))
 }
 
 /// Whether `clip` is a camera raw file that holds a clip rather than a single frame.
 pub fn is_raw(clip: &str) -> bool {
-    has_ending(clip, &RAW) && !has_ending(clip, &RAW_FRAMES) && !is_aside(clip)
+    has_extension(clip, &RAW) && !has_extension(clip, &RAW_FRAMES) && !is_sidecar_path(clip)
 }
 
 /// Whether `clip` is a continuation file of a spanned raw clip.
-pub fn is_later_part(clip: &str) -> bool {
+pub fn is_continuation_file(clip: &str) -> bool {
     is_raw(clip) && clip_name(clip).is_none()
 }
 
@@ -157,7 +157,7 @@ pub fn is_later_part(clip: &str) -> bool {
 /// in the clip's own folder.
 pub fn is_proxy_of(proxy: &str, clip: &str) -> bool {
     let (folder, of_clip) = (split(proxy).0, split(clip).0);
-    let is_near = if is_aside(proxy) {
+    let is_near = if is_sidecar_path(proxy) {
         let above = split(folder).0;
         let (beside, name) = split(of_clip);
         above == of_clip || (CLIP_FOLDERS.contains(&name) && above == beside)
@@ -166,13 +166,13 @@ pub fn is_proxy_of(proxy: &str, clip: &str) -> bool {
     };
     let (stem, name) = (stem(proxy), clip_name(clip));
     is_near
-        && has_ending(proxy, &VIDEOS)
+        && has_extension(proxy, &VIDEO_EXTENSIONS)
         && name.is_some_and(|name| shortened(&stem).any(|stem| stem == name))
 }
 
 /// The path prefixes to search for proxies of `clip`. Every path that [`is_proxy_of`] accepts
 /// starts with one of them.
-pub fn proxies_begin_with(clip: &str) -> Vec<String> {
+pub fn proxy_path_prefixes(clip: &str) -> Vec<String> {
     let (folder, name) = split(clip);
     let Some(known) = clip_name(clip) else {
         return Vec::new();
@@ -191,13 +191,13 @@ pub fn proxies_begin_with(clip: &str) -> Vec<String> {
 }
 
 /// The path prefixes to search for the clip that `proxy` belongs to, according to [`is_proxy_of`].
-pub fn clips_begin_with(proxy: &str) -> Vec<String> {
-    if !has_ending(proxy, &VIDEOS) {
+pub fn clip_path_prefixes(proxy: &str) -> Vec<String> {
+    if !has_extension(proxy, &VIDEO_EXTENSIONS) {
         return Vec::new();
     }
     let (folder, name) = split(proxy);
     let mut folders = vec![folder.to_owned()];
-    if is_aside(proxy) {
+    if is_sidecar_path(proxy) {
         let above = split(folder).0;
         let inside = CLIP_FOLDERS.iter().map(|inside| joined(above, inside));
         folders = inside.chain([above.to_owned()]).collect();
@@ -247,22 +247,22 @@ impl Clips {
     }
 
     /// Whether `path` is an audio file that belongs to none of the clips.
-    pub fn is_own_sound(&self, path: &str) -> bool {
+    pub fn is_standalone_audio(&self, path: &str) -> bool {
         let folder = split(path).0;
         let has_clip = |stem: &str| self.names.contains(&(folder.to_owned(), stem.to_owned()));
-        is_sound(path) && !shortened(&stem(path)).any(has_clip)
+        is_audio(path) && !shortened(&stem(path)).any(has_clip)
     }
 }
 
-fn has_ending(path: &str, endings: &[&str]) -> bool {
-    let ending = ending(path).to_ascii_lowercase();
-    endings.contains(&ending.as_str())
+fn has_extension(path: &str, extensions: &[&str]) -> bool {
+    let extension = extension(path).to_ascii_lowercase();
+    extensions.contains(&extension.as_str())
 }
 
-fn is_aside(path: &str) -> bool {
+fn is_sidecar_path(path: &str) -> bool {
     let (folder, name) = split(path);
     let folder = split(folder).1.to_ascii_lowercase();
-    name.starts_with('.') || ASIDE.contains(&folder.as_str())
+    name.starts_with('.') || SIDECAR_FOLDERS.contains(&folder.as_str())
 }
 
 /// A file of a card.
@@ -283,7 +283,7 @@ pub struct Recording {
 
 /// The files of a card, grouped by recording.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Sorted {
+pub struct GroupedFiles {
     pub recordings: Vec<Recording>,
     /// Files that belong to the card as a whole.
     pub others: Vec<usize>,
@@ -292,11 +292,11 @@ pub struct Sorted {
 /// Groups files into recordings, using camera naming schemes and file sizes.
 ///
 /// `files` must be sorted by path.
-pub fn sort(files: &[File<'_>]) -> Sorted {
+pub fn sort(files: &[File<'_>]) -> GroupedFiles {
     let clips = Clips::of(files.iter().map(|file| file.path));
-    let is_recording = |path: &str| is_recording(path) || clips.is_own_sound(path);
+    let is_recording = |path: &str| is_recording(path) || clips.is_standalone_audio(path);
     let limit = split_at(files);
-    let mut sorted = Sorted::default();
+    let mut sorted = GroupedFiles::default();
     let mut by_key: BTreeMap<(String, String), usize> = BTreeMap::new();
     let mut numbers: Vec<Vec<u32>> = Vec::new();
     let mut before: Option<(usize, usize)> = None;
@@ -308,7 +308,9 @@ pub fn sort(files: &[File<'_>]) -> Sorted {
         let of = match &chapter {
             Some((key, _)) => by_key.get(key).copied(),
             None => before
-                .filter(|&(last, _)| limit.is_some_and(|limit| goes_on(files[last], *file, limit)))
+                .filter(|&(last, _)| {
+                    limit.is_some_and(|limit| continues_in(files[last], *file, limit))
+                })
                 .map(|(_, of)| of),
         };
         let of = of.unwrap_or_else(|| {
@@ -397,7 +399,7 @@ const fn is_full(size_bytes: u64, limit: u64) -> bool {
 }
 
 /// Whether `next` continues `file`: `file` reached the size limit, and `next` has the next number.
-fn goes_on(file: File<'_>, next: File<'_>, limit: u64) -> bool {
+fn continues_in(file: File<'_>, next: File<'_>, limit: u64) -> bool {
     let (before, after) = (stem(file.path), stem(next.path));
     let number = |stem: &str| {
         let digits = stem.bytes().rev().take_while(u8::is_ascii_digit).count();
@@ -406,7 +408,7 @@ fn goes_on(file: File<'_>, next: File<'_>, limit: u64) -> bool {
     };
     is_full(file.size_bytes, limit)
         && split(file.path).0 == split(next.path).0
-        && ending(file.path) == ending(next.path)
+        && extension(file.path) == extension(next.path)
         && number(&before)
             .zip(number(&after))
             .is_some_and(|(before, after)| before.0 == after.0 && after.1 == before.1 + 1)
@@ -419,12 +421,12 @@ fn shortened(stem: &str) -> impl Iterator<Item = &str> {
         .rev()
         .filter_map(|length| stem.split_at_checked(length));
     heads
-        .filter(|(head, tail)| is_mark(head, tail))
+        .filter(|(head, tail)| is_camera_suffix(head, tail))
         .map(|(head, _)| head)
 }
 
 /// Whether `tail` is a suffix that cameras append to the name of a recording.
-fn is_mark(head: &str, tail: &str) -> bool {
+fn is_camera_suffix(head: &str, tail: &str) -> bool {
     match tail.as_bytes() {
         [] => true,
         // Sony: C0001M01.XML, C0001S03.MP4, C0001T01.JPG.
@@ -449,11 +451,11 @@ fn split(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or(("", path))
 }
 
-fn ending(path: &str) -> &str {
+fn extension(path: &str) -> &str {
     split(path)
         .1
         .rsplit_once('.')
-        .map_or("", |(_, ending)| ending)
+        .map_or("", |(_, extension)| extension)
 }
 
 /// The file name without extension, in lower case.
@@ -525,7 +527,7 @@ mod tests {
     }
 
     #[test]
-    fn sound_of_its_own_is_a_recording() {
+    fn standalone_audio_is_a_recording() {
         // A field recorder, with one file per microphone or one polyphonic file.
         check(
             "12A-003.WAV 12A-004.WAV 12A-004.XML SOUND/ZOOM0001_Tr1.WAV SOUND/ZOOM0001_Tr2.WAV r.csv",
@@ -538,9 +540,9 @@ mod tests {
             "DR01.WAV GX010001.MP4+GX010001.WAV",
             "0001AB.WAV",
         );
-        assert!(is_sound_of("A/C0001_S01.wav", "A/C0001.MP4"));
-        assert!(!is_sound_of("A/C0001.wav", "B/C0001.MP4"));
-        assert!(!is_sound_of("A/C0001.xml", "A/C0001.MP4"));
+        assert!(is_audio_of("A/C0001_S01.wav", "A/C0001.MP4"));
+        assert!(!is_audio_of("A/C0001.wav", "B/C0001.MP4"));
+        assert!(!is_audio_of("A/C0001.xml", "A/C0001.MP4"));
     }
 
     #[test]
@@ -552,8 +554,8 @@ mod tests {
                 let begins = |all: Vec<String>, path: &str| {
                     assert!(all.iter().any(|start| path.starts_with(start)), "{all:?}");
                 };
-                begins(proxies_begin_with(clip), proxy);
-                begins(clips_begin_with(proxy), clip);
+                begins(proxy_path_prefixes(clip), proxy);
+                begins(clip_path_prefixes(proxy), clip);
             }
         }
         // Blackmagic, Nikon, RED, Sony.

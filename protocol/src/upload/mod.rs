@@ -3,7 +3,7 @@
 //! Every bidirectional stream carries one [`Request`] and its responses. `Open` returns the chunks
 //! that the node already has. Each `Put` sends one chunk on its own stream, and is acknowledged
 //! once the chunk is on disk. `Finish` verifies the file and creates the video. Before an upload,
-//! `Look` queries a node's status, and `Known` checks whether the cluster already has the file.
+//! `QueryStatus` queries a node's status, and `Known` checks whether the cluster already has the file.
 //!
 //! The hash of a chunk is the chaining value of its subtree in the file's BLAKE3 tree (BLAKE3
 //! paper, 5.1), so the hash of the whole file is computed from the chunk hashes, and nothing is
@@ -42,7 +42,7 @@ pub enum Request {
     Put(Put),
     Finish(Finish),
     /// Queries the state of this node and the addresses of the others.
-    Look(Look),
+    QueryStatus(QueryStatus),
     /// Creates a video from a file that the cluster already has.
     Known(Known),
     /// Adds an empty file to a card, without any data.
@@ -82,7 +82,7 @@ pub struct Empty {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
-pub struct Look {
+pub struct QueryStatus {
     /// Size of the file to be sent.
     pub size_bytes: u64,
 }
@@ -177,7 +177,7 @@ pub enum Answer {
         hash: BlobHash,
     },
     Refused(Refused),
-    Seen(NodeOutlook),
+    Seen(NodeUploadStatus),
     /// The upload was started on another node that is still running. The client should continue
     /// there.
     Elsewhere {
@@ -199,7 +199,7 @@ pub enum Answer {
 
 /// A node's status, which a client uses to choose where to upload.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-pub struct NodeOutlook {
+pub struct NodeUploadStatus {
     /// Name of the node.
     pub node: String,
     pub site: String,
@@ -215,7 +215,7 @@ pub struct NodeOutlook {
     pub http_port: u16,
     /// Whether the cluster has an original of the same size. If so, the client should hash the file
     /// first, because it could be a duplicate.
-    pub has_twin: bool,
+    pub has_same_size_file: bool,
     /// Other running nodes.
     pub peers: Vec<PeerAddress>,
 }

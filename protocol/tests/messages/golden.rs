@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::{Debug, Write as _};
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::codec;
 use protocol::id::BlobHash;
 
@@ -32,7 +32,7 @@ impl Golden {
         };
         Self {
             folder,
-            known: (1..=Level::NEWEST.number())
+            known: (1..=FormatLevel::NEWEST.number())
                 .map(|level| (level, lines(level)))
                 .collect(),
             missing: String::new(),
@@ -48,7 +48,7 @@ impl Golden {
         let mut before = None;
         for (&level, known) in &self.known {
             let hex = known.get(name);
-            let bytes = match codec::encode_at(Level::new(level), value) {
+            let bytes = match codec::encode_at(FormatLevel::new(level), value) {
                 Ok(bytes) => to_hex(&bytes[1..]),
                 Err(codec::Error::NeedsLevel { .. }) => {
                     assert_eq!(hex, None, "{name} was stored at level {level}");
@@ -67,7 +67,7 @@ impl Golden {
             } else if before.as_ref() != Some(&bytes) {
                 assert_eq!(
                     level,
-                    Level::NEWEST.number(),
+                    FormatLevel::NEWEST.number(),
                     "{name} is new, and must need the newest level: use `Since` or `Only`"
                 );
                 writeln!(self.missing, "{name} {bytes}").expect("a string takes all");
@@ -81,10 +81,10 @@ impl Golden {
     #[track_caller]
     pub(crate) fn finish(self, released: &[&str]) {
         assert!(
-            released.len() + 1 >= usize::from(Level::NEWEST.number()),
+            released.len() + 1 >= usize::from(FormatLevel::NEWEST.number()),
             "every level below the newest is released: add the hash of its file"
         );
-        let newest = path(self.folder, Level::NEWEST.number());
+        let newest = path(self.folder, FormatLevel::NEWEST.number());
         if std::env::var_os("REELMESH_BLESS").is_some() {
             let text = std::fs::read_to_string(&newest).unwrap_or_default();
             std::fs::write(&newest, text + &self.missing).expect("the repository can be written");

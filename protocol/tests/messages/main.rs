@@ -4,9 +4,9 @@ mod golden;
 
 use golden::Golden;
 use protocol::api_token::Secret;
-use protocol::blob::{Have, ReadRange};
+use protocol::blob::{RangeResponse, ReadRange};
 use protocol::cluster::format_level::Since;
-use protocol::cluster::node_status::{Link, PauseReason, Vitals, VitalsReply};
+use protocol::cluster::node_status::{Link, PauseReason, StatusReport, VitalsReply};
 use protocol::cluster::{join, raft};
 use protocol::error_code::ErrorCode;
 use protocol::id::{BlobHash, CardId, NodeId, UploadId, VideoId};
@@ -95,14 +95,14 @@ fn uploads(golden: &mut Golden) {
         secret: None,
         project: Since(None),
     };
-    let look = upload::Look {
+    let look = upload::QueryStatus {
         size_bytes: 1 << 33,
     };
     for (name, request) in [
         ("open", Request::Open(open)),
         ("put", Request::Put(put())),
         ("finish", Request::Finish(finish)),
-        ("look", Request::Look(look)),
+        ("look", Request::QueryStatus(look)),
         ("known", Request::Known(known)),
         ("empty", Request::Empty(empty)),
     ] {
@@ -119,7 +119,7 @@ fn uploads(golden: &mut Golden) {
         expires_at: at(1),
         copies: 2,
     };
-    let seen = upload::NodeOutlook {
+    let seen = upload::NodeUploadStatus {
         node: "berlin-1".to_owned(),
         site: "berlin".to_owned(),
         free_bytes: 1 << 40,
@@ -127,7 +127,7 @@ fn uploads(golden: &mut Golden) {
         cpu_permille: 250,
         is_closed: false,
         http_port: 8080,
-        has_twin: true,
+        has_same_size_file: true,
         peers: vec![upload::PeerAddress {
             node: "lyon-1".to_owned(),
             address: "10.0.0.2:7443".to_owned(),
@@ -187,8 +187,8 @@ fn chunks(golden: &mut Golden) {
         length: 4 << 20,
     };
     golden.check("blob_request", &range);
-    golden.check("blob_answer_missing", &Have::Missing);
-    let found = Have::Found {
+    golden.check("blob_answer_missing", &RangeResponse::Missing);
+    let found = RangeResponse::Found {
         size_bytes: 1 << 33,
         length: 4 << 20,
     };
@@ -227,7 +227,7 @@ fn joining(golden: &mut Golden) {
 }
 
 fn reports(golden: &mut Golden) {
-    let vitals = Vitals {
+    let vitals = StatusReport {
         node: NodeId(2),
         at: at(0),
         cpu_permille: 251,

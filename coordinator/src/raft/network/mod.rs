@@ -133,7 +133,7 @@ struct AckedEntry {
 }
 
 impl Acked {
-    fn note(&self, peer: u64, request: &wire::Append) {
+    fn record_ack(&self, peer: u64, request: &wire::Append) {
         let Some(last) = request.last() else { return };
         let committed = request.committed().map_or(0, |index| index.min(last));
         let new = AckedEntry {
@@ -339,7 +339,7 @@ impl RaftNetworkV2<TypeConfig> for Link {
             .map_err(|error| self.failed(&error))?;
         match &answer {
             wire::Appended::Success => {
-                self.acked.note(self.peer.node.0, &request);
+                self.acked.record_ack(self.peer.node.0, &request);
             }
             wire::Appended::Conflict => self.check_for_lost_entry(&request).await?,
             wire::Appended::Partial(_) | wire::Appended::HigherVote(_) => {}

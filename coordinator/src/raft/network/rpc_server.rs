@@ -5,7 +5,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use openraft::Instant as _;
 use openraft::raft::{AppendEntriesRequest, VoteRequest, VoteResponse};
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::cluster::raft::{Answer, Kind, Request};
 use protocol::codec;
 use protocol::id::NodeId;
@@ -122,15 +122,15 @@ async fn respond(
         Kind::Change => {
             let change: Change = read(&body)?;
             let Consensus { pace, clocks, .. } = consensus;
-            let changed = membership::carry_out(raft, *pace, clocks, change).await;
+            let changed = membership::apply_change(raft, *pace, clocks, change).await;
             write(&changed.map_err(Failed::from))
         }
         Kind::PromiseLevel => {
-            let to: Level = read(&body)?;
+            let to: FormatLevel = read(&body)?;
             write(&format_level::promise(consensus, to).await?)
         }
         Kind::RaiseLevel => {
-            let to: Level = read(&body)?;
+            let to: FormatLevel = read(&body)?;
             let raised = format_level::lead(handle, consensus, to).await;
             write(&raised.map_err(Failed::from))
         }
@@ -144,7 +144,7 @@ async fn respond(
             consensus.restarts.send_replace(true);
             write(&())
         }
-        Kind::OwnWork => write(&handle.tell_own_work(from, read(&body)?).await?),
+        Kind::OwnWork => write(&handle.serve_own_work(from, read(&body)?).await?),
         Kind::Quarantine => {
             let why: String = read(&body)?;
             error!(%from, "{why}: this node stops");
@@ -178,8 +178,8 @@ async fn propose(
     let sent = consensus.proposals.send(proposal).await;
     sent.map_err(|_| Error::Closed)?;
     let mut committed = outcome.await.map_err(|_| Error::Timeout)??;
-    for (place, why) in forbidden {
-        committed.replies.insert(place, Err(why));
+    for (position, why) in forbidden {
+        committed.replies.insert(position, Err(why));
     }
     Ok(committed)
 }

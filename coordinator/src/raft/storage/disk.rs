@@ -24,9 +24,9 @@ use crate::raft::error::OpenError;
 /// failure, but only from the end: a write is never lost while a later one is kept.
 pub trait Disk: Send + 'static {
     /// Reads a metadata value. Metadata and entries are read only before the first write.
-    fn fact(&self, key: &[u8]) -> io::Result<Option<Vec<u8>>>;
-    fn set_fact(&mut self, key: &[u8], value: &[u8]) -> io::Result<()>;
-    fn remove_fact(&mut self, key: &[u8]) -> io::Result<()>;
+    fn get_meta(&self, key: &[u8]) -> io::Result<Option<Vec<u8>>>;
+    fn set_meta(&mut self, key: &[u8], value: &[u8]) -> io::Result<()>;
+    fn remove_meta(&mut self, key: &[u8]) -> io::Result<()>;
 
     fn set_entry(&mut self, index: u64, record: &[u8]) -> io::Result<()>;
     /// Removes this entry and all later ones.
@@ -190,10 +190,10 @@ impl Sled {
                     self.log.remove(key)?;
                 }
             }
-            Change::SetFact { key, value } => {
+            Change::SetMeta { key, value } => {
                 self.meta.insert(key, value)?;
             }
-            Change::RemoveFact { key } => {
+            Change::RemoveMeta { key } => {
                 self.meta.remove(key)?;
             }
         }
@@ -258,17 +258,17 @@ impl Database {
 }
 
 impl Disk for Database {
-    fn fact(&self, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
+    fn get_meta(&self, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
         Ok(self.sled.meta.get(key)?.map(|value| value.to_vec()))
     }
 
-    fn set_fact(&mut self, key: &[u8], value: &[u8]) -> io::Result<()> {
-        self.journal.add(Change::SetFact { key, value });
+    fn set_meta(&mut self, key: &[u8], value: &[u8]) -> io::Result<()> {
+        self.journal.add(Change::SetMeta { key, value });
         Ok(())
     }
 
-    fn remove_fact(&mut self, key: &[u8]) -> io::Result<()> {
-        self.journal.add(Change::RemoveFact { key });
+    fn remove_meta(&mut self, key: &[u8]) -> io::Result<()> {
+        self.journal.add(Change::RemoveMeta { key });
         Ok(())
     }
 
@@ -347,7 +347,7 @@ mod tests {
         for index in 0..600 {
             database.set_entry(index, &record).expect("writable");
             database
-                .set_fact(b"reaches", &keys::log(index))
+                .set_meta(b"reaches", &keys::log(index))
                 .expect("writable");
             database.commit().expect("writable");
             if index >= 20 {
@@ -368,7 +368,7 @@ mod tests {
             indexes.ends_with(&(580..598).collect::<Vec<_>>()),
             "{indexes:?}"
         );
-        let reaches = database.fact(b"reaches").expect("readable");
+        let reaches = database.get_meta(b"reaches").expect("readable");
         assert_eq!(reaches, Some(keys::log(599).to_vec()));
     }
 

@@ -42,7 +42,7 @@ pub(crate) fn first_in(dir: &Path) -> io::Result<Option<PathBuf>> {
 }
 
 /// Adds the folder and a suggested fix to an error from writing in `dir`.
-pub(crate) fn not_written(dir: &Path, error: &io::Error) -> io::Error {
+pub(crate) fn write_error(dir: &Path, error: &io::Error) -> io::Error {
     let dir = dir.display();
     let is_full = matches!(
         error.kind(),
@@ -65,7 +65,7 @@ mod tests {
     #[test]
     fn a_full_disk_is_reported_with_folder_and_remedy() {
         let full = io::Error::from(io::ErrorKind::StorageFull);
-        let told = not_written(Path::new("/srv/reels/raft"), &full).to_string();
+        let told = write_error(Path::new("/srv/reels/raft"), &full).to_string();
         assert!(told.starts_with("/srv/reels/raft cannot"), "{told}");
         assert!(told.contains("make room"), "{told}");
     }

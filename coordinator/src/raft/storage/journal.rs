@@ -41,11 +41,11 @@ pub(crate) enum Change<'a> {
     Truncate {
         from: u64,
     },
-    SetFact {
+    SetMeta {
         key: &'a [u8],
         value: &'a [u8],
     },
-    RemoveFact {
+    RemoveMeta {
         key: &'a [u8],
     },
 }
@@ -221,8 +221,8 @@ fn frame_at<'a>(bytes: &'a [u8], offset: usize, wanted: &Range<u64>) -> Option<(
 
 const SET_ENTRY: u8 = 1;
 const TRUNCATE: u8 = 2;
-const SET_FACT: u8 = 3;
-const REMOVE_FACT: u8 = 4;
+const SET_META: u8 = 3;
+const REMOVE_META: u8 = 4;
 
 fn write(change: Change<'_>, out: &mut Vec<u8>) {
     let bytes = |bytes: &[u8], out: &mut Vec<u8>| {
@@ -240,13 +240,13 @@ fn write(change: Change<'_>, out: &mut Vec<u8>) {
             out.push(TRUNCATE);
             out.extend(from.to_le_bytes());
         }
-        Change::SetFact { key, value } => {
-            out.push(SET_FACT);
+        Change::SetMeta { key, value } => {
+            out.push(SET_META);
             bytes(key, out);
             bytes(value, out);
         }
-        Change::RemoveFact { key } => {
-            out.push(REMOVE_FACT);
+        Change::RemoveMeta { key } => {
+            out.push(REMOVE_META);
             bytes(key, out);
         }
     }
@@ -264,11 +264,11 @@ pub(crate) fn read<'a>(rest: &mut &'a [u8]) -> Option<Change<'a>> {
         TRUNCATE => Change::Truncate {
             from: u64::from_le_bytes(take(left)?),
         },
-        SET_FACT => Change::SetFact {
+        SET_META => Change::SetMeta {
             key: read_bytes(left)?,
             value: read_bytes(left)?,
         },
-        REMOVE_FACT => Change::RemoveFact {
+        REMOVE_META => Change::RemoveMeta {
             key: read_bytes(left)?,
         },
         _ => return None,
@@ -300,11 +300,11 @@ mod tests {
             record: &[1, 2, 3],
         },
         Change::Truncate { from: 3 },
-        Change::SetFact {
+        Change::SetMeta {
             key: b"vote",
             value: b"",
         },
-        Change::RemoveFact { key: b"reaches" },
+        Change::RemoveMeta { key: b"reaches" },
     ];
 
     fn journal(dir: &Path) -> Journal {

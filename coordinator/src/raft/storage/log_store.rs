@@ -168,7 +168,7 @@ fn claim(disk: &mut dyn Disk, dir: &Path, owner: &Owner) -> Result<Owner, OpenEr
         };
     }
     let bytes = record::seal(owner).expect("an owner is small");
-    disk.set_fact(keys::OWNER, &bytes)
+    disk.set_meta(keys::OWNER, &bytes)
         .and_then(|()| disk.commit())
         .map_err(OpenError::io("write", dir))?;
     Ok(owner.clone())
@@ -180,7 +180,7 @@ fn meta<T: bincode::Decode<()>>(
     key: &[u8],
 ) -> Result<Option<T>, OpenError> {
     let found = disk
-        .fact(key)
+        .get_meta(key)
         .map_err(|error| OpenError::damaged(dir, &error))?;
     found
         .map(|bytes| record::unseal(&bytes))
@@ -226,7 +226,7 @@ fn load(disk: &dyn Disk, dir: &Path) -> Result<Window, OpenError> {
         next += 1;
     }
     let reaches = disk
-        .fact(keys::REACHES)
+        .get_meta(keys::REACHES)
         .map_err(|error| damaged(error.to_string()))?;
     if let Some(reaches) = reaches {
         let reaches = keys::log_index(&reaches)

@@ -13,7 +13,7 @@ use std::sync::Mutex;
 use std::sync::mpsc::sync_channel;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::codec;
 use protocol::id::BlobHash;
 use tracing::{info, warn};
@@ -137,7 +137,7 @@ impl Snapshots {
     /// Writes a snapshot, which is durable when this returns. Blocks.
     pub(crate) fn write(&self, meta: &SnapshotMeta, catalog: &Catalog) -> io::Result<SnapshotFile> {
         let written = self.try_write(meta, catalog);
-        written.map_err(|error| files::not_written(&self.dir, &error))
+        written.map_err(|error| files::write_error(&self.dir, &error))
     }
 
     fn try_write(&self, meta: &SnapshotMeta, catalog: &Catalog) -> io::Result<SnapshotFile> {
@@ -290,7 +290,7 @@ impl TryFrom<Meta> for SnapshotMeta {
 /// Writes and syncs a whole snapshot; returns the number of records.
 pub(crate) fn write(file: &File, meta: &SnapshotMeta, catalog: &Catalog) -> io::Result<u64> {
     let mut writer = Writer::begin(file)?;
-    writer.frame(Level::FIRST, &Meta::from(meta))?;
+    writer.frame(FormatLevel::FIRST, &Meta::from(meta))?;
     for record in catalog.records() {
         writer.frame(catalog.level(), &record)?;
     }
@@ -402,7 +402,7 @@ impl<'a> Writer<'a> {
         })
     }
 
-    fn frame<T: Encode>(&mut self, level: Level, value: &T) -> io::Result<()> {
+    fn frame<T: Encode>(&mut self, level: FormatLevel, value: &T) -> io::Result<()> {
         let bytes = codec::encode_at(level, value).map_err(io::Error::other)?;
         let length = u32::try_from(bytes.len()).map_err(io::Error::other)?;
         self.totals.frames += 1;

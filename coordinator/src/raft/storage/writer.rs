@@ -312,28 +312,28 @@ impl State {
                     self.next = Some(index + 1);
                 }
                 if let Some((last, _)) = records.last() {
-                    disk.set_fact(keys::REACHES, &keys::log(*last))?;
+                    disk.set_meta(keys::REACHES, &keys::log(*last))?;
                 }
                 if let Some(record) = committed {
-                    disk.set_fact(keys::COMMITTED, record)?;
+                    disk.set_meta(keys::COMMITTED, record)?;
                 }
             }
             Op::Vote { record, .. } => {
-                disk.set_fact(keys::VOTE, record)?;
+                disk.set_meta(keys::VOTE, record)?;
             }
             Op::Truncate { from, .. } => {
                 match from.checked_sub(1) {
-                    Some(last) => disk.set_fact(keys::REACHES, &keys::log(last))?,
-                    None => disk.remove_fact(keys::REACHES)?,
+                    Some(last) => disk.set_meta(keys::REACHES, &keys::log(last))?,
+                    None => disk.remove_meta(keys::REACHES)?,
                 }
                 disk.truncate(*from)?;
                 self.next = Some(*from);
             }
             Op::Purge { upto, record } => {
-                disk.set_fact(keys::PURGED, record)?;
+                disk.set_meta(keys::PURGED, record)?;
                 // A snapshot from the leader may be ahead of this log.
                 if self.next.is_none_or(|next| next <= *upto) {
-                    disk.set_fact(keys::REACHES, &keys::log(*upto))?;
+                    disk.set_meta(keys::REACHES, &keys::log(*upto))?;
                     self.next = Some(upto + 1);
                 }
                 self.purging = Some(self.purging.map_or(*upto, |before| before.max(*upto)));
@@ -346,7 +346,7 @@ impl State {
     }
 
     fn fail(&mut self, error: &io::Error) {
-        let error = files::not_written(&self.dir, error);
+        let error = files::write_error(&self.dir, error);
         error!(%error, "the log cannot be written; this node stops");
         self.failed.get_or_insert_with(|| error.to_string());
     }

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::codec;
 use protocol::id::{BlobHash, NodeId};
 use protocol::time::Timestamp;
@@ -17,9 +17,9 @@ use catalog::cluster::thin_worker::OwnWork;
 use crate::raft::handle::Handle;
 
 /// Timeout of a long poll, after which the response is sent even if nothing has changed.
-pub(crate) const NEWS_WITHIN: Duration = Duration::from_secs(2);
+pub(crate) const LONG_POLL_TIMEOUT: Duration = Duration::from_secs(2);
 /// Polling interval for a change of leader, which triggers no notification.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Debounce delay, so that changes in quick succession go into one response.
 const GATHER: Duration = Duration::from_millis(5);
 /// Maximum bytes of records in one response, unless a single record is larger.
@@ -27,7 +27,7 @@ const BYTES_MAX: usize = 512 << 10;
 
 /// A worker's request for updates.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-pub(crate) struct Question {
+pub(crate) struct WorkPoll {
     /// Hashes of the records that the worker has, in the order in which it received them.
     pub(crate) has: Vec<BlobHash>,
     pub(crate) leader: Option<NodeId>,
@@ -39,7 +39,7 @@ pub(crate) struct Question {
 
 /// The response to a worker's request for updates.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-pub(crate) struct News {
+pub(crate) struct WorkUpdate {
     pub(crate) index: u64,
     pub(crate) at: Timestamp,
     pub(crate) leader: Option<NodeId>,
@@ -53,7 +53,7 @@ pub(crate) struct News {
 /// Records with their hashes.
 type Encoded = Vec<(BlobHash, Vec<u8>)>;
 
-fn encode(level: Level, work: &OwnWork) -> Result<Encoded, codec::Error> {
+fn encode(level: FormatLevel, work: &OwnWork) -> Result<Encoded, codec::Error> {
     let records = work.records().into_iter();
     let encoded = records.map(|record| {
         let bytes = codec::encode_at(level, &record)?;
@@ -64,12 +64,12 @@ fn encode(level: Level, work: &OwnWork) -> Result<Encoded, codec::Error> {
 
 impl Handle {
     /// Responds to `node` as soon as its records or the leader change, or the long poll times out.
-    pub(crate) async fn tell_own_work(
+    pub(crate) async fn serve_own_work(
         &self,
         node: NodeId,
-        question: Question,
-    ) -> Result<News, String> {
-        let end = Instant::now() + NEWS_WITHIN;
+        question: WorkPoll,
+    ) -> Result<WorkUpdate, String> {
+        let end = Instant::now() + LONG_POLL_TIMEOUT;
         let mut changes = self.changes();
         let mut seen = None;
         let mut known = OwnWork::default();
@@ -92,7 +92,7 @@ impl Handle {
             let is_news = leader != question.leader
                 || !records.iter().map(|(hash, _)| hash).eq(&question.has);
             if is_seen || is_news || Instant::now() >= end {
-                return Ok(News {
+                return Ok(WorkUpdate {
                     index,
                     at: self.read(catalog::Catalog::at),
                     leader,
@@ -100,7 +100,10 @@ impl Handle {
                     new: lacking(records, &question.has),
                 });
             }
-            if matches!(timeout(LOOK_EVERY, changes.changed()).await, Ok(Ok(()))) {
+            if matches!(
+                timeout(LEADER_POLL_INTERVAL, changes.changed()).await,
+                Ok(Ok(()))
+            ) {
                 sleep(GATHER).await;
             }
         }

@@ -20,7 +20,7 @@ use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::debug;
 
-use super::feed::{NEWS_WITHIN, News, Question};
+use super::feed::{LONG_POLL_TIMEOUT, WorkPoll, WorkUpdate};
 use crate::raft::batcher::{self, APPLIED_WITHIN, Committed, LEADER_WITHIN};
 use crate::raft::clock::Clocks;
 use crate::raft::error::Error;
@@ -39,7 +39,7 @@ const RETRY: Duration = Duration::from_millis(100);
 const PAUSE: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(200));
 
 /// Callback that saves the voters' addresses for the next start.
-pub type Remember = Arc<dyn Fn(&[Peer]) + Send + Sync>;
+pub type SaveContacts = Arc<dyn Fn(&[Peer]) + Send + Sync>;
 
 /// Options for a worker without a replica.
 #[derive(Clone)]
@@ -49,7 +49,7 @@ pub struct RemoteOptions {
     pub clock: Clock,
     /// Nodes to contact first. Node id 0 matches any node at that address.
     pub contacts: Vec<Peer>,
-    pub remember: Remember,
+    pub remember: SaveContacts,
 }
 
 impl fmt::Debug for RemoteOptions {
@@ -136,15 +136,15 @@ impl Remote {
                 sleep(RETRY).await;
                 continue;
             };
-            let question = Question {
+            let question = WorkPoll {
                 has: has.clone(),
                 leader: self.leader(),
                 index: *replica.changes().borrow(),
                 wants: self.state().wants,
             };
-            let within = NEWS_WITHIN + LATE_MAX;
+            let within = LONG_POLL_TIMEOUT + LATE_MAX;
             let asked = ask(&*self.network, peer, Kind::OwnWork, &question, within);
-            let news: Result<News, CallError> = tokio::select! {
+            let news: Result<WorkUpdate, CallError> = tokio::select! {
                 biased;
                 news = asked => news,
                 () = self.hurry.notified() => continue,
@@ -177,7 +177,7 @@ impl Remote {
         &self,
         replica: &Replica,
         records: &mut BTreeMap<BlobHash, Record>,
-        news: News,
+        news: WorkUpdate,
     ) -> Result<Vec<BlobHash>, codec::Error> {
         for bytes in news.new {
             records.insert(BlobHash::of(&bytes), codec::decode(&bytes)?);
@@ -196,7 +196,7 @@ impl Remote {
             *known = news.leader;
             is_new
         });
-        replica.replace(Catalog::from_records(all).dated(news.at), news.index);
+        replica.replace(Catalog::from_records(all).with_time(news.at), news.index);
         Ok(news.records)
     }
 
@@ -210,7 +210,7 @@ impl Remote {
         let leader = self.leader();
         let is_other = |peer: &&Peer| Some(peer.node) != leader;
         let others: Vec<Peer> = voters.iter().filter(is_other).cloned().collect();
-        if self.silent_for() > NEWS_WITHIN + LATE_MAX {
+        if self.silent_for() > LONG_POLL_TIMEOUT + LATE_MAX {
             // The voters' addresses may have changed, so try the initial contacts too.
             return [voters, self.options.contacts.clone()].concat();
         }

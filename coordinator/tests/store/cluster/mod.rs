@@ -13,8 +13,8 @@ use std::time::Duration;
 use catalog::access::caller::Caller;
 use catalog::{Command, Rejection, Reply};
 use coordinator::raft::{
-    CallError, Change, Durability, Error, Handle, Network, Options, Pace, Peer, Refusal, Service,
-    open,
+    CallError, Change, Durability, Error, Handle, Network, Options, Peer, RaftTiming, Refusal,
+    Service, open,
 };
 use futures::future::BoxFuture;
 use protocol::cluster::raft::{Answer, Kind, Request};
@@ -137,17 +137,17 @@ struct Cluster {
     net: Arc<Net>,
     members: BTreeMap<NodeId, Member>,
     snapshot_every: u64,
-    pace: Pace,
+    pace: RaftTiming,
 }
 
 /// Short timeouts, so that the tests are fast.
-const QUICK: Pace = Pace {
+const QUICK: RaftTiming = RaftTiming {
     heartbeat_ms: 60,
     election_min_ms: 180,
     election_max_ms: 300,
 };
 /// Long timeouts, so that a busy machine causes no change of leader.
-const PATIENT: Pace = Pace {
+const PATIENT: RaftTiming = RaftTiming {
     heartbeat_ms: 60,
     election_min_ms: 3000,
     election_max_ms: 5000,
@@ -166,7 +166,7 @@ fn options(dir: &Path, node: NodeId) -> Options {
 }
 
 impl Cluster {
-    async fn new(snapshot_every: u64, pace: Pace) -> Self {
+    async fn new(snapshot_every: u64, pace: RaftTiming) -> Self {
         let mut cluster = Self {
             net: Arc::default(),
             members: BTreeMap::new(),
@@ -178,7 +178,7 @@ impl Cluster {
     }
 
     /// Creates a cluster of three voters.
-    async fn of_three(pace: Pace) -> Self {
+    async fn of_three(pace: RaftTiming) -> Self {
         let mut cluster = Self::new(10_000, pace).await;
         for id in [2, 3] {
             cluster.start(id).await;
@@ -294,7 +294,7 @@ async fn eventually<F: Future<Output = bool>>(what: &str, mut holds: impl FnMut(
 }
 
 /// Repeats a proposal until it is acknowledged, which is safe because it is idempotent.
-async fn insist(handle: &Handle, id: u64) {
+async fn propose_with_retry(handle: &Handle, id: u64) {
     eventually(&format!("node-{id} is announced"), || async {
         handle.propose(Caller::Node, announce(id)).await.is_ok()
     })
@@ -397,7 +397,7 @@ async fn an_isolated_leader_acknowledges_nothing_and_catches_up_later() {
     let cluster = Cluster::of_three(QUICK).await;
     let old = cluster.leader().await;
     let cut_off = cluster.members[&old].handle.clone();
-    insist(&cut_off, 10).await;
+    propose_with_retry(&cut_off, 10).await;
     cluster.net.isolate(old);
     let lost = tokio::spawn({
         let cut_off = cut_off.clone();
@@ -409,7 +409,7 @@ async fn an_isolated_leader_acknowledges_nothing_and_catches_up_later() {
         .find(|(id, _)| **id != old)
         .map(|(_, member)| member.handle.clone())
         .expect("two voters remain");
-    insist(&other, 20).await;
+    propose_with_retry(&other, 20).await;
     assert!(cut_off.linearize().await.is_err(), "it may be out of date");
     assert!(!ids(&cut_off).contains(&20));
     cluster.net.heal();
@@ -427,7 +427,7 @@ async fn a_write_that_the_local_replica_does_not_show_has_an_unknown_outcome() {
     cluster.start(2).await;
     cluster.add_learner(2).await;
     let (leader, learner) = (cluster.at(1), cluster.at(2));
-    insist(&learner, 10).await;
+    propose_with_retry(&learner, 10).await;
     *cluster.net.deaf.lock().expect("no panic") = Some(NodeId(2));
     let outcome = learner.propose(Caller::Node, announce(20)).await;
     assert!(ids(&leader).contains(&20) && !ids(&learner).contains(&20));
@@ -440,7 +440,7 @@ async fn a_lossy_and_slow_network_only_costs_time() {
     cluster.net.delay_ms.store(3, Ordering::Relaxed);
     cluster.net.lose_every.store(23, Ordering::Relaxed);
     for id in 100..140 {
-        insist(&cluster.at(1 + id % 3), id).await;
+        propose_with_retry(&cluster.at(1 + id % 3), id).await;
     }
     cluster.net.lose_every.store(0, Ordering::Relaxed);
     let expected: BTreeSet<u64> = (100..140).collect();
@@ -492,7 +492,7 @@ async fn a_fresh_learner_gets_a_snapshot_though_chunks_are_lost() {
         std::future::ready(cluster.net.answered(Kind::SnapshotInstall) > 0)
     })
     .await;
-    insist(&first, 899).await;
+    propose_with_retry(&first, 899).await;
     eventually("the same catalogue", || {
         std::future::ready(records(&learner) == records(&first))
     })
@@ -569,7 +569,7 @@ async fn members_change_one_step_at_a_time_and_never_below_a_majority() {
         .find(|(id, _)| **id != leader)
         .map(|(_, member)| member.handle.clone())
         .expect("two voters remain");
-    insist(&left, 42).await;
+    propose_with_retry(&left, 42).await;
     assert!(left.members().iter().all(|member| member.node != leader));
 }
 
@@ -579,10 +579,10 @@ async fn leadership_is_handed_over_when_asked() {
     let leader = cluster.leader().await;
     let handle = cluster.members[&leader].handle.clone();
     eventually("another leader", || async {
-        handle.hand_over().await.is_ok() && !handle.is_leader()
+        handle.transfer_leadership().await.is_ok() && !handle.is_leader()
     })
     .await;
-    insist(&handle, 5).await;
+    propose_with_retry(&handle, 5).await;
 }
 
 /// Regression: the node reported ready as soon as it knew the leader, and showed a library without
@@ -593,7 +593,7 @@ async fn a_restarted_node_is_not_ready_until_its_replica_has_caught_up() {
     let leader = cluster.leader().await;
     let id = (1..=3).find(|&id| NodeId(id) != leader).expect("one");
     let dir = cluster.kill(id).await;
-    insist(&cluster.any(), 7).await;
+    propose_with_retry(&cluster.any(), 7).await;
     cluster.net.isolate(NodeId(id));
     cluster.start_in(id, dir).await;
     let handle = cluster.at(id);
@@ -612,14 +612,14 @@ async fn a_node_that_lost_acknowledged_entries_is_stopped() {
     let mut cluster = Cluster::of_three(PATIENT).await;
     let leader = cluster.leader().await;
     let id = (1..=3).find(|&id| NodeId(id) != leader).expect("one");
-    insist(&cluster.any(), 1).await;
+    propose_with_retry(&cluster.any(), 1).await;
     let dir = cluster.kill(id).await;
     let copy = TempDir::new().expect("a folder");
     copy_all(dir.path(), copy.path());
     cluster.start_in(id, dir).await;
     let at_leader = cluster.members[&cluster.leader().await].handle.clone();
     for id in 2..20 {
-        insist(&at_leader, id).await;
+        propose_with_retry(&at_leader, id).await;
     }
     eventually("its acknowledgement has arrived", || {
         let members = at_leader.members();

@@ -8,7 +8,7 @@ use coordinator::raft::{Backup, NoPeers, open};
 use protocol::id::NodeId;
 use tempfile::TempDir;
 
-use super::{Cluster, PATIENT, ids, insist, options};
+use super::{Cluster, PATIENT, ids, options, propose_with_retry};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_last_of_three_nodes_recovers_everything_acknowledged() {
@@ -24,7 +24,7 @@ async fn the_last_of_three_nodes_recovers_everything_acknowledged() {
     cluster.kill(first).await;
     let acknowledged: BTreeSet<u64> = (100..150).collect();
     for &id in &acknowledged {
-        insist(&cluster.at(leader.0), id).await;
+        propose_with_retry(&cluster.at(leader.0), id).await;
     }
     // The remaining node may not know yet that the last entries are committed.
     cluster.kill(leader.0).await;
@@ -46,7 +46,7 @@ async fn the_last_of_three_nodes_recovers_everything_acknowledged() {
         .await
         .expect("opens");
     assert!(handle.is_leader());
-    insist(&handle, 200).await;
+    propose_with_retry(&handle, 200).await;
     // The old nodes are not members of the new cluster.
     assert_eq!(ids(&handle), BTreeSet::from([200]));
     handle.shutdown().await;

@@ -1,11 +1,11 @@
 //! Tests which requests the leader accepts from a worker.
 
 use catalog::access::caller::Caller;
-use catalog::access::users::{CreatePerson, PeopleCommand};
+use catalog::access::users::{CreateUser, UserCommand};
 use catalog::cluster::node::{Node, Role};
 use catalog::{Command, Rejection};
 use coordinator::raft::Error;
-use protocol::cluster::format_level::{Level, Levels, Only, Version};
+use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only, Version};
 use protocol::cluster::raft::{Answer, Kind, Request};
 use protocol::id::{NodeId, PersonId};
 use protocol::time::Timestamp;
@@ -18,7 +18,7 @@ fn announced(id: u64, role: Role) -> Command {
     };
     let version = Version {
         program: "0.2.0".to_owned(),
-        levels: Levels::OWN,
+        levels: FormatLevels::OWN,
     };
     Command::AnnounceNode {
         node: Box::new(Node {
@@ -30,7 +30,7 @@ fn announced(id: u64, role: Role) -> Command {
 }
 
 fn administrator(number: u64) -> Command {
-    Command::People(Only(PeopleCommand::CreatePerson(CreatePerson {
+    Command::People(Only(UserCommand::CreateUser(CreateUser {
         person: PersonId::derived(Timestamp::from_millis(1), number, 0),
         name: format!("admin {number}"),
         full_name: String::new(),
@@ -52,8 +52,8 @@ async fn a_worker_hands_in_results_and_nothing_else() {
             .expect("announced");
     }
     eventually("the newest level", || async {
-        let next = leader.level().next().min(Level::NEWEST);
-        leader.raise_level(next).await.is_ok() && worker.level() == Level::NEWEST
+        let next = leader.level().next().min(FormatLevel::NEWEST);
+        leader.raise_level(next).await.is_ok() && worker.level() == FormatLevel::NEWEST
     })
     .await;
     // Until the first user exists, any client that can reach a node has full access.

@@ -9,7 +9,7 @@ use super::scene::{RATE, index, samples, seconds, single};
 use super::take::TAKES;
 
 /// Number of edited videos in a set.
-pub(crate) const FILMS: usize = 40;
+pub(crate) const EDITED_VIDEOS: usize = 40;
 
 const KINDS: [&str; 10] = [
     "trimmed",
@@ -24,7 +24,7 @@ const KINDS: [&str; 10] = [
     "credits",
 ];
 
-pub(crate) struct Film {
+pub(crate) struct EditedVideo {
     pub(crate) kind: &'static str,
     pub(crate) samples: Vec<f32>,
     /// The takes that the video uses.
@@ -35,7 +35,7 @@ pub(crate) struct Film {
     pub(crate) stopped: Option<usize>,
 }
 
-impl Film {
+impl EditedVideo {
     /// `made` is the folder of the takes.
     pub(crate) fn new(number: usize, seed: u64, made: &Path) -> Self {
         let random = &mut Random::new(seed * 7000 + number as u64);
@@ -72,7 +72,7 @@ impl Film {
 }
 
 /// A single take that is either trimmed at both ends or outlasts its recording.
-fn whole(kind: &'static str, made: &Path, random: &mut Random) -> Film {
+fn whole(kind: &'static str, made: &Path, random: &mut Random) -> EditedVideo {
     let take = choose(made, "video", (20, 200), random);
     let (video, truth) = (read(&path(made, take, "video")), truth(made, take));
     let (mut from, mut to, mut stopped) = (0, video.len(), None);
@@ -84,15 +84,15 @@ fn whole(kind: &'static str, made: &Path, random: &mut Random) -> Film {
         to -= random.below(video.len() / 4);
     }
     let (begin, middle) = (seconds(from) * 16_000.0, seconds(from + to) * 8000.0);
-    Film {
+    EditedVideo {
         start: Some(truth.start + begin + truth.drift * middle),
         stopped,
-        ..Film::of_parts(kind, video[from..to].to_vec(), vec![take])
+        ..EditedVideo::of_parts(kind, video[from..to].to_vec(), vec![take])
     }
 }
 
 /// Eight sections from three takes, optionally with background music.
-fn cuts(kind: &'static str, what: &str, made: &Path, random: &mut Random) -> Film {
+fn cuts(kind: &'static str, what: &str, made: &Path, random: &mut Random) -> EditedVideo {
     let takes: Vec<usize> = (0..3)
         .map(|_| choose(made, what, (40, 400), random))
         .collect();
@@ -100,25 +100,25 @@ fn cuts(kind: &'static str, what: &str, made: &Path, random: &mut Random) -> Fil
         .iter()
         .map(|take| read(&path(made, *take, what)))
         .collect();
-    let mut film = Vec::new();
+    let mut edit = Vec::new();
     for _ in 0..8 {
         let sound = &sounds[random.below(3)];
         let length = samples(random.between(10.0, 35.0));
         let from = random.below(sound.len() - length);
-        film.extend_from_slice(&sound[from..from + length]);
+        edit.extend_from_slice(&sound[from..from + length]);
     }
     if kind == "cuts, music" {
         let gain = random.scaled(0.05, 0.4);
         let song = song(made, random);
-        for (sample, song) in film.iter_mut().zip(song.iter().cycle()) {
+        for (sample, song) in edit.iter_mut().zip(song.iter().cycle()) {
             *sample = (*sample + song * gain).clamp(-0.98, 0.98);
         }
     }
-    Film::of_parts(kind, film, takes)
+    EditedVideo::of_parts(kind, edit, takes)
 }
 
 /// Most of a take, with other audio before, after or inside it, or with a section removed.
-fn joined(kind: &'static str, what: &str, made: &Path, random: &mut Random) -> Film {
+fn joined(kind: &'static str, what: &str, made: &Path, random: &mut Random) -> EditedVideo {
     let take = choose(made, what, (20, 300), random);
     let mut other = take;
     while other == take {
@@ -151,7 +151,7 @@ fn joined(kind: &'static str, what: &str, made: &Path, random: &mut Random) -> F
     } else {
         vec![take, other]
     };
-    Film::of_parts(kind, parts.concat(), takes)
+    EditedVideo::of_parts(kind, parts.concat(), takes)
 }
 
 /// Picks a take that lasts `from` to `to` seconds and is fully covered by its recording.

@@ -69,7 +69,7 @@ pub(crate) fn read(path: &Path) -> Vec<f32> {
 }
 
 fn material(folder: &Path) -> Vec<Vec<f32>> {
-    let entries = fs::read_dir(folder).expect("make takes-test fetches the sound");
+    let entries = fs::read_dir(folder).expect("make long-test ONLY=takes fetches the sound");
     let mut paths: Vec<PathBuf> = entries
         .map(|entry| entry.expect("readable").path())
         .collect();

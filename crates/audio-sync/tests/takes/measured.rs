@@ -6,9 +6,9 @@ use std::fmt::Write as _;
 use std::ops::Range;
 use std::time::{Duration, Instant};
 
-use audio_sync::{Bands, Heard, Listener, Place, check, excerpts, places};
+use audio_sync::{Alignment, BandAnalyser, Bands, ExcerptSamples, check, excerpts, places};
 
-use super::edits::{FILMS, Film};
+use super::edits::{EDITED_VIDEOS, EditedVideo};
 use super::files;
 use super::scene::seconds;
 use super::take::{TAKES, Truth};
@@ -18,14 +18,14 @@ const FOUND_MIN: usize = 48;
 /// Half a frame at 25 frames a second, in samples.
 const HALF_FRAME: f64 = 320.0;
 
-struct Sound {
+struct Audio {
     samples: Vec<f32>,
     bands: Bands,
 }
 
-impl Sound {
+impl Audio {
     fn new(samples: Vec<f32>) -> Self {
-        let mut listener = Listener::new();
+        let mut listener = BandAnalyser::new();
         listener.read(&samples);
         let bands = listener.finish();
         Self { samples, bands }
@@ -56,30 +56,30 @@ impl Times {
 }
 
 #[test]
-#[ignore = "needs sound and some minutes: make takes-test"]
+#[ignore = "needs sound and some minutes: make long-test ONLY=takes"]
 fn takes_are_found() {
     measure("one", 1);
 }
 
 #[test]
-#[ignore = "needs sound and some minutes: make takes-test"]
+#[ignore = "needs sound and some minutes: make long-test ONLY=takes"]
 fn other_takes_are_found() {
     measure("other", 2);
 }
 
 #[test]
-#[ignore = "needs sound and some minutes: make takes-test"]
-fn films_of_parts_are_doubtful() {
-    measure_films("one", 1);
-    measure_films("other", 2);
+#[ignore = "needs sound and some minutes: make long-test ONLY=takes"]
+fn edited_videos_are_not_confident_matches() {
+    measure_edited_videos("one", 1);
+    measure_edited_videos("other", 2);
 }
 
 fn measure(set: &str, seed: u64) {
     let folder = files::takes(set, seed);
-    let hear = |what: &str| -> Vec<Sound> {
+    let hear = |what: &str| -> Vec<Audio> {
         let path = |number| folder.join(format!("{number}-{what}.raw"));
         (0..TAKES)
-            .map(|number| Sound::new(files::read(&path(number))))
+            .map(|number| Audio::new(files::read(&path(number))))
             .collect()
     };
     let (videos, recordings) = (hear("video"), hear("recording"));
@@ -103,13 +103,13 @@ fn measure(set: &str, seed: u64) {
             let right = right.map(|start| start + truth.drift * video.seconds() * 8000.0);
             for place in find(recording, video, &mut times) {
                 let off = right.map_or(f64::INFINITY, |right| float(place.start) - right);
-                let verdict = verdict(off.abs() <= HALF_FRAME, place.is_sure);
-                wrong += usize::from(verdict == "WRONG");
-                if other == number && verdict.starts_with('+') {
+                let outcome = outcome(off.abs() <= HALF_FRAME, place.is_sure);
+                wrong += usize::from(outcome == "WRONG");
+                if other == number && outcome.starts_with('+') {
                     found += usize::from(place.is_sure);
-                    own = Some(format!("{verdict:2} {:8.2} ms", off / 16.0));
+                    own = Some(format!("{outcome:2} {:8.2} ms", off / 16.0));
                 } else {
-                    let _ = write!(others, " {other}{verdict}");
+                    let _ = write!(others, " {other}{outcome}");
                 }
             }
         }
@@ -135,41 +135,41 @@ fn measure(set: &str, seed: u64) {
 }
 
 /// Matches edited videos against the recordings of the takes that they use.
-fn measure_films(set: &str, seed: u64) {
+fn measure_edited_videos(set: &str, seed: u64) {
     let made = files::takes(set, seed);
     println!("\nset {set}; + is right, ? is doubtful\n");
     println!("film kind         length  recordings");
     let (mut whole, mut found, mut wrong) = (0, 0, 0);
-    for number in 0..FILMS {
-        let film = Film::new(number, seed, &made);
-        let video = Sound::new(film.samples);
-        let mut verdicts = String::new();
-        whole += usize::from(film.start.is_some());
-        for take in film.takes {
+    for number in 0..EDITED_VIDEOS {
+        let edit = EditedVideo::new(number, seed, &made);
+        let video = Audio::new(edit.samples);
+        let mut outcomes = String::new();
+        whole += usize::from(edit.start.is_some());
+        for take in edit.takes {
             let mut recording = files::read(&made.join(format!("{take}-recording.raw")));
-            recording.truncate(film.stopped.unwrap_or(usize::MAX));
-            for place in find(&Sound::new(recording), &video, &mut Times::default()) {
-                let off = film.start.map(|start| float(place.start) - start);
+            recording.truncate(edit.stopped.unwrap_or(usize::MAX));
+            for place in find(&Audio::new(recording), &video, &mut Times::default()) {
+                let off = edit.start.map(|start| float(place.start) - start);
                 let is_right = off.is_some_and(|off| off.abs() <= HALF_FRAME);
                 found += usize::from(is_right && place.is_sure);
                 wrong += usize::from(!is_right && place.is_sure);
-                let _ = write!(verdicts, " {take}{}", verdict(is_right, place.is_sure));
+                let _ = write!(outcomes, " {take}{}", outcome(is_right, place.is_sure));
             }
         }
         println!(
-            "{number:4} {:11} {:4.0} s {verdicts}",
-            film.kind,
+            "{number:4} {:11} {:4.0} s {outcomes}",
+            edit.kind,
             video.seconds()
         );
     }
     println!(
-        "{found} of {whole} whole takes found and sure, {wrong} wrong and sure in {FILMS} films"
+        "{found} of {whole} whole takes found and sure, {wrong} wrong and sure in {EDITED_VIDEOS} films"
     );
     assert!(found + 1 >= whole);
     assert_eq!(wrong, 0);
 }
 
-fn verdict(is_right: bool, is_sure: bool) -> &'static str {
+fn outcome(is_right: bool, is_sure: bool) -> &'static str {
     match (is_right, is_sure) {
         (true, true) => "+",
         (true, false) => "+?",
@@ -185,7 +185,7 @@ fn same_song(video: &Truth, recording: &Truth) -> Option<f64> {
 }
 
 /// Finds all alignments in the same way as production code.
-fn find(recording: &Sound, video: &Sound, times: &mut Times) -> Vec<Place> {
+fn find(recording: &Audio, video: &Audio, times: &mut Times) -> Vec<Alignment> {
     let began = Instant::now();
     let candidates = places(&recording.bands, &video.bands);
     times.places += began.elapsed();
@@ -193,7 +193,7 @@ fn find(recording: &Sound, video: &Sound, times: &mut Times) -> Vec<Place> {
     let began = Instant::now();
     let places = candidates.into_iter().filter_map(|candidate| {
         let excerpts = excerpts(&recording.bands, &video.bands, &candidate).into_iter();
-        let heard = excerpts.map(|excerpt| Heard {
+        let heard = excerpts.map(|excerpt| ExcerptSamples {
             recording: part(&recording.samples, &excerpt.recording),
             video: part(&video.samples, &excerpt.video),
             excerpt,
@@ -207,12 +207,12 @@ fn find(recording: &Sound, video: &Sound, times: &mut Times) -> Vec<Place> {
 
 /// Times the search for one minute in ten. Takes the fastest of several runs, because other
 /// processes add noise.
-fn minute_in_ten(videos: &[Sound], recordings: &[Sound]) -> Duration {
-    let first = |sounds: &[Sound], seconds: usize| {
+fn minute_in_ten(videos: &[Audio], recordings: &[Audio]) -> Duration {
+    let first = |sounds: &[Audio], seconds: usize| {
         let mut sounds = sounds
             .iter()
             .filter_map(|sound| sound.samples.get(..seconds * 16_000));
-        Sound::new(sounds.next().expect("one is as long").to_vec()).bands
+        Audio::new(sounds.next().expect("one is as long").to_vec()).bands
     };
     let (video, recording) = (first(videos, 60), first(recordings, 600));
     let times = (0..30).map(|_| {

@@ -1,7 +1,9 @@
 //! Fast tests with synthetic audio.
 
 use super::random::Random;
-use audio_sync::{Bands, Candidate, Heard, Listener, Place, RATE, check, excerpts, places};
+use audio_sync::{
+    Alignment, BandAnalyser, Bands, Candidate, ExcerptSamples, RATE, check, excerpts, places,
+};
 
 /// Synthetic syllables: bursts of resonant noise that vary in length, loudness and timbre.
 fn babble(seconds: usize, random: &mut Random) -> Vec<f32> {
@@ -21,7 +23,7 @@ fn babble(seconds: usize, random: &mut Random) -> Vec<f32> {
 }
 
 /// Simulates a distant microphone: adds echo and noise, and lowers the level.
-fn afar(samples: &[f32], random: &mut Random) -> Vec<f32> {
+fn distant_microphone(samples: &[f32], random: &mut Random) -> Vec<f32> {
     let echo = |at: usize| at.checked_sub(700).map_or(0.0, |at| samples[at]);
     let heard = samples.iter().enumerate().map(|(at, sample)| {
         let noise = random.between(-0.01, 0.01);
@@ -31,7 +33,7 @@ fn afar(samples: &[f32], random: &mut Random) -> Vec<f32> {
 }
 
 fn bands(samples: &[f32]) -> Bands {
-    let mut listener = Listener::new();
+    let mut listener = BandAnalyser::new();
     for part in samples.chunks(12_345) {
         listener.read(part);
     }
@@ -39,7 +41,7 @@ fn bands(samples: &[f32]) -> Bands {
 }
 
 /// Finds the best alignment in the same way as production code.
-fn find(recording: &[f32], video: &[f32]) -> Option<Place> {
+fn find(recording: &[f32], video: &[f32]) -> Option<Alignment> {
     let (one, other) = (bands(recording), bands(video));
     let part = |samples: &[f32], range: &std::ops::Range<u64>| {
         let index = |at| usize::try_from(at).expect("short");
@@ -47,7 +49,7 @@ fn find(recording: &[f32], video: &[f32]) -> Option<Place> {
     };
     let places = places(&one, &other).into_iter().filter_map(|candidate| {
         let excerpts = excerpts(&one, &other, &candidate).into_iter();
-        let heard = excerpts.map(|excerpt| Heard {
+        let heard = excerpts.map(|excerpt| ExcerptSamples {
             recording: part(recording, &excerpt.recording),
             video: part(video, &excerpt.video),
             excerpt,
@@ -64,7 +66,7 @@ fn a_video_is_found_to_the_millisecond() {
     let check = |recording: std::ops::Range<usize>, video: std::ops::Range<usize>| {
         let start = i64::try_from(video.start).expect("short");
         let start = start - i64::try_from(recording.start).expect("short");
-        let video = afar(&scene[video], &mut Random::new(9));
+        let video = distant_microphone(&scene[video], &mut Random::new(9));
         let place = find(&scene[recording], &video).expect("found");
         assert!(place.is_sure, "{place:?}");
         assert!((place.start - start).abs() <= 16, "{start}: {place:?}");
@@ -76,10 +78,10 @@ fn a_video_is_found_to_the_millisecond() {
 }
 
 #[test]
-fn other_sound_has_no_place() {
+fn unrelated_audio_does_not_match() {
     let mut random = Random::new(8);
     let (one, other) = (babble(30, &mut random), babble(15, &mut random));
-    assert_eq!(find(&one, &afar(&other, &mut random)), None);
+    assert_eq!(find(&one, &distant_microphone(&other, &mut random)), None);
     let silence = vec![0.0; 160_000];
     assert_eq!(find(&one, &silence), None);
     assert_eq!(find(&silence, &silence), None);
@@ -91,7 +93,7 @@ fn other_sound_has_no_place() {
 fn repeated_bars_are_doubtful() {
     let mut random = Random::new(3);
     let bars = babble(3, &mut random).repeat(12);
-    let video = afar(&bars[150_000..350_000], &mut random);
+    let video = distant_microphone(&bars[150_000..350_000], &mut random);
     let place = find(&bars, &video).expect("alike at many places");
     assert!(!place.is_sure, "{place:?}");
     // Speech over the repeated bars resolves the ambiguity.
@@ -101,7 +103,7 @@ fn repeated_bars_are_doubtful() {
         .zip(&speech)
         .map(|(one, other)| one + other)
         .collect();
-    let video = afar(&song[150_000..350_000], &mut random);
+    let video = distant_microphone(&song[150_000..350_000], &mut random);
     let place = find(&song, &video).expect("found");
     assert!(
         place.is_sure && (place.start - 150_000).abs() <= 16,
@@ -110,12 +112,12 @@ fn repeated_bars_are_doubtful() {
 }
 
 #[test]
-fn a_film_of_parts_is_doubtful() {
+fn an_edited_video_is_not_a_confident_match() {
     let mut random = Random::new(10);
     let (scene, other) = (babble(40, &mut random), babble(10, &mut random));
     let sure = |recording: &[f32], parts: &[&[f32]]| {
-        let film = afar(&parts.concat(), &mut Random::new(11));
-        find(recording, &film).is_some_and(|place| place.is_sure)
+        let edit = distant_microphone(&parts.concat(), &mut Random::new(11));
+        find(recording, &edit).is_some_and(|place| place.is_sure)
     };
     let (before, after) = (&scene[100_000..340_000], &scene[440_000..600_000]);
     assert!(!sure(&scene, &[before, &other]));
@@ -132,7 +134,7 @@ fn a_clap_is_doubtful() {
         let mut samples = vec![0.0; seconds * 16_000];
         let same = babble(1, &mut Random::new(5));
         samples[at..at + 800].copy_from_slice(&same[..800]);
-        afar(&samples, &mut random)
+        distant_microphone(&samples, &mut random)
     };
     let place = find(&clap(30, 200_000), &clap(8, 50_000));
     assert!(place.is_none_or(|place| !place.is_sure), "{place:?}");
@@ -146,7 +148,7 @@ fn excerpts_are_short() {
         start: -3_000_000,
         prominence: 100,
         middle: long.samples() / 2,
-        least_percent: 100,
+        min_correlation_percent: 100,
     };
     let excerpts = excerpts(&long, &long, &candidate);
     let length = |range: &std::ops::Range<u64>| range.end - range.start;

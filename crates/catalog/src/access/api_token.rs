@@ -9,7 +9,7 @@ use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 use protocol::upload::FileKey;
 
-use super::caller::{By, Who, Writer};
+use super::caller::{Actor, Principal, Writer};
 use crate::Catalog;
 use crate::context::Context;
 use crate::limits::{self, count};
@@ -118,7 +118,7 @@ pub struct PreviousSecret {
 impl ApiToken {
     /// Creates the account record of a user. It can't be used as a token, because users sign in
     /// instead.
-    pub(crate) fn of_person(person: PersonId, hash: BlobHash, created_at: Timestamp) -> Self {
+    pub(crate) fn of_user(person: PersonId, hash: BlobHash, created_at: Timestamp) -> Self {
         Self {
             hash,
             name: format!("person {person}"),
@@ -384,21 +384,21 @@ impl Catalog {
     }
 
     /// The user who issued the current command.
-    pub(crate) fn person_behind(&self, context: &Context) -> Option<PersonId> {
+    pub(crate) fn calling_user(&self, context: &Context) -> Option<PersonId> {
         let account = context.by.as_ref().and_then(super::authorize::account)?;
         *self.api_tokens.get(&account)?.person
     }
 
     /// The author to record for the current command; `None` in a cluster without users.
-    pub(crate) fn writer_behind(&self, context: &Context) -> Option<Writer> {
+    pub(crate) fn calling_author(&self, context: &Context) -> Option<Writer> {
         self.writer_of(context.by)
     }
 
-    pub(crate) fn writer_of(&self, by: Option<By>) -> Option<Writer> {
+    pub(crate) fn writer_of(&self, by: Option<Actor>) -> Option<Writer> {
         match by?.who {
-            Who::Account(account) => self.writer_with(&account),
-            Who::Guest { guest, .. } => Some(Writer::Guest(guest)),
-            Who::Machine(_) => None,
+            Principal::Account(account) => self.writer_with(&account),
+            Principal::Guest { guest, .. } => Some(Writer::Guest(guest)),
+            Principal::Machine(_) => None,
         }
     }
 
@@ -410,7 +410,7 @@ impl Catalog {
         // Include the creation time, because a revoked token's name can be reused.
         let id = format!("{} {}", token.created_at.as_millis(), token.name);
         let writer = Writer::Token(Only(BlobHash::of(id.as_bytes())));
-        (self.level >= protocol::cluster::format_level::Level::THIRD).then_some(writer)
+        (self.level >= protocol::cluster::format_level::FormatLevel::THIRD).then_some(writer)
     }
 
     pub fn api_tokens(&self) -> impl Iterator<Item = &ApiToken> {

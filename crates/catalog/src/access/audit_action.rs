@@ -1,10 +1,10 @@
 //! Pure: audit log actions, each with its stored name, audience and text.
 
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::id::{PersonId, ProjectId};
 
 use super::audit_log::Entry;
-use super::users::Rights;
+use super::users::Permissions;
 use crate::Catalog;
 
 /// Who can see the entries of an action.
@@ -43,8 +43,8 @@ macro_rules! actions {
             }
 
             /// The first format level at which the action is logged.
-            pub const fn since(self) -> Level {
-                Level::new(match self {
+            pub const fn since(self) -> FormatLevel {
+                FormatLevel::new(match self {
                     $(Self::$action => $level,)*
                 })
             }
@@ -177,7 +177,7 @@ impl Action {
 
 impl Catalog {
     /// Whether an account can see an entry. Only administrators can see unknown actions.
-    pub fn sees_entry(&self, rights: &Rights, entry: &Entry) -> bool {
+    pub fn can_see_entry(&self, rights: &Permissions, entry: &Entry) -> bool {
         let audience = Action::named(&entry.action).map_or(Audience::Admins, Action::audience);
         let is_of_project = match audience {
             Audience::Managers => true,
@@ -201,7 +201,7 @@ impl Catalog {
         }
         let by_id = entry.subject.parse::<PersonId>().ok();
         let person = by_id.and_then(|id| self.person(id));
-        let person = person.or_else(|| self.person_called(&entry.subject));
+        let person = person.or_else(|| self.user_by_name(&entry.subject));
         person.map_or(REMOVED_USER, |person| &person.name)
     }
 }

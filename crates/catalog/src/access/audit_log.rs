@@ -8,13 +8,13 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{Level, Since};
+use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::time::Timestamp;
 
 use super::audit_action::Action;
-use super::authorize::Deed;
-use super::caller::Who;
+use super::authorize::Authorization;
+use super::caller::Principal;
 use crate::Catalog;
 use crate::context::Context;
 use crate::outcome::{Effect, Rejection, Reply};
@@ -31,7 +31,7 @@ pub struct Entry {
     /// Sequence number, starting at 1, without gaps.
     pub number: u64,
     pub at: Timestamp,
-    pub who: Who,
+    pub who: Principal,
     /// The action's stored name, such as `video.delete`.
     pub action: String,
     /// Name of the changed item at the time of the change.
@@ -48,7 +48,7 @@ pub struct Entry {
 /// entries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
-pub enum Note {
+pub enum AuditCommand {
     /// An original was downloaded.
     Original { video: VideoId } = 0,
     /// A backup of the catalogue was downloaded.
@@ -63,9 +63,9 @@ impl Entry {
     /// Computes this entry's seal, given the `previous` entry's seal.
     pub fn sealed(&self, previous: &BlobHash) -> BlobHash {
         let who = match &self.who {
-            Who::Account(account) => format!("account {account}"),
-            Who::Machine(node) => format!("machine {node}"),
-            Who::Guest { share, guest } => format!("guest {guest} of {share}"),
+            Principal::Account(account) => format!("account {account}"),
+            Principal::Machine(node) => format!("machine {node}"),
+            Principal::Guest { share, guest } => format!("guest {guest} of {share}"),
         };
         let video = self
             .video
@@ -91,19 +91,19 @@ impl Entry {
 
 impl Catalog {
     /// The entries after `number`, oldest first.
-    pub fn history_after(&self, number: u64) -> impl DoubleEndedIterator<Item = &Arc<Entry>> {
+    pub fn audit_entries_after(&self, number: u64) -> impl DoubleEndedIterator<Item = &Arc<Entry>> {
         self.history
             .range(number.saturating_add(1)..)
             .map(|(_, entry)| entry)
     }
 
     /// Number of entries in the catalogue. Older ones are archived in the origin.
-    pub fn history_len(&self) -> usize {
+    pub fn audit_log_len(&self) -> usize {
         self.history.len()
     }
 
     /// The entries before `number`, or all entries if it is `None`, newest first.
-    pub fn history_before(&self, number: Option<u64>) -> impl Iterator<Item = &Arc<Entry>> {
+    pub fn audit_entries_before(&self, number: Option<u64>) -> impl Iterator<Item = &Arc<Entry>> {
         let entries = self.history.range(..number.unwrap_or(u64::MAX)).rev();
         entries.map(|(_, entry)| entry)
     }
@@ -124,15 +124,23 @@ impl Catalog {
         broken
     }
 
-    pub(crate) fn write_history(&mut self, context: &mut Context, who: Who, mut deed: Deed) {
-        let Some(action) = deed.action.filter(|action| action.since() <= self.level) else {
+    pub(crate) fn write_audit_log(
+        &mut self,
+        context: &mut Context,
+        who: Principal,
+        mut authorization: Authorization,
+    ) {
+        let Some(action) = authorization
+            .action
+            .filter(|action| action.since() <= self.level)
+        else {
             return;
         };
-        crate::limits::cut(&mut deed.subject, SUBJECT_MAX_BYTES);
-        self.write_entry(context, who, &deed, deed.project, action);
-        if self.level >= Level::THIRD {
-            for (project, action) in &deed.also {
-                self.write_entry(context, who, &deed, *project, *action);
+        crate::limits::cut(&mut authorization.subject, SUBJECT_MAX_BYTES);
+        self.write_entry(context, who, &authorization, authorization.project, action);
+        if self.level >= FormatLevel::THIRD {
+            for (project, action) in &authorization.also {
+                self.write_entry(context, who, &authorization, *project, *action);
             }
         }
     }
@@ -140,8 +148,8 @@ impl Catalog {
     fn write_entry(
         &mut self,
         context: &mut Context,
-        who: Who,
-        deed: &Deed,
+        who: Principal,
+        authorization: &Authorization,
         project: ProjectId,
         action: Action,
     ) {
@@ -156,11 +164,11 @@ impl Catalog {
             at: context.at,
             who,
             action: action.name().to_owned(),
-            subject: deed.subject.clone(),
+            subject: authorization.subject.clone(),
             project,
-            video: deed.video,
+            video: authorization.video,
             seal: previous,
-            is_of_project: Since(deed.is_of_project && self.level >= Level::THIRD),
+            is_of_project: Since(authorization.is_of_project && self.level >= FormatLevel::THIRD),
         };
         entry.seal = entry.sealed(&previous);
         self.history.insert(number, Arc::new(entry));
@@ -172,10 +180,10 @@ impl Catalog {
 
     /// Applies an audit log command. Most variants change nothing here, because their entry is
     /// written like that of any other command.
-    pub(crate) fn take_note(&mut self, note: Note) -> Result<Reply, Rejection> {
+    pub(crate) fn apply_audit_command(&mut self, note: AuditCommand) -> Result<Reply, Rejection> {
         match note {
-            Note::Original { video } => drop(self.video_or_refuse(video)?),
-            Note::Archived { last } => {
+            AuditCommand::Original { video } => drop(self.video_or_refuse(video)?),
+            AuditCommand::Archived { last } => {
                 // Keep the newest entry, because the next seal is computed from its seal.
                 let newest = self
                     .history
@@ -188,7 +196,7 @@ impl Catalog {
                     return Ok(Reply::Already);
                 }
             }
-            Note::Backup | Note::Keys => {}
+            AuditCommand::Backup | AuditCommand::Keys => {}
         }
         Ok(Reply::Done)
     }

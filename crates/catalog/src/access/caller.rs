@@ -11,14 +11,14 @@ pub enum Caller {
     /// The node itself, or any client of a cluster that has no users.
     Node,
     /// A user, an API token, a guest, or a CLI command on a node's machine.
-    Client(By),
+    Client(Actor),
 }
 
 impl Caller {
     /// The caller for a local CLI command on `node`, or for a folder in that node's configuration.
     pub const fn machine(node: NodeId) -> Self {
-        Self::Client(By {
-            who: Who::Machine(node),
+        Self::Client(Actor {
+            who: Principal::Machine(node),
             project: ProjectId::LIBRARY,
         })
     }
@@ -28,7 +28,7 @@ impl Caller {
     #[must_use]
     pub fn in_project(self, node: NodeId, project: ProjectId) -> Self {
         match self {
-            Self::Client(by) => Self::Client(By { project, ..by }),
+            Self::Client(by) => Self::Client(Actor { project, ..by }),
             Self::Node if project == ProjectId::LIBRARY => Self::Node,
             Self::Node => Self::machine(node).in_project(node, project),
         }
@@ -40,7 +40,7 @@ impl Caller {
     }
 
     /// The form in which the log stores the caller.
-    pub const fn by(self) -> Option<By> {
+    pub const fn by(self) -> Option<Actor> {
         match self {
             Self::Node => None,
             Self::Client(by) => Some(by),
@@ -51,8 +51,8 @@ impl Caller {
 /// The client that issued a command, and the project for the items that it creates. Commands that
 /// nodes issue themselves have none.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
-pub struct By {
-    pub who: Who,
+pub struct Actor {
+    pub who: Principal,
     /// Project of new uploads and bins.
     pub project: ProjectId,
 }
@@ -60,7 +60,7 @@ pub struct By {
 /// The identity of the client that requested a change. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 #[repr(u8)]
-pub enum Who {
+pub enum Principal {
     /// A user or API token, identified by its account hash.
     Account(BlobHash) = 0,
     /// A CLI command on this node's machine, sent over the local socket.
@@ -69,7 +69,7 @@ pub enum Who {
     Guest { share: ShareId, guest: GuestId } = 2,
 }
 
-impl Who {
+impl Principal {
     /// Represents the cluster itself in audit log entries for automatic changes. No node has this
     /// id.
     pub const CLUSTER: Self = Self::Machine(NodeId(0));

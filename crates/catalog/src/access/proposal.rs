@@ -3,10 +3,10 @@
 //! Below format level 3, `apply` has to keep the released rules, which can lose data. The proposing
 //! node then checks the newer rules itself, and gets their effect from older commands where it can.
 
-use protocol::cluster::format_level::{Level, Only, Since};
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
 
 use super::caller::Caller;
-use super::users::{MoveVideos, PeopleCommand};
+use super::users::{MoveVideos, UserCommand};
 use crate::Catalog;
 use crate::command::Command;
 use crate::editing::bulk_add::{self, Addition};
@@ -22,9 +22,9 @@ impl Catalog {
     /// # Errors
     /// This replica can already tell that the command must be refused.
     pub fn proposals(&self, caller: Caller, command: Command) -> Result<Vec<Command>, Rejection> {
-        let is_current = self.level >= Level::THIRD;
+        let is_current = self.level >= FormatLevel::THIRD;
         if let Command::Add(Only(additions)) = command {
-            self.rehearse(caller.by(), &additions)?;
+            self.dry_run_additions(caller.by(), &additions)?;
             return Ok(if is_current {
                 bulk_add::batches(additions)
             } else {
@@ -34,8 +34,8 @@ impl Catalog {
         if is_current {
             return Ok(vec![command]);
         }
-        self.authorize(caller.by(), &command, Level::THIRD)?;
-        if self.level == Level::FIRST {
+        self.authorize(caller.by(), &command, FormatLevel::THIRD)?;
+        if self.level == FormatLevel::FIRST {
             return Ok(vec![command]);
         }
         Ok(match command {
@@ -45,7 +45,7 @@ impl Catalog {
                 let rest = (!is_card_gone).then_some(Command::Card(change));
                 files.into_iter().map(put).chain(rest).collect()
             }
-            Command::People(Only(PeopleCommand::MoveVideos(MoveVideos { videos, to }))) => {
+            Command::People(Only(UserCommand::MoveVideos(MoveVideos { videos, to }))) => {
                 let plan = self.plan_move(&videos, to);
                 if plan.locked_until.is_some() {
                     return Err(Rejection::WrongState {
@@ -55,7 +55,7 @@ impl Catalog {
                     });
                 }
                 let videos = self.with_card_files(plan.videos).into_iter().collect();
-                let moved = PeopleCommand::MoveVideos(MoveVideos { videos, to });
+                let moved = UserCommand::MoveVideos(MoveVideos { videos, to });
                 vec![Command::People(Only(moved))]
             }
             Command::Review(ReviewCommand::DeleteMarker { marker })

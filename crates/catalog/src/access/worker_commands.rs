@@ -19,7 +19,7 @@ use crate::render::job::State;
 impl Catalog {
     /// Whether node `worker` is allowed to propose `request`. It can never act on behalf of a user
     /// or API token.
-    pub fn may_propose(&self, worker: NodeId, request: &Request) -> bool {
+    pub fn can_propose(&self, worker: NodeId, request: &Request) -> bool {
         let is_own = request.id.is_none_or(|id| id.session.node == worker);
         is_own && request.by.is_none() && self.is_of_worker(worker, &request.command)
     }

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{Level, Levels};
+use protocol::cluster::format_level::{FormatLevel, FormatLevels};
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 
@@ -17,19 +17,19 @@ use crate::outcome::{Effect, Rejection, Reply};
 /// Raises the cluster's format level by one.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct RaiseLevel {
-    pub to: Level,
+    pub to: FormatLevel,
     /// Nodes that have promised to support the new format level from now on.
     pub nodes: BTreeSet<NodeId>,
 }
 
 impl Catalog {
     /// The cluster's format level.
-    pub fn level(&self) -> Level {
+    pub fn level(&self) -> FormatLevel {
         self.level
     }
 
     /// An empty catalogue at format level `level`.
-    pub fn at_level(level: Level) -> Self {
+    pub fn at_level(level: FormatLevel) -> Self {
         Self {
             level,
             ..Self::default()
@@ -37,14 +37,17 @@ impl Catalog {
     }
 
     /// Members that have not announced support for format level `level`.
-    pub fn lack_level(&self, level: Level) -> impl Iterator<Item = &super::node::Node> {
+    pub fn members_without_level(
+        &self,
+        level: FormatLevel,
+    ) -> impl Iterator<Item = &super::node::Node> {
         self.members()
             .filter(move |node| !node.version().levels.contains(level))
     }
 
     /// Time since which all members have announced support for `level`; `None` if some have not.
-    pub fn supports_since(&self, level: Level) -> Option<Timestamp> {
-        if self.lack_level(level).next().is_some() {
+    pub fn supports_since(&self, level: FormatLevel) -> Option<Timestamp> {
+        if self.members_without_level(level).next().is_some() {
             return None;
         }
         self.members().map(|node| node.announced_at).max()
@@ -79,7 +82,7 @@ impl Catalog {
     }
 
     /// Refuses a node whose binary does not support the cluster's format level.
-    pub(crate) fn check_levels(&self, levels: Levels) -> Result<(), Rejection> {
+    pub(crate) fn check_levels(&self, levels: FormatLevels) -> Result<(), Rejection> {
         if levels.contains(self.level) {
             return Ok(());
         }
@@ -108,7 +111,7 @@ mod tests {
             at: Timestamp::default(),
         };
         let command = Command::RaiseLevel(Only(RaiseLevel {
-            to: Level::new(to),
+            to: FormatLevel::new(to),
             nodes: nodes.iter().copied().map(NodeId).collect(),
         }));
         catalog.apply(stamp, command).reply
@@ -125,10 +128,10 @@ mod tests {
         assert!(raise(&mut catalog, 3, &[1, 2]).is_err());
         let missing = raise(&mut catalog, 2, &[1]).expect_err("refused");
         assert!(missing.to_string().contains("node n2"), "{missing}");
-        assert_eq!(catalog.level(), Level::FIRST);
+        assert_eq!(catalog.level(), FormatLevel::FIRST);
         assert_eq!(raise(&mut catalog, 2, &[1, 2, 9]), Ok(Reply::Done));
         assert_eq!(raise(&mut catalog, 2, &[]), Ok(Reply::Already));
-        assert_eq!(catalog.level(), Level::new(2));
+        assert_eq!(catalog.level(), FormatLevel::new(2));
         assert_eq!(Catalog::from_records(catalog.records()), catalog);
     }
 }

@@ -1,7 +1,7 @@
 //! Pure: cluster membership (tokens, admission, drain, removal) and copies of originals.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{Levels, Since};
+use protocol::cluster::format_level::{FormatLevels, Since};
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 
@@ -57,7 +57,7 @@ pub struct AdmitNode {
     pub site: String,
     pub address: String,
     /// The format levels that the machine's binary supports.
-    pub levels: Since<2, Levels>,
+    pub levels: Since<2, FormatLevels>,
 }
 
 /// Sets a node's site, role and address to the values in `cluster.toml`.
@@ -110,7 +110,7 @@ pub struct TokenUse {
 
 /// A node as configured in `cluster.toml`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Wanted {
+pub struct NodeSpec {
     pub name: String,
     pub site: String,
     pub role: Role,
@@ -124,7 +124,7 @@ pub enum Difference {
     Place {
         name: String,
         node: NodeId,
-        wanted: Wanted,
+        wanted: NodeSpec,
         before: Role,
     },
     /// `cluster.toml` lists a machine that has not joined.
@@ -134,7 +134,7 @@ pub enum Difference {
 }
 
 /// Compares the nodes in `cluster.toml` (`wanted`) with the nodes of the cluster.
-pub fn differences(catalog: &Catalog, wanted: &[Wanted]) -> Vec<Difference> {
+pub fn differences(catalog: &Catalog, wanted: &[NodeSpec]) -> Vec<Difference> {
     let mut found = Vec::new();
     for machine in wanted {
         let name = machine.name.clone();
@@ -592,7 +592,7 @@ mod tests {
         let mut world = world();
         world.at(1, create(1, Role::Learner)).expect("made");
         world.at(2, admit(1, 1, "b")).expect("admitted");
-        let wanted = |name: &str, role| Wanted {
+        let wanted = |name: &str, role| NodeSpec {
             name: name.to_owned(),
             site: "here".to_owned(),
             role,

@@ -1,7 +1,7 @@
 //! Pure: node records as announced by the nodes.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{Level, Since, Version};
+use protocol::cluster::format_level::{FormatLevel, Since, Version};
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 
@@ -116,7 +116,7 @@ impl Catalog {
     /// Refuses a new node if the cluster is at its limit. At format level 1, removed nodes count
     /// too.
     pub(crate) fn check_room_for_node(&self) -> Result<(), Rejection> {
-        let nodes = if self.level() >= Level::new(2) {
+        let nodes = if self.level() >= FormatLevel::new(2) {
             self.members().count()
         } else {
             self.nodes.len()

@@ -1,6 +1,6 @@
 //! Pure: adapts a catalogue restored from a backup to a new cluster.
 
-use crate::access::users::PeopleRecord;
+use crate::access::users::UserRecord;
 use crate::library::in_place::InPlaceTables;
 use crate::render::generation::{Stage, UnitState};
 use crate::render::job::State;
@@ -28,8 +28,8 @@ impl Catalog {
                 // A rejection means that an earlier command already had this effect.
                 drop(catalog.apply(stamp, command));
             }
-            catalog.end_shares();
-            catalog.stop_webhooks();
+            catalog.disable_all_shares();
+            catalog.disable_all_webhooks();
             catalog.drop_notices();
             let records = catalog.records().filter_map(Record::without_nodes);
             *catalog = Self::from_records(records.collect::<Vec<_>>());
@@ -73,10 +73,10 @@ impl Record {
             | Self::Strikes(_)
             | Self::Token(_)
             | Self::Upload(_)
-            | Self::Wish(_)
+            | Self::PieceRequest(_)
             // Drop all credentials, so that sessions revoked since the backup don't become valid
             // again.
-            | Self::People(Only(PeopleRecord::Credential(_))) => return None,
+            | Self::People(Only(UserRecord::Credential(_))) => return None,
             Self::Video(mut video) => {
                 video.copies.clear();
                 Self::Video(video)

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{BlobHash, ClipId, GenerationId, JobId, NodeId, ProxyId, VideoId};
 use protocol::job::Unit;
 use protocol::preset::Lut;
@@ -15,8 +15,8 @@ use protocol::time::Timestamp;
 use super::node::{Node, Role};
 use super::settings::Settings;
 use crate::Catalog;
-use crate::editing::audio_sync::{SyncedSound, SyncedSoundRecord};
-use crate::editing::colour_transform::{Look, LookOf};
+use crate::editing::audio_sync::{AudioSyncRecord, SyncedSound};
+use crate::editing::colour_transform::{Look, TransformScope};
 use crate::editing::lut;
 use crate::editing::proxy::{Proxy, ProxyRecord};
 use crate::editing::subclip::Clip;
@@ -31,7 +31,7 @@ use crate::snapshot::Record;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct OwnWork {
     settings: Settings,
-    level: Level,
+    level: FormatLevel,
     nodes: BTreeMap<NodeId, Arc<Node>>,
     videos: BTreeMap<VideoId, Arc<Video>>,
     generations: BTreeMap<GenerationId, OwnPart>,
@@ -39,7 +39,7 @@ pub struct OwnWork {
     clips: BTreeMap<ClipId, Arc<Clip>>,
     proxies: BTreeMap<ProxyId, Arc<Proxy>>,
     luts: BTreeMap<BlobHash, Arc<Lut>>,
-    looks: BTreeMap<LookOf, Look>,
+    looks: BTreeMap<TransformScope, Look>,
     sounds: BTreeMap<(VideoId, VideoId), SyncedSound>,
     folders: BTreeMap<String, Folder>,
 }
@@ -77,12 +77,13 @@ impl OwnWork {
             settings: self.settings.clone(),
             at: Timestamp::default(),
         };
-        let level = (self.level > Level::FIRST).then_some(Record::Level(Only(self.level)));
+        let level =
+            (self.level > FormatLevel::FIRST).then_some(Record::FormatLevel(Only(self.level)));
         // Videos come first, because the other records are indexed by video.
         let videos = self.videos.values().map(|v| Record::Video((**v).clone()));
         let generations = self.generations.values();
         let luts = self.luts.values();
-        let sounds = self.sounds.values().copied().map(SyncedSoundRecord::Pair);
+        let sounds = self.sounds.values().copied().map(AudioSyncRecord::Pair);
         let folders = self.folders.values().cloned().map(InPlaceRecord::Folder);
         let looks = self.looks.clone().into_iter();
         (std::iter::once(head).chain(level).chain(videos))
@@ -124,7 +125,7 @@ impl OwnWork {
             }
             self.looks.insert(of, look);
         }
-        if let Some(pair) = catalog.used_sound(id) {
+        if let Some(pair) = catalog.active_recording(id) {
             self.sounds.insert((pair.video, pair.recording), *pair);
             self.take_video(catalog, pair.recording);
         }
@@ -201,7 +202,7 @@ impl Catalog {
 
     /// Sets the timestamp of a catalogue built from one node's records.
     #[must_use]
-    pub fn dated(mut self, at: Timestamp) -> Self {
+    pub fn with_time(mut self, at: Timestamp) -> Self {
         self.at = self.at.max(at);
         self
     }

@@ -4,12 +4,12 @@
 //! run performs the usual checks, at a cost that doesn't depend on the size of the library.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::codec;
 use protocol::id::VideoId;
 
 use crate::Catalog;
-use crate::access::caller::By;
+use crate::access::caller::Actor;
 use crate::command::{Command, CreateClip};
 use crate::context::Context;
 use crate::limits::{self, count};
@@ -74,7 +74,7 @@ pub(crate) fn batches(additions: Vec<Addition>) -> Vec<Command> {
     let mut batches: Vec<Vec<Addition>> = Vec::new();
     let mut used_bytes = 0;
     for addition in additions {
-        let encoded = codec::encode_at(Level::THIRD, &addition);
+        let encoded = codec::encode_at(FormatLevel::THIRD, &addition);
         let size_bytes = encoded.map_or(BATCH_MAX_BYTES, |bytes| bytes.len());
         used_bytes += size_bytes;
         match batches.last_mut() {
@@ -99,7 +99,7 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let given = count(additions.len());
         limits::at_most("the number of additions", given, count(BATCH_MAX))?;
-        self.rehearse(context.by, &additions)?;
+        self.dry_run_additions(context.by, &additions)?;
         let mut reply = Reply::Already;
         for addition in additions {
             if self.video_with(&addition).is_some() {
@@ -116,7 +116,11 @@ impl Catalog {
     }
 
     /// Applies the additions in order as a dry run, and returns the first rejection.
-    pub(crate) fn rehearse(&self, by: Option<By>, additions: &[Addition]) -> Result<(), Rejection> {
+    pub(crate) fn dry_run_additions(
+        &self,
+        by: Option<Actor>,
+        additions: &[Addition],
+    ) -> Result<(), Rejection> {
         let mut scratch = Self::at_level(self.level);
         let stamp = Stamp {
             index: 0,
@@ -126,7 +130,7 @@ impl Catalog {
         for addition in additions {
             let video = addition.video();
             let (create, drawings) = addition.clone().split();
-            self.authorize(by, &create, Level::THIRD)?;
+            self.authorize(by, &create, FormatLevel::THIRD)?;
             match self
                 .video_with(addition)
                 .or_else(|| scratch.video_with(addition))

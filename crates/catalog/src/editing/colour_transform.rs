@@ -29,7 +29,7 @@ pub enum Look {
 /// The scope that a colour transform applies to. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 #[repr(u8)]
-pub enum LookOf {
+pub enum TransformScope {
     Project(ProjectId) = 0,
     Camera(Camera) = 1,
     Video(VideoId) = 2,
@@ -48,14 +48,14 @@ pub struct Camera {
 /// Sets a colour transform, or clears the setting if `look` is `None`.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct SetLook {
-    pub of: LookOf,
+    pub of: TransformScope,
     pub look: Option<Look>,
 }
 
 /// The colour transforms that users have set.
-pub(crate) type LookTable = BTreeMap<LookOf, Look>;
+pub(crate) type ColourTransformTable = BTreeMap<TransformScope, Look>;
 
-impl LookOf {
+impl TransformScope {
     /// The camera scope of a video, if its metadata names a camera.
     pub fn camera(video: &Video) -> Option<Self> {
         let recording = &video.probe.as_deref()?.found.recording;
@@ -71,12 +71,15 @@ impl Catalog {
     /// The colour transform of a video and the scope that set it. The video's own setting wins,
     /// then its camera's, then its project's. Without any, the log curve from the file's metadata
     /// is used and the scope is `None`.
-    pub fn look(&self, video: &Video) -> Option<(Look, Option<LookOf>)> {
-        let probe = video.probe.as_deref().filter(|_| has_looks(video))?;
+    pub fn look(&self, video: &Video) -> Option<(Look, Option<TransformScope>)> {
+        let probe = video
+            .probe
+            .as_deref()
+            .filter(|_| supports_colour_transform(video))?;
         let of = [
-            Some(LookOf::Video(video.id)),
-            LookOf::camera(video),
-            Some(LookOf::Project(*video.project)),
+            Some(TransformScope::Video(video.id)),
+            TransformScope::camera(video),
+            Some(TransformScope::Project(*video.project)),
         ];
         let mut chosen = of.into_iter().flatten().filter_map(|of| {
             let look = self.looks.get(&of)?.clone();
@@ -87,7 +90,7 @@ impl Catalog {
     }
 
     /// Whether any video, camera or project uses this LUT as its colour transform.
-    pub(crate) fn is_look(&self, lut: BlobHash) -> bool {
+    pub(crate) fn is_colour_transform(&self, lut: BlobHash) -> bool {
         self.looks.values().any(|look| *look == Look::Lut(lut))
     }
 
@@ -98,19 +101,19 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let SetLook { of, look } = command;
         match &of {
-            LookOf::Video(video) => {
+            TransformScope::Video(video) => {
                 let video = self.video_or_refuse(*video)?;
-                if look.is_some() && !has_looks(&video) {
+                if look.is_some() && !supports_colour_transform(&video) {
                     return Err(Rejection::WrongState {
                         what: format!("{:?}", video.filename),
                         state: "without looks: only footage that is not HDR has them".to_owned(),
                     });
                 }
             }
-            LookOf::Camera(camera) => {
+            TransformScope::Camera(camera) => {
                 limits::check_line("the name of a camera", &camera.name, NAME_MAX_CHARS)?;
             }
-            LookOf::Project(_) => {}
+            TransformScope::Project(_) => {}
         }
         match &look {
             Some(Look::Lut(lut)) if self.lut(*lut).is_none() => {
@@ -139,22 +142,22 @@ impl Catalog {
     }
 
     /// Removes the setting of a video that is permanently deleted.
-    pub(crate) fn forget_look(&mut self, video: VideoId) {
-        self.looks.remove(&LookOf::Video(video));
+    pub(crate) fn forget_colour_transform(&mut self, video: VideoId) {
+        self.looks.remove(&TransformScope::Video(video));
     }
 }
 
 /// Whether a video can have a colour transform. HDR video is tone-mapped to SDR by the nodes
 /// instead, and audio files have no frames.
-fn has_looks(video: &Video) -> bool {
+fn supports_colour_transform(video: &Video) -> bool {
     let probe = video.probe.as_deref();
-    probe.is_none_or(|probe| !probe.video.hdr && !probe.is_sound())
+    probe.is_none_or(|probe| !probe.video.hdr && !probe.is_audio())
 }
 
 /// Emits an effect for a single video only. A camera or project can have many videos, so the web UI
 /// reloads the ones it is showing.
-fn look_changed(context: &mut Context, of: &LookOf) {
-    if let LookOf::Video(video) = of {
+fn look_changed(context: &mut Context, of: &TransformScope) {
+    if let TransformScope::Video(video) = of {
         context.wake(Effect::VideoChanged(*video));
     }
 }

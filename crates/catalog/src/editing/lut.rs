@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::BlobHash;
 use protocol::preset::{Lut, LutPart};
 use protocol::time::{Span, Timestamp};
@@ -71,7 +71,7 @@ impl Luts {
     }
 
     /// The snapshot records at format level `level`.
-    pub(crate) fn records(&self, level: Level) -> impl Iterator<Item = ProxyRecord> {
+    pub(crate) fn records(&self, level: FormatLevel) -> impl Iterator<Item = ProxyRecord> {
         let whole = self.whole.values();
         let whole = whole.flat_map(move |lut| records_of(lut, level));
         let unfinished = self.unfinished.values().flat_map(|lut| {
@@ -83,9 +83,9 @@ impl Luts {
 }
 
 /// The records of one LUT at format level `level`.
-pub(crate) fn records_of(lut: &Lut, level: Level) -> Vec<ProxyRecord> {
+pub(crate) fn records_of(lut: &Lut, level: FormatLevel) -> Vec<ProxyRecord> {
     // At format level 1, every LUT arrived in a single command, so it fits into one record.
-    if level == Level::FIRST || lut.size <= WHOLE_SIZE_MAX {
+    if level == FormatLevel::FIRST || lut.size <= WHOLE_SIZE_MAX {
         return vec![ProxyRecord::Lut(lut.clone())];
     }
     let parts = lut.parts().into_iter();
@@ -97,37 +97,38 @@ pub(crate) fn records_of(lut: &Lut, level: Level) -> Vec<ProxyRecord> {
 
 impl Catalog {
     pub fn lut(&self, hash: BlobHash) -> Option<&Arc<Lut>> {
-        self.shelf.luts.whole.get(&hash)
+        self.proxy_tables.luts.whole.get(&hash)
     }
 
     pub fn luts(&self) -> impl Iterator<Item = (&BlobHash, &Arc<Lut>)> {
-        self.shelf.luts.whole.iter()
+        self.proxy_tables.luts.whole.iter()
     }
 
     pub(crate) fn save_lut(&mut self, lut: Lut) -> Result<Reply, Rejection> {
         lut.check().map_err(|error| unusable(&error))?;
         let hash = lut.hash();
-        if self.shelf.luts.contains(hash) {
+        if self.proxy_tables.luts.contains(hash) {
             return Ok(Reply::Already);
         }
         self.check_number_of_luts(hash)?;
-        self.shelf.luts.load(lut);
+        self.proxy_tables.luts.load(lut);
         Ok(Reply::Done)
     }
 
     pub(crate) fn save_lut_part(&mut self, part: LutPart) -> Result<Reply, Rejection> {
         part.check().map_err(|error| unusable(&error))?;
         let hash = part.lut;
-        if self.shelf.luts.contains(hash) {
+        if self.proxy_tables.luts.contains(hash) {
             return Ok(Reply::Already);
         }
-        let unfinished = self.shelf.luts.unfinished.get(&hash);
+        let unfinished = self.proxy_tables.luts.unfinished.get(&hash);
         match unfinished.and_then(|lut| lut.parts.first_key_value()) {
             None => self.check_number_of_luts(hash)?,
             Some((_, first)) if (&first.name, first.size) == (&part.name, part.size) => {}
             Some(_) => return Err(unusable(&"its parts do not belong together")),
         }
-        if self.shelf.luts.load_part(self.at, part) && !self.shelf.luts.contains(hash) {
+        if self.proxy_tables.luts.load_part(self.at, part) && !self.proxy_tables.luts.contains(hash)
+        {
             return Err(unusable(&"its parts do not belong together"));
         }
         Ok(Reply::Done)
@@ -135,7 +136,7 @@ impl Catalog {
 
     /// Whether `part` is the last missing part of its LUT.
     pub(crate) fn completes_lut(&self, part: &LutPart) -> bool {
-        let unfinished = self.shelf.luts.unfinished.get(&part.lut);
+        let unfinished = self.proxy_tables.luts.unfinished.get(&part.lut);
         let numbers = unfinished.into_iter().flat_map(|lut| lut.parts.keys());
         numbers.filter(|number| **number != part.number).count() + 1 == part.count()
     }
@@ -147,13 +148,13 @@ impl Catalog {
                 state: format!("used by preset {:?}", preset.name),
             });
         }
-        if self.is_look(hash) {
+        if self.is_colour_transform(hash) {
             return Err(Rejection::WrongState {
                 what: format!("look {hash}"),
                 state: "the look of videos".to_owned(),
             });
         }
-        match self.shelf.luts.whole.remove(&hash) {
+        match self.proxy_tables.luts.whole.remove(&hash) {
             Some(_) => Ok(Reply::Done),
             None => Err(Rejection::NotFound {
                 what: format!("look {hash}"),
@@ -162,7 +163,7 @@ impl Catalog {
     }
 
     fn check_number_of_luts(&self, new: BlobHash) -> Result<(), Rejection> {
-        let luts = &self.shelf.luts;
+        let luts = &self.proxy_tables.luts;
         let others = luts.unfinished.keys().filter(|hash| **hash != new).count();
         limits::at_most(
             "the number of looks",
@@ -219,7 +220,7 @@ mod tests {
     #[test]
     fn a_large_lut_exists_once_all_parts_are_there() {
         for size in [33, 65] {
-            let mut catalog = Catalog::at_level(Level::new(2));
+            let mut catalog = Catalog::at_level(FormatLevel::new(2));
             let lut = lut(size, 1);
             let mut parts = lut.parts();
             // Send the parts out of order, with a duplicate and with a snapshot in between.
@@ -238,26 +239,26 @@ mod tests {
             assert_eq!(catalog.lut(lut.hash()).map(AsRef::as_ref), Some(&lut));
             let again = send(&mut catalog, 0, lut.parts().remove(0));
             assert_eq!(again, Ok(Reply::Already));
-            assert!(catalog.shelf.luts.unfinished.is_empty());
+            assert!(catalog.proxy_tables.luts.unfinished.is_empty());
         }
     }
 
     #[test]
     fn nothing_of_an_unfinished_lut_stays() {
-        let mut catalog = Catalog::at_level(Level::new(2));
+        let mut catalog = Catalog::at_level(FormatLevel::new(2));
         let (one, other) = (lut(33, 1), lut(33, 2));
         send(&mut catalog, 0, one.parts().remove(0)).expect("valid");
         send(&mut catalog, 599, one.parts().remove(1)).expect("valid");
         send(&mut catalog, 1198, other.parts().remove(0)).expect("valid");
-        assert_eq!(catalog.shelf.luts.unfinished.len(), 2);
+        assert_eq!(catalog.proxy_tables.luts.unfinished.len(), 2);
         send(&mut catalog, 1199, other.parts().remove(1)).expect("valid");
-        let left: Vec<_> = catalog.shelf.luts.unfinished.keys().collect();
+        let left: Vec<_> = catalog.proxy_tables.luts.unfinished.keys().collect();
         assert_eq!(left, [&other.hash()]);
     }
 
     #[test]
     fn parts_that_do_not_belong_together_are_refused() {
-        let mut catalog = Catalog::at_level(Level::new(2));
+        let mut catalog = Catalog::at_level(FormatLevel::new(2));
         let mut parts = lut(33, 1).parts();
         parts[0].table[1] += 1;
         let last = parts.pop().expect("several");
@@ -268,12 +269,12 @@ mod tests {
         renamed.name.push('2');
         assert!(send(&mut catalog, 0, renamed).is_err());
         assert!(send(&mut catalog, 0, last).is_err(), "another hash");
-        assert_eq!(catalog, Catalog::at_level(Level::new(2)));
+        assert_eq!(catalog, Catalog::at_level(FormatLevel::new(2)));
     }
 
     #[test]
     fn the_number_of_luts_is_limited() {
-        let mut catalog = Catalog::at_level(Level::new(2));
+        let mut catalog = Catalog::at_level(FormatLevel::new(2));
         for number in 0..16 {
             send(&mut catalog, 0, lut(33, number).parts().remove(0)).expect("valid");
         }

@@ -13,14 +13,14 @@ use crate::editing::subclip::Clip;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct ClipIndex {
     /// In the order that a user chose; subclips without a position follow, sorted by in point.
-    pub(crate) by_video: BTreeMap<VideoId, BTreeSet<Place>>,
+    pub(crate) by_video: BTreeMap<VideoId, BTreeSet<ClipSortKey>>,
     pub(crate) by_generation: BTreeMap<GenerationId, ClipId>,
 }
 
 /// Sort key of a subclip within its video.
-pub(crate) type Place = (u32, FrameRange, Timestamp, ClipId);
+pub(crate) type ClipSortKey = (u32, FrameRange, Timestamp, ClipId);
 
-fn place(clip: &Clip) -> Place {
+fn place(clip: &Clip) -> ClipSortKey {
     let rank = clip.rank.unwrap_or(u32::MAX);
     (rank, clip.frames, clip.created_at, clip.id)
 }

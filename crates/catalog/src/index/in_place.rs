@@ -10,9 +10,9 @@ use crate::library::video::Video;
 
 /// Maps each in-place file to its video. Videos whose file was replaced are not indexed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct PlaceIndex(BTreeMap<Box<str>, BTreeMap<Box<str>, VideoId>>);
+pub(crate) struct InPlaceIndex(BTreeMap<Box<str>, BTreeMap<Box<str>, VideoId>>);
 
-impl PlaceIndex {
+impl InPlaceIndex {
     pub(crate) fn find(&self, folder: &str, path: &str) -> Option<VideoId> {
         self.0.get(folder)?.get(path).copied()
     }

@@ -18,16 +18,16 @@ pub(crate) struct JobIndex {
     pub(crate) by_phase: BTreeMap<Phase, BTreeSet<(Timestamp, JobId)>>,
     /// Queued jobs, grouped by class and project so that heavy jobs cannot crowd out light ones,
     /// and one project cannot crowd out the others. Each group is sorted by priority first.
-    pub(crate) waiting: BTreeMap<(Class, ProjectId), BTreeSet<Turn>>,
+    pub(crate) waiting: BTreeMap<(Class, ProjectId), BTreeSet<QueueKey>>,
     pub(crate) running: BTreeMap<NodeId, BTreeSet<JobId>>,
     /// Jobs with a failed attempt, whatever their state is now.
     pub(crate) failed: BTreeSet<(Timestamp, JobId)>,
 }
 
 /// Sort key of a queued job.
-pub(crate) type Turn = (Reverse<Priority>, Timestamp, JobId);
+pub(crate) type QueueKey = (Reverse<Priority>, Timestamp, JobId);
 
-fn turn(job: &Job) -> Turn {
+fn turn(job: &Job) -> QueueKey {
     (Reverse(job.priority), job.not_before, job.id)
 }
 
@@ -35,7 +35,7 @@ impl JobIndex {
     /// Updates the index when `old` is replaced by `new`. `project` is the project of their video.
     pub(crate) fn updated(&mut self, project: ProjectId, old: Option<&Job>, new: Option<&Job>) {
         if let (Some(old), Some(new)) = (old, new)
-            && Place::of(old) == Place::of(new)
+            && IndexedFields::of(old) == IndexedFields::of(new)
         {
             // The most frequent change is a lease renewal, which affects no index.
             return;
@@ -82,7 +82,7 @@ fn failed_since(job: &Job) -> Option<Timestamp> {
 
 /// The fields of a job that the indexes depend on.
 #[derive(PartialEq, Eq)]
-struct Place {
+struct IndexedFields {
     id: JobId,
     video: VideoId,
     created_at: Timestamp,
@@ -94,7 +94,7 @@ struct Place {
     failed_since: Option<Timestamp>,
 }
 
-impl Place {
+impl IndexedFields {
     fn of(job: &Job) -> Self {
         Self {
             id: job.id,

@@ -27,7 +27,7 @@ use crate::library::video::Video;
 pub(super) use clips::ClipIndex;
 pub(super) use facet::Facet;
 pub(super) use generations::GenerationIndex;
-pub(super) use in_place::PlaceIndex;
+pub(super) use in_place::InPlaceIndex;
 pub(super) use jobs::JobIndex;
 pub(super) use markers::MarkerIndex;
 pub(super) use names::{Key, Sort};
@@ -45,7 +45,7 @@ pub(super) struct Index {
     pub(super) uploads_by_key: BTreeMap<FileKey, UploadId>,
     pub(super) markers: MarkerIndex,
     /// In-place originals by folder and path.
-    pub(super) places: PlaceIndex,
+    pub(super) places: InPlaceIndex,
     pub(super) texts: TextIndex,
     /// Requests with an idempotency key, oldest first.
     pub(super) asked: BTreeSet<(Timestamp, BlobHash)>,

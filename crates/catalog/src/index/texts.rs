@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use protocol::id::{ClipId, CommentId, MarkerId, VideoId};
-use protocol::name::searched;
+use protocol::name::fold_for_search;
 
 /// The record that a text comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,7 +25,7 @@ impl TextIndex {
         if text.is_empty() {
             self.remove(video, place);
         } else {
-            self.0.insert((video, place), searched(text).into());
+            self.0.insert((video, place), fold_for_search(text).into());
         }
     }
 

@@ -7,7 +7,7 @@ use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
 use protocol::media::probe::Probe;
 
 use super::facet::facets;
-use super::names::{NameIndex, Named};
+use super::names::{NameEntry, NameIndex};
 use super::tags::TagIndex;
 use crate::library::video::Video;
 use crate::upload::card::Slot;
@@ -177,8 +177,8 @@ impl VideoIndex {
     fn update_recordings(&mut self, old: Option<&Video>, new: Option<&Video>) {
         let recording = |video: Option<&Video>| {
             let video = video?;
-            let is_sound = video.probe.as_deref().is_some_and(Probe::is_sound);
-            is_sound.then_some(video.id)
+            let is_audio = video.probe.as_deref().is_some_and(Probe::is_audio);
+            is_audio.then_some(video.id)
         };
         let (old, new) = (recording(old), recording(new));
         if old != new {
@@ -195,8 +195,8 @@ pub(crate) fn folded(name: &str) -> Arc<str> {
     protocol::name::folded(name).into()
 }
 
-fn named(video: &Video, name: Arc<str>) -> Named {
-    Named {
+fn named(video: &Video, name: Arc<str>) -> NameEntry {
+    NameEntry {
         created_at: video.created_at,
         name,
         id: video.id,

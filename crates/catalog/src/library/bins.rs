@@ -1,7 +1,7 @@
 //! Pure: bins, which group the videos of a project and can be nested.
 //!
 //! `apply` compares lower-case names, as all released versions do. Queries also apply Unicode
-//! normalisation, so proposers check [`Catalog::bin_called`] first.
+//! normalisation, so proposers check [`Catalog::bin_by_name`] first.
 
 use std::collections::BTreeMap;
 
@@ -73,7 +73,7 @@ impl Catalog {
 
     /// Finds a bin by name among the children of `parent`, or at the project's top level. Ignores
     /// case and Unicode normalisation.
-    pub fn bin_called(
+    pub fn bin_by_name(
         &self,
         name: &str,
         project: ProjectId,

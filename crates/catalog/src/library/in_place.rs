@@ -75,7 +75,7 @@ pub struct Folder {
 
 /// A file whose video was deleted. Scans ignore the file until it changes.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-pub struct LeftOut {
+pub struct IgnoredFile {
     pub folder: String,
     pub path: String,
     pub state: FileState,
@@ -135,7 +135,7 @@ pub struct HashedFile {
 #[repr(u8)]
 pub enum InPlaceRecord {
     Folder(Folder) = 0,
-    LeftOut(LeftOut) = 1,
+    IgnoredFile(IgnoredFile) = 1,
 }
 
 /// The folders on external storage, and the files in them that scans ignore.
@@ -151,7 +151,7 @@ impl InPlaceTables {
         let folders = self.folders.values().cloned();
         let left_out = self.left_out.iter().flat_map(|(folder, files)| {
             files.iter().map(|(path, state)| {
-                InPlaceRecord::LeftOut(LeftOut {
+                InPlaceRecord::IgnoredFile(IgnoredFile {
                     folder: folder.clone(),
                     path: path.clone(),
                     state: *state,
@@ -166,7 +166,7 @@ impl InPlaceTables {
             InPlaceRecord::Folder(folder) => {
                 self.folders.insert(folder.name.clone(), folder);
             }
-            InPlaceRecord::LeftOut(file) => {
+            InPlaceRecord::IgnoredFile(file) => {
                 let files = self.left_out.entry(file.folder).or_default();
                 files.insert(file.path, file.state);
             }
@@ -180,7 +180,7 @@ impl InPlaceTables {
                 nodes: BTreeSet::new(),
                 ..folder
             }),
-            other @ InPlaceRecord::LeftOut(_) => other,
+            other @ InPlaceRecord::IgnoredFile(_) => other,
         }
     }
 }
@@ -407,7 +407,7 @@ impl Catalog {
             size_bytes,
             created_at: context.at,
             upload: None,
-            blob: Some(stand_in(id)),
+            blob: Some(placeholder_hash(id)),
             copies: Vec::new(),
             probe: None,
             published: None,
@@ -435,8 +435,8 @@ impl Catalog {
             return false;
         };
         // Never change `Replaced` back to `Gone`: the path now belongs to another file.
-        let is_told = |missing: Missing| missing.why == why || missing.why == Loss::Replaced;
-        if place.folder != folder || place.missing.is_some_and(is_told) {
+        let is_recorded = |missing: Missing| missing.why == why || missing.why == Loss::Replaced;
+        if place.folder != folder || place.missing.is_some_and(is_recorded) {
             return false;
         }
         let since = place.missing.map_or(context.at, |missing| missing.since);
@@ -479,7 +479,7 @@ impl Catalog {
 
     /// Ignores the file of a deleted video. The file stays on the storage, and the next scan must
     /// not import it again.
-    pub(crate) fn leave_out(&mut self, video: &Video) {
+    pub(crate) fn ignore_file(&mut self, video: &Video) {
         if let (Some(state), Some(place)) = (video.state_in_place(), video.in_place.as_deref()) {
             let files = self.in_place.left_out.entry(place.folder.clone());
             files.or_default().insert(place.path.clone(), state);
@@ -487,7 +487,7 @@ impl Catalog {
     }
 
     /// Stops ignoring a file once it has a video again.
-    pub(crate) fn take_in(&mut self, video: &Video) {
+    pub(crate) fn stop_ignoring(&mut self, video: &Video) {
         let place = video.in_place.as_deref();
         let Some(place) = place.filter(|place| place.missing.is_none()) else {
             return;
@@ -526,6 +526,6 @@ fn check_number(files: usize) -> Result<(), Rejection> {
 }
 
 /// The placeholder hash of a file that has not been read yet.
-fn stand_in(video: VideoId) -> BlobHash {
+fn placeholder_hash(video: VideoId) -> BlobHash {
     BlobHash::of(format!("reelmesh unread original of video {video}").as_bytes())
 }

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::id::{BinId, ProjectId, VideoId};
 
 use super::bins::VIDEOS_PER_BIN_MAX;
@@ -91,7 +91,7 @@ impl Catalog {
         let (_, spellings) = projects.find(|(of, _)| *of == project)?;
         let name = tag.to_lowercase();
         let same = spellings.keys().find(|known| known.to_lowercase() == name);
-        let composed = || (self.level() > Level::FIRST).then(|| spellings.keys().next());
+        let composed = || (self.level() > FormatLevel::FIRST).then(|| spellings.keys().next());
         same.or_else(|| composed().flatten()).map(String::as_str)
     }
 

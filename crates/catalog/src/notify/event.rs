@@ -26,13 +26,13 @@ pub struct Event {
     pub subject: String,
     /// Name of the user or API token that caused the event; may be empty.
     pub author: String,
-    pub what: What,
+    pub what: EventDetail,
 }
 
 /// The type and details of an event. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
-pub enum What {
+pub enum EventDetail {
     VideoReady = 0,
     VideoFailed { why: String } = 1,
     CommentCreated { marker: MarkerId, text: String } = 2,
@@ -43,7 +43,7 @@ pub enum What {
     Test = 7,
 }
 
-impl What {
+impl EventDetail {
     pub const fn kind(&self) -> EventKind {
         match self {
             Self::VideoReady => EventKind::VideoReady,
@@ -73,7 +73,13 @@ impl What {
 
 impl Catalog {
     /// Sends an event about a video to the webhooks that subscribe to it.
-    pub(crate) fn tell(&mut self, context: &mut Context, video: VideoId, author: &str, what: What) {
+    pub(crate) fn emit_event(
+        &mut self,
+        context: &mut Context,
+        video: VideoId,
+        author: &str,
+        what: EventDetail,
+    ) {
         // Most clusters have no webhooks.
         if !self.has_webhooks() {
             return;
@@ -89,18 +95,23 @@ impl Catalog {
             author: author.to_owned(),
             what,
         };
-        self.tell_event(context, event);
+        self.dispatch_event(context, event);
     }
 
-    pub(crate) fn tell_event(&mut self, context: &mut Context, mut event: Event) {
+    pub(crate) fn dispatch_event(&mut self, context: &mut Context, mut event: Event) {
         limits::cut(&mut event.subject, NAME_MAX_BYTES);
         limits::cut(&mut event.author, NAME_MAX_BYTES);
         event.what.bound();
-        self.tell_webhooks(context, &event);
+        self.queue_webhook_messages(context, &event);
     }
 
     /// Sends an event if a video has just become ready or has just failed.
-    pub(crate) fn tell_status(&mut self, context: &mut Context, id: VideoId, old: Option<Status>) {
+    pub(crate) fn emit_status_event(
+        &mut self,
+        context: &mut Context,
+        id: VideoId,
+        old: Option<Status>,
+    ) {
         let Some(video) = self.video(id) else {
             return;
         };
@@ -110,17 +121,17 @@ impl Catalog {
         }
         let why = video.failure.as_ref();
         let what = match video.status {
-            Status::Ready => What::VideoReady,
-            Status::Failed => What::VideoFailed {
+            Status::Ready => EventDetail::VideoReady,
+            Status::Failed => EventDetail::VideoFailed {
                 why: why.map_or_else(String::new, |failure| failure.message.clone()),
             },
             Status::Uploading | Status::Probing | Status::Rendering | Status::Kept => return,
         };
-        self.tell(context, id, "", what);
+        self.emit_event(context, id, "", what);
     }
 
     /// Name of the user or API token that issued the current command; empty if a node issued it.
-    pub(crate) fn name_behind(&self, context: &Context) -> String {
+    pub(crate) fn caller_name(&self, context: &Context) -> String {
         let account = context
             .by
             .as_ref()

@@ -11,7 +11,7 @@ use protocol::time::{Span, Timestamp};
 
 use super::NotifyRecord;
 use crate::Catalog;
-use crate::access::caller::{Who, Writer};
+use crate::access::caller::{Principal, Writer};
 use crate::context::Context;
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::playback::Secret;
@@ -19,7 +19,7 @@ use crate::playback::Secret;
 /// Maximum number of notifications in one email. Beyond it, the oldest are dropped.
 const NOTICES_MAX: usize = 100;
 /// Notifications within this time of the first one are batched into the same email.
-const COLLECTED_FOR: Span = Span::from_secs(600);
+const BATCH_WINDOW: Span = Span::from_secs(600);
 const HOUR_MS: i64 = 3_600_000;
 const DAY_MS: i64 = 24 * HOUR_MS;
 
@@ -34,13 +34,13 @@ pub struct Notice {
     pub video: VideoId,
     /// Name of the user or guest who caused it; may be empty.
     pub author: String,
-    pub remark: Remark,
+    pub remark: NoticeSubject,
 }
 
 /// The subject of a notification. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
-pub enum Remark {
+pub enum NoticeSubject {
     Note(MarkerId) = 0,
     Reply(CommentId) = 1,
     Verdict(Decision) = 2,
@@ -94,7 +94,7 @@ impl Catalog {
         waiting.filter_map(move |(person, notices)| {
             let first = notices.first()?.at;
             let due = match self.mail_choice(*person) {
-                MailChoice::Soon => first + COLLECTED_FOR,
+                MailChoice::Soon => first + BATCH_WINDOW,
                 MailChoice::Daily => next_digest(first, hour),
                 MailChoice::Never => return None,
             };
@@ -164,44 +164,44 @@ impl Catalog {
 
     /// Notifies the users affected by a comment, reply or approval. Their permission to see it is
     /// checked again when the email is sent.
-    pub(crate) fn tell_people(
+    pub(crate) fn notify_users(
         &mut self,
         context: &mut Context,
         video: VideoId,
         author: &str,
-        remark: Remark,
+        remark: NoticeSubject,
     ) {
         if !self.has_people() {
             return;
         }
-        for (person, reason) in self.concerned(context, video, remark) {
-            self.tell_person(context, video, author, remark, (person, reason));
+        for (person, reason) in self.recipients(context, video, remark) {
+            self.notify_user(context, video, author, remark, (person, reason));
         }
     }
 
     /// Notifies users that a video is waiting for their approval.
-    pub(crate) fn tell_awaited(
+    pub(crate) fn notify_reviewers(
         &mut self,
         context: &mut Context,
         video: VideoId,
         people: impl IntoIterator<Item = PersonId>,
     ) {
-        let author = self.name_behind(context);
+        let author = self.caller_name(context);
         for person in people {
             let asked = (person, Concern::Asked);
-            self.tell_person(context, video, &author, Remark::Asked, asked);
+            self.notify_user(context, video, &author, NoticeSubject::Asked, asked);
         }
     }
 
-    fn tell_person(
+    fn notify_user(
         &mut self,
         context: &mut Context,
         video: VideoId,
         author: &str,
-        remark: Remark,
+        remark: NoticeSubject,
         (person, reason): (PersonId, Concern),
     ) {
-        if Some(person) == self.person_behind(context) {
+        if Some(person) == self.calling_user(context) {
             return;
         }
         let notice = Notice {
@@ -224,21 +224,21 @@ impl Catalog {
     }
 
     /// The users to notify, each with the strongest reason that applies.
-    fn concerned(
+    fn recipients(
         &self,
         context: &Context,
         video: VideoId,
-        remark: Remark,
+        remark: NoticeSubject,
     ) -> BTreeMap<PersonId, Concern> {
         let Some(project) = self.video(video).map(|video| *video.project) else {
             return BTreeMap::new();
         };
         let mut told = BTreeMap::new();
-        if let Some(Who::Guest { share, .. }) = context.by.map(|by| by.who) {
+        if let Some(Principal::Guest { share, .. }) = context.by.map(|by| by.who) {
             let maker = self.share(share).and_then(|share| share.created_by);
             told.extend(maker.map(|person| (person, Concern::Guest)));
         }
-        if let Remark::Reply(comment) = remark
+        if let NoticeSubject::Reply(comment) = remark
             && let Some(comment) = self.comment(comment)
         {
             let note = self.marker(comment.marker).and_then(|marker| *marker.by);
@@ -255,26 +255,28 @@ impl Catalog {
         told.extend(mentioned.map(|person| (person, Concern::Mentioned)));
         told.retain(|person, _| {
             let person = self.person(*person);
-            person.is_some_and(|person| self.may_watch(person, project))
+            person.is_some_and(|person| self.can_watch(person, project))
         });
         told
     }
 
     /// The comment thread that a notification refers to; `None` if it was deleted or there is none.
-    pub fn marker_of(&self, remark: Remark) -> Option<MarkerId> {
+    pub fn marker_of(&self, remark: NoticeSubject) -> Option<MarkerId> {
         match remark {
-            Remark::Note(marker) => self.marker(marker).map(|marker| marker.id),
-            Remark::Reply(comment) => self.comment(comment).map(|comment| comment.marker),
-            Remark::Verdict(_) | Remark::Asked => None,
+            NoticeSubject::Note(marker) => self.marker(marker).map(|marker| marker.id),
+            NoticeSubject::Reply(comment) => self.comment(comment).map(|comment| comment.marker),
+            NoticeSubject::Verdict(_) | NoticeSubject::Asked => None,
         }
     }
 
     /// The current text of the comment or reply; `None` if it was deleted or there is none.
-    pub fn text_of(&self, remark: Remark) -> Option<&str> {
+    pub fn text_of(&self, remark: NoticeSubject) -> Option<&str> {
         match remark {
-            Remark::Note(marker) => self.marker(marker).map(|marker| marker.text.as_str()),
-            Remark::Reply(comment) => self.comment(comment).map(|comment| comment.text.as_str()),
-            Remark::Verdict(_) | Remark::Asked => None,
+            NoticeSubject::Note(marker) => self.marker(marker).map(|marker| marker.text.as_str()),
+            NoticeSubject::Reply(comment) => {
+                self.comment(comment).map(|comment| comment.text.as_str())
+            }
+            NoticeSubject::Verdict(_) | NoticeSubject::Asked => None,
         }
     }
 }

@@ -8,7 +8,7 @@ use protocol::id::{PersonId, ProjectId};
 use protocol::name::folded;
 
 use crate::Catalog;
-use crate::access::users::{Act, Person};
+use crate::access::users::{Permission, Person};
 
 /// Maximum number of mentions per text. Each `@` is compared with every user's name inside `apply`,
 /// so the work must be bounded.
@@ -16,17 +16,17 @@ const MENTIONS_MAX: usize = 20;
 
 impl Catalog {
     /// The users who can watch a project's videos, sorted by name.
-    pub fn people_in(&self, project: ProjectId) -> Vec<&Person> {
+    pub fn users_in_project(&self, project: ProjectId) -> Vec<&Person> {
         let mut people: Vec<&Person> = self
             .people()
-            .filter(|person| self.may_watch(person, project))
+            .filter(|person| self.can_watch(person, project))
             .collect();
         people.sort_by_cached_key(|person| folded(person.shown()));
         people
     }
 
-    pub(super) fn may_watch(&self, person: &Person, project: ProjectId) -> bool {
-        self.permits(&self.rights(&person.account()), Act::Watch, project)
+    pub(super) fn can_watch(&self, person: &Person, project: ProjectId) -> bool {
+        self.permits(&self.rights(&person.account()), Permission::Watch, project)
     }
 
     /// The users that `text` mentions, among those who can watch the project.
@@ -35,7 +35,7 @@ impl Catalog {
             return BTreeSet::new();
         }
         let text = folded(text);
-        let people = self.people_in(project).into_iter();
+        let people = self.users_in_project(project).into_iter();
         let people: Vec<_> = people.map(|one| (one.id, names(one))).collect();
         let found = places(&text).take(MENTIONS_MAX);
         found.flat_map(|text| longest(text, &people)).collect()
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_mentions_nobody() {
+    fn an_email_address_is_not_a_mention() {
         check("write to me@maria or post@ana", &[]);
         check("@anabel, @ ana, @", &[]);
     }

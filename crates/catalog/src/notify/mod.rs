@@ -115,8 +115,8 @@ impl NotifyTables {
                 self.mail.choices.insert(person, choice);
             }
             NotifyRecord::Notice(notice) => {
-                let of_person = self.mail.notices.entry(notice.person).or_default();
-                of_person.push(Arc::from(notice));
+                let of_user = self.mail.notices.entry(notice.person).or_default();
+                of_user.push(Arc::from(notice));
             }
         }
     }

@@ -13,9 +13,9 @@ use protocol::id::{MessageId, ProjectId, WebhookId};
 use protocol::time::{Span, Timestamp};
 use protocol::webhook::{EventKind, Format};
 
-use super::event::{Event, What};
+use super::event::{Event, EventDetail};
 use crate::Catalog;
-use crate::access::users::Rights;
+use crate::access::users::Permissions;
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
@@ -29,11 +29,11 @@ const DONE_MAX: usize = 50;
 const URL_MAX_CHARS: usize = 2_000;
 const ERROR_MAX_BYTES: usize = 200;
 /// How long messages are signed with the old secret too.
-const OLD_SECRET_LASTS: Span = Span::from_secs(24 * 3600);
+const SECRET_OVERLAP: Span = Span::from_secs(24 * 3600);
 /// A webhook that keeps failing for this long is disabled.
-const GIVES_UP_AFTER: Span = Span::from_secs(3 * 24 * 3600);
+const DISABLE_AFTER: Span = Span::from_secs(3 * 24 * 3600);
 /// Backoff in seconds after the first failure, the second, and so on.
-const PAUSES_SECS: [u64; 6] = [5, 30, 120, 600, 1_800, 3_600];
+const BACKOFF_SECS: [u64; 6] = [5, 30, 120, 600, 1_800, 3_600];
 /// HTTP 410 Gone, which a receiver returns to stop further messages.
 const GONE: u16 = 410;
 
@@ -170,8 +170,8 @@ impl Webhook {
     pub fn not_before(&self) -> Option<Timestamp> {
         let failing = self.failing?;
         let number = usize::try_from(failing.tries).unwrap_or(usize::MAX);
-        let number = number.clamp(1, PAUSES_SECS.len()) - 1;
-        Some(failing.last_at + Span::from_secs(PAUSES_SECS[number]))
+        let number = number.clamp(1, BACKOFF_SECS.len()) - 1;
+        Some(failing.last_at + Span::from_secs(BACKOFF_SECS[number]))
     }
 
     fn check(&self) -> Result<(), Rejection> {
@@ -215,7 +215,7 @@ impl Catalog {
 
     /// Whether an account can view and change the webhooks of a project, or the cluster-wide ones
     /// if `project` is `None`.
-    pub fn may_manage_webhooks(&self, rights: &Rights, project: Option<ProjectId>) -> bool {
+    pub fn can_manage_webhooks(&self, rights: &Permissions, project: Option<ProjectId>) -> bool {
         project.map_or(rights.is_admin, |project| self.manages(rights, project))
     }
 
@@ -309,7 +309,7 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         let old = std::mem::replace(&mut webhook.secret, secret);
-        webhook.previous = Some((old, context.at + OLD_SECRET_LASTS));
+        webhook.previous = Some((old, context.at + SECRET_OVERLAP));
         self.put_webhook(context, webhook);
         Ok(Reply::Done)
     }
@@ -326,8 +326,8 @@ impl Catalog {
             project: webhook.project.unwrap_or_default(),
             video: None,
             subject: String::new(),
-            author: self.name_behind(context),
-            what: What::Test,
+            author: self.caller_name(context),
+            what: EventDetail::Test,
         };
         webhook.failing = None;
         self.enqueue(context, &mut webhook, event);
@@ -398,7 +398,7 @@ impl Catalog {
             failing.tries = failing.tries.saturating_add(1);
             if answer == Answer::Status(GONE) {
                 webhook.off = Some(Off::Gone);
-            } else if context.at.since(failing.since) >= GIVES_UP_AFTER {
+            } else if context.at.since(failing.since) >= DISABLE_AFTER {
                 webhook.off = Some(Off::Failing);
             }
         }
@@ -412,7 +412,7 @@ impl Catalog {
     }
 
     /// Queues a message for each webhook that subscribes to the event.
-    pub(super) fn tell_webhooks(&mut self, context: &mut Context, event: &Event) {
+    pub(super) fn queue_webhook_messages(&mut self, context: &mut Context, event: &Event) {
         let project = self.project(event.project);
         let is_sealed = project.is_some_and(|project| project.is_sealed);
         let wants = |webhook: &&Webhook| {
@@ -440,7 +440,7 @@ impl Catalog {
 
     /// Disables all webhooks after a restore, because any of them may have been deleted since the
     /// backup.
-    pub(crate) fn stop_webhooks(&mut self) {
+    pub(crate) fn disable_all_webhooks(&mut self) {
         let all: Vec<Webhook> = self.webhooks().cloned().collect();
         for mut webhook in all {
             webhook.off = webhook.off.or(Some(Off::Restored));

@@ -17,7 +17,7 @@ use crate::context::Context;
 use crate::library::video::Video;
 use crate::limits;
 use crate::outcome::{Rejection, Reply};
-use crate::render::scheduler::retry::{self, Verdict};
+use crate::render::scheduler::retry::{self, RetryDecision};
 
 /// Why an attempt was lost. Unlike a failure, a loss isn't caused by the job itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -102,11 +102,11 @@ impl Catalog {
             self.settings.retry_backoff,
         );
         match verdict {
-            Verdict::Again { after } => {
+            RetryDecision::Again { after } => {
                 job.wait(context.at + after);
                 self.put_job(context, job);
             }
-            Verdict::GiveUp => self.give_up(context, job, State::Failed, failure),
+            RetryDecision::GiveUp => self.give_up(context, job, State::Failed, failure),
         }
         Ok(Reply::Done)
     }
@@ -142,7 +142,7 @@ impl Catalog {
     ) {
         job.lost_attempts = job.lost_attempts.saturating_add(1);
         let stopped = |video: &Arc<Video>| video.failure.is_some();
-        let alone = self.stands_alone(&job);
+        let alone = self.is_independent(&job);
         if !alone && self.videos.get(&job.video).is_some_and(stopped) {
             // Another job of the video has failed in the meantime. Retrying that job also revives
             // this one.
@@ -162,11 +162,11 @@ impl Catalog {
             self.settings.retry_backoff,
         );
         match verdict {
-            Verdict::Again { after } => {
+            RetryDecision::Again { after } => {
                 job.wait(context.at + after);
                 self.put_job(context, job);
             }
-            Verdict::GiveUp => {
+            RetryDecision::GiveUp => {
                 let what = match loss {
                     Loss::Files => "Its finished files were lost",
                     Loss::Lease => "Its node was lost or gave it back",
@@ -194,7 +194,7 @@ impl Catalog {
     ) {
         let (id, video) = (job.id, job.video);
         let has_failed = end == State::Failed;
-        let alone = self.note_failure(context, &job, Some(failure.clone()));
+        let alone = self.record_failure(context, &job, Some(failure.clone()));
         self.end_job(context, job, end);
         if alone {
             // The video still plays: a failed subclip or edit proxy does not affect it.
@@ -204,13 +204,13 @@ impl Catalog {
             .jobs_of_video(video)
             .filter(|other| other.id != id)
             .filter(|other| matches!(other.state, State::Waiting | State::Running { .. }))
-            .filter(|other| !self.stands_alone(other))
+            .filter(|other| !self.is_independent(other))
             .map(|other| (**other).clone())
             .collect();
         for other in others {
             self.end_job(context, other, State::Cancelled);
         }
-        if has_failed && self.show_from_proxy(context, video, &failure) {
+        if has_failed && self.fall_back_to_camera_proxy(context, video, &failure) {
             return;
         }
         if let Some(video) = self.videos.get(&video) {

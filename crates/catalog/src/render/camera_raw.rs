@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use protocol::cluster::format_level::{Level, Since};
+use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::failure::Failure;
 use protocol::id::VideoId;
 use protocol::upload::card;
@@ -29,7 +29,7 @@ impl Catalog {
     }
 
     /// If `video` is the camera proxy of a raw file, returns that file and its path on the card.
-    pub fn raw_beside(&self, video: &Video) -> Option<(&Slot, &Arc<Video>)> {
+    pub fn raw_original_of(&self, video: &Video) -> Option<(&Slot, &Arc<Video>)> {
         let mut clips = video.slots.iter().flat_map(|slot| self.clips_of(slot));
         clips.find(|(slot, clip)| clip.is_kept && card::is_raw(&slot.path))
     }
@@ -38,7 +38,8 @@ impl Catalog {
     pub(crate) fn decodes_raw(&self, path: &str) -> bool {
         let mut formats = self.settings.raw.iter();
         let ending = path.rsplit_once('.').map_or("", |(_, ending)| ending);
-        formats.any(|format| format.eq_ignore_ascii_case(ending)) && !card::is_later_part(path)
+        formats.any(|format| format.eq_ignore_ascii_case(ending))
+            && !card::is_continuation_file(path)
     }
 
     /// Whether a raw clip has a camera proxy to render from.
@@ -48,7 +49,7 @@ impl Catalog {
 
     /// Switches a video to its camera proxy, if it has one and `failure` says that the original
     /// can't be decoded. Returns whether it did.
-    pub(crate) fn show_from_proxy(
+    pub(crate) fn fall_back_to_camera_proxy(
         &mut self,
         context: &mut Context,
         id: VideoId,
@@ -78,7 +79,7 @@ impl Catalog {
 
     /// Handles a newly uploaded file: if it is a camera proxy, starts rendering its clips from it.
     pub(crate) fn proxy_arrived(&mut self, context: &mut Context, proxy: VideoId) {
-        if self.level() < Level::new(2) {
+        if self.level() < FormatLevel::new(2) {
             return;
         }
         let Some(proxy) = self.videos.get(&proxy).filter(|proxy| proxy.is_kept) else {
@@ -88,7 +89,7 @@ impl Catalog {
         let clips: Vec<Video> = clips.map(|(_, clip)| (**clip).clone()).collect();
         for clip in clips {
             if let Some(failure) = &clip.failure {
-                self.show_from_proxy(context, clip.id, failure);
+                self.fall_back_to_camera_proxy(context, clip.id, failure);
             } else if clip.is_kept {
                 self.update_is_kept(context, clip);
             }
@@ -97,7 +98,7 @@ impl Catalog {
 
     /// The camera proxy of `clip`, once it is completely uploaded.
     fn proxy_of(&self, clip: &Slot) -> Option<VideoId> {
-        let files = self.files_from(clip, card::proxies_begin_with(&clip.path));
+        let files = self.files_from(clip, card::proxy_path_prefixes(&clip.path));
         let mut proxies = files.filter(|(slot, file)| {
             file.is_kept && file.blob.is_some() && card::is_proxy_of(&slot.path, &clip.path)
         });
@@ -107,7 +108,7 @@ impl Catalog {
     /// The clips for which `proxy` is the camera proxy.
     fn clips_of(&self, proxy: &Slot) -> impl Iterator<Item = (&Slot, &Arc<Video>)> {
         let path = proxy.path.clone();
-        self.files_from(proxy, card::clips_begin_with(&proxy.path))
+        self.files_from(proxy, card::clip_path_prefixes(&proxy.path))
             .filter(move |(slot, _)| card::is_proxy_of(&path, &slot.path))
     }
 

@@ -2,7 +2,7 @@
 //!
 //! Without pruning, finished jobs would make up more than half of the catalogue.
 
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::id::JobId;
 
 use super::generation::Stage;
@@ -13,28 +13,28 @@ use crate::Catalog;
 pub const KEPT: usize = 10_000;
 /// Maximum number of jobs to scan, and to remove, in one pass. A catalogue from an older version
 /// can have millions.
-const LOOKED_AT: usize = 10_000;
-const REMOVED: usize = 500;
+const SCAN_MAX: usize = 10_000;
+const REMOVE_MAX: usize = 500;
 
 impl Catalog {
     /// Removes the oldest finished jobs in excess of [`KEPT`].
     pub(crate) fn forget_finished_jobs(&mut self) {
-        if self.level() < Level::new(2) {
+        if self.level() < FormatLevel::new(2) {
             return;
         }
         let Some(done) = self.index.jobs.by_phase.get(&Phase::Done) else {
             return;
         };
-        let excess = done.len().saturating_sub(KEPT).min(REMOVED);
-        let oldest = done.iter().map(|(_, id)| *id).take(LOOKED_AT);
-        let gone = oldest.filter(|id| self.is_over(*id)).take(excess);
+        let excess = done.len().saturating_sub(KEPT).min(REMOVE_MAX);
+        let oldest = done.iter().map(|(_, id)| *id).take(SCAN_MAX);
+        let gone = oldest.filter(|id| self.can_prune(*id)).take(excess);
         for id in gone.collect::<Vec<_>>() {
             self.forget_job(id);
         }
     }
 
     /// Whether nothing depends on a finished job any more.
-    fn is_over(&self, id: JobId) -> bool {
+    fn can_prune(&self, id: JobId) -> bool {
         let Some(job) = self.job(id) else {
             return false;
         };

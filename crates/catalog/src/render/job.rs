@@ -348,12 +348,12 @@ impl Catalog {
         }
         // One failure stops all jobs of a video, so one retry revives them all. The job of a
         // subclip or an edit proxy is independent.
-        let alone = self.stands_alone(&job);
+        let alone = self.is_independent(&job);
         let belongs = |sibling: &Job| {
             if alone {
                 sibling.id == id
             } else {
-                !self.stands_alone(sibling)
+                !self.is_independent(sibling)
             }
         };
         let ended: Vec<Job> = self
@@ -369,7 +369,7 @@ impl Catalog {
             sibling.wait(context.at);
             self.put_job(context, sibling);
         }
-        if self.note_failure(context, &job, None) {
+        if self.record_failure(context, &job, None) {
             return Ok(Reply::Done);
         }
         let mut video = self.video_or_refuse(job.video)?;

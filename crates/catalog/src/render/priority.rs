@@ -48,14 +48,14 @@ impl Catalog {
         if !matches!(job.state, State::Waiting | State::Running { .. }) {
             return Err(job.wrong_state());
         }
-        let alone = self.stands_alone(&job);
+        let alone = self.is_independent(&job);
         let mut changed = false;
         for sibling in self.job_ids_of_video(job.video) {
             let mut sibling = self.job_or_refuse(sibling)?;
             let belongs = if alone {
                 sibling.id == id
             } else {
-                !self.stands_alone(&sibling)
+                !self.is_independent(&sibling)
             };
             let open = matches!(sibling.state, State::Waiting | State::Running { .. });
             if belongs && open && sibling.priority != priority {

@@ -12,16 +12,16 @@ use protocol::time::Timestamp;
 
 use super::pending_approval::of_video;
 use crate::Catalog;
-use crate::access::caller::{Who, Writer};
+use crate::access::caller::{Principal, Writer};
 use crate::context::Context;
 use crate::limits::{self, count};
-use crate::notify::event::What;
-use crate::notify::mail::Remark;
+use crate::notify::event::EventDetail;
+use crate::notify::mail::NoticeSubject;
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::review::comment::AUTHOR_MAX_CHARS;
 
 /// Maximum number of approvals per video. Guests can use half of the limit.
-const VERDICTS_PER_VIDEO_MAX: usize = 200;
+const APPROVALS_PER_VIDEO_MAX: usize = 200;
 
 /// The identity of a reviewer. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
@@ -47,13 +47,13 @@ pub struct Verdict {
 
 /// Sets, changes or withdraws a reviewer's decision.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-pub struct SetVerdict {
+pub struct SetApproval {
     pub video: VideoId,
     pub name: String,
     pub decision: Option<Decision>,
 }
 
-pub(super) type VerdictTable = BTreeMap<(VideoId, Reviewer), Verdict>;
+pub(super) type ApprovalTable = BTreeMap<(VideoId, Reviewer), Verdict>;
 
 impl Catalog {
     /// The reviewers' decisions on a version, oldest first.
@@ -63,18 +63,18 @@ impl Catalog {
         found
     }
 
-    pub(super) fn set_verdict(
+    pub(super) fn set_approval(
         &mut self,
         context: &mut Context,
-        command: SetVerdict,
+        command: SetApproval,
     ) -> Result<Reply, Rejection> {
-        let SetVerdict {
+        let SetApproval {
             video,
             name,
             decision,
         } = command;
         self.video_or_refuse(video)?;
-        let reviewer = match self.writer_behind(context) {
+        let reviewer = match self.calling_author(context) {
             Some(Writer::Person(person)) => Reviewer::Person(person),
             Some(Writer::Guest(guest)) => Reviewer::Guest(guest),
             Some(Writer::Token(_)) | None => Reviewer::Named(folded(&name)),
@@ -91,11 +91,13 @@ impl Catalog {
             return Ok(Reply::Done);
         };
         let is_guest = matches!(reviewer, Reviewer::Guest(_));
-        let most = VERDICTS_PER_VIDEO_MAX / if is_guest { 2 } else { 1 };
+        let most = APPROVALS_PER_VIDEO_MAX / if is_guest { 2 } else { 1 };
         let others = self.verdicts(video).len() + usize::from(known.is_none());
         limits::at_most("the number of verdicts", count(others), count(most))?;
         let link = match context.by.map(|by| by.who) {
-            Some(Who::Guest { share, .. }) => self.share(share).map(|share| share.title.clone()),
+            Some(Principal::Guest { share, .. }) => {
+                self.share(share).map(|share| share.title.clone())
+            }
             _ => None,
         };
         let verdict = Verdict {
@@ -109,13 +111,13 @@ impl Catalog {
         let name = verdict.name.clone();
         self.reviews.verdicts.insert(key, verdict);
         context.wake(Effect::VideoChanged(video));
-        self.tell(context, video, &name, What::VerdictSet { decision });
-        self.tell_people(context, video, &name, Remark::Verdict(decision));
+        self.emit_event(context, video, &name, EventDetail::VerdictSet { decision });
+        self.notify_users(context, video, &name, NoticeSubject::Verdict(decision));
         Ok(Reply::Done)
     }
 
     /// Removes the approvals of a permanently deleted video.
-    pub(crate) fn forget_verdicts(&mut self, video: VideoId) {
+    pub(crate) fn forget_approvals(&mut self, video: VideoId) {
         self.reviews.verdicts.retain(|(of, _), _| *of != video);
     }
 }

@@ -35,15 +35,15 @@ pub struct Carry {
 
 /// Copies unresolved comments from one version to the next.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-pub struct CarryNotes {
+pub struct CarryComments {
     pub from: VideoId,
     pub to: VideoId,
-    pub notes: Vec<CarriedNote>,
+    pub notes: Vec<CarriedComment>,
 }
 
 /// The position of a comment in the new version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
-pub struct CarriedNote {
+pub struct CarriedComment {
     pub from: MarkerId,
     /// Id for the copy of the comment.
     pub marker: MarkerId,
@@ -71,7 +71,7 @@ impl Catalog {
     }
 
     /// The unresolved comments that `carry` still has to copy.
-    pub fn notes_to_carry(&self, carry: &Carry) -> impl Iterator<Item = &Marker> {
+    pub fn comments_to_carry(&self, carry: &Carry) -> impl Iterator<Item = &Marker> {
         let open = self.markers_of_video(carry.from);
         let to = carry.to;
         open.filter(move |note| note.resolved.is_none() && !self.is_repeated(note.id, to))
@@ -105,9 +105,9 @@ impl Catalog {
     pub(super) fn carry_notes(
         &mut self,
         context: &mut Context,
-        command: CarryNotes,
+        command: CarryComments,
     ) -> Result<Reply, Rejection> {
-        let CarryNotes { from, to, notes } = command;
+        let CarryComments { from, to, notes } = command;
         self.video_or_refuse(from)?;
         self.video_or_refuse(to)?;
         let is_waiting = |carry: &&Carry| carry.from == from && carry.carried_at.is_none();
@@ -141,7 +141,7 @@ impl Catalog {
         context: &mut Context,
         old: &Marker,
         to: VideoId,
-        note: CarriedNote,
+        note: CarriedComment,
         replies: &mut usize,
     ) -> Option<()> {
         let frames = note.frames?;

@@ -3,20 +3,20 @@
 //! A top-level comment is stored as a `Marker`, and a reply as a `Comment`.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{Level, Since};
+use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::id::{CommentId, MarkerId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::time::Timestamp;
 
 use crate::Catalog;
-use crate::access::caller::{By, Writer};
-use crate::access::users::Act;
+use crate::access::caller::{Actor, Writer};
+use crate::access::users::Permission;
 use crate::context::Context;
 use crate::index::TextSource;
 use crate::limits::{self, count};
-use crate::notify::event::What;
-use crate::notify::mail::Remark;
+use crate::notify::event::EventDetail;
+use crate::notify::mail::NoticeSubject;
 use crate::outcome::{Effect, Rejection, Reply};
 
 /// Maximum number of top-level comments per video.
@@ -188,8 +188,8 @@ impl Catalog {
             created_at: context.at,
             edited_at: None,
             resolved: None,
-            by: Since(self.writer_behind(context)),
-            is_shared: Since(*command.is_shared || Self::guest_behind(context).is_some()),
+            by: Since(self.calling_author(context)),
+            is_shared: Since(*command.is_shared || Self::calling_guest(context).is_some()),
             carried: command.carried,
         };
         if let Some(known) = self.marker(marker.id) {
@@ -214,7 +214,12 @@ impl Catalog {
         self.put_marker(context, marker);
         // Comments carried over from an older version trigger no notifications.
         if written.carried.is_none() {
-            self.tell_remark(context, &written, &written.author, Remark::Note(written.id));
+            self.notify_of_comment(
+                context,
+                &written,
+                &written.author,
+                NoticeSubject::Note(written.id),
+            );
         }
         Ok(Reply::Done)
     }
@@ -273,12 +278,12 @@ impl Catalog {
         self.put_marker(context, marker);
         // The web UI creates an empty comment first, so notify when it gets its text.
         if old.text.is_empty() {
-            self.tell_remark(context, &changed, &changed.author, Remark::Note(id));
+            self.notify_of_comment(context, &changed, &changed.author, NoticeSubject::Note(id));
         }
         if let Some(resolved) = changed.resolved.filter(|_| old.resolved.is_none()) {
             let (marker, text) = (id, changed.text);
-            let what = What::CommentResolved { marker, text };
-            self.tell(context, changed.video, &resolved.by, what);
+            let what = EventDetail::CommentResolved { marker, text };
+            self.emit_event(context, changed.video, &resolved.by, what);
         }
         Ok(Reply::Done)
     }
@@ -289,7 +294,7 @@ impl Catalog {
         id: MarkerId,
     ) -> Result<Reply, Rejection> {
         let marker = self.marker_or_refuse(id)?;
-        if self.level() < Level::THIRD {
+        if self.level() < FormatLevel::THIRD {
             self.remove_marker(context, id);
         } else if self.must_keep_thread(context.by, id) {
             self.withdraw(context, marker)?;
@@ -300,9 +305,9 @@ impl Catalog {
     }
 
     /// Whether a thread has replies or drawings that `by` has no permission to delete.
-    pub(crate) fn must_keep_thread(&self, by: Option<By>, id: MarkerId) -> bool {
+    pub(crate) fn must_keep_thread(&self, by: Option<Actor>, id: MarkerId) -> bool {
         let video = self.marker(id).and_then(|marker| self.video(marker.video));
-        let moderates = |project| self.permits(&self.rights_of(by), Act::Moderate, project);
+        let moderates = |project| self.permits(&self.rights_of(by), Permission::Moderate, project);
         let own = self.writer_of(by);
         let replies = self.comments_of_marker(id).map(|reply| *reply.by);
         let mut authors = replies.chain(self.strokes(id).map(|stroke| stroke.by));
@@ -363,27 +368,33 @@ impl Catalog {
             author,
             created_at: context.at,
             edited_at: None,
-            by: Since(self.writer_behind(context)),
-            is_shared: Since(is_shared || Self::guest_behind(context).is_some()),
+            by: Since(self.calling_author(context)),
+            is_shared: Since(is_shared || Self::calling_guest(context).is_some()),
         };
         let author = comment.author.clone();
         self.put_comment(context, comment);
-        self.tell_remark(context, &marked, &author, Remark::Reply(id));
+        self.notify_of_comment(context, &marked, &author, NoticeSubject::Reply(id));
         Ok(Reply::Done)
     }
 
     /// Notifies users and webhooks of a new comment or reply.
-    fn tell_remark(&mut self, context: &mut Context, at: &Marker, author: &str, remark: Remark) {
+    fn notify_of_comment(
+        &mut self,
+        context: &mut Context,
+        at: &Marker,
+        author: &str,
+        remark: NoticeSubject,
+    ) {
         let text = self.text_of(remark).unwrap_or_default().to_owned();
         if text.is_empty() {
             return;
         }
-        let what = What::CommentCreated {
+        let what = EventDetail::CommentCreated {
             marker: at.id,
             text,
         };
-        self.tell(context, at.video, author, what);
-        self.tell_people(context, at.video, author, remark);
+        self.emit_event(context, at.video, author, what);
+        self.notify_users(context, at.video, author, remark);
     }
 
     pub(crate) fn change_comment(
@@ -524,7 +535,7 @@ impl Catalog {
 /// The part of `limit` that the caller can use. Guests get half, so that anyone with a review link
 /// cannot use up the team's allowance.
 fn room(context: &Context, limit: u64) -> u64 {
-    match Catalog::guest_behind(context) {
+    match Catalog::calling_guest(context) {
         Some(_) => limit / 2,
         None => limit,
     }

@@ -12,7 +12,7 @@ use protocol::marker::Colour;
 use protocol::review_link::{Point, Shape};
 
 use crate::Catalog;
-use crate::access::caller::{By, Who, Writer};
+use crate::access::caller::{Actor, Principal, Writer};
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
@@ -106,7 +106,7 @@ impl Catalog {
             colour,
             width,
             points,
-            by: self.writer_behind(context),
+            by: self.calling_author(context),
         };
         self.reviews.strokes.insert((marker, id), stroke);
         context.wake(Effect::MarkerChanged(marker));
@@ -114,7 +114,7 @@ impl Catalog {
     }
 
     /// Refuses a stroke that would exceed its video's limit on points.
-    pub(crate) fn check_points(&self, by: Option<By>, draw: &Draw) -> Result<(), Rejection> {
+    pub(crate) fn check_points(&self, by: Option<Actor>, draw: &Draw) -> Result<(), Rejection> {
         let is_new = self.stroke(draw.marker, draw.stroke).is_none();
         match self.marker(draw.marker).filter(|_| is_new) {
             Some(marker) => self.check_points_of_video(by, marker.video, draw.points.len()),
@@ -125,7 +125,7 @@ impl Catalog {
     /// Checks that a video can take `more` points. Guests get half of the limit, as for comments.
     pub(crate) fn check_points_of_video(
         &self,
-        by: Option<By>,
+        by: Option<Actor>,
         video: VideoId,
         more: usize,
     ) -> Result<(), Rejection> {
@@ -136,7 +136,7 @@ impl Catalog {
             .markers_of_video(video)
             .flat_map(|marker| self.strokes(marker.id));
         let points: usize = strokes.map(|stroke| stroke.points.len()).sum();
-        let is_guest = by.is_some_and(|by| matches!(by.who, Who::Guest { .. }));
+        let is_guest = by.is_some_and(|by| matches!(by.who, Principal::Guest { .. }));
         limits::at_most(
             "the number of points in the video's drawings",
             count(points + more),

@@ -22,11 +22,11 @@ use super::outcome::{Rejection, Reply};
 use crate::library::bins::{CreateBin, MoveBin, RenameBin};
 use crate::library::saved_search::SaveSearch;
 use crate::library::tags::SetLabels;
-use approval::SetVerdict;
-use carry_comments::CarryNotes;
+use approval::SetApproval;
+use carry_comments::CarryComments;
 use comment::{ChangeComment, ChangeMarker, CreateComment, CreateMarker};
 use drawing::Draw;
-use pending_approval::AskForVerdict;
+use pending_approval::RequestApproval;
 use version::AddVersion;
 
 pub use tables::ReviewRecord;
@@ -72,9 +72,9 @@ pub enum ReviewCommand {
     RemoveVersion {
         video: Only<2, VideoId>,
     } = 17,
-    SetVerdict(Only<2, SetVerdict>) = 18,
-    CarryNotes(Only<2, CarryNotes>) = 19,
-    AskForVerdict(Only<2, AskForVerdict>) = 20,
+    SetApproval(Only<2, SetApproval>) = 18,
+    CarryComments(Only<2, CarryComments>) = 19,
+    RequestApproval(Only<2, RequestApproval>) = 20,
 }
 
 /// Orders the subclips of a video; those not listed follow, sorted by in point.
@@ -115,9 +115,11 @@ impl Catalog {
             ReviewCommand::RemoveVersion { video: Only(video) } => {
                 self.remove_version(context, video)
             }
-            ReviewCommand::SetVerdict(Only(command)) => self.set_verdict(context, command),
-            ReviewCommand::CarryNotes(Only(command)) => self.carry_notes(context, command),
-            ReviewCommand::AskForVerdict(Only(command)) => self.ask_for_verdict(context, command),
+            ReviewCommand::SetApproval(Only(command)) => self.set_approval(context, command),
+            ReviewCommand::CarryComments(Only(command)) => self.carry_notes(context, command),
+            ReviewCommand::RequestApproval(Only(command)) => {
+                self.request_approval(context, command)
+            }
         }
     }
 

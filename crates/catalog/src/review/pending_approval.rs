@@ -13,18 +13,18 @@ use protocol::review_link::{Decision, ReviewState};
 use super::approval::{Reviewer, Verdict};
 use super::review_link::{Share, ShareItem};
 use crate::Catalog;
-use crate::access::users::{Act, Person};
+use crate::access::users::{Permission, Person};
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::review::comment::AUTHOR_MAX_CHARS;
 
 /// Maximum number of requested reviewers per video.
-const ASKED_MAX: usize = 100;
+const REQUESTED_REVIEWERS_MAX: usize = 100;
 
 /// Requests a reviewer's approval of a video, or withdraws the request.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-pub struct AskForVerdict {
+pub struct RequestApproval {
     pub video: VideoId,
     /// A user, or just a name if the cluster has no user accounts.
     pub reviewer: Reviewer,
@@ -33,7 +33,7 @@ pub struct AskForVerdict {
     pub is_asked: bool,
 }
 
-pub(super) type AskedTable = BTreeMap<(VideoId, Reviewer), AskForVerdict>;
+pub(super) type ApprovalRequestTable = BTreeMap<(VideoId, Reviewer), RequestApproval>;
 
 /// A reviewer who has not yet decided on a video.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -48,13 +48,13 @@ pub struct Awaited {
 
 /// A list filter that selects the videos waiting for one reviewer.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum WaitsFor {
+pub enum ReviewerFilter {
     Person(PersonId),
     /// The name of a user or guest, or the title of a review link.
     Name(String),
 }
 
-impl WaitsFor {
+impl ReviewerFilter {
     fn is(&self, awaited: &Awaited) -> bool {
         match self {
             Self::Person(person) => awaited.person == Some(*person),
@@ -64,15 +64,15 @@ impl WaitsFor {
 }
 
 impl Catalog {
-    pub(super) fn ask_for_verdict(
+    pub(super) fn request_approval(
         &mut self,
         context: &mut Context,
-        command: AskForVerdict,
+        command: RequestApproval,
     ) -> Result<Reply, Rejection> {
         let project = *self.video_or_refuse(command.video)?.project;
         match &command.reviewer {
             Reviewer::Person(person) if command.is_asked => {
-                if !self.may_judge(*person, project) {
+                if !self.can_approve(*person, project) {
                     return Err(Rejection::NotFound {
                         what: format!("person {person} among the reviewers of the project"),
                     });
@@ -89,9 +89,9 @@ impl Catalog {
         limits::at_most(
             "the number of people who are asked for a verdict",
             count(others + 1),
-            count(ASKED_MAX),
+            count(REQUESTED_REVIEWERS_MAX),
         )?;
-        let AskForVerdict {
+        let RequestApproval {
             video, is_asked, ..
         } = command;
         context.wake(Effect::VideoChanged(video));
@@ -99,7 +99,7 @@ impl Catalog {
         if let Reviewer::Person(person) = key.1
             && is_asked
         {
-            self.tell_awaited(context, video, [person]);
+            self.notify_reviewers(context, video, [person]);
         }
         Ok(Reply::Done)
     }
@@ -131,7 +131,7 @@ impl Catalog {
         }
         let has_people = self.has_people();
         let named = |(reviewer, name): (&&Reviewer, &&str)| match reviewer {
-            Reviewer::Person(id) if self.may_judge(*id, project) => Some(Awaited {
+            Reviewer::Person(id) if self.can_approve(*id, project) => Some(Awaited {
                 name: self.person(*id)?.shown().to_owned(),
                 person: Some(*id),
                 link: None,
@@ -193,7 +193,7 @@ impl Catalog {
     pub(crate) fn in_review(
         &self,
         state: Option<ReviewState>,
-        waits_for: Option<&WaitsFor>,
+        waits_for: Option<&ReviewerFilter>,
     ) -> BTreeSet<VideoId> {
         let reviews = &self.reviews;
         let judged = reviews.verdicts.keys().chain(reviews.asked.keys());
@@ -218,12 +218,16 @@ impl Catalog {
     /// The users who can approve videos in a project.
     pub fn reviewers(&self, project: ProjectId) -> impl Iterator<Item = &Person> {
         let people = self.people();
-        people.filter(move |person| self.may_judge(person.id, project))
+        people.filter(move |person| self.can_approve(person.id, project))
     }
 
-    fn may_judge(&self, person: PersonId, project: ProjectId) -> bool {
+    fn can_approve(&self, person: PersonId, project: ProjectId) -> bool {
         self.person(person).is_some_and(|person| {
-            self.permits(&self.rights(&person.account()), Act::Comment, project)
+            self.permits(
+                &self.rights(&person.account()),
+                Permission::Comment,
+                project,
+            )
         })
     }
 

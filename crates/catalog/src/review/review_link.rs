@@ -14,10 +14,10 @@ use protocol::review_link::Download;
 use protocol::time::Timestamp;
 
 use crate::Catalog;
-use crate::access::caller::Who;
+use crate::access::caller::Principal;
 use crate::context::Context;
 use crate::limits::{self, count};
-use crate::notify::event::{Event, What};
+use crate::notify::event::{Event, EventDetail};
 use crate::outcome::{Effect, Rejection, Reply};
 
 /// Maximum number of review links, including expired and disabled ones.
@@ -28,7 +28,7 @@ pub const ITEMS_MAX: usize = 100;
 pub const VIDEOS_MAX: usize = 500;
 const TITLE_MAX_CHARS: usize = 200;
 const WELCOME_MAX_CHARS: usize = 2_000;
-const PASSPHRASE_MAX_BYTES: usize = 300;
+const PASSWORD_MAX_BYTES: usize = 300;
 /// Maximum number of guests recorded per link. The least recently seen guest is dropped first.
 const VISITS_MAX: usize = 500;
 const GUEST_NAME_MAX_CHARS: usize = 80;
@@ -344,7 +344,7 @@ impl Catalog {
             verdicts: command.verdicts,
             downloads: command.downloads,
             created_at: context.at,
-            created_by: self.person_behind(context),
+            created_by: self.calling_user(context),
         };
         self.check_share(context, &share, true)?;
         self.wake_named(context, &share);
@@ -408,7 +408,7 @@ impl Catalog {
             limits::at_most(
                 "the passphrase's number of bytes",
                 count(hash.len()),
-                count(PASSPHRASE_MAX_BYTES),
+                count(PASSWORD_MAX_BYTES),
             )?;
         }
         if !has_new_items {
@@ -497,7 +497,7 @@ impl Catalog {
 
     /// Disables all links after a restore, because any of them may have been disabled since the
     /// backup.
-    pub(crate) fn end_shares(&mut self) {
+    pub(crate) fn disable_all_shares(&mut self) {
         for share in self.reviews.shares.shares.values_mut() {
             share.ended_at = share.ended_at.or(Some(self.at));
         }
@@ -531,7 +531,7 @@ impl Catalog {
             let author = visit.name.clone();
             tables.visits.insert(key, visit);
             if is_new {
-                self.tell_opened(context, key.0, author);
+                self.emit_link_opened(context, key.0, author);
             }
             self.drop_oldest_visit(key.0);
             reply = Reply::Done;
@@ -542,7 +542,7 @@ impl Catalog {
         reply
     }
 
-    fn tell_opened(&mut self, context: &mut Context, id: ShareId, author: String) {
+    fn emit_link_opened(&mut self, context: &mut Context, id: ShareId, author: String) {
         let Some(share) = self.share(id) else {
             return;
         };
@@ -552,9 +552,9 @@ impl Catalog {
             video: None,
             subject: share.title.clone(),
             author,
-            what: What::ShareOpened { share: id },
+            what: EventDetail::ShareOpened { share: id },
         };
-        self.tell_event(context, event);
+        self.dispatch_event(context, event);
     }
 
     fn drop_oldest_visit(&mut self, share: ShareId) {
@@ -616,9 +616,9 @@ impl Catalog {
     }
 
     /// The guest who issued the current command, if any.
-    pub(crate) fn guest_behind(context: &Context) -> Option<GuestId> {
+    pub(crate) fn calling_guest(context: &Context) -> Option<GuestId> {
         match context.by.map(|by| by.who) {
-            Some(Who::Guest { guest, .. }) => Some(guest),
+            Some(Principal::Guest { guest, .. }) => Some(guest),
             _ => None,
         }
     }

@@ -2,10 +2,10 @@
 
 use bincode::{Decode, Encode};
 
-use super::approval::{Verdict, VerdictTable};
+use super::approval::{ApprovalTable, Verdict};
 use super::carry_comments::{Carry, CarryTable};
 use super::drawing::{Stroke, StrokeTable};
-use super::pending_approval::{AskForVerdict, AskedTable};
+use super::pending_approval::{ApprovalRequestTable, RequestApproval};
 use super::review_link::{Leading, Share, ShareTables, Visit};
 use super::version::{Stack, StackTables};
 
@@ -13,10 +13,10 @@ use super::version::{Stack, StackTables};
 pub(crate) struct ReviewTables {
     pub(super) shares: ShareTables,
     pub(super) stacks: StackTables,
-    pub(super) verdicts: VerdictTable,
+    pub(super) verdicts: ApprovalTable,
     pub(super) strokes: StrokeTable,
     pub(super) carries: CarryTable,
-    pub(super) asked: AskedTable,
+    pub(super) asked: ApprovalRequestTable,
 }
 
 /// One record of a snapshot. Append only.
@@ -30,7 +30,7 @@ pub enum ReviewRecord {
     Verdict(Verdict) = 4,
     Stroke(Stroke) = 5,
     Carry(Carry) = 6,
-    Asked(AskForVerdict) = 7,
+    Asked(RequestApproval) = 7,
 }
 
 impl ReviewTables {

@@ -13,7 +13,7 @@ use super::ReviewRecord;
 use crate::Catalog;
 use crate::context::Context;
 use crate::limits::{self, count};
-use crate::notify::event::What;
+use crate::notify::event::EventDetail;
 use crate::outcome::{Effect, Rejection, Reply};
 
 /// Maximum number of versions per stack.
@@ -197,13 +197,13 @@ impl Catalog {
         let together = target.videos.clone();
         self.reviews.stacks.put(target);
         self.versions_changed(context, &together);
-        let author = self.name_behind(context);
-        self.tell(context, video, &author, What::VersionAdded);
+        let author = self.caller_name(context);
+        self.emit_event(context, video, &author, EventDetail::VersionAdded);
         if let Some(newest) = coming.last().filter(|_| !is_together) {
             self.begin_carry(onto, *newest);
             let awaited = self.awaited(*newest).into_iter();
             let people: Vec<PersonId> = awaited.filter_map(|one| one.person).collect();
-            self.tell_awaited(context, *newest, people);
+            self.notify_reviewers(context, *newest, people);
         }
         Ok(Reply::Done)
     }

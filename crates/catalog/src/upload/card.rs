@@ -9,7 +9,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::id::{CardId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::card::{self, Place};
@@ -212,7 +212,7 @@ impl Catalog {
         if let Some(mut video) = video {
             video.slots.insert(slot.clone());
             self.update_is_kept(context, video);
-            self.keep_sound_of(context, &slot);
+            self.make_audio_sidecars(context, &slot);
             // If the cluster already had the content, no upload will complete, so check for a
             // camera proxy now.
             if let Some(id) = id {
@@ -224,23 +224,23 @@ impl Catalog {
 
     /// Whether the file at `slot` appears in the library: a video, standalone audio, or a camera
     /// raw clip that has a decoder or a proxy.
-    fn is_entry(&self, slot: &Slot) -> bool {
+    fn is_library_item(&self, slot: &Slot) -> bool {
         if card::is_video(&slot.path) {
             return true;
         }
         // Format level 1 treats audio and raw files as sidecars.
-        if self.level() < Level::new(2) {
+        if self.level() < FormatLevel::new(2) {
             return false;
         }
-        if card::is_sound(&slot.path) {
-            let mut beside = self.files_beside(slot);
-            return !beside.any(|(path, _)| card::is_sound_of(&slot.path, path));
+        if card::is_audio(&slot.path) {
+            let mut beside = self.files_in_same_folder(slot);
+            return !beside.any(|(path, _)| card::is_audio_of(&slot.path, path));
         }
         card::is_raw(&slot.path) && (self.decodes_raw(&slot.path) || self.has_proxy(slot))
     }
 
     /// The files in the folder of `slot` and its subfolders.
-    fn files_beside(&self, slot: &Slot) -> impl Iterator<Item = (&str, VideoId)> {
+    fn files_in_same_folder(&self, slot: &Slot) -> impl Iterator<Item = (&str, VideoId)> {
         let folder = slot.path.rfind('/').map_or("", |end| &slot.path[..=end]);
         let first = Slot {
             card: slot.card,
@@ -254,17 +254,17 @@ impl Catalog {
     }
 
     /// Turns audio that arrived before its clip into a sidecar file.
-    fn keep_sound_of(&mut self, context: &mut Context, clip: &Slot) {
+    fn make_audio_sidecars(&mut self, context: &mut Context, clip: &Slot) {
         if !card::is_video(&clip.path) {
             return;
         }
-        let sounds = self.files_beside(clip);
-        let sounds = sounds.filter(|(path, _)| card::is_sound_of(path, &clip.path));
-        let sounds: Vec<VideoId> = sounds.map(|(_, id)| id).collect();
-        for id in sounds {
-            if let Some(sound) = self.videos.get(&id).filter(|sound| !sound.is_kept) {
-                let sound = (**sound).clone();
-                self.update_is_kept(context, sound);
+        let audio_files = self.files_in_same_folder(clip);
+        let audio_files = audio_files.filter(|(path, _)| card::is_audio_of(path, &clip.path));
+        let audio_files: Vec<VideoId> = audio_files.map(|(_, id)| id).collect();
+        for id in audio_files {
+            if let Some(audio) = self.videos.get(&id).filter(|audio| !audio.is_kept) {
+                let audio = (**audio).clone();
+                self.update_is_kept(context, audio);
             }
         }
     }
@@ -274,7 +274,7 @@ impl Catalog {
         let was_kept = video.is_kept;
         // A file that was probed successfully stays a video.
         video.is_kept =
-            video.probe.is_none() && !video.slots.iter().any(|slot| self.is_entry(slot));
+            video.probe.is_none() && !video.slots.iter().any(|slot| self.is_library_item(slot));
         let (id, is_kept, is_whole) = (video.id, video.is_kept, video.blob.is_some());
         if is_kept {
             video.failure = None;
@@ -319,7 +319,7 @@ impl Catalog {
         video.slots.remove(slot);
         let is_orphan = video.is_kept && video.slots.is_empty();
         if is_orphan
-            && self.level() >= Level::THIRD
+            && self.level() >= FormatLevel::THIRD
             && let Some(card) = self.card(slot.card)
         {
             let card = Card {

@@ -17,7 +17,7 @@ use super::context::Context;
 use super::limits::{self, count};
 use super::outcome::{Rejection, Reply};
 use crate::access::api_token::{AccessCommand, OpenCharged};
-use crate::access::users::Act;
+use crate::access::users::Permission;
 use crate::library::tags::Labels;
 use crate::library::trash::TrashCommand;
 use crate::library::video::{Status, Video};
@@ -183,7 +183,7 @@ impl Catalog {
             self.put_job(context, Job::new(job, id, Kind::Probe, context.at));
         }
         self.proxy_arrived(context, id);
-        if !self.may_keep_upload(id) {
+        if !self.can_keep_upload(id) {
             self.change_trash(context, TrashCommand::Put { video: id })?;
         }
         Ok(Reply::UploadCompleted { video: id })
@@ -191,12 +191,12 @@ impl Catalog {
 
     /// Whether the account that started an upload can still add videos to its project. If not, the
     /// video goes to the trash, where a manager can find it.
-    fn may_keep_upload(&self, video: VideoId) -> bool {
+    fn can_keep_upload(&self, video: VideoId) -> bool {
         let project = self.video(video).map(|video| *video.project);
         let (Some(project), Some(owner)) = (project, self.owner(video)) else {
             return true;
         };
-        !self.has_people() || self.permits(&self.rights(&owner), Act::Edit, project)
+        !self.has_people() || self.permits(&self.rights(&owner), Permission::Edit, project)
     }
 
     pub(super) fn abort_upload(

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use catalog::command::Command;
 use catalog::editing::audio_sync::search::Search;
 use catalog::editing::audio_sync::{
-    Choice, FoundBy, FoundSound, SettleSound, SoundPlace, SoundState, SyncedSoundCommand,
+    AudioMatch, AudioMatches, AudioSyncCommand, Choice, DecideAudioMatch, FoundBy, SyncState,
 };
 use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::library::trash::TrashCommand;
@@ -43,7 +43,7 @@ impl Library {
     fn apply(&mut self, command: Command) -> Result<Reply, Rejection> {
         self.now += 1000;
         let reply = self.world.apply(at_ms(self.now), command).reply;
-        self.world.assert_sound();
+        self.world.assert_invariants();
         reply
     }
 
@@ -88,15 +88,15 @@ impl Library {
             .expect("complete");
     }
 
-    fn change(&mut self, command: SyncedSoundCommand) -> Result<Reply, Rejection> {
+    fn change(&mut self, command: AudioSyncCommand) -> Result<Reply, Rejection> {
         self.apply(Command::SyncedSound(Only(command)))
     }
 
     fn find(&mut self, recording: u64, video: u64, is_sure: bool) {
-        let found = SyncedSoundCommand::Found(FoundSound {
+        let found = AudioSyncCommand::Found(AudioMatches {
             recording: video_id(recording),
             until: video_id(video),
-            places: vec![SoundPlace {
+            places: vec![AudioMatch {
                 video: video_id(video),
                 start_ns: -SECOND,
                 found_by: FoundBy::Listening,
@@ -113,7 +113,7 @@ impl Library {
         start_ns: Option<i64>,
         choice: Choice,
     ) -> Result<Reply, Rejection> {
-        self.change(SyncedSoundCommand::Settle(SettleSound {
+        self.change(AudioSyncCommand::Settle(DecideAudioMatch {
             video: video_id(video),
             recording: video_id(recording),
             start_ns,
@@ -123,14 +123,14 @@ impl Library {
 
     fn searches(&self) -> Vec<Search> {
         let seen = BTreeMap::new();
-        let searches = self.world.catalog.sound_searches(&seen);
+        let searches = self.world.catalog.audio_searches(&seen);
         searches
             .filter(|search| !search.videos.is_empty())
             .collect()
     }
 
     fn used(&self, video: u64) -> Option<VideoId> {
-        let used = self.world.catalog.used_sound(video_id(video));
+        let used = self.world.catalog.active_recording(video_id(video));
         used.map(|pair| pair.recording)
     }
 }
@@ -212,20 +212,20 @@ fn a_video_plays_with_the_first_recording_that_is_sure() {
     assert_eq!(library.used(1), Some(video_id(2)));
     assert_eq!(library.settle(1, 2, None, Choice::Use), Ok(Reply::Already));
     let pair = library.world.catalog.synced_sound(video_id(1), video_id(2));
-    assert_eq!(pair.map(|pair| pair.state), Some(SoundState::Right));
+    assert_eq!(pair.map(|pair| pair.state), Some(SyncState::Right));
     library.settle(1, 2, None, Choice::Keep).expect("known");
     assert_eq!(library.used(1), None);
 }
 
 #[test]
-fn what_a_person_said_is_not_found_again() {
+fn automatic_sync_does_not_override_a_users_choice() {
     let mut library = Library::new();
     library.shoot(1);
     library.record(2);
     library.find(2, 1, true);
     library.settle(1, 2, None, Choice::Wrong).expect("known");
     library.find(2, 1, true);
-    let offered = |catalog: &Catalog| catalog.synced_sounds().count();
+    let offered = |catalog: &Catalog| catalog.audio_matches().count();
     assert_eq!(
         (library.used(1), offered(&library.world.catalog)),
         (None, 0)
@@ -234,7 +234,11 @@ fn what_a_person_said_is_not_found_again() {
     let done = library.settle(1, 2, Some(SECOND), Choice::Use);
     assert_eq!(done, Ok(Reply::Done));
     library.find(2, 1, true);
-    let pair = *library.world.catalog.used_sound(video_id(1)).expect("used");
+    let pair = *library
+        .world
+        .catalog
+        .active_recording(video_id(1))
+        .expect("used");
     assert_eq!((pair.start_ns, pair.found_by), (SECOND, FoundBy::Person));
 }
 
@@ -278,7 +282,7 @@ fn edit_proxies_with_the_recording_are_made_again_when_it_changes() {
 }
 
 #[test]
-fn sound_that_does_not_meet_the_video_is_refused() {
+fn audio_that_does_not_overlap_the_video_is_refused() {
     let mut library = Library::new();
     library.shoot(1);
     library.record(2);
@@ -296,7 +300,7 @@ fn sound_that_does_not_meet_the_video_is_refused() {
 }
 
 #[test]
-fn sound_comes_back_from_the_trash_and_goes_with_a_deletion() {
+fn audio_sync_survives_the_trash_but_not_a_deletion() {
     let mut library = Library::new();
     library.shoot(1);
     library.record(2);

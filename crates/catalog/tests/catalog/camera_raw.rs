@@ -6,7 +6,7 @@ use catalog::command::{AssignJob, FailJob};
 use catalog::library::video::Status;
 use catalog::render::job::State;
 use catalog::upload::card::{AddFile, CardCommand};
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::NodeId;
 use protocol::upload::card::Place;
@@ -22,7 +22,7 @@ impl Card {
         let announce = Command::AnnounceNode { node };
         world.apply(at_ms(0), announce).reply.expect("new");
         let raise = Command::RaiseLevel(Only(RaiseLevel {
-            to: Level::new(2),
+            to: FormatLevel::new(2),
             nodes: [NodeId(1)].into(),
         }));
         world.apply(at_ms(0), raise).reply.expect("the next one");
@@ -45,13 +45,13 @@ impl Card {
     fn upload(&mut self, number: u64, path: &str) {
         self.begin(number, path);
         complete(&mut self.0, number);
-        self.0.assert_sound();
+        self.0.assert_invariants();
     }
 
     fn apply(&mut self, command: Command) {
         let reply = self.0.apply(at_ms(1000), command).reply;
         reply.expect("in order");
-        self.0.assert_sound();
+        self.0.assert_invariants();
     }
 
     /// Fails the video's probe, as if the worker could not read the file.
@@ -139,7 +139,7 @@ fn a_video_knows_the_raw_file_beside_it() {
     let raw = |number| {
         let catalog = &card.0.catalog;
         let video = catalog.video(video_id(number)).expect("there");
-        catalog.raw_beside(video).map(|(_, raw)| raw.id)
+        catalog.raw_original_of(video).map(|(_, raw)| raw.id)
     };
     assert_eq!((raw(1), raw(3)), (Some(video_id(2)), None));
     assert_eq!(

@@ -1,6 +1,6 @@
 //! Tests which LUT or colour transform applies to a video shot in log.
 
-use catalog::editing::colour_transform::{Look, LookOf, SetLook};
+use catalog::editing::colour_transform::{Look, SetLook, TransformScope};
 use catalog::{Command, Rejection, Reply};
 use protocol::cluster::format_level::Only;
 use protocol::id::ProjectId;
@@ -27,10 +27,10 @@ impl Library {
         finish_probe(&mut self.0, number, found);
     }
 
-    fn set(&mut self, of: LookOf, look: Option<Look>) -> Result<Reply, Rejection> {
+    fn set(&mut self, of: TransformScope, look: Option<Look>) -> Result<Reply, Rejection> {
         let command = Command::SetLook(Only(SetLook { of, look }));
         let reply = self.0.apply(at_ms(2000), command).reply;
-        self.0.assert_sound();
+        self.0.assert_invariants();
         reply
     }
 
@@ -61,7 +61,7 @@ fn the_choice_for_one_clip_counts_before_those_for_its_camera_and_project() {
     let looks = |library: &Library| [1, 2, 3, 4].map(|number| library.look(number));
     assert_eq!(looks(&library), [Some(curve("s-log3")), None, None, None]);
 
-    let project = LookOf::Project(ProjectId::LIBRARY);
+    let project = TransformScope::Project(ProjectId::LIBRARY);
     let done = library.set(project.clone(), Some(curve("logc3")));
     assert_eq!(done, Ok(Reply::Done));
     let logc3 = Some(curve("logc3"));
@@ -71,19 +71,19 @@ fn the_choice_for_one_clip_counts_before_those_for_its_camera_and_project() {
     // Videos without a log curve in their metadata get a different camera setting than videos with
     // one.
     let video = library.0.catalog.video(video_id(2)).expect("there");
-    let camera = LookOf::camera(video).expect("named");
+    let camera = TransformScope::camera(video).expect("named");
     library
         .set(camera, Some(curve("s-log2")))
         .expect("a camera");
-    let off = library.set(LookOf::Video(video_id(3)), Some(Look::Off));
+    let off = library.set(TransformScope::Video(video_id(3)), Some(Look::Off));
     assert_eq!(off, Ok(Reply::Done));
     let all = [logc3, Some(curve("s-log2")), Some(Look::Off), None];
     assert_eq!(looks(&library), all);
 
     library.set(project, None).expect("chosen");
     assert_eq!(library.look(1), Some(curve("s-log3")));
-    let unknown = library.set(LookOf::Video(video_id(1)), Some(Look::Lut(blob(1))));
+    let unknown = library.set(TransformScope::Video(video_id(1)), Some(Look::Lut(blob(1))));
     assert!(unknown.is_err());
-    let of_hdr = library.set(LookOf::Video(video_id(4)), Some(curve("logc3")));
+    let of_hdr = library.set(TransformScope::Video(video_id(4)), Some(curve("logc3")));
     assert!(matches!(of_hdr, Err(Rejection::WrongState { .. })));
 }

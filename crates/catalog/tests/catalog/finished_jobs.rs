@@ -6,13 +6,13 @@ use catalog::render::finished_jobs::KEPT;
 use catalog::render::job::{Job, Kind, Phase};
 use catalog::snapshot::Record;
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{GenerationId, JobId};
 
 use crate::world::{World, add, at_ms, complete, finish_probe, node, probe, rendered, video_id};
 
 /// Uploads, renders and publishes a video.
-fn film(world: &mut World, number: u64) -> GenerationId {
+fn rendered_video(world: &mut World, number: u64) -> GenerationId {
     add(world, number, "a.mov", 0);
     complete(world, number);
     finish_probe(world, number, probe(1920, 1080, 1500, true));
@@ -41,11 +41,11 @@ fn the_oldest_finished_jobs_go_and_lost_files_get_new_ones() {
     };
     world.apply(at_ms(0), announced).reply.expect("new");
     let raise = Command::RaiseLevel(Only(RaiseLevel {
-        to: Level::new(2),
+        to: FormatLevel::new(2),
         nodes: [node(1).id].into(),
     }));
     world.apply(at_ms(0), raise).reply.expect("the next one");
-    let first = film(&mut world, 1);
+    let first = rendered_video(&mut world, 1);
     let count = |world: &World, number| world.catalog.jobs_of_video(video_id(number)).count();
     let all = count(&world, 1);
 
@@ -61,14 +61,14 @@ fn the_oldest_finished_jobs_go_and_lost_files_get_new_ones() {
     });
     let records: Vec<Record> = world.catalog.records().chain(many).collect();
     world.catalog = Catalog::from_records(records);
-    film(&mut world, 2);
+    rendered_video(&mut world, 2);
     assert_eq!(world.catalog.count_of_jobs(Phase::Done), KEPT as u64);
     assert_eq!(count(&world, 1), KEPT - count(&world, 2));
-    world.assert_sound();
+    world.assert_invariants();
 
     let lost = Command::Delivery(DeliveryCommand::LoseGeneration { generation: first });
     world.apply(at_ms(2), lost).reply.expect("it was published");
     let waiting = world.catalog.count_of_jobs(Phase::Waiting);
     assert_eq!(waiting, all as u64 - 1, "all but its probe");
-    world.assert_sound();
+    world.assert_invariants();
 }

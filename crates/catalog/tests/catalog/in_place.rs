@@ -40,7 +40,7 @@ impl Studio {
     fn apply(&mut self, command: Command) -> Result<Reply, Rejection> {
         self.now += 1000;
         let reply = self.world.apply(at_ms(self.now), command).reply;
-        self.world.assert_sound();
+        self.world.assert_invariants();
         reply
     }
 
@@ -184,7 +184,7 @@ fn the_file_of_a_deleted_video_is_left_out_until_it_changes() {
 }
 
 #[test]
-fn folders_are_places_of_the_library() {
+fn the_library_can_be_browsed_by_folder() {
     let mut studio = Studio::new();
     for (number, path) in [
         (1, "Day 1/A001/a.mov"),

@@ -3,7 +3,7 @@
 use catalog::command::{FinishJob, JobResult};
 use catalog::limits::fit_into_command;
 use catalog::{Command, Request};
-use protocol::cluster::format_level::{Level, Since};
+use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::codec;
 use protocol::id::{JobId, NodeId};
 use protocol::media::probe::{Keyframes, Recording, SubtitleTrack};
@@ -11,7 +11,7 @@ use protocol::media::probe::{Keyframes, Recording, SubtitleTrack};
 use crate::world::{at_ms, probe};
 
 #[test]
-fn the_facts_of_any_file_fit_into_a_command() {
+fn any_probe_result_fits_into_a_command() {
     let long = "名".repeat(1000);
     let mut facts = probe(1920, 1080, 1 << 24, true);
     let mut track = facts.audio[0].clone();
@@ -34,9 +34,9 @@ fn the_facts_of_any_file_fit_into_a_command() {
         ..Recording::default()
     });
     let mut reported = facts.clone();
-    fit_into_command(&mut reported, Level::new(2));
+    fit_into_command(&mut reported, FormatLevel::new(2));
     assert_eq!(reported.found.recording, facts.found.recording);
-    fit_into_command(&mut reported, Level::FIRST);
+    fit_into_command(&mut reported, FormatLevel::FIRST);
     assert_eq!(reported.web.entries.len(), 8192);
     let request = Request {
         by: Since::default(),

@@ -19,7 +19,7 @@ use protocol::cluster::format_level::Since;
 use protocol::id::{ProjectId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::{FrameRange, FrameRate};
-use protocol::name::{folded, searched};
+use protocol::name::{fold_for_search, folded};
 
 const NAMES: [&str; 6] = [
     "b.mp4",
@@ -138,7 +138,7 @@ fn walk(
 
 /// The expected page, computed by a linear scan.
 fn expected(world: &World, query: &VideoQuery) -> Vec<VideoId> {
-    let text = searched(query.text.as_deref().unwrap_or_default());
+    let text = fold_for_search(query.text.as_deref().unwrap_or_default());
     let mut videos: Vec<_> = (world.catalog.videos())
         .filter(|video| query.status.is_none_or(|status| video.status == status))
         .filter(|video| {
@@ -180,8 +180,8 @@ fn has_word(world: &World, video: &Video, word: &str) -> bool {
     let mut others = (video.labels.tags.iter())
         .chain(bins.map(|bin| &bin.name))
         .chain(reel);
-    searched(&video.filename).contains(word)
-        || word.chars().count() > 1 && others.any(|text| searched(text).contains(word))
+    fold_for_search(&video.filename).contains(word)
+        || word.chars().count() > 1 && others.any(|text| fold_for_search(text).contains(word))
 }
 
 /// The filters other than status and name.
@@ -267,7 +267,7 @@ proptest! {
     ) {
         let mut world = library(&names);
         change(&mut world, &changes);
-        world.assert_sound();
+        world.assert_invariants();
         let wanted = expected(&world, &query);
         let total = world.catalog.page_of_videos(&query).total;
         prop_assert_eq!(total, wanted.len() as u64);
@@ -328,7 +328,7 @@ fn a_foreign_cursor_does_no_harm() {
 #[test]
 fn tags_have_one_spelling_and_bins_and_facets_are_counted() {
     let mut world = library(&[0; 12]);
-    world.assert_sound();
+    world.assert_invariants();
     assert_eq!(
         world.catalog.tags(&Scope::default()),
         [("Day", 3), ("NIGHT", 4)]
@@ -370,7 +370,7 @@ fn tags_have_one_spelling_and_bins_and_facets_are_counted() {
         [("NIGHT", 4), ("tag 0", 12)]
     );
     assert_eq!(world.catalog.count_in_bin(bin_id(0)), 0);
-    world.assert_sound();
+    world.assert_invariants();
 }
 
 #[test]
@@ -410,7 +410,7 @@ fn composed_and_decomposed_tags_and_bins_are_found_as_one() {
     assert_eq!(spellings, ["Caf\u{e9}", "cafe\u{301}"].into());
     assert!(
         catalog
-            .bin_called("\u{d55c}", ProjectId::LIBRARY, None)
+            .bin_by_name("\u{d55c}", ProjectId::LIBRARY, None)
             .is_some()
     );
     let query = VideoQuery {
@@ -419,7 +419,7 @@ fn composed_and_decomposed_tags_and_bins_are_found_as_one() {
         ..VideoQuery::default()
     };
     assert_eq!(catalog.page_of_videos(&query).total, 3);
-    world.assert_sound();
+    world.assert_invariants();
 }
 
 #[test]

@@ -1,13 +1,13 @@
 //! Tests which email notifications users get, and when.
 
-use catalog::access::users::{ChangePerson, PeopleCommand};
+use catalog::access::users::{ChangeUser, UserCommand};
 use catalog::notify::NotifyCommand;
-use catalog::notify::mail::Remark;
+use catalog::notify::mail::NoticeSubject;
 use catalog::playback::Secret;
 use catalog::review::ReviewCommand;
 use catalog::review::approval::Reviewer;
 use catalog::review::comment::CreateComment;
-use catalog::review::pending_approval::AskForVerdict;
+use catalog::review::pending_approval::RequestApproval;
 use catalog::{Catalog, Command, Reply};
 use protocol::cluster::format_level::{Only, Since};
 use protocol::id::PersonId;
@@ -78,7 +78,7 @@ impl World {
 }
 
 #[test]
-fn people_are_told_of_mentions_and_replies_but_not_of_their_own() {
+fn users_are_notified_of_mentions_and_replies_but_not_of_their_own() {
     let mut world = World::with_mail();
     let text = "@person1 and @PERSON3@studio.example: look. @person5 @person2";
     world.by(REVIEWER, pin(1, 1, text)).expect("pinned");
@@ -98,9 +98,9 @@ fn people_are_told_of_mentions_and_replies_but_not_of_their_own() {
 }
 
 #[test]
-fn people_are_told_that_a_film_waits_for_their_verdict() {
+fn users_are_notified_when_a_video_needs_their_approval() {
     let mut world = World::with_mail();
-    let ask = ReviewCommand::AskForVerdict(Only(AskForVerdict {
+    let ask = ReviewCommand::RequestApproval(Only(RequestApproval {
         video: video_id(1),
         reviewer: Reviewer::Person(person(REVIEWER)),
         name: String::new(),
@@ -116,7 +116,7 @@ fn people_are_told_that_a_film_waits_for_their_verdict() {
 }
 
 #[test]
-fn whoever_makes_a_link_is_told_what_guests_say() {
+fn the_creator_of_a_review_link_is_notified_of_guest_activity() {
     let mut world = World::with_mail();
     world.by(EDITOR, share(1, vec![video(1)])).expect("a link");
     world.guest(1, 1, pin(1, 1, "too bright")).expect("pinned");
@@ -125,12 +125,15 @@ fn whoever_makes_a_link_is_told_what_guests_say() {
     world.by(REVIEWER, no).expect("decided");
     world.check(&[(EDITOR, &[Concern::Guest, Concern::Guest])]);
     let (_, _, notices) = world.catalog.mails(6).next().expect("a mail");
-    assert_eq!(notices[0].remark, Remark::Note(marker_id(1)));
-    assert_eq!(notices[1].remark, Remark::Verdict(Decision::NeedsChanges));
+    assert_eq!(notices[0].remark, NoticeSubject::Note(marker_id(1)));
+    assert_eq!(
+        notices[1].remark,
+        NoticeSubject::Verdict(Decision::NeedsChanges)
+    );
 }
 
 #[test]
-fn each_person_chooses_when_mail_comes() {
+fn each_user_chooses_when_email_is_sent() {
     let mut world = World::with_mail();
     world.choose(VIEWER, MailChoice::Daily);
     world.choose(REVIEWER, MailChoice::Never);
@@ -177,7 +180,7 @@ fn only_members_are_mentioned_and_the_longest_name_counts() {
         (EDITOR, "Ana Maria"),
         (OUTSIDER, "Ana Maria Sol"),
     ] {
-        world.people(PeopleCommand::ChangePerson(ChangePerson {
+        world.people(UserCommand::ChangeUser(ChangeUser {
             person: person(number),
             name: None,
             full_name: Some(name.to_owned()),

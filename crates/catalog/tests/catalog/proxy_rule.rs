@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use catalog::command::Command;
 use catalog::editing::proxy::{CreateProxy, Proxy, ProxyCommand, Status};
-use catalog::editing::proxy_rule::{Concerned, FilterError, PutRule, RuleCommand};
+use catalog::editing::proxy_rule::{FilterError, PutRule, RuleCommand, RuleSelector};
 use catalog::library::tags::SetLabels;
 use catalog::render::job::{Job, Kind};
 use catalog::review::ReviewCommand;
@@ -79,9 +79,9 @@ impl Library {
     fn settle(&mut self) -> usize {
         let mut commands = 0;
         loop {
-            let due = self.world.catalog.due_by_rules();
+            let due = self.world.catalog.due_rule_applications();
             if due.is_empty() {
-                self.world.assert_sound();
+                self.world.assert_invariants();
                 return commands;
             }
             for one in due {
@@ -163,13 +163,13 @@ fn a_rule_makes_a_proxy_of_each_matching_video_once() {
 }
 
 #[test]
-fn a_rule_for_the_past_says_first_what_it_makes() {
+fn a_retroactive_rule_forecasts_its_proxies() {
     let mut library = Library::new();
     for video in 1..=250 {
         library.shoot(video, "Sony FX6");
     }
     let lt = library.world.catalog.preset("prores-lt").unwrap();
-    let all = Concerned {
+    let all = RuleSelector {
         project: None,
         filter: &BTreeMap::new(),
         since: None,
@@ -181,7 +181,7 @@ fn a_rule_for_the_past_says_first_what_it_makes() {
     assert_eq!(library.settle(), 3);
     let told = library.world.catalog.forecast(&all, &lt).unwrap();
     assert_eq!(told.proxies, 0);
-    let made = library.world.catalog.made_by_rules();
+    let made = library.world.catalog.proxy_counts_by_rule();
     assert_eq!(made[&rule_id(1)].waiting, 250);
 }
 
@@ -293,7 +293,7 @@ fn a_filter_that_cannot_be_read_finds_nothing_and_says_why() {
     library.shoot(1, "Sony FX6");
     let count = |name: &str, value: &str| {
         let filter = BTreeMap::from([(name.to_owned(), value.to_owned())]);
-        library.world.catalog.count_concerned(&Concerned {
+        library.world.catalog.count_matching(&RuleSelector {
             project: None,
             filter: &filter,
             since: None,

@@ -23,7 +23,7 @@ struct Cluster {
     world: World,
     now: Timestamp,
     /// Videos whose pieces fail on every node.
-    broken_films: BTreeSet<VideoId>,
+    broken_videos: BTreeSet<VideoId>,
     /// Nodes on which every piece fails.
     broken_nodes: BTreeSet<NodeId>,
     /// When offline nodes return.
@@ -71,7 +71,7 @@ impl Cluster {
                 node: NodeId(1),
             }));
             if broken {
-                self.broken_films.insert(video);
+                self.broken_videos.insert(video);
             }
         }
     }
@@ -84,7 +84,7 @@ impl Cluster {
         let here = self.world.catalog.nodes().map(|node| node.id);
         let vitals = here.filter(is_there).map(|id| (id, vitals(id, now)));
         let mut view = View::of(&self.world.catalog, &vitals.collect(), now);
-        view.looking_since = at_ms(0);
+        view.leader_since = at_ms(0);
         for decision in plan(&view, now) {
             self.apply(decision.into());
         }
@@ -94,7 +94,7 @@ impl Cluster {
             let job = self.world.catalog.job(job.id).cloned();
             self.carry_out(&job.expect("kept"));
         }
-        self.world.assert_sound();
+        self.world.assert_invariants();
     }
 
     fn carry_out(&mut self, job: &Job) {
@@ -102,7 +102,7 @@ impl Cluster {
             return;
         };
         let fails = job.kind.work() == Work::Piece
-            && (self.broken_films.contains(&job.video) || self.broken_nodes.contains(&node));
+            && (self.broken_videos.contains(&job.video) || self.broken_nodes.contains(&node));
         let ran = self.now.since(job.started_at.expect("it runs"));
         if ran < if fails { BAD } else { GOOD } {
             self.apply(Command::RenewLease(RenewLease {
@@ -148,9 +148,9 @@ impl Cluster {
     }
 
     /// Seconds until this many videos are ready.
-    fn seconds_until_ready(&mut self, films: u64) -> u64 {
+    fn seconds_until_ready(&mut self, videos: u64) -> u64 {
         for second in 0..7200 {
-            if self.world.catalog.count_of_videos(Status::Ready) == films {
+            if self.world.catalog.count_of_videos(Status::Ready) == videos {
                 return second;
             }
             self.step();
@@ -168,15 +168,15 @@ impl Cluster {
 }
 
 /// Time that good videos take without failures.
-fn undisturbed(nodes: u64, films: u64) -> u64 {
+fn undisturbed(nodes: u64, videos: u64) -> u64 {
     let mut cluster = Cluster::new(nodes);
-    cluster.upload(0..films, false);
-    cluster.seconds_until_ready(films)
+    cluster.upload(0..videos, false);
+    cluster.seconds_until_ready(videos)
 }
 
 /// Regression: the only node rendered nothing for twenty minutes, later for two hours.
 #[test]
-fn two_broken_films_do_not_stop_the_only_node() {
+fn two_broken_videos_do_not_stop_the_only_node() {
     let mut cluster = Cluster::new(1);
     cluster.upload(0..2, true);
     cluster.upload(2..8, false);

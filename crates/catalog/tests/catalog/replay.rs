@@ -7,7 +7,7 @@ use catalog::snapshot::Record;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command, Stamp};
 use proptest::prelude::*;
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::codec;
 use protocol::time::Span;
 
@@ -45,7 +45,7 @@ proptest! {
     /// One of the invariants is that a rebuilt index equals the incrementally updated one.
     #[test]
     fn no_command_panics_or_breaks_an_invariant_or_an_index(steps in steps()) {
-        play(&steps, World::assert_sound);
+        play(&steps, World::assert_invariants);
     }
 
     #[test]
@@ -80,7 +80,7 @@ proptest! {
             let at = world.catalog.at();
             for command in [TrashCommand::Put { video }, TrashCommand::Restore { video }] {
                 prop_assert!(world.apply(at, Command::Trash(Only(command))).reply.is_ok());
-                world.assert_sound();
+                world.assert_invariants();
                 let is_back = command == TrashCommand::Restore { video };
                 prop_assert_eq!(world.catalog.video(video).is_some(), is_back);
             }
@@ -108,7 +108,7 @@ proptest! {
             .map(|video| (video.id, video.published, video.labels.clone()))
             .collect();
         world.catalog = world.catalog.for_new_cluster();
-        world.assert_sound();
+        world.assert_invariants();
         prop_assert_eq!(world.catalog.members().count(), 0);
         prop_assert_eq!(world.catalog.running_jobs().count(), 0);
         let kept: Vec<_> = (world.catalog.videos_after(None))
@@ -120,12 +120,12 @@ proptest! {
             at = at + Span::from_millis(u64::from(pause_ms.unsigned_abs()));
             let command = some_command(&world.catalog, at, verb, pick, twist);
             world.apply(at, command);
-            world.assert_sound();
+            world.assert_invariants();
         }
     }
 
     #[test]
-    fn what_a_worker_is_told_refers_to_nothing_that_it_is_not_told(steps in steps()) {
+    fn the_records_sent_to_a_worker_are_self_contained(steps in steps()) {
         let world = play(&steps, |_| ());
         for node in world.catalog.nodes() {
             let told = world.catalog.own_work(node.id);
@@ -144,7 +144,7 @@ proptest! {
         let half = replay(Catalog::default(), head);
         let records: Vec<Record> = half
             .records()
-            .map(|record| codec::decode(&codec::encode_at(Level::NEWEST, &record).unwrap()).unwrap())
+            .map(|record| codec::decode(&codec::encode_at(FormatLevel::NEWEST, &record).unwrap()).unwrap())
             .collect();
         let loaded = Catalog::from_records(records);
         prop_assert_eq!(&loaded, &half);
@@ -164,7 +164,7 @@ fn a_broken_catalogue_is_noticed() {
         node: protocol::id::NodeId(1),
     });
     world.apply(at_ms(0), open);
-    world.assert_sound();
+    world.assert_invariants();
     let without_upload = (world.catalog.records()).filter(|r| !matches!(r, Record::Upload(_)));
     let broken = Catalog::from_records(without_upload);
     assert!(!invariant::check(&broken).is_empty());
@@ -227,7 +227,7 @@ fn random_logs_reach_every_stage() {
             }
         }
     }
-    world.assert_sound();
+    world.assert_invariants();
     let all = [
         "cancelled",
         "clip failed",

@@ -1,10 +1,10 @@
 //! Regression tests for data loss and excess access, at each format level that has the fix.
 
 use catalog::access::api_token::{AccessCommand, CreateApiToken, ReplaceSecret, Scope};
-use catalog::access::audit_log::Note;
-use catalog::access::caller::{By, Who};
+use catalog::access::audit_log::AuditCommand;
+use catalog::access::caller::{Actor, Principal};
 use catalog::access::users::{
-    ChangeProject, Invitation, Invite, MoveVideos, PeopleCommand, account_of,
+    ChangeProject, Invitation, Invite, MoveVideos, UserCommand, account_of,
 };
 use catalog::editing::bulk_add::Addition;
 use catalog::editing::proxy::ProxyCommand;
@@ -18,7 +18,7 @@ use catalog::review::review_link::{ShareCommand, ShareItem};
 use catalog::review::version::AddVersion;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::{Command, Rejection, Reply};
-use protocol::cluster::format_level::{Level, Only, Since};
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::id::{GuestId, ProjectId, StackId, StrokeId, VideoId};
 use protocol::preset::Lut;
 use protocol::review_link::{Point, Shape};
@@ -41,11 +41,11 @@ const LOCKED: u64 = 2;
 const SEALED: u64 = 3;
 
 fn studio() -> Studio {
-    Studio::new(Level::THIRD, Proposer::Current, 0)
+    Studio::new(FormatLevel::THIRD, Proposer::Current, 0)
 }
 
 fn at_both_levels() -> [Studio; 2] {
-    [Level::SECOND, Level::THIRD].map(|level| Studio::new(level, Proposer::Current, 0))
+    [FormatLevel::SECOND, FormatLevel::THIRD].map(|level| Studio::new(level, Proposer::Current, 0))
 }
 
 impl Studio {
@@ -58,8 +58,8 @@ impl Studio {
         let rights = self.catalog.rights(&account_of(person(number)));
         let entries = self
             .catalog
-            .history_after(0)
-            .filter(|entry| self.catalog.sees_entry(&rights, entry));
+            .audit_entries_after(0)
+            .filter(|entry| self.catalog.can_see_entry(&rights, entry));
         entries
             .map(|entry| format!("{} {}", entry.action, self.catalog.subject_of(entry)))
             .collect()
@@ -68,16 +68,16 @@ impl Studio {
     fn last_action(&self) -> &str {
         &self
             .catalog
-            .history_before(None)
+            .audit_entries_before(None)
             .next()
             .expect("an entry")
             .action
     }
 
     /// Creates a review link to `video` and returns a guest of it.
-    fn guest(&mut self, video: VideoId) -> By {
+    fn guest(&mut self, video: VideoId) -> Actor {
         let new = new_share(1, vec![ShareItem::NewestOf(video)], [].into());
-        let who = Who::Guest {
+        let who = Principal::Guest {
             share: new.share,
             guest: GuestId::derived(at_ms(0), 1, 1),
         };
@@ -86,13 +86,13 @@ impl Studio {
             Command::Share(Only(ShareCommand::Create(Box::new(new)))),
         )
         .expect("accepted");
-        By {
+        Actor {
             who,
             project: project(OPEN),
         }
     }
 
-    fn token(&mut self, by: Option<By>, of: u64) -> Result<By, Rejection> {
+    fn token(&mut self, by: Option<Actor>, of: u64) -> Result<Actor, Rejection> {
         let projects = Some([(project(of), AccessLevel::Editor)].into());
         let scope = Since(Some(Scope {
             projects,
@@ -105,8 +105,8 @@ impl Studio {
             scope,
         };
         self.apply(by, Command::Access(AccessCommand::CreateToken(create)))?;
-        Ok(By {
-            who: Who::Account(blob(7)),
+        Ok(Actor {
+            who: Principal::Account(blob(7)),
             project: project(of),
         })
     }
@@ -116,12 +116,12 @@ fn trash(command: TrashCommand) -> Command {
     Command::Trash(Only(command))
 }
 
-fn people(command: PeopleCommand) -> Command {
+fn people(command: UserCommand) -> Command {
     Command::People(Only(command))
 }
 
 fn move_to(video: VideoId, to: u64) -> Command {
-    people(PeopleCommand::MoveVideos(MoveVideos {
+    people(UserCommand::MoveVideos(MoveVideos {
         videos: vec![video],
         to: project(to),
     }))
@@ -208,7 +208,7 @@ fn forgetting_a_card_moves_its_camera_raw_to_the_trash() {
         studio
             .by(EDITOR, trash(TrashCommand::Restore { video: raw }))
             .unwrap();
-        if studio.catalog.level() == Level::THIRD {
+        if studio.catalog.level() == FormatLevel::THIRD {
             let paths: Vec<&str> = studio
                 .catalog
                 .files_of_card(card)
@@ -271,7 +271,7 @@ fn a_guest_who_deletes_a_comment_leaves_the_replies_of_the_team() {
             (WITHDRAWN_TEXT, false)
         );
         assert!(studio.catalog.comment(comment_id(1)).is_some());
-        if studio.catalog.level() == Level::THIRD {
+        if studio.catalog.level() == FormatLevel::THIRD {
             studio.by(MANAGER, delete_comment()).unwrap();
             studio
                 .by(
@@ -369,7 +369,7 @@ fn a_stack_moves_whole_and_a_move_back_restores_bins_and_links() {
 fn a_sealed_project_stays_hidden_from_administrators_when_closed_or_removed() {
     for mut studio in at_both_levels() {
         let change = |is_closed, is_sealed| {
-            people(PeopleCommand::ChangeProject(ChangeProject {
+            people(UserCommand::ChangeProject(ChangeProject {
                 project: project(SEALED),
                 is_closed: Some(is_closed),
                 is_sealed,
@@ -380,11 +380,11 @@ fn a_sealed_project_stays_hidden_from_administrators_when_closed_or_removed() {
         assert!(is_denied(&studio.by(ADMIN, change(false, Some(false)))));
         assert_eq!(studio.log(MANAGER), ["project.change Project 3"]);
         assert_eq!(studio.log(ADMIN), [""; 0]);
-        if studio.catalog.level() == Level::THIRD {
+        if studio.catalog.level() == FormatLevel::THIRD {
             studio
                 .by(
                     MANAGER,
-                    people(PeopleCommand::RemoveProject {
+                    people(UserCommand::RemoveProject {
                         project: project(SEALED),
                     }),
                 )
@@ -407,7 +407,7 @@ fn an_administrators_ways_into_a_sealed_project_are_refused_or_logged_there() {
     studio
         .by(
             ADMIN,
-            people(PeopleCommand::Invite(Invite {
+            people(UserCommand::Invite(Invite {
                 person: person(EDITOR),
                 invitation,
             })),
@@ -422,12 +422,14 @@ fn an_administrators_ways_into_a_sealed_project_are_refused_or_logged_there() {
 #[test]
 fn a_manager_of_the_library_sees_no_entries_about_the_cluster() {
     for mut studio in at_both_levels() {
-        let PeopleCommand::SetMember(mut set) = member(0, MANAGER, AccessLevel::Manager) else {
+        let UserCommand::SetMember(mut set) = member(0, MANAGER, AccessLevel::Manager) else {
             unreachable!()
         };
         set.project = ProjectId::LIBRARY;
-        studio.people(PeopleCommand::SetMember(set));
-        studio.by(ADMIN, Command::Note(Only(Note::Backup))).unwrap();
+        studio.people(UserCommand::SetMember(set));
+        studio
+            .by(ADMIN, Command::AuditCommand(Only(AuditCommand::Backup)))
+            .unwrap();
         let lut = Box::new(Lut {
             name: "day".to_owned(),
             size: 2,
@@ -464,10 +466,7 @@ fn removing_a_user_removes_the_name_from_the_audit_log() {
             .unwrap();
         assert_eq!(studio.log(ADMIN), ["person.create person9@studio.example"]);
         studio
-            .by(
-                ADMIN,
-                people(PeopleCommand::RemovePerson { person: person(9) }),
-            )
+            .by(ADMIN, people(UserCommand::RemoveUser { person: person(9) }))
             .unwrap();
         assert_eq!(
             studio.log(ADMIN),
@@ -476,10 +475,13 @@ fn removing_a_user_removes_the_name_from_the_audit_log() {
                 "person.remove a removed user"
             ]
         );
-        let stored = format!("{:?}", studio.catalog.history_after(0).collect::<Vec<_>>());
+        let stored = format!(
+            "{:?}",
+            studio.catalog.audit_entries_after(0).collect::<Vec<_>>()
+        );
         assert_eq!(
             stored.contains("person9"),
-            studio.catalog.level() < Level::THIRD
+            studio.catalog.level() < FormatLevel::THIRD
         );
     }
 }
@@ -492,8 +494,8 @@ fn a_token_can_delete_its_own_comment_also_with_a_new_secret() {
     studio.must(Some(token), comment(video));
     studio.must(None, renew());
     studio.must(
-        Some(By {
-            who: Who::Account(blob(8)),
+        Some(Actor {
+            who: Principal::Account(blob(8)),
             ..token
         }),
         delete_comment(),
@@ -524,7 +526,7 @@ fn drawings_are_limited_per_video_and_a_refused_one_takes_its_comment_along() {
 fn a_project_with_only_card_files_is_not_empty() {
     for mut studio in at_both_levels() {
         studio.upload(LOCKED, Some("A001.braw"));
-        let remove = people(PeopleCommand::RemoveProject {
+        let remove = people(UserCommand::RemoveProject {
             project: project(LOCKED),
         });
         assert!(studio.by(MANAGER, remove).is_err());

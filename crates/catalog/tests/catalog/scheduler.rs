@@ -20,7 +20,7 @@ use catalog::render::scheduler::{Decision, Forecast, View, plan};
 use catalog::snapshot::Record;
 use catalog::upload::OpenUpload;
 use proptest::prelude::*;
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::cluster::node_status::PauseReason;
 use protocol::failure::FailureClass;
 use protocol::id::{BinId, GenerationId, JobId, NodeId, ProjectId, UploadId, VideoId};
@@ -86,7 +86,7 @@ fn view(nodes: Vec<NodeView>, jobs: Vec<WaitingJob>) -> View {
         nodes: nodes.into_iter().map(|node| (node.id, node)).collect(),
         uploads: Vec::new(),
         rendered: Vec::new(),
-        looking_since: at_ms(0),
+        leader_since: at_ms(0),
         lease: Span::from_secs(15),
         upload_expiry: Span::from_secs(3600),
         shares: BTreeMap::new(),
@@ -258,7 +258,7 @@ proptest! {
     }
 
     #[test]
-    fn no_place_stays_empty_while_work_waits(view in views()) {
+    fn no_slot_stays_empty_while_jobs_are_queued(view in views()) {
         let now = at_ms(0);
         let decisions = plan(&view, now);
         let view = carried_out(view, &decisions, now);
@@ -364,9 +364,9 @@ fn a_video_that_has_failed_does_not_hold_up_others() {
 
 #[test]
 fn projects_get_renders_in_proportion_to_their_shares() {
-    let film = |number| ProjectId::derived(at_ms(0), number, 21);
+    let project_id = |number| ProjectId::derived(at_ms(0), number, 21);
     let jobs = (1..=40).map(|number| WaitingJob {
-        project: Project::Named(film(number % 2)),
+        project: Project::Named(project_id(number % 2)),
         ..waiting(number, number, Class::Bulk)
     });
     let mut view = view(vec![node_view(1, 12)], jobs.collect());
@@ -376,7 +376,7 @@ fn projects_get_renders_in_proportion_to_their_shares() {
         (odd, assigned.len())
     };
     assert_eq!(of_odd(&view), (6, 12));
-    view.shares.insert(film(1), 30);
+    view.shares.insert(project_id(1), 30);
     assert_eq!(of_odd(&view), (9, 12));
 }
 
@@ -430,7 +430,7 @@ fn a_failed_job_goes_to_another_node_if_there_is_one() {
 }
 
 #[test]
-fn a_lapsed_lease_is_given_back_one_heartbeat_late_and_its_place_is_free() {
+fn an_expired_lease_is_released_one_heartbeat_late_and_frees_its_slot() {
     let mut node = node_view(1, 1);
     node.load.bulk = 1;
     let mut view = view(vec![node], vec![waiting(1, 1, Class::Bulk)]);
@@ -476,7 +476,7 @@ fn results_lost_with_their_node_are_rendered_again() {
     assert_eq!(lost(&view, 19_999), [3], "it was removed");
     assert_eq!(lost(&view, 20_000), [2, 3]);
     // A new leader does not know yet which nodes are online.
-    view.looking_since = at_ms(15_000);
+    view.leader_since = at_ms(15_000);
     view.nodes.get_mut(&NodeId(2)).expect("there").seen_at = None;
     assert_eq!(lost(&view, 34_999), [3]);
     assert_eq!(lost(&view, 35_000), [2, 3]);
@@ -634,7 +634,7 @@ fn whatever_nodes_do_all_videos_become_ready() {
                 world.apply(now, Command::PublishGeneration { generation });
             }
         }
-        world.assert_sound();
+        world.assert_invariants();
         if ready(&world) == 12 {
             return;
         }
@@ -736,14 +736,14 @@ fn a_huge_original_is_fetched_by_a_few_nodes_only() {
 }
 
 #[test]
-fn sound_waits_for_a_node_that_has_a_huge_original() {
-    let nodes_of = |source_bytes: u64, holder_renders: bool, holder_sounds: u32| {
+fn audio_waits_for_a_node_that_has_a_huge_original() {
+    let nodes_of = |source_bytes: u64, holder_renders: bool, holder_audio_jobs: u32| {
         let mut job = waiting(1, 1, Class::Sound);
         job.copies = vec![NodeId(1)];
         job.source_bytes = source_bytes;
         let mut holder = node_view(1, 2);
         holder.can_encode = holder_renders;
-        holder.load.sound = holder_sounds;
+        holder.load.sound = holder_audio_jobs;
         let nodes = vec![holder, node_view(2, 2)];
         let assigned = assigned(&view(nodes, vec![job]), at_ms(0));
         assigned
@@ -784,7 +784,7 @@ fn a_piece_needs_its_share_of_the_original() {
     // At format level 1, nodes fetch the whole file.
     assert_eq!(largest(&world.catalog, Class::Bulk), Some(100));
     let raise = Command::RaiseLevel(Only(RaiseLevel {
-        to: Level::new(2),
+        to: FormatLevel::new(2),
         nodes: [NodeId(1)].into(),
     }));
     world.apply(at_ms(0), raise).reply.unwrap();

@@ -59,7 +59,7 @@ fn check(script: &str) -> World {
         let command = command_of(&world, at, &words[1..]);
         let outcome = world.apply(at, command);
         assert_eq!(answer_of(&outcome), expected.trim(), "{line}");
-        world.assert_sound();
+        world.assert_invariants();
     }
     world
 }
@@ -478,11 +478,11 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
         "unpreset" => Command::Proxy(ProxyCommand::DeletePreset {
             name: words[1].to_owned(),
         }),
-        verb => Command::Review(note_of(verb, &words[1..])),
+        verb => Command::Review(review_command_of(verb, &words[1..])),
     }
 }
 
-fn note_of(verb: &str, words: &[&str]) -> ReviewCommand {
+fn review_command_of(verb: &str, words: &[&str]) -> ReviewCommand {
     let text = |at: usize| words[at].replace('_', " ");
     match verb {
         "order" => ReviewCommand::OrderClips(OrderClips {
@@ -622,7 +622,7 @@ fn markers_and_comments_have_their_limits() {
     let mut world = check_after_rendering("4s pin m0 v1 1-2 x");
     let mut note = |words: &str| {
         let words: Vec<&str> = words.split(' ').collect();
-        let command = Command::Review(note_of(words[0], &words[1..]));
+        let command = Command::Review(review_command_of(words[0], &words[1..]));
         answer_of(&world.apply(at_ms(5000), command))
     };
     for number in 1..MARKERS_PER_VIDEO_MAX {
@@ -638,11 +638,11 @@ fn markers_and_comments_have_their_limits() {
     let long = "x".repeat(4000);
     let all = (1..MARKERS_PER_VIDEO_MAX).map(|number| note(&format!("say m{number} {long}")));
     assert_eq!(all.filter(|answer| answer == "limit 4194304").count(), 951);
-    world.assert_sound();
+    world.assert_invariants();
 }
 
 #[test]
-fn subclips_are_in_the_order_of_their_in_points_until_a_person_arranges_them() {
+fn subclips_are_sorted_by_in_point_until_a_user_reorders_them() {
     let order = |world: &World| -> Vec<ClipId> {
         world
             .catalog
@@ -1049,7 +1049,7 @@ fn a_retry_of_a_job_that_waits_after_a_failure_ends_the_wait() {
 }
 
 #[test]
-fn a_file_without_pictures_fails_with_a_sentence() {
+fn a_file_without_frames_fails_with_a_message() {
     let world = check(
         "
         0s announce a
@@ -1433,11 +1433,11 @@ fn viewers_can_only_request_pending_pieces() {
         let words: Vec<&str> = words.split(' ').collect();
         let command = command_of(&world, at, &words);
         assert_eq!(answer_of(&world.apply(at, command)), expected, "{line}");
-        world.assert_sound();
+        world.assert_invariants();
     }
     let wanted = |world: &World, secs: i64| -> Vec<Unit> {
-        let wishes = world.catalog.wishes().iter();
-        let live = wishes.filter(|wish| at_ms(secs * 1000) <= wish.until);
+        let piece_requests = world.catalog.piece_requests().iter();
+        let live = piece_requests.filter(|wish| at_ms(secs * 1000) <= wish.until);
         live.map(|wish| wish.unit).collect()
     };
     // The catalogue keeps the two newest requests per video, each for a minute after it was last
@@ -1450,7 +1450,7 @@ fn viewers_can_only_request_pending_pieces() {
     assert!(!world.catalog.is_wanted(job, at_ms(68_000)));
     let assign = command_of(&world, at_ms(8000), &["assign", "v1/piece-0003", "a"]);
     world.apply(at_ms(8000), assign);
-    world.assert_sound();
+    world.assert_invariants();
 }
 
 #[test]

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use catalog::access::api_token::{AccessCommand, CreateApiToken, OpenCharged, Scope, SetScope};
-use catalog::access::audit_log::Note;
-use catalog::access::caller::{By, Who};
+use catalog::access::audit_log::AuditCommand;
+use catalog::access::caller::{Actor, Principal};
 use catalog::access::users::{
-    Act, ChangePerson, ChangeProject, CreatePerson, CreateProject, EnterByDirectory, Group,
-    Identity, Invitation, Invite, Member, MoveVideos, PeopleCommand, SetMember, SetPassword,
-    SignIn, account_of,
+    ChangeProject, ChangeUser, CreateProject, CreateUser, Group, Identity, Invitation, Invite,
+    Member, MoveVideos, Permission, SetMember, SetPassword, SignIn, SsoSignIn, UserCommand,
+    account_of,
 };
 use catalog::command::{CompleteUpload, RenameVideo};
 use catalog::editing::proxy::ProxyCommand;
@@ -50,8 +50,8 @@ fn group(number: u64) -> GroupId {
 pub(crate) const ADMIN: u64 = 0;
 pub(crate) const EDITOR: u64 = 2;
 
-pub(crate) fn create(number: u64, is_admin: bool) -> PeopleCommand {
-    PeopleCommand::CreatePerson(CreatePerson {
+pub(crate) fn create(number: u64, is_admin: bool) -> UserCommand {
+    UserCommand::CreateUser(CreateUser {
         person: person(number),
         name: format!("person{number}@studio.example"),
         full_name: String::new(),
@@ -60,8 +60,8 @@ pub(crate) fn create(number: u64, is_admin: bool) -> PeopleCommand {
     })
 }
 
-pub(crate) fn member(of: u64, number: u64, level: impl Into<Option<AccessLevel>>) -> PeopleCommand {
-    PeopleCommand::SetMember(SetMember {
+pub(crate) fn member(of: u64, number: u64, level: impl Into<Option<AccessLevel>>) -> UserCommand {
+    UserCommand::SetMember(SetMember {
         project: project(of),
         member: Member::Person(person(number)),
         level: level.into(),
@@ -75,7 +75,7 @@ impl World {
         let mut world = Self::default();
         world.people(create(ADMIN, true));
         for number in 1..=2 {
-            world.people(PeopleCommand::CreateProject(CreateProject {
+            world.people(UserCommand::CreateProject(CreateProject {
                 project: project(number),
                 name: format!("Film {number}"),
             }));
@@ -88,7 +88,11 @@ impl World {
         world
     }
 
-    pub(crate) fn apply(&mut self, by: Option<By>, command: Command) -> Result<Reply, Rejection> {
+    pub(crate) fn apply(
+        &mut self,
+        by: Option<Actor>,
+        command: Command,
+    ) -> Result<Reply, Rejection> {
         self.index += 1;
         let stamp = Stamp {
             index: self.index,
@@ -101,14 +105,14 @@ impl World {
     }
 
     /// Applies a user management command as the node itself, which needs no permission.
-    pub(crate) fn people(&mut self, command: PeopleCommand) {
+    pub(crate) fn people(&mut self, command: UserCommand) {
         let done = self.apply(None, Command::People(Only(command)));
         done.expect("accepted");
     }
 
     pub(crate) fn upload(&mut self, number: u64, project: ProjectId) {
-        let by = By {
-            who: Who::Machine(NodeId(1)),
+        let by = Actor {
+            who: Principal::Machine(NodeId(1)),
             project,
         };
         let open = Command::OpenUpload(OpenUpload {
@@ -128,8 +132,8 @@ impl World {
     }
 
     pub(crate) fn by(&mut self, number: u64, command: Command) -> Result<Reply, Rejection> {
-        let by = By {
-            who: Who::Account(account_of(person(number))),
+        let by = Actor {
+            who: Principal::Account(account_of(person(number))),
             project: project(1),
         };
         self.apply(Some(by), command)
@@ -159,16 +163,16 @@ pub(crate) fn is_denied(reply: &Result<Reply, Rejection>) -> bool {
 }
 
 #[test]
-fn each_level_may_do_what_the_one_before_may_and_more() {
+fn each_role_includes_the_permissions_of_the_one_below() {
     let world = World::studio();
     let acts = [
-        (Act::Watch, 0),
-        (Act::Comment, 1),
-        (Act::DownloadFile, 2),
-        (Act::DownloadOriginal, 2),
-        (Act::Edit, 2),
-        (Act::Moderate, 3),
-        (Act::Manage, 3),
+        (Permission::Watch, 0),
+        (Permission::Comment, 1),
+        (Permission::DownloadFile, 2),
+        (Permission::DownloadOriginal, 2),
+        (Permission::Edit, 2),
+        (Permission::Moderate, 3),
+        (Permission::Manage, 3),
     ];
     for (act, least) in acts {
         for number in 1..=4 {
@@ -184,7 +188,7 @@ fn each_level_may_do_what_the_one_before_may_and_more() {
 }
 
 #[test]
-fn a_change_needs_the_right_of_this_very_moment() {
+fn permissions_are_checked_when_a_change_is_applied() {
     let mut world = World::studio();
     let editor = EDITOR + 1;
     assert_eq!(world.by(editor, rename(1, "a.mov")), Ok(Reply::Done));
@@ -196,8 +200,8 @@ fn a_change_needs_the_right_of_this_very_moment() {
     world.people(member(1, editor, AccessLevel::Viewer));
     assert!(is_denied(&world.by(editor, rename(1, "b.mov"))));
     assert!(!is_denied(&world.by(ADMIN, rename(2, "c.mov"))));
-    let unknown = By {
-        who: Who::Account(blob(77)),
+    let unknown = Actor {
+        who: Principal::Account(blob(77)),
         project: project(1),
     };
     assert!(is_denied(&world.apply(Some(unknown), rename(1, "d.mov"))));
@@ -217,21 +221,21 @@ fn lists_have_the_videos_of_own_projects() {
         members: [person(1)].into(),
         directory_name: None,
     };
-    world.people(PeopleCommand::PutGroup {
+    world.people(UserCommand::PutGroup {
         group: team.clone(),
     });
-    world.people(PeopleCommand::SetMember(SetMember {
+    world.people(UserCommand::SetMember(SetMember {
         project: project(2),
         member: Member::Group(group(1)),
         level: Some(AccessLevel::Reviewer),
     }));
     assert_eq!(world.sees(&account_of(person(1))).len(), 2);
     let members = BTreeSet::new();
-    world.people(PeopleCommand::PutGroup {
+    world.people(UserCommand::PutGroup {
         group: Group { members, ..team },
     });
     assert_eq!(world.sees(&account_of(person(1))), [video_id(1)]);
-    world.people(PeopleCommand::MoveVideos(MoveVideos {
+    world.people(UserCommand::MoveVideos(MoveVideos {
         videos: vec![video_id(1)],
         to: project(2),
     }));
@@ -239,7 +243,7 @@ fn lists_have_the_videos_of_own_projects() {
 }
 
 #[test]
-fn tokens_of_before_see_everything_and_limited_ones_their_projects() {
+fn unscoped_tokens_see_everything_and_scoped_ones_their_projects() {
     let mut world = World::studio();
     let make = |token, name: &str| {
         Command::Access(AccessCommand::CreateToken(CreateApiToken {
@@ -283,7 +287,7 @@ fn tokens_of_before_see_everything_and_limited_ones_their_projects() {
 fn sealed_and_closed_projects_are_hidden() {
     let mut world = World::studio();
     let change = |is_sealed, is_closed| {
-        PeopleCommand::ChangeProject(ChangeProject {
+        UserCommand::ChangeProject(ChangeProject {
             project: project(1),
             is_sealed,
             is_closed,
@@ -306,7 +310,7 @@ fn a_locked_project_keeps_its_originals() {
     let mut world = World::studio();
     let video = video_id(1);
     let lock = |until| {
-        PeopleCommand::ChangeProject(ChangeProject {
+        UserCommand::ChangeProject(ChangeProject {
             project: project(1),
             locked_until: Some(at_ms(until)),
             ..ChangeProject::default()
@@ -355,7 +359,7 @@ fn bins_belong_to_a_project() {
 }
 
 #[test]
-fn the_history_names_who_changed_what_and_a_gap_shows() {
+fn the_audit_log_records_changes_and_reveals_gaps() {
     let mut world = World::studio();
     assert_eq!(world.by(3, rename(1, "new.mov")), Ok(Reply::Done));
     assert_eq!(world.by(3, rename(1, "new.mov")), Ok(Reply::Already));
@@ -378,11 +382,11 @@ fn the_history_names_who_changed_what_and_a_gap_shows() {
     world.by(4, Command::Trash(Only(put))).expect("deleted");
     let entries: Vec<_> = world
         .catalog
-        .history_before(None)
+        .audit_entries_before(None)
         .take(2)
         .map(|entry| (entry.who, entry.action.as_str(), entry.subject.as_str()))
         .collect();
-    let who = |number| Who::Account(account_of(person(number)));
+    let who = |number| Principal::Account(account_of(person(number)));
     assert_eq!(
         entries,
         [
@@ -393,7 +397,7 @@ fn the_history_names_who_changed_what_and_a_gap_shows() {
     assert!(world.catalog.broken_seals().is_empty());
     let last = world
         .catalog
-        .history_before(None)
+        .audit_entries_before(None)
         .next()
         .expect("one")
         .number;
@@ -411,20 +415,20 @@ fn an_invitation_works_once_and_a_new_password_signs_out() {
         valid_until: at_ms(1_000_000),
     };
     let invite = |number| {
-        PeopleCommand::Invite(Invite {
+        UserCommand::Invite(Invite {
             person: person(number),
             invitation,
         })
     };
     let choose = |number| {
-        Command::People(Only(PeopleCommand::SetPassword(SetPassword {
+        Command::People(Only(UserCommand::SetPassword(SetPassword {
             person: person(number),
             password: "$argon2id$".to_owned(),
             invitation: Some(invitation.hash),
         })))
     };
     let sign_in = |number| {
-        PeopleCommand::SignIn(SignIn {
+        UserCommand::SignIn(SignIn {
             credential: blob(60),
             person: person(number),
             label: "Firefox".to_owned(),
@@ -449,8 +453,8 @@ fn an_invitation_works_once_and_a_new_password_signs_out() {
 }
 
 /// The first single sign-on of the identity provider's account `number`.
-fn enter(number: u64) -> EnterByDirectory {
-    EnterByDirectory {
+fn enter(number: u64) -> SsoSignIn {
+    SsoSignIn {
         identity: Identity {
             issuer: "https://login.studio.example".to_owned(),
             subject: number.to_string(),
@@ -466,23 +470,23 @@ fn enter(number: u64) -> EnterByDirectory {
 }
 
 #[test]
-fn a_directory_adds_people_but_never_takes_over_an_account() {
+fn single_sign_on_adds_users_but_never_takes_over_an_account() {
     let mut world = World::studio();
-    let by_directory = |enter| Command::People(Only(PeopleCommand::EnterByDirectory(enter)));
+    let by_directory = |enter| Command::People(Only(UserCommand::SsoSignIn(enter)));
     // An existing account with the same name is not taken over; its owner has to link it first.
     let taken = world.apply(None, by_directory(enter(1)));
     assert!(matches!(taken, Err(Rejection::Exists { .. })), "{taken:?}");
-    let connect = EnterByDirectory {
+    let connect = SsoSignIn {
         join: Some(person(1)),
         ..enter(1)
     };
     assert_eq!(world.apply(None, by_directory(connect)), Ok(Reply::Done));
-    let other = EnterByDirectory {
+    let other = SsoSignIn {
         join: Some(person(2)),
         ..enter(1)
     };
     assert!(world.apply(None, by_directory(other)).is_err());
-    world.people(PeopleCommand::PutGroup {
+    world.people(UserCommand::PutGroup {
         group: Group {
             id: group(1),
             name: "Sound".to_owned(),
@@ -490,7 +494,7 @@ fn a_directory_adds_people_but_never_takes_over_an_account() {
             directory_name: Some("snd".to_owned()),
         },
     });
-    let says = |groups: Option<&[&str]>, is_admin| EnterByDirectory {
+    let says = |groups: Option<&[&str]>, is_admin| SsoSignIn {
         groups: groups.map(|names| names.iter().map(|&name| name.to_owned()).collect()),
         is_admin,
         ..enter(9)
@@ -507,7 +511,7 @@ fn a_directory_adds_people_but_never_takes_over_an_account() {
         assert_eq!((team(&world), admin(&world)), (members, is_now_admin));
     }
     // Locally created administrators keep their role, regardless of the identity provider's claims.
-    let first = EnterByDirectory {
+    let first = SsoSignIn {
         join: Some(person(ADMIN)),
         is_admin: Some(false),
         ..enter(ADMIN)
@@ -518,10 +522,10 @@ fn a_directory_adds_people_but_never_takes_over_an_account() {
 }
 
 #[test]
-fn the_directory_ends_only_the_sign_ins_that_it_vouched_for() {
+fn the_identity_provider_revokes_only_its_own_sessions() {
     let mut world = World::studio();
     let sign_in = |credential, is_by_directory| {
-        PeopleCommand::SignIn(SignIn {
+        UserCommand::SignIn(SignIn {
             credential: blob(credential),
             person: person(59),
             label: "Firefox".to_owned(),
@@ -530,11 +534,11 @@ fn the_directory_ends_only_the_sign_ins_that_it_vouched_for() {
             sso_session: Since(None),
         })
     };
-    world.people(PeopleCommand::EnterByDirectory(enter(9)));
+    world.people(UserCommand::SsoSignIn(enter(9)));
     world.people(sign_in(1, true));
     world.people(sign_in(2, false));
     let identity = enter(9).identity;
-    world.people(PeopleCommand::LeaveByDirectory { identity });
+    world.people(UserCommand::SsoSignOut { identity });
     let is_in = |secret| {
         world
             .catalog
@@ -548,7 +552,7 @@ fn the_directory_ends_only_the_sign_ins_that_it_vouched_for() {
 fn a_project_has_a_quota_and_copies_of_its_own() {
     let mut world = World::studio();
     let change = |quota_bytes, copies| {
-        PeopleCommand::ChangeProject(ChangeProject {
+        UserCommand::ChangeProject(ChangeProject {
             project: project(1),
             quota_bytes: Some(quota_bytes),
             copies: Some(copies),
@@ -560,7 +564,7 @@ fn a_project_has_a_quota_and_copies_of_its_own() {
     assert_eq!(world.catalog.copies_in(project(1)), 3);
     assert_eq!(world.catalog.copies_in(project(2)), 2);
     let moved = |from, to| {
-        Command::People(Only(PeopleCommand::MoveVideos(MoveVideos {
+        Command::People(Only(UserCommand::MoveVideos(MoveVideos {
             videos: vec![video_id(from)],
             to: project(to),
         })))
@@ -627,7 +631,7 @@ fn projects_do_not_learn_how_others_write_a_tag() {
         world.apply(None, command).expect("deleted and restored");
     }
     assert_eq!(tags(&world, 3), ["Secret"]);
-    world.people(PeopleCommand::MoveVideos(MoveVideos {
+    world.people(UserCommand::MoveVideos(MoveVideos {
         videos: vec![video_id(3)],
         to: project(2),
     }));
@@ -647,7 +651,7 @@ fn no_project_hides_the_waiting_jobs_of_another_one() {
         [1, 2].map(|one| projects.iter().filter(|of| **of == project(one)).count())
     };
     assert_eq!(of_project(&world, 8), [4, 1]);
-    world.people(PeopleCommand::MoveVideos(MoveVideos {
+    world.people(UserCommand::MoveVideos(MoveVideos {
         videos: (3..6).map(video_id).collect(),
         to: project(2),
     }));
@@ -683,7 +687,7 @@ fn saved_searches_belong_to_a_project() {
 fn the_preset_of_a_project_stays() {
     let mut world = World::studio();
     let preset = |name: &str| {
-        PeopleCommand::ChangeProject(ChangeProject {
+        UserCommand::ChangeProject(ChangeProject {
             project: project(1),
             preset: Some(name.to_owned()),
             ..ChangeProject::default()
@@ -705,7 +709,7 @@ fn the_preset_of_a_project_stays() {
 }
 
 #[test]
-fn an_upload_of_somebody_who_was_shut_out_ends_in_the_trash() {
+fn an_upload_of_a_user_who_lost_access_goes_to_the_trash() {
     let mut world = World::studio();
     let open = |number| {
         Command::Access(AccessCommand::OpenUpload(OpenCharged {
@@ -738,15 +742,15 @@ fn an_upload_of_somebody_who_was_shut_out_ends_in_the_trash() {
     // Removing a user aborts their upload immediately.
     world.people(member(1, 3, AccessLevel::Editor));
     world.by(3, open(9)).expect("an editor uploads");
-    world.people(PeopleCommand::RemovePerson { person: person(3) });
+    world.people(UserCommand::RemoveUser { person: person(3) });
     assert!(world.apply(None, complete(9)).is_err());
     assert!(world.catalog.video(video_id(9)).is_none());
 }
 
 #[test]
-fn a_restored_backup_signs_nobody_in() {
+fn a_restored_backup_has_no_sessions() {
     let mut world = World::studio();
-    world.people(PeopleCommand::SignIn(SignIn {
+    world.people(UserCommand::SignIn(SignIn {
         credential: blob(60),
         person: person(1),
         label: "Firefox".to_owned(),
@@ -809,21 +813,21 @@ fn bins_are_inside_each_other() {
 }
 
 #[test]
-fn archived_history_leaves_the_catalogue_and_the_chain_goes_on() {
+fn archiving_audit_log_entries_keeps_the_hash_chain_intact() {
     let mut world = World::studio();
     for number in 0..6 {
         let name = format!("{number}.mov");
         world.by(3, rename(1, &name)).expect("renamed");
     }
     let newest = |world: &World| {
-        let mut entries = world.catalog.history_before(None);
+        let mut entries = world.catalog.audit_entries_before(None);
         entries.next().expect("one").number
     };
     let last = newest(&world);
-    let archive = |last| Command::Note(Only(Note::Archived { last }));
+    let archive = |last| Command::AuditCommand(Only(AuditCommand::Archived { last }));
     assert_eq!(world.apply(None, archive(last - 2)), Ok(Reply::Done));
     assert_eq!(world.apply(None, archive(last - 2)), Ok(Reply::Already));
-    assert_eq!(world.catalog.history_before(None).count(), 2);
+    assert_eq!(world.catalog.audit_entries_before(None).count(), 2);
     assert_eq!(world.apply(None, archive(u64::MAX)), Ok(Reply::Done));
     assert_eq!(
         newest(&world),
@@ -836,32 +840,32 @@ fn archived_history_leaves_the_catalogue_and_the_chain_goes_on() {
 }
 
 /// Builds a random change to one of a few users and projects.
-fn some_command((verb, pick, twist): (u8, u8, u8)) -> PeopleCommand {
+fn some_command((verb, pick, twist): (u8, u8, u8)) -> UserCommand {
     let (id, of) = (u64::from(pick % 4), u64::from(twist % 3));
     let flag = |bit: u8| (twist >> bit & 3 != 0).then_some(twist >> bit & 3 == 1);
     match verb % 10 {
-        9 => PeopleCommand::EnterByDirectory(EnterByDirectory {
+        9 => UserCommand::SsoSignIn(SsoSignIn {
             groups: flag(0).map(|is_one| [format!("group{}", u8::from(is_one))].into()),
             is_admin: flag(2),
             ..enter(id)
         }),
         0 | 1 => create(id, twist.is_multiple_of(2)),
-        2 => PeopleCommand::ChangePerson(ChangePerson {
+        2 => UserCommand::ChangeUser(ChangeUser {
             person: person(id),
             name: None,
             full_name: None,
             is_admin: flag(0),
             is_disabled: flag(2),
         }),
-        3 => PeopleCommand::RemovePerson { person: person(id) },
-        4 => PeopleCommand::CreateProject(CreateProject {
+        3 => UserCommand::RemoveUser { person: person(id) },
+        4 => UserCommand::CreateProject(CreateProject {
             project: project(of),
             name: format!("Film {}", twist % 4),
         }),
-        5 => PeopleCommand::RemoveProject {
+        5 => UserCommand::RemoveProject {
             project: project(of),
         },
-        6 => PeopleCommand::PutGroup {
+        6 => UserCommand::PutGroup {
             group: Group {
                 id: group(of),
                 name: format!("Group {of}"),
@@ -869,7 +873,7 @@ fn some_command((verb, pick, twist): (u8, u8, u8)) -> PeopleCommand {
                 directory_name: twist.is_multiple_of(2).then(|| format!("group{of}")),
             },
         },
-        7 => PeopleCommand::SetMember(SetMember {
+        7 => UserCommand::SetMember(SetMember {
             project: project(of),
             member: if twist.is_multiple_of(2) {
                 Member::Person(person(id))
@@ -878,7 +882,7 @@ fn some_command((verb, pick, twist): (u8, u8, u8)) -> PeopleCommand {
             },
             level: AccessLevel::ALL.get(usize::from(pick % 5)).copied(),
         }),
-        _ => PeopleCommand::ChangeProject(ChangeProject {
+        _ => UserCommand::ChangeProject(ChangeProject {
             project: project(of),
             is_sealed: flag(0),
             is_closed: flag(2),

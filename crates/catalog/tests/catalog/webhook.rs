@@ -1,10 +1,10 @@
 //! Tests which events webhooks receive, and what happens when a receiver fails.
 
-use catalog::access::caller::{By, Who};
-use catalog::access::users::{ChangeProject, PeopleCommand};
+use catalog::access::caller::{Actor, Principal};
+use catalog::access::users::{ChangeProject, UserCommand};
 use catalog::library::trash::TrashCommand;
 use catalog::notify::NotifyCommand;
-use catalog::notify::event::What;
+use catalog::notify::event::EventDetail;
 use catalog::notify::webhook::{
     Answer, Answered, ChangeWebhook, CreateWebhook, Delivery, DeliveryState, Off, TargetUrl,
     Webhook,
@@ -102,8 +102,8 @@ impl Studio {
             sequence: 0,
             at: self.now,
         };
-        let by = By {
-            who: Who::Machine(NodeId(1)),
+        let by = Actor {
+            who: Principal::Machine(NodeId(1)),
             project: project(1),
         };
         let catalog = &mut self.world.catalog;
@@ -154,7 +154,7 @@ impl Studio {
 }
 
 #[test]
-fn a_webhook_is_told_in_order_what_happens_in_its_project() {
+fn a_webhook_receives_the_events_of_its_project_in_order() {
     let mut studio = Studio::new();
     studio.done(create(1, Some(1)));
     studio.done(pin(1, 1, "too bright"));
@@ -168,7 +168,10 @@ fn a_webhook_is_told_in_order_what_happens_in_its_project() {
     assert_eq!(delivery.event.author, "Ana");
     let text = "too bright".to_owned();
     let marker = marker_id(1);
-    assert_eq!(delivery.event.what, What::CommentCreated { marker, text });
+    assert_eq!(
+        delivery.event.what,
+        EventDetail::CommentCreated { marker, text }
+    );
     let created = EventKind::CommentCreated;
     assert_eq!(
         studio.waiting(),
@@ -270,7 +273,7 @@ fn managers_have_webhooks_for_their_project_only() {
         answer: Answer::Status(200),
     })));
     assert!(is_denied(&world.by(MANAGER, answered)));
-    let seal = PeopleCommand::ChangeProject(ChangeProject {
+    let seal = UserCommand::ChangeProject(ChangeProject {
         project: project(1),
         is_sealed: Some(true),
         ..ChangeProject::default()

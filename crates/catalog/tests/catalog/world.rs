@@ -31,8 +31,8 @@ use catalog::upload::resume::{
     AdoptOriginal, Gathered, IngestCommand, Mirror, MirrorUpload, MoveUpload, OpenWithKey,
 };
 use catalog::{Catalog, Command, Outcome, Stamp};
-use protocol::cluster::format_level::{Level, Only, Since};
-use protocol::cluster::node_status::Vitals;
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::cluster::node_status::StatusReport;
 use protocol::codec;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{
@@ -70,7 +70,7 @@ impl World {
         self.catalog.apply(stamp, command)
     }
 
-    pub fn assert_sound(&self) {
+    pub fn assert_invariants(&self) {
         let violations = invariant::check(&self.catalog);
         assert!(
             violations.is_empty(),
@@ -84,7 +84,9 @@ impl World {
 pub fn bytes_of(catalog: &Catalog) -> Vec<u8> {
     catalog
         .records()
-        .flat_map(|record| codec::encode_at(Level::NEWEST, &record).expect("records are small"))
+        .flat_map(|record| {
+            codec::encode_at(FormatLevel::NEWEST, &record).expect("records are small")
+        })
         .collect()
 }
 
@@ -165,25 +167,25 @@ pub fn node(id: u64) -> Node {
     }
 }
 
-pub fn vitals(node: NodeId, at: Timestamp) -> Vitals {
-    Vitals {
+pub fn vitals(node: NodeId, at: Timestamp) -> StatusReport {
+    StatusReport {
         cpu_permille: 100,
         memory_total_bytes: 8 << 30,
         memory_used_bytes: 1 << 30,
         disk_total_bytes: 100 << 30,
         disk_free_bytes: 50 << 30,
         disk_reserve_bytes: 1 << 30,
-        ..Vitals::empty(node, at)
+        ..StatusReport::empty(node, at)
     }
 }
 
-pub fn fresh_vitals(catalog: &Catalog, at: Timestamp) -> BTreeMap<NodeId, Vitals> {
+pub fn fresh_vitals(catalog: &Catalog, at: Timestamp) -> BTreeMap<NodeId, StatusReport> {
     (catalog.nodes())
         .map(|node| (node.id, vitals(node.id, at)))
         .collect()
 }
 
-pub fn probe(width: u32, height: u32, frames: u64, sound: bool) -> Probe {
+pub fn probe(width: u32, height: u32, frames: u64, has_audio: bool) -> Probe {
     let size = Resolution { width, height };
     let track = AudioTrack {
         codec: "aac".to_owned(),
@@ -217,7 +219,7 @@ pub fn probe(width: u32, height: u32, frames: u64, sound: bool) -> Probe {
             // Varies with the frame count, so that only some videos are split into pieces.
             random_access: !frames.is_multiple_of(2),
         },
-        audio: if sound { vec![track] } else { Vec::new() },
+        audio: if has_audio { vec![track] } else { Vec::new() },
         timecode: None,
         reel: None,
         found: protocol::media::probe::Found::default(),
@@ -280,7 +282,7 @@ pub fn result_of(catalog: &Catalog, job: &Job) -> JobResult {
 }
 
 /// A random review command for existing or missing records.
-pub fn some_note(pick: u16, twist: u8) -> ReviewCommand {
+pub fn some_review_command(pick: u16, twist: u8) -> ReviewCommand {
     let number = u64::from(pick % 6);
     let odd = twist.is_multiple_of(8);
     let text = ["fine", "two\nlines", "", "\u{7}"][usize::from(pick % 4)].to_owned();
@@ -385,7 +387,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
         }
     };
     match (verb % 32, job, generation) {
-        (26..=28, ..) => Command::Review(some_note(pick, twist)),
+        (26..=28, ..) => Command::Review(some_review_command(pick, twist)),
         (0, ..) => {
             let mut node = node(nodes);
             node.draining = odd;

@@ -12,7 +12,7 @@ const NUMBERED_DEVICES: [&str; 2] = ["com", "lpt"];
 
 /// The requested path of a file in the archive.
 #[derive(Debug, Clone, Copy)]
-pub struct Wanted<'a> {
+pub struct RequestedPath<'a> {
     /// The id and name of the camera card that the file is on. The card becomes a folder.
     pub card: Option<(CardId, &'a str)>,
     /// The file's path on the card, or its name if it has no card.
@@ -20,12 +20,12 @@ pub struct Wanted<'a> {
 }
 
 /// Returns a unique, portable path for each of `files`, in order.
-pub fn paths<'a>(files: impl IntoIterator<Item = Wanted<'a>>) -> Vec<String> {
+pub fn paths<'a>(files: impl IntoIterator<Item = RequestedPath<'a>>) -> Vec<String> {
     let mut taken = BTreeSet::new();
     // Cameras often give every card the same name, but each card still gets its own folder.
     let mut folders: BTreeMap<CardId, String> = BTreeMap::new();
     let files = files.into_iter();
-    let placed = files.map(|Wanted { card, path }| {
+    let placed = files.map(|RequestedPath { card, path }| {
         let path = portable(path);
         let Some((id, name)) = card else {
             return unique(&mut taken, &path);
@@ -76,8 +76,8 @@ fn portable_part(part: &str) -> String {
     } else {
         part.to_owned()
     };
-    let (stem, ending) = split(&part);
-    fitted(stem, ending)
+    let (stem, extension) = split(&part);
+    fitted(stem, extension)
 }
 
 /// Adds a number to `path` if it is taken. The comparison is case-insensitive, as on Windows and
@@ -87,9 +87,9 @@ fn unique(taken: &mut BTreeSet<String>, path: &str) -> String {
         return path.to_owned();
     }
     let (folder, name) = path.rsplit_once('/').unwrap_or(("", path));
-    let (stem, ending) = split(name);
+    let (stem, extension) = split(name);
     let numbered = (2_u64..).map(|number| {
-        let name = fitted(stem, &format!("-{number}{ending}"));
+        let name = fitted(stem, &format!("-{number}{extension}"));
         if folder.is_empty() {
             name
         } else {
@@ -103,9 +103,9 @@ fn unique(taken: &mut BTreeSet<String>, path: &str) -> String {
 /// Splits a name into its stem and its extension, including the dot. A long suffix or a leading dot
 /// doesn't count as an extension.
 fn split(name: &str) -> (&str, &str) {
-    const ENDING_BYTES_MAX: usize = 16;
+    const EXTENSION_BYTES_MAX: usize = 16;
     match name.rfind('.') {
-        Some(dot) if dot > 0 && name.len() - dot <= ENDING_BYTES_MAX => name.split_at(dot),
+        Some(dot) if dot > 0 && name.len() - dot <= EXTENSION_BYTES_MAX => name.split_at(dot),
         _ => (name, ""),
     }
 }
@@ -116,7 +116,7 @@ mod tests {
 
     fn check(files: &[(Option<(u8, &str)>, &str)], expected: &[&str]) {
         let card = |number: u8| CardId::of_key(&number.to_string());
-        let wanted = files.iter().map(|(on, path)| Wanted {
+        let wanted = files.iter().map(|(on, path)| RequestedPath {
             card: on.map(|(number, name)| (card(number), name)),
             path,
         });
@@ -180,7 +180,7 @@ mod tests {
             check(&[(None, name)], &[written]);
         }
         let long = format!("{}.mov", "é".repeat(200));
-        let placed = paths([&long, &long].map(|path| Wanted { card: None, path }));
+        let placed = paths([&long, &long].map(|path| RequestedPath { card: None, path }));
         assert!(placed.iter().all(|path| path.len() <= 255));
         assert!(placed[0].ends_with("é.mov") && placed[1].ends_with("é-2.mov"));
     }

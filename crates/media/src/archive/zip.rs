@@ -143,9 +143,9 @@ pub fn directory(entries: &[Entry], checksums: &[u32]) -> Vec<u8> {
             .u64(count)
             .u64(size)
             .u64(offset);
-        let place = Writer::new(b"PK\x06\x07").u32(0).u64(offset + size).u32(1);
+        let locator = Writer::new(b"PK\x06\x07").u32(0).u64(offset + size).u32(1);
         out.extend(end.0);
-        out.extend(place.0);
+        out.extend(locator.0);
     }
     let few = u16::try_from(count.min(MANY)).expect("clipped");
     let end = Writer::new(b"PK\x05\x06")

@@ -26,7 +26,7 @@ pub fn lut(curve: &Curve) -> Lut {
     for blue in &lights {
         for green in &lights {
             for red in &lights {
-                let colour = shown(applied(&matrix, [*red, *green, *blue]));
+                let colour = to_display(applied(&matrix, [*red, *green, *blue]));
                 table.extend(colour.map(number));
             }
         }
@@ -48,16 +48,16 @@ fn number(level: f64) -> u16 {
 }
 
 /// Converts scene-linear light to the display signal.
-fn shown(light: Rgb) -> Rgb {
+fn to_display(light: Rgb) -> Rgb {
     let strongest = light.into_iter().fold(f64::MIN, f64::max);
     if strongest <= 0.0 {
         return [0.0; 3];
     }
-    let level = pressed(strongest);
+    let level = tone_map(strongest);
     let purity = 1.0 - light.into_iter().fold(f64::MAX, f64::min) / strongest;
     let paleness = ((level - KNEE).max(0.0) / (1.0 - KNEE)).powi(4);
     let kept = if purity > 0.0 {
-        displayable(purity) / purity * (1.0 - paleness)
+        compress_saturation(purity) / purity * (1.0 - paleness)
     } else {
         1.0
     };
@@ -65,7 +65,7 @@ fn shown(light: Rgb) -> Rgb {
 }
 
 /// Applies the extended Reinhard tone curve above the knee.
-fn pressed(light: f64) -> f64 {
+fn tone_map(light: f64) -> f64 {
     if light <= KNEE {
         return light;
     }
@@ -75,7 +75,7 @@ fn pressed(light: f64) -> f64 {
 }
 
 /// Compresses saturation to below 1, because more would need negative channel values.
-fn displayable(purity: f64) -> f64 {
+fn compress_saturation(purity: f64) -> f64 {
     if purity <= PURITY_KEPT {
         return purity;
     }
@@ -175,7 +175,7 @@ mod tests {
         for (curve, (name, wanted)) in ALL.iter().zip(shown_by_the_player) {
             assert_eq!(curve.name, name);
             let light = [0.55, 0.42, 0.3].map(|level| curve.light(level));
-            let found = shown(applied(&curve.to_bt709(), light));
+            let found = to_display(applied(&curve.to_bt709(), light));
             for (found, wanted) in found.into_iter().zip(wanted) {
                 let wanted = f64::from(wanted) / 10_000.0;
                 assert!((found - wanted).abs() < 1e-4, "{name}: {found} {wanted}");

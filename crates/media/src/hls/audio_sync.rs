@@ -34,7 +34,7 @@ const START_MAX: i64 = 2 * 86_400 * 48_000;
 
 /// A recording on the timeline of a video.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Placed {
+pub struct RecordingOffset {
     /// Generation of the recording.
     pub recording: GenerationId,
     /// Start of the recording in ticks; negative if it started before the video.
@@ -43,8 +43,8 @@ pub struct Placed {
 
 /// A parsed request for a synced-audio file below a video's generation.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Asked<'a> {
-    pub placed: Placed,
+pub struct FileRequest<'a> {
+    pub placed: RecordingOffset,
     pub file: File<'a>,
 }
 
@@ -79,7 +79,7 @@ pub struct Source<'a> {
     pub before: usize,
 }
 
-impl Placed {
+impl RecordingOffset {
     pub fn new(recording: GenerationId, start_ns: i64) -> Self {
         let ticks = i128::from(start_ns) * i128::from(TIMESCALE) + 500_000_000;
         let ticks = i64::try_from(ticks.div_euclid(1_000_000_000)).unwrap_or(0);
@@ -139,7 +139,7 @@ impl Placed {
     }
 }
 
-impl<'a> Asked<'a> {
+impl<'a> FileRequest<'a> {
     /// Parses a name below the generation of a video, such as `sound/ID.-4800/audio/media.m3u8`.
     pub fn parse(name: &'a str) -> Option<Self> {
         let name = name.strip_prefix(FOLDER)?.strip_prefix('/')?;
@@ -156,7 +156,7 @@ impl<'a> Asked<'a> {
             _ => return None,
         };
         Some(Self {
-            placed: Placed::parse(placed)?,
+            placed: RecordingOffset::parse(placed)?,
             file,
         })
     }
@@ -180,8 +180,8 @@ impl Frames {
             first: first.parse().ok()?,
             count: count.parse().ok()?,
         };
-        let is_sound = (1..=FRAMES_MAX).contains(&frames.count) && frames.name() == name;
-        is_sound.then_some(frames)
+        let is_valid_range = (1..=FRAMES_MAX).contains(&frames.count) && frames.name() == name;
+        is_valid_range.then_some(frames)
     }
 
     /// Locates these frames in the segments of a rendition.
@@ -214,9 +214,9 @@ pub fn multivariant(master: &str, sound: &[Rendition<'_>], kbps: u32) -> String 
     for line in master.lines() {
         let line = line.replace("URI=\"", &format!("URI=\"{UP}"));
         let line = if line.starts_with("#EXT-X-MEDIA:TYPE=AUDIO") {
-            second(&line)
+            as_camera_audio(&line)
         } else if line.starts_with("#EXT-X-STREAM-INF:") {
-            with_sound(&line, kbps)
+            with_audio(&line, kbps)
         } else if line.starts_with('#') {
             line
         } else {
@@ -224,14 +224,14 @@ pub fn multivariant(master: &str, sound: &[Rendition<'_>], kbps: u32) -> String 
         };
         let _ = writeln!(text, "{line}");
         if line == HEAD_ENDS {
-            playlist::write_sound(&mut text, sound);
+            playlist::write_audio(&mut text, sound);
         }
     }
     text
 }
 
 /// Rewrites a camera audio entry so that players do not select it automatically.
-fn second(line: &str) -> String {
+fn as_camera_audio(line: &str) -> String {
     let line = line
         .replace("DEFAULT=YES", "DEFAULT=NO")
         .replace("AUTOSELECT=YES", "AUTOSELECT=NO");
@@ -243,7 +243,7 @@ fn second(line: &str) -> String {
 }
 
 /// Adds the audio group, codec and bit rate to a variant that has no audio.
-fn with_sound(line: &str, kbps: u32) -> String {
+fn with_audio(line: &str, kbps: u32) -> String {
     if line.contains(",AUDIO=\"") {
         return line.to_owned();
     }
@@ -261,10 +261,14 @@ fn with_sound(line: &str, kbps: u32) -> String {
 }
 
 /// The media playlist for a rendition of the recording, with the same segment boundaries as the
-/// video. `pictures` is the media playlist of any video rendition; returns `None` if it cannot be
+/// video. `video_playlist` is the media playlist of any video rendition; returns `None` if it cannot be
 /// parsed.
-pub fn media(pictures: &str, rendition: &Rendition<'_>, placed: Placed) -> Option<String> {
-    let (target_s, ends) = cuts(pictures)?;
+pub fn media(
+    video_playlist: &str,
+    rendition: &Rendition<'_>,
+    placed: RecordingOffset,
+) -> Option<String> {
+    let (target_s, ends) = cuts(video_playlist)?;
     let lists = Lists {
         target_s,
         ending: Ending::Grown,
@@ -323,9 +327,9 @@ mod tests {
 
     use super::*;
 
-    fn placed(start_ns: i64) -> Placed {
+    fn placed(start_ns: i64) -> RecordingOffset {
         let id = GenerationId::derived(Timestamp::from_millis(0), 7, 0);
-        Placed::new(id, start_ns)
+        RecordingOffset::new(id, start_ns)
     }
 
     fn object(name: &str) -> Object {
@@ -359,13 +363,13 @@ mod tests {
         }
     }
 
-    const PICTURES: &str = "#EXTM3U\n#EXT-X-TARGETDURATION:2\n#EXTINF:2.000000,\na.m4s\n#EXTINF:2.000000,\nb.m4s\n#EXTINF:0.400000,\nc.m4s\n#EXT-X-ENDLIST\n";
+    const VIDEO_PLAYLIST: &str = "#EXTM3U\n#EXT-X-TARGETDURATION:2\n#EXTINF:2.000000,\na.m4s\n#EXTINF:2.000000,\nb.m4s\n#EXTINF:0.400000,\nc.m4s\n#EXT-X-ENDLIST\n";
 
     /// The segments in the playlist of a recording that starts at `start_ns`.
     fn segments(start_ns: i64) -> Vec<Frames> {
         let track = track();
         let rendition = Rendition::join(vec![&track]).unwrap();
-        let text = media(PICTURES, &rendition, placed(start_ns)).unwrap();
+        let text = media(VIDEO_PLAYLIST, &rendition, placed(start_ns)).unwrap();
         assert!(
             text.contains("#EXT-X-MAP:URI=\"init-0123456789abcdef.mp4\""),
             "{text}"
@@ -375,7 +379,7 @@ mod tests {
     }
 
     #[test]
-    fn sound_covers_the_video_from_start_to_end() {
+    fn audio_covers_the_video_from_start_to_end() {
         for start_ns in [
             0,
             1,
@@ -425,8 +429,8 @@ mod tests {
         let video = VideoId::derived(Timestamp::from_millis(0), 3, 0);
         let url = placed.master_url(video, placed.recording);
         let name = url.splitn(5, '/').nth(4).unwrap();
-        let asked = |file| Some(Asked { placed, file });
-        assert_eq!(Asked::parse(name), asked(File::Multivariant));
+        let asked = |file| Some(FileRequest { placed, file });
+        assert_eq!(FileRequest::parse(name), asked(File::Multivariant));
         let folder = name.strip_suffix("master.m3u8").unwrap();
         let frames = Frames {
             first: -3,
@@ -449,14 +453,14 @@ mod tests {
         ] {
             let name = format!("{folder}{file}");
             assert!(names::is_valid(&name), "{name}");
-            assert_eq!(Asked::parse(&name), wanted.and_then(asked), "{name}");
+            assert_eq!(FileRequest::parse(&name), wanted.and_then(asked), "{name}");
         }
-        assert_eq!(Asked::parse("sound/x.1/master.m3u8"), None);
-        assert_eq!(Asked::parse("clips/1-2/master.m3u8"), None);
+        assert_eq!(FileRequest::parse("sound/x.1/master.m3u8"), None);
+        assert_eq!(FileRequest::parse("clips/1-2/master.m3u8"), None);
     }
 
     #[test]
-    fn the_recording_comes_before_the_sound_of_the_camera() {
+    fn the_recording_comes_before_the_camera_audio() {
         let track = track();
         let sound = [Rendition::join(vec![&track]).unwrap()];
         let master = "#EXTM3U\n#EXT-X-INDEPENDENT-SEGMENTS\n\

@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn every_sound_track_has_its_outline() {
+    fn every_audio_track_has_a_waveform() {
         let audio = Manifest {
             peaks: vec![Peaks {
                 object: object("audio/peaks-x.dat"),

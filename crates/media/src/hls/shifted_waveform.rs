@@ -9,7 +9,7 @@
 use protocol::http::playback::scrub::{Outline, OutlineLevel};
 use protocol::media::manifest::{PeakLevel, Peaks};
 
-use super::audio_sync::{OUTLINE, Placed};
+use super::audio_sync::{OUTLINE, RecordingOffset};
 
 /// Size of a zoom level's header: version, flags, sample rate, samples per bucket, bucket count and
 /// channel count, four bytes each (`audiowaveform` version 2).
@@ -17,14 +17,14 @@ const HEADER: usize = 24;
 const BUCKETS_AT: usize = 16;
 
 /// The range of the recording's waveform that one zoom level uses.
-struct Cut {
+struct LevelRange {
     /// Buckets of silence to prepend or, if negative, buckets of the recording to skip.
     shift: i64,
     buckets: u32,
 }
 
-impl Cut {
-    fn new(level: &PeakLevel, placed: Placed, length: u64) -> Self {
+impl LevelRange {
+    fn new(level: &PeakLevel, placed: RecordingOffset, length: u64) -> Self {
         let samples = i64::from(level.samples_per_bucket.max(1));
         let buckets = length.div_ceil(samples.unsigned_abs());
         Self {
@@ -45,10 +45,10 @@ fn bucket(peaks: &Peaks) -> usize {
 }
 
 /// The entry of a recording's waveform in the index of a video that lasts `length` samples.
-pub fn entry(peaks: &Peaks, placed: Placed, length: u64) -> Outline {
+pub fn entry(peaks: &Peaks, placed: RecordingOffset, length: u64) -> Outline {
     let mut offset = 0;
     let levels = peaks.levels.iter().map(|level| {
-        let cut = Cut::new(level, placed, length);
+        let cut = LevelRange::new(level, placed, length);
         let level = OutlineLevel {
             samples_per_bucket: level.samples_per_bucket,
             buckets: cut.buckets,
@@ -67,11 +67,11 @@ pub fn entry(peaks: &Peaks, placed: Placed, length: u64) -> Outline {
 }
 
 /// Builds the shifted waveform from the recording's waveform `data`; `None` if `data` is truncated.
-pub fn moved(data: &[u8], peaks: &Peaks, placed: Placed, length: u64) -> Option<Vec<u8>> {
+pub fn moved(data: &[u8], peaks: &Peaks, placed: RecordingOffset, length: u64) -> Option<Vec<u8>> {
     let mut moved = Vec::new();
     let bucket = bucket(peaks);
     for level in &peaks.levels {
-        let cut = Cut::new(level, placed, length);
+        let cut = LevelRange::new(level, placed, length);
         let from = usize::try_from(level.offset).ok()?;
         let to = from + HEADER + usize::try_from(level.buckets).ok()? * bucket;
         let (header, buckets) = data.get(from..to)?.split_at(HEADER);
@@ -119,7 +119,7 @@ mod tests {
         data.extend([1, 1, 2, 2, 3, 3, 4, 4, 5, 5]);
         let id = GenerationId::derived(Timestamp::from_millis(0), 7, 0);
         let check = |start_ms: i64, wanted: [u8; 8]| {
-            let placed = Placed::new(id, start_ms * 1_000_000);
+            let placed = RecordingOffset::new(id, start_ms * 1_000_000);
             let moved = moved(&data, &peaks, placed, 4 * 480 - 1).unwrap();
             assert_eq!(moved[HEADER..], wanted, "{start_ms} ms");
             assert_eq!(moved[BUCKETS_AT..BUCKETS_AT + 4], [4, 0, 0, 0]);
@@ -133,6 +133,9 @@ mod tests {
         check(-20, [3, 3, 4, 4, 5, 5, 0, 0]);
         check(21, [0, 0, 0, 0, 1, 1, 2, 2]);
         check(-60, [0; 8]);
-        assert_eq!(moved(&data[..30], &peaks, Placed::new(id, 0), 9), None);
+        assert_eq!(
+            moved(&data[..30], &peaks, RecordingOffset::new(id, 0), 9),
+            None
+        );
     }
 }

@@ -19,7 +19,7 @@ pub const URL: &str = "/hls/steering.json";
 const HERE: &str = ".";
 
 /// Seconds until players load the manifest again.
-const LIFE_S: u32 = 300;
+const TTL_S: u32 = 300;
 
 /// Adds the `EXT-X-CONTENT-STEERING` tag to a multivariant playlist.
 pub fn steered(playlist: &str) -> String {
@@ -72,7 +72,7 @@ pub fn manifest(others: &[Other]) -> String {
     });
     let manifest = Manifest {
         version: 1,
-        ttl: LIFE_S,
+        ttl: TTL_S,
         pathway_priority: std::iter::once(HERE).chain(names).collect(),
         pathway_clones: clones.collect(),
     };

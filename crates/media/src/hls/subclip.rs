@@ -29,7 +29,7 @@ const UP: &str = "../../../";
 
 /// A subclip playlist, identified by its name.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Asked<'a> {
+pub struct FileRequest<'a> {
     pub frames: FrameRange,
     pub list: List<'a>,
 }
@@ -44,7 +44,7 @@ pub enum List<'a> {
     Iframes(&'a str),
 }
 
-impl<'a> Asked<'a> {
+impl<'a> FileRequest<'a> {
     /// Parses `clips/100-200/master.m3u8` or `clips/100-200/720p/media.m3u8`. Only the canonical
     /// form of a range is accepted, so that each playlist has one URL.
     pub fn parse(name: &'a str) -> Option<Self> {
@@ -77,7 +77,7 @@ impl<'a> Asked<'a> {
 /// The manifests are inconsistent.
 pub fn playlist(
     manifests: &BTreeMap<Unit, Manifest>,
-    asked: &Asked<'_>,
+    asked: &FileRequest<'_>,
 ) -> Result<Option<String>, playlist::Error> {
     let Some(cut) = Cut::of(manifests, asked.frames) else {
         return Ok(None);
@@ -99,7 +99,7 @@ pub fn playlist(
                 target_s: lists.target_s,
                 planned: &Planned::default(),
             })?;
-            return Ok(Some(lead(&text, "", &start)));
+            return Ok(Some(with_start_and_prefix(&text, "", &start)));
         }
         List::Media(name) => (name, false),
         List::Iframes(name) => (name, true),
@@ -113,7 +113,7 @@ pub fn playlist(
     } else {
         Some(playlist::media(rendition, lists))
     };
-    Ok(text.map(|text| lead(&text, &format!("{UP}{name}/"), &start)))
+    Ok(text.map(|text| with_start_and_prefix(&text, &format!("{UP}{name}/"), &start)))
 }
 
 fn join(renditions: &[Vec<Track>]) -> Result<Vec<Rendition<'_>>, playlist::Error> {
@@ -125,7 +125,7 @@ fn join(renditions: &[Vec<Track>]) -> Result<Vec<Rendition<'_>>, playlist::Error
 struct Cut {
     /// Source frame at which its first segment begins.
     first_frame: u64,
-    pace: Pace,
+    pace: FrameDuration,
     videos: Vec<Vec<Track>>,
     /// Tracks without segments in this range are left out.
     sound: Vec<Vec<Track>>,
@@ -165,7 +165,7 @@ impl Cut {
                 let wanted = here < frames.end && at > frames.start;
                 if wanted && begin.is_none() {
                     begin = Some(here);
-                    pace.get_or_insert_with(|| Pace {
+                    pace.get_or_insert_with(|| FrameDuration {
                         frames: u64::from(segment.frames),
                         ticks: segment.duration,
                         timescale: u64::from(track.timescale),
@@ -238,7 +238,7 @@ fn keep(parts: &[&Track], mut wanted: impl FnMut(&Segment) -> bool) -> Vec<Track
 /// Frame duration within one segment. Exact for a constant rate; for a variable one the frames are
 /// assumed to be evenly spaced within the segment.
 #[derive(Debug, Clone, Copy)]
-struct Pace {
+struct FrameDuration {
     frames: u64,
     ticks: u64,
     timescale: u64,
@@ -246,7 +246,7 @@ struct Pace {
 
 /// Start offset, `frames` into the first segment. Rounded up, because a microsecond too early would
 /// show the previous frame.
-fn start(frames: u64, pace: &Pace) -> String {
+fn start(frames: u64, pace: &FrameDuration) -> String {
     let us = u128::from(frames) * 1_000_000 * u128::from(pace.ticks);
     let us = us.div_ceil(u128::from(pace.frames.max(1)) * u128::from(pace.timescale.max(1)));
     let (secs, fraction) = (us / 1_000_000, us % 1_000_000);
@@ -254,7 +254,7 @@ fn start(frames: u64, pace: &Pace) -> String {
 }
 
 /// Inserts `start` into the header of `text` and prefixes every URI with `folder`.
-fn lead(text: &str, folder: &str, start: &str) -> String {
+fn with_start_and_prefix(text: &str, folder: &str, start: &str) -> String {
     const HEAD_ENDS: &str = "#EXT-X-INDEPENDENT-SEGMENTS";
 
     let mut led = String::with_capacity(text.len() * 2);
@@ -370,7 +370,7 @@ mod tests {
     }
 
     fn text(name: &str) -> Option<String> {
-        let asked = Asked::parse(name)?;
+        let asked = FileRequest::parse(name)?;
         playlist(&manifests(), &asked).unwrap()
     }
 
@@ -449,7 +449,7 @@ mod tests {
     #[test]
     fn clips_without_audio_have_none_and_short_audio_ends_early() {
         let mut manifests = manifests();
-        let asked = Asked::parse("clips/540-580/master.m3u8").unwrap();
+        let asked = FileRequest::parse("clips/540-580/master.m3u8").unwrap();
         let audio = manifests.get_mut(&Unit::Audio(0)).unwrap();
         audio.tracks[0].segments.pop();
         let text = playlist(&manifests, &asked).unwrap().unwrap();
@@ -496,7 +496,7 @@ mod tests {
             (60000, 1001),
             (60, 1),
         ] {
-            let pace = Pace {
+            let pace = FrameDuration {
                 frames: 180,
                 ticks: 180 * den,
                 timescale: num,

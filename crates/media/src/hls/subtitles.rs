@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn subtitles_are_listed_as_the_pictures_are_and_have_an_end_at_once() {
+    fn subtitle_playlists_match_the_video_and_are_always_complete() {
         let lists = Lists {
             target_s: 7,
             ending: Ending::Open { listed_ns: 1 },

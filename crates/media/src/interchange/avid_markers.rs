@@ -27,7 +27,7 @@ pub(super) fn write(sources: &[Named<'_>]) -> Result<String, Error> {
         };
         let others = same[1..]
             .iter()
-            .map(|placed| timeline_markers::said(&placed.marker));
+            .map(|placed| timeline_markers::text_with_author(&placed.marker));
         let texts: Vec<String> = std::iter::once(own.to_owned()).chain(others).collect();
         let _ = writeln!(
             text,

@@ -8,7 +8,7 @@ use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::media::timecode::Timecode;
 
-use super::recording::{Heard, Recording};
+use super::recording::{Overlap, Recording};
 use super::xml::Xml;
 use super::{
     Error, Event, Marker, Named, Subclip, events, mixed, one_hour, one_line, remark_loose_markers,
@@ -107,7 +107,7 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, number: u32, described: &mut [bool]
             xml.element("video", &[], |xml| {
                 xml.element("track", &[], |xml| {
                     let id = format!("{id}-v");
-                    item(xml, event, &id, None, Track::Picture, described, |_| ());
+                    item(xml, event, &id, None, Track::Video, described, |_| ());
                 });
             });
             if named.channels() > 0 {
@@ -115,7 +115,7 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, number: u32, described: &mut [bool]
                     for channel in 1..=named.channels().min(AUDIO_TRACKS_MAX) {
                         xml.element("track", &[], |xml| {
                             let id = format!("{id}-a{channel}");
-                            let track = Track::Sound(channel);
+                            let track = Track::Audio(channel);
                             item(xml, event, &id, None, track, described, |_| ());
                         });
                     }
@@ -154,9 +154,9 @@ fn whole(xml: &mut Xml, index: usize, named: &Named<'_>, described: &mut [bool])
 
 #[derive(Clone, Copy)]
 enum Track {
-    Picture,
+    Video,
     /// An audio channel, counted from one over all audio tracks of the file.
-    Sound(u64),
+    Audio(u64),
 }
 
 fn sequence(
@@ -195,7 +195,7 @@ fn sequence(
                         let id = format!("item-{number}-v");
                         let links = |xml: &mut Xml| links(xml, linked);
                         let at = Some(event.at);
-                        item(xml, event, &id, at, Track::Picture, described, links);
+                        item(xml, event, &id, at, Track::Video, described, links);
                     }
                 });
             });
@@ -208,7 +208,7 @@ fn sequence(
                             }
                             let id = format!("item-{number}-a{channel}");
                             let links = |xml: &mut Xml| links(xml, linked);
-                            let (at, track) = (Some(event.at), Track::Sound(channel));
+                            let (at, track) = (Some(event.at), Track::Audio(channel));
                             item(xml, event, &id, at, track, described, links);
                         }
                     });
@@ -249,7 +249,7 @@ fn item(
     xml.element("clipitem", &[("id", id)], |xml| {
         xml.text("name", &event.clip.name);
         // Mute the camera audio, because the separate recording replaces it.
-        if matches!(track, Track::Sound(_)) && at.is_some() && event.recording().is_some() {
+        if matches!(track, Track::Audio(_)) && at.is_some() && event.recording().is_some() {
             xml.text("enabled", "FALSE");
         }
         xml.text("duration", named.source.frames);
@@ -262,10 +262,10 @@ fn item(
         }
         file(xml, named, event.source, described);
         // Write markers only once: with the video, relative to its in point.
-        if matches!(track, Track::Picture) && at.is_some() {
+        if matches!(track, Track::Video) && at.is_some() {
             markers(xml, event.markers(), 0);
         }
-        if let Track::Sound(channel) = track {
+        if let Track::Audio(channel) = track {
             xml.element("sourcetrack", &[], |xml| {
                 xml.text("mediatype", "audio");
                 xml.text("trackindex", channel);
@@ -320,7 +320,7 @@ fn recorded_item(
     xml: &mut Xml,
     event: &Event<'_>,
     id: &str,
-    (recording, heard): (&Recording, Heard),
+    (recording, overlap): (&Recording, Overlap),
     channel: u64,
     described: &mut [bool],
     links: impl FnOnce(&mut Xml),
@@ -334,18 +334,18 @@ fn recorded_item(
         let ns = u128::from(samples) * 1_000_000_000 / sample_rate;
         clock_rate.ns_to_frame(u64::try_from(ns).unwrap_or(u64::MAX))
     };
-    let from = frame_of(heard.from);
-    let ticks = u128::from(heard.from) * TICKS_PER_SECOND / sample_rate;
-    let length = u128::from(heard.frames) * u128::from(clock_rate.den()) * TICKS_PER_SECOND
+    let from = frame_of(overlap.from);
+    let ticks = u128::from(overlap.from) * TICKS_PER_SECOND / sample_rate;
+    let length = u128::from(overlap.frames) * u128::from(clock_rate.den()) * TICKS_PER_SECOND
         / u128::from(clock_rate.num());
     xml.element("clipitem", &[("id", id)], |xml| {
         xml.text("name", &event.clip.name);
         xml.text("duration", frame_of(recording.samples));
         rate(xml, named);
         xml.text("in", from);
-        xml.text("out", from + heard.frames);
-        xml.text("start", event.at + heard.delay);
-        xml.text("end", event.at + heard.delay + heard.frames);
+        xml.text("out", from + overlap.frames);
+        xml.text("start", event.at + overlap.delay);
+        xml.text("end", event.at + overlap.delay + overlap.frames);
         xml.text("pproTicksIn", ticks);
         xml.text("pproTicksOut", ticks + length);
         let file = format!("sound-{}", event.source + 1);

@@ -6,7 +6,7 @@
 
 use protocol::media::FrameRate;
 
-use super::recording::{Heard, Recording};
+use super::recording::{Overlap, Recording};
 use super::xml::Xml;
 use super::{
     Event, Location, Marker, Named, TimecodeOrigin, events, mixed, one_hour, one_line,
@@ -55,7 +55,7 @@ pub(super) fn write(
             }
             for (index, named) in sources.iter().enumerate() {
                 if let Some(recording) = &named.source.recording {
-                    sound_asset(xml, index, recording);
+                    audio_asset(xml, index, recording);
                 }
             }
         });
@@ -130,10 +130,10 @@ fn resource(xml: &mut Xml, index: usize, named: &Named<'_>, reader: Reader) {
     });
 }
 
-fn sound_asset(xml: &mut Xml, index: usize, recording: &Recording) {
+fn audio_asset(xml: &mut Xml, index: usize, recording: &Recording) {
     let at = |samples| fraction(samples, recording.sample_rate.into());
     let attributes = [
-        ("id", sound_id(index)),
+        ("id", audio_id(index)),
         ("name", one_line(&recording.filename)),
         ("start", at(recording.first_sample.into())),
         ("duration", at(recording.samples.into())),
@@ -160,7 +160,7 @@ fn media(xml: &mut Xml, location: &Location) {
 /// A separate audio recording, attached to its video clip as a connected clip.
 struct Connected<'a> {
     recording: &'a Recording,
-    heard: Heard,
+    overlap: Overlap,
     /// Index of the source of the clip.
     source: usize,
     /// Start of the clip in frames.
@@ -172,23 +172,23 @@ struct Connected<'a> {
 fn connected(xml: &mut Xml, sound: &Connected<'_>) {
     let Connected {
         recording,
-        heard,
+        overlap,
         start,
         rate,
         ..
     } = *sound;
     xml.empty("adjust-volume", &[("amount", "-96dB")]);
-    let first = recording.first_sample + heard.from;
+    let first = recording.first_sample + overlap.from;
     let attributes = [
-        ("ref", sound_id(sound.source)),
+        ("ref", audio_id(sound.source)),
         ("lane", "-1".to_owned()),
-        ("offset", seconds(start + heard.delay, rate)),
+        ("offset", seconds(start + overlap.delay, rate)),
         ("name", one_line(&recording.filename)),
         (
             "start",
             fraction(first.into(), recording.sample_rate.into()),
         ),
-        ("duration", seconds(heard.frames, rate)),
+        ("duration", seconds(overlap.frames, rate)),
         ("audioRole", "dialogue".to_owned()),
     ];
     xml.empty("asset-clip", &borrowed(&attributes));
@@ -217,9 +217,9 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, offset: Option<String>, reader: Rea
         ("format", format_id(event.source)),
         ("tcFormat", reader.counting(named).to_owned()),
     ]);
-    let sound = recording.map(|(recording, heard)| Connected {
+    let sound = recording.map(|(recording, overlap)| Connected {
         recording,
-        heard,
+        overlap,
         source: event.source,
         start,
         rate,
@@ -342,7 +342,7 @@ fn asset_id(index: usize) -> String {
     format!("r{}", 2 * index + 2)
 }
 
-fn sound_id(index: usize) -> String {
+fn audio_id(index: usize) -> String {
     format!("s{}", index + 1)
 }
 

@@ -37,7 +37,7 @@ use protocol::media::timecode::Timecode;
 use protocol::subclip::Clock;
 
 pub use location::Location;
-pub use picture::Picture;
+pub use picture::FrameFormat;
 pub use recording::Recording;
 pub use reel::Reel;
 
@@ -52,7 +52,7 @@ pub struct Source {
     pub timecode: TimecodeOrigin,
     /// Length of the whole video in frames.
     pub frames: u64,
-    pub picture: Picture,
+    pub picture: FrameFormat,
     /// Number of channels of each audio track, in file order.
     pub audio: Vec<u16>,
     pub sample_rate: u32,
@@ -62,7 +62,7 @@ pub struct Source {
     pub clips: Vec<Subclip>,
     /// Sorted by frame.
     pub markers: Vec<Marker>,
-    pub verdicts: Vec<Verdict>,
+    pub verdicts: Vec<Approval>,
 }
 
 /// Where a file stores its start timecode. This determines which NLEs can read it.
@@ -90,13 +90,13 @@ pub struct Marker {
 
 /// A reviewer's approval of a whole video, or their request for changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Verdict {
+pub struct Approval {
     pub name: String,
     /// `false` means that changes were requested.
     pub is_approved: bool,
 }
 
-impl Verdict {
+impl Approval {
     /// Represents the approval as a marker on the first frame, for formats that only have markers.
     pub fn marker(&self) -> Marker {
         let (text, colour) = if self.is_approved {
@@ -340,7 +340,7 @@ fn named(sources: &[Source], format: Format) -> Vec<Named<'_>> {
                     position: 0,
                 });
             }
-            let verdicts = source.verdicts.iter().map(Verdict::marker);
+            let verdicts = source.verdicts.iter().map(Approval::marker);
             // CSV has separate rows for approvals.
             let verdicts = verdicts.filter(|_| format != Format::Csv);
             let markers = verdicts.chain(source.markers.iter().cloned());

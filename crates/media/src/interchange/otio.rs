@@ -6,7 +6,7 @@
 use protocol::media::{FrameRange, FrameRate};
 use serde_json::{Value, json};
 
-use super::recording::{Heard, Recording};
+use super::recording::{Overlap, Recording};
 use super::{Event, Marker, Named, events, one_hour, remark_loose_markers};
 
 /// Maximum length of a marker name, taken from its text.
@@ -137,11 +137,11 @@ fn clip(event: &Event<'_>, markers: &[Value]) -> Value {
 fn recorded_items(event: &Event<'_>, number: usize) -> Vec<Value> {
     let length = event.clip.frames.len();
     match event.recording() {
-        Some((recording, heard)) if recording.audio.len() >= number => {
-            let rest = length - heard.delay - heard.frames;
+        Some((recording, overlap)) if recording.audio.len() >= number => {
+            let rest = length - overlap.delay - overlap.frames;
             let gap = |frames| (frames > 0).then(|| gap(event, frames));
-            let clip = recorded_clip(event, recording, heard);
-            let items = [gap(heard.delay), Some(clip), gap(rest)];
+            let clip = recorded_clip(event, recording, overlap);
+            let items = [gap(overlap.delay), Some(clip), gap(rest)];
             items.into_iter().flatten().collect()
         }
         _ => vec![gap(event, length)],
@@ -150,7 +150,7 @@ fn recorded_items(event: &Event<'_>, number: usize) -> Vec<Value> {
 
 /// The clip for a recording. Its start is in samples, but its duration is in frames to match the
 /// video.
-fn recorded_clip(event: &Event<'_>, recording: &Recording, heard: Heard) -> Value {
+fn recorded_clip(event: &Event<'_>, recording: &Recording, overlap: Overlap) -> Value {
     let samples = |count: u64| {
         json!({
             "OTIO_SCHEMA": "RationalTime.1",
@@ -163,8 +163,8 @@ fn recorded_clip(event: &Event<'_>, recording: &Recording, heard: Heard) -> Valu
         "name": event.clip.name,
         "source_range": {
             "OTIO_SCHEMA": "TimeRange.1",
-            "start_time": samples(recording.first_sample + heard.from),
-            "duration": time(heard.frames, event.named.clock().rate()),
+            "start_time": samples(recording.first_sample + overlap.from),
+            "duration": time(overlap.frames, event.named.clock().rate()),
         },
         "effects": [],
         "markers": [],

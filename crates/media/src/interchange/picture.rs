@@ -5,7 +5,7 @@ use protocol::media::probe::{Colour, VideoTrack};
 
 /// The frame format of a media file, after rotation.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Picture {
+pub struct FrameFormat {
     /// The stored frame size.
     pub size: Resolution,
     /// Width and height of a pixel.
@@ -37,7 +37,7 @@ const PIXELS: [((u32, u32), &str); 6] = [
     ((1440, 1080), "HD-(1440x1080)"),
 ];
 
-impl Picture {
+impl FrameFormat {
     /// The frame format of `video`, or of its proxy if `size` is the proxy's stored size.
     pub fn of(video: &VideoTrack, size: Resolution) -> Self {
         let upright = |(width, height): (u32, u32)| {
@@ -128,9 +128,9 @@ impl Picture {
 mod tests {
     use super::*;
 
-    fn picture(size: (u32, u32), pixel_aspect: (u32, u32), display: (u32, u32)) -> Picture {
+    fn picture(size: (u32, u32), pixel_aspect: (u32, u32), display: (u32, u32)) -> FrameFormat {
         let resolution = |(width, height)| Resolution { width, height };
-        Picture {
+        FrameFormat {
             size: resolution(size),
             pixel_aspect,
             display: resolution(display),
@@ -141,7 +141,7 @@ mod tests {
 
     #[test]
     fn pixels_have_the_names_of_final_cut_7() {
-        let check = |picture: Picture, (width, height), name, is_anamorphic| {
+        let check = |picture: FrameFormat, (width, height), name, is_anamorphic| {
             assert_eq!(picture.pixels(), (Resolution { width, height }, name));
             assert_eq!(picture.is_anamorphic(), is_anamorphic);
         };

@@ -24,7 +24,7 @@ pub struct Recording {
 
 /// The part of a recording that overlaps a clip.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Heard {
+pub(super) struct Overlap {
     /// Frames from the start of the clip to the start of the overlap.
     pub(super) delay: u64,
     /// Length in frames.
@@ -43,7 +43,7 @@ impl Recording {
 
     /// The part that overlaps `frames` of the video, in whole frames; `None` if there is no
     /// overlap.
-    pub(super) fn heard(&self, frames: FrameRange, rate: FrameRate) -> Option<Heard> {
+    pub(super) fn overlap(&self, frames: FrameRange, rate: FrameRate) -> Option<Overlap> {
         let duration_ns = u128::from(self.samples) * 1_000_000_000 / u128::from(self.sample_rate);
         let duration_ns = i64::try_from(duration_ns).unwrap_or(i64::MAX);
         let end_ns = self.start_ns.saturating_add(duration_ns);
@@ -57,7 +57,7 @@ impl Recording {
         let end = end.min(frames.end);
         let from_ns = i128::from(rate.frame_to_ns(first)) - i128::from(self.start_ns);
         let from = (from_ns.max(0) * i128::from(self.sample_rate) + 500_000_000) / 1_000_000_000;
-        (first < end).then(|| Heard {
+        (first < end).then(|| Overlap {
             delay: first - frames.start,
             frames: end - first,
             from: u64::try_from(from).unwrap_or(0),
@@ -67,10 +67,10 @@ impl Recording {
 
 impl Event<'_> {
     /// The recording that plays with this clip, and the part that overlaps it.
-    pub(super) fn recording(&self) -> Option<(&Recording, Heard)> {
+    pub(super) fn recording(&self) -> Option<(&Recording, Overlap)> {
         let recording = self.named.source.recording.as_ref()?;
-        let heard = recording.heard(self.clip.frames, self.named.clock().rate())?;
-        Some((recording, heard))
+        let overlap = recording.overlap(self.clip.frames, self.named.clock().rate())?;
+        Some((recording, overlap))
     }
 }
 
@@ -109,13 +109,13 @@ mod tests {
             end: 110,
         };
         let rate = FrameRate::new(num, den).expect("not zero");
-        let heard = recording.heard(frames, rate);
-        let heard = heard.map(|heard| (heard.delay, heard.frames, heard.from));
-        assert_eq!(heard, expected);
+        let overlap = recording.overlap(frames, rate);
+        let overlap = overlap.map(|overlap| (overlap.delay, overlap.frames, overlap.from));
+        assert_eq!(overlap, expected);
     }
 
     #[test]
-    fn sound_is_cut_to_its_clip_by_samples() {
+    fn a_recording_is_trimmed_to_its_clip_by_samples() {
         check(0, (25, 1), Some((0, 10, 192_000)));
         check(-SECOND / 3, (25, 1), Some((0, 10, 208_000)));
         check(0, (30_000, 1001), Some((0, 10, 160_160)));

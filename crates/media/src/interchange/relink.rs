@@ -19,31 +19,31 @@ pub struct Pair<'a> {
 }
 
 /// An NLE: its requirements, and how to attach a proxy in it.
-struct Program {
+struct Nle {
     name: &'static str,
-    insists: &'static [&'static str],
+    requires: &'static [&'static str],
     how: &'static str,
 }
 
-const PROGRAMS: [Program; 4] = [
-    Program {
+const NLES: [Nle; 4] = [
+    Nle {
         name: "Premiere Pro",
-        insists: &["audio", "pictures"],
+        requires: &["audio", "pictures"],
         how: "Select the clip, Proxy > Attach Proxies, and choose this file.",
     },
-    Program {
+    Nle {
         name: "DaVinci Resolve",
-        insists: &["timecode", "frame_rate", "duration", "audio", "pictures"],
+        requires: &["timecode", "frame_rate", "duration", "audio", "pictures"],
         how: "Put it into a folder called Proxy beside the original, or select the clip and choose Link Proxy Media.",
     },
-    Program {
+    Nle {
         name: "Avid Media Composer",
-        insists: &["timecode", "reel", "frame_rate", "duration", "pictures"],
+        requires: &["timecode", "reel", "frame_rate", "duration", "pictures"],
         how: "Link to the file, then relink the sequence by tape name and timecode, or by file name.",
     },
-    Program {
+    Nle {
         name: "Final Cut Pro",
-        insists: &["name", "frame_rate", "duration", "audio", "pictures"],
+        requires: &["name", "frame_rate", "duration", "audio", "pictures"],
         how: "Select the clip, File > Relink Files > Proxy Media, and choose this file.",
     },
 ];
@@ -73,13 +73,13 @@ pub fn rules(pair: &Pair<'_>) -> Vec<Rule> {
 
 /// Whether each NLE accepts the proxy, given the results of `rules`.
 pub fn editors(rules: &[Rule]) -> Vec<Editor> {
-    let broken = |insisted: bool, program: &Program| -> Vec<String> {
+    let broken = |insisted: bool, program: &Nle| -> Vec<String> {
         let broken = rules.iter().filter(|rule| !rule.holds);
         let wanted =
-            broken.filter(|rule| program.insists.contains(&rule.rule.as_str()) == insisted);
+            broken.filter(|rule| program.requires.contains(&rule.rule.as_str()) == insisted);
         wanted.map(|rule| rule.rule.clone()).collect()
     };
-    let editor = |program: &Program| {
+    let editor = |program: &Nle| {
         let blocked_by = broken(true, program);
         Editor {
             editor: program.name.to_owned(),
@@ -89,7 +89,7 @@ pub fn editors(rules: &[Rule]) -> Vec<Editor> {
             how: program.how.to_owned(),
         }
     };
-    PROGRAMS.iter().map(editor).collect()
+    NLES.iter().map(editor).collect()
 }
 
 fn rule(name: &str, holds: bool, original: String, proxy: String, note: &str) -> Rule {
@@ -127,7 +127,7 @@ fn name(pair: &Pair<'_>) -> Rule {
 
 /// Without a timecode both count from zero.
 fn timecode(original: &Probe, proxy: &Probe) -> Rule {
-    let told = |probe: &Probe| match (&probe.timecode, Clock::of(probe)) {
+    let describe = |probe: &Probe| match (&probe.timecode, Clock::of(probe)) {
         (Some(_), Some(clock)) => clock.start().to_string(),
         (None, Some(clock)) => format!("none, counted from {}", clock.start()),
         (_, None) => "none".to_owned(),
@@ -136,26 +136,26 @@ fn timecode(original: &Probe, proxy: &Probe) -> Rule {
     rule(
         "timecode",
         start(original) == start(proxy),
-        told(original),
-        told(proxy),
+        describe(original),
+        describe(proxy),
         "Cuts made on the proxy land on other pictures of the original.",
     )
 }
 
 fn duration(original: &Probe, proxy: &Probe) -> Rule {
     let frames = |probe: &Probe| probe.video.frames;
-    let told = |probe: &Probe| format!("{} frames", frames(probe));
+    let describe = |probe: &Probe| format!("{} frames", frames(probe));
     rule(
         "duration",
         frames(original) == frames(proxy),
-        told(original),
-        told(proxy),
+        describe(original),
+        describe(proxy),
         "The proxy is longer or shorter than the original, so its end cannot be trusted.",
     )
 }
 
 fn frame_rate(original: &Probe, proxy: &Probe) -> Rule {
-    let told = |probe: &Probe| {
+    let describe = |probe: &Probe| {
         let rate = probe.video.frame_rate;
         if probe.video.variable_frame_rate {
             format!("about {rate}, variable")
@@ -170,11 +170,17 @@ fn frame_rate(original: &Probe, proxy: &Probe) -> Rule {
     } else {
         "Cuts made on the proxy drift away from the original."
     };
-    rule("frame_rate", holds, told(original), told(proxy), note)
+    rule(
+        "frame_rate",
+        holds,
+        describe(original),
+        describe(proxy),
+        note,
+    )
 }
 
 fn audio(original: &[AudioTrack], proxy: &[AudioTrack]) -> Rule {
-    let told = |tracks: &[AudioTrack]| -> String {
+    let describe = |tracks: &[AudioTrack]| -> String {
         let track = |track: &AudioTrack| {
             let label = track.label.as_ref();
             let label = label.map_or_else(String::new, |label| format!(" {label:?}"));
@@ -194,19 +200,19 @@ fn audio(original: &[AudioTrack], proxy: &[AudioTrack]) -> Rule {
     rule(
         "audio",
         channels(original) == channels(proxy),
-        told(original),
-        told(proxy),
+        describe(original),
+        describe(proxy),
         "Tracks or channels differ, so sound cannot be matched.",
     )
 }
 
 fn reel(original: &Probe, proxy: &Probe) -> Rule {
-    let told = |reel: &Option<String>| reel.clone().unwrap_or_else(|| "none".to_owned());
+    let describe = |reel: &Option<String>| reel.clone().unwrap_or_else(|| "none".to_owned());
     rule(
         "reel",
         original.reel == proxy.reel,
-        told(&original.reel),
-        told(&proxy.reel),
+        describe(&original.reel),
+        describe(&proxy.reel),
         "It is not found by its reel.",
     )
 }
@@ -228,7 +234,7 @@ fn size(original: &Probe, proxy: &Probe) -> Rule {
 }
 
 fn pixel_aspect(original: &Probe, proxy: &Probe) -> Rule {
-    let told = |probe: &Probe| {
+    let describe = |probe: &Probe| {
         let (num, den) = probe.video.pixel_aspect;
         format!("{num}:{den}")
     };
@@ -239,8 +245,12 @@ fn pixel_aspect(original: &Probe, proxy: &Probe) -> Rule {
     rule(
         "pixel_aspect",
         same && turned,
-        format!("{}, turned by {}", told(original), original.video.rotation),
-        format!("{}, turned by {}", told(proxy), proxy.video.rotation),
+        format!(
+            "{}, turned by {}",
+            describe(original),
+            original.video.rotation
+        ),
+        format!("{}, turned by {}", describe(proxy), proxy.video.rotation),
         "The picture has another shape or lies on another side.",
     )
 }
@@ -248,7 +258,7 @@ fn pixel_aspect(original: &Probe, proxy: &Probe) -> Rule {
 /// Properties missing in the original are not compared.
 fn colour(original: &Probe, proxy: &Probe) -> Rule {
     let (one, other) = (original.video.colour, proxy.video.colour);
-    let told = |colour: protocol::media::probe::Colour| {
+    let describe = |colour: protocol::media::probe::Colour| {
         format!("{}-{}-{}", colour.primaries, colour.transfer, colour.matrix)
     };
     let fits = |one: u16, other: u16| one == 0 || one == other;
@@ -262,8 +272,8 @@ fn colour(original: &Probe, proxy: &Probe) -> Rule {
         fits(one.primaries, other.primaries)
             && fits(curve(one.transfer), curve(other.transfer))
             && fits(one.matrix, other.matrix),
-        told(one),
-        told(other),
+        describe(one),
+        describe(other),
         "Colours look different from the original's.",
     )
 }

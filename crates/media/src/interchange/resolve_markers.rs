@@ -15,7 +15,7 @@ pub(super) fn write(title: &str, sources: &[Named<'_>]) -> Result<String, Error>
         let first = &same[0].marker;
         let texts = same.iter().map(|placed| {
             // This character separates the fields.
-            timeline_markers::said(&placed.marker).replace('|', "/")
+            timeline_markers::text_with_author(&placed.marker).replace('|', "/")
         });
         let (from, to) = (
             start.plus(first.frames.start),

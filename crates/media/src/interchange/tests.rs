@@ -64,8 +64,8 @@ fn marker(text: &str, start: u64, end: u64, colour: Colour) -> Marker {
     }
 }
 
-fn verdict(name: &str, is_approved: bool) -> Verdict {
-    Verdict {
+fn verdict(name: &str, is_approved: bool) -> Approval {
+    Approval {
         name: name.to_owned(),
         is_approved,
     }
@@ -84,7 +84,7 @@ pub(super) fn source(num: u32, den: u32, drop_frame: bool) -> Source {
         clock,
         timecode: TimecodeOrigin::Track,
         frames: 1000 * second,
-        picture: Picture {
+        picture: FrameFormat {
             size: Resolution {
                 width: 1920,
                 height: 1080,
@@ -633,7 +633,7 @@ fn markers_for_avid_and_premiere_stand_on_the_timeline() {
 }
 
 #[test]
-fn verdicts_are_in_every_document() {
+fn approvals_are_in_every_document() {
     let mut source = source(25, 1, false);
     source.clips.clear();
     source.markers.clear();

@@ -33,7 +33,7 @@ pub(super) fn by_frame<'a>(named: &'a Named<'_>) -> impl Iterator<Item = &'a [Pl
 }
 
 /// Formats a marker's text together with its author.
-pub(super) fn said(marker: &Marker) -> String {
+pub(super) fn text_with_author(marker: &Marker) -> String {
     match (marker.text.as_str(), marker.author.as_str()) {
         ("", "") => "Marker".to_owned(),
         ("", author) => author.to_owned(),

@@ -51,7 +51,7 @@ pub enum Error {
         source: fragment::Error,
     },
     #[error("{0} is not a complete image")]
-    Picture(String),
+    Image(String),
     #[error("{0} is not a valid waveform file")]
     Peaks(String),
     #[error("{0}")]
@@ -304,7 +304,7 @@ fn clip(folder: &Path, manifest: &Manifest, task: &ClipTask) -> Result<(), Error
     Error::unless_equal("the number of frames", &task.frames.len(), &frames)?;
     let found = manifest.clip.as_ref();
     let found = found.ok_or_else(|| Error::mismatch("the number of files", 1, 0))?;
-    if task.probe.is_sound() {
+    if task.probe.is_audio() {
         return wave(folder, found);
     }
     outline(folder, found)
@@ -336,10 +336,14 @@ fn proxy(folder: &Path, manifest: &Manifest, task: &ProxyTask) -> Result<(), Err
     Error::unless_equal("the number of matching frames", &wanted, &found.alike)?;
     let shown = match &found.frame_map {
         Some(map) => {
-            let within = |picture: &&u32| u64::from(**picture) >= wanted;
-            if let Some(picture) = map.iter().find(within) {
+            let within = |source_frame: &&u32| u64::from(**source_frame) >= wanted;
+            if let Some(source_frame) = map.iter().find(within) {
                 let what = "a frame of the frame map";
-                return Err(Error::mismatch(what, format!("below {wanted}"), picture));
+                return Err(Error::mismatch(
+                    what,
+                    format!("below {wanted}"),
+                    source_frame,
+                ));
             }
             map.len() as u64
         }
@@ -384,7 +388,7 @@ fn check_still(folder: &Path, still: &Still, source: Resolution) -> Result<(), E
         Some((_, "webp")) => webp::resolution(&bytes),
         _ => jpeg::resolution(&bytes),
     };
-    let found = found.ok_or_else(|| Error::Picture(name.clone()))?;
+    let found = found.ok_or_else(|| Error::Image(name.clone()))?;
     Error::unless_equal(format!("the size of {name}"), &still.resolution, &found)?;
     let widest = still.width_class.min(source.width);
     if found.width > widest {

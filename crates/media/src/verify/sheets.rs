@@ -45,7 +45,7 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, task: &LadderTask) -> Re
 fn check_sheet(folder: &Path, sheet: &Sheet, cells: Cells) -> Result<(), Error> {
     let name = &sheet.object.name;
     let bytes = read_bounded(&folder.join(name), STILL_MAX)?;
-    let found = jpeg::resolution(&bytes).ok_or_else(|| Error::Picture(name.clone()))?;
+    let found = jpeg::resolution(&bytes).ok_or_else(|| Error::Image(name.clone()))?;
     let what = format!("the size of the thumbnails in {name}");
     Error::unless_equal(what, &cells.size, &sheet.cell)?;
     Error::unless_equal(format!("the size of {name}"), &sheet.resolution(), &found)

@@ -12,7 +12,7 @@ use protocol::media::manifest::{
 };
 use protocol::media::probe::{AudioTrack, Probe, VideoTrack};
 use protocol::media::{FrameRange, FrameRate, Rendition, Resolution};
-use protocol::worker::{AudioTask, Cells, Encoder, LadderTask, SoundOutput, StillsTask, Task};
+use protocol::worker::{AudioOutput, AudioTask, Cells, Encoder, LadderTask, StillsTask, Task};
 
 use super::{Error, read_manifest, sheets, unit};
 
@@ -267,13 +267,13 @@ fn keyframe_positions_are_determined_by_the_verifier() {
     }
     let text = serde_json::to_vec(&manifest).unwrap();
     fs::write(folder.join(Manifest::FILE_NAME), text).unwrap();
-    let proved = unit(folder, &ladder_task()).unwrap();
+    let verified = unit(folder, &ladder_task()).unwrap();
     assert_eq!(
         read_manifest(folder).unwrap(),
-        proved,
+        verified,
         "the list on disk says it too"
     );
-    for segment in proved.tracks.iter().flat_map(|track| &track.segments) {
+    for segment in verified.tracks.iter().flat_map(|track| &track.segments) {
         let [key] = segment.keys.as_slice() else {
             panic!("{:?}", segment.keys);
         };
@@ -486,7 +486,7 @@ fn audio_manifest(folder: &Path, frames: u32) -> Manifest {
 fn audio_task(frames: std::ops::Range<u64>) -> AudioTask {
     AudioTask {
         probe: probe(),
-        outputs: vec![SoundOutput {
+        outputs: vec![AudioOutput {
             name: "audio".to_owned(),
             label: None,
             language: None,

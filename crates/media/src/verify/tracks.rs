@@ -87,7 +87,7 @@ fn frame_map(map: Option<&[u32]>, task: &LadderTask) -> Result<(), Error> {
     let found = map.map_or(0, <[u32]>::len) as u64;
     Error::unless_equal("the length of the frame map", &wanted, &found)?;
     let map = map.unwrap_or_default();
-    let there = |picture: &u32| u64::from(*picture) < task.probe.pictures();
+    let there = |source_frame: &u32| u64::from(*source_frame) < task.probe.pictures();
     if map.is_sorted() && map.last().is_none_or(there) {
         return Ok(());
     }
@@ -328,7 +328,8 @@ fn read_segment(
     while position < size {
         let left = size - position;
         let bytes = read_head(&file, &path, position, left)?;
-        let head = Header::parse(&bytes, left).ok_or_else(|| damaged(fragment::Error::CutOff))?;
+        let head =
+            Header::parse(&bytes, left).ok_or_else(|| damaged(fragment::Error::Truncated))?;
         match &head.kind {
             b"moof" => {
                 if open.is_some() {

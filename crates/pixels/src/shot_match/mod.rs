@@ -35,12 +35,12 @@ const RIVAL_MIN: f32 = 0.15;
 const COST_SAME: f32 = 0.01;
 /// Minimum correlation of two frames: for the quick prefilter, and for accepting a substitute
 /// frame.
-const ALIKE_MIN: f32 = 0.5;
+const PREFILTER_MIN: f32 = 0.5;
 const SAME_MIN: f32 = 0.85;
 
 /// One version of a video.
 #[derive(Debug, Clone, Copy)]
-pub struct Film<'a> {
+pub struct VideoVersion<'a> {
     pub signatures: &'a Signatures,
     /// Frames per second, as a fraction.
     pub rate: (u32, u32),
@@ -48,27 +48,31 @@ pub struct Film<'a> {
 
 /// The position of a comment's frames in the new version.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Place {
+pub struct MatchedRange {
     pub frames: Range<u64>,
     pub is_sure: bool,
 }
 
 /// Finds each comment's frame range in `new`. An entry is `None` if those frames were removed.
-pub fn places(old: Film<'_>, new: Film<'_>, notes: &[Range<u64>]) -> Vec<Option<Place>> {
+pub fn places(
+    old: VideoVersion<'_>,
+    new: VideoVersion<'_>,
+    comments: &[Range<u64>],
+) -> Vec<Option<MatchedRange>> {
     let one_by_one = Comparison::new(old, new, (1, 1));
     let ratio = (
         u64::from(new.rate.0) * u64::from(old.rate.1),
         u64::from(new.rate.1) * u64::from(old.rate.0),
     );
     if ratio.0 == ratio.1 {
-        return one_by_one.places(notes);
+        return one_by_one.places(comments);
     }
     // A rate conversion either keeps every frame and changes the speed, or drops or repeats frames.
     // Use the model that fits better.
     let in_time = Comparison::new(old, new, ratio);
     let is_faster = one_by_one.misfit() < in_time.misfit();
     let comparison = if is_faster { one_by_one } else { in_time };
-    comparison.places(notes)
+    comparison.places(comments)
 }
 
 /// Two versions, normalised to the same frame rate and image area.
@@ -85,13 +89,13 @@ struct Comparison {
 
 /// A matched frame of the new version, numbered at the old version's frame rate.
 #[derive(Debug, Clone, Copy)]
-struct Found {
+struct MatchedFrame {
     frame: usize,
     is_sure: bool,
 }
 
 impl Comparison {
-    fn new(old: Film<'_>, new: Film<'_>, ratio: (u64, u64)) -> Self {
+    fn new(old: VideoVersion<'_>, new: VideoVersion<'_>, ratio: (u64, u64)) -> Self {
         let old_frames = &old.signatures.frames;
         let new_frames = at_rate(&new.signatures.frames, ratio);
         let old_bars = old.signatures.bars.unwrap_or_default();
@@ -150,13 +154,15 @@ impl Comparison {
         .sum()
     }
 
-    fn places(&self, notes: &[Range<u64>]) -> Vec<Option<Place>> {
-        notes.iter().map(|note| self.place(note)).collect()
+    fn places(&self, comments: &[Range<u64>]) -> Vec<Option<MatchedRange>> {
+        comments.iter().map(|comment| self.place(comment)).collect()
     }
 
-    fn place(&self, note: &Range<u64>) -> Option<Place> {
-        let first = usize::try_from(note.start).ok()?;
-        let last = usize::try_from(note.end.checked_sub(1)?).ok()?.max(first);
+    fn place(&self, comment: &Range<u64>) -> Option<MatchedRange> {
+        let first = usize::try_from(comment.start).ok()?;
+        let last = usize::try_from(comment.end.checked_sub(1)?)
+            .ok()?
+            .max(first);
         let length = last - first;
         let begin = self.find(first);
         if length == 0 {
@@ -184,16 +190,16 @@ impl Comparison {
     }
 
     /// Converts the inclusive range `first` to `last` from the old frame rate to the new one.
-    fn at_new_rate(&self, first: usize, last: usize, is_sure: bool) -> Place {
+    fn at_new_rate(&self, first: usize, last: usize, is_sure: bool) -> MatchedRange {
         let frame = |frame: usize| rescaled(frame as u64, self.ratio);
-        Place {
+        MatchedRange {
             frames: frame(first)..frame(last).max(frame(first)) + 1,
             is_sure,
         }
     }
 
     /// Finds frame `wanted` of the old version.
-    fn find(&self, wanted: usize) -> Option<Found> {
+    fn find(&self, wanted: usize) -> Option<MatchedFrame> {
         let matches = self.matches(wanted);
         let best = matches.first().filter(|best| best.cost <= COST_MAX)?;
         let is_alone = (matches.get(1)).is_none_or(|rival| rival.cost > best.cost + RIVAL_MIN);
@@ -206,7 +212,7 @@ impl Comparison {
         let is_there = !is_trimmed
             || frame.abs_diff(place) <= TRIMMED_MAX.unsigned_abs()
                 && robust_correlation(&self.cells, old, new) >= SAME_MIN;
-        is_there.then_some(Found {
+        is_there.then_some(MatchedFrame {
             frame: frame as usize,
             is_sure: !is_trimmed && is_alone && best.cost < COST_SURE,
         })
@@ -268,7 +274,7 @@ impl Comparison {
             (&self.old[frame as usize], new)
         };
         let (old, new) = pair((wanted as isize).clamp(first, end - 1));
-        if correlation(&self.cells, old, new) < ALIKE_MIN {
+        if correlation(&self.cells, old, new) < PREFILTER_MIN {
             return None;
         }
         let step = ((end - first) as usize / SAMPLES).max(1);
@@ -397,7 +403,7 @@ fn robust_correlation(cells: &[usize], old: &Cells, new: &Cells) -> f32 {
 }
 
 /// Splits a video into shots by detecting cuts.
-fn shots(film: &[Signature]) -> Vec<Range<usize>> {
+fn shots(video: &[Signature]) -> Vec<Range<usize>> {
     /// Thresholds for a cut: the summed change of all cells, and its ratio to the changes of nearby
     /// frames.
     const CUT_MIN: u32 = 5 * CELLS as u32;
@@ -406,7 +412,7 @@ fn shots(film: &[Signature]) -> Vec<Range<usize>> {
         let cells = pair[0].iter().zip(&pair[1]);
         cells.map(|(a, b)| u32::from(a.abs_diff(*b))).sum()
     };
-    let changes: Vec<u32> = film.windows(2).map(change).collect();
+    let changes: Vec<u32> = video.windows(2).map(change).collect();
     let is_cut = |at: &usize| {
         let before = &changes[at.saturating_sub(3)..*at];
         let after = changes.iter().skip(at + 1).take(3);
@@ -419,8 +425,8 @@ fn shots(film: &[Signature]) -> Vec<Range<usize>> {
         shots.push(start..cut + 1);
         start = cut + 1;
     }
-    if start < film.len() {
-        shots.push(start..film.len());
+    if start < video.len() {
+        shots.push(start..video.len());
     }
     shots
 }

@@ -20,7 +20,7 @@ fn shot(seed: u32, pace: u32, length: u32) -> Vec<Signature> {
     (0..length).map(frame).collect()
 }
 
-fn film(shots: &[&[Signature]]) -> Signatures {
+fn video(shots: &[&[Signature]]) -> Signatures {
     Signatures {
         frames: shots.concat(),
         bars: None,
@@ -29,12 +29,12 @@ fn film(shots: &[&[Signature]]) -> Signatures {
 
 const PAL: (u32, u32) = (25, 1);
 
-fn found(old: &Signatures, new: &Signatures, notes: &[Range<u64>]) -> Vec<Option<Place>> {
-    let film = |signatures| Film {
+fn found(old: &Signatures, new: &Signatures, comments: &[Range<u64>]) -> Vec<Option<MatchedRange>> {
+    let video = |signatures| VideoVersion {
         signatures,
         rate: PAL,
     };
-    places(film(old), film(new), notes)
+    places(video(old), video(new), comments)
 }
 
 /// Finds one frame: `Ok` for a confident match, `Err` for an uncertain one.
@@ -46,10 +46,10 @@ fn find(old: &Signatures, new: &Signatures, frame: u64) -> Option<Result<u64, u6
 }
 
 #[test]
-fn notes_follow_shots_that_were_moved_and_are_gone_with_those_removed() {
+fn comments_follow_moved_shots_and_are_lost_with_removed_ones() {
     let [a, b, c, d] = [1, 2, 3, 4].map(|seed| shot(seed, 2, 60));
-    let old = film(&[&a, &b, &c, &d]);
-    let new = film(&[&d, &a, &c]);
+    let old = video(&[&a, &b, &c, &d]);
+    let new = video(&[&d, &a, &c]);
     assert_eq!(find(&old, &new, 10), Some(Ok(70)));
     assert_eq!(find(&old, &new, 70), None);
     assert_eq!(find(&old, &new, 179), Some(Ok(179)));
@@ -62,25 +62,25 @@ fn a_grade_changes_nothing() {
     let graded = b.iter().map(|frame| frame.map(|cell| cell / 2 + 60));
     let graded: Vec<Signature> = graded.collect();
     assert_eq!(
-        find(&film(&[&a, &b]), &film(&[&graded, &a]), 90),
+        find(&video(&[&a, &b]), &video(&[&graded, &a]), 90),
         Some(Ok(30))
     );
 }
 
 #[test]
-fn a_note_on_a_trimmed_frame_is_never_certain() {
+fn a_comment_on_a_trimmed_frame_is_never_certain() {
     let [a, b] = [1, 2].map(|seed| shot(seed, 1, 100));
-    let (old, new) = (film(&[&a, &b]), film(&[&a, &b[30..]]));
+    let (old, new) = (video(&[&a, &b]), video(&[&a, &b[30..]]));
     assert_eq!(find(&old, &new, 150), Some(Ok(120)));
     assert_eq!(find(&old, &new, 125), Some(Err(100)), "the nearest frame");
     assert_eq!(find(&old, &new, 105), None);
 }
 
 #[test]
-fn a_note_on_a_still_shot_keeps_its_distance_from_the_in_point() {
+fn a_comment_on_a_static_shot_keeps_its_distance_from_the_in_point() {
     let [a, still, c] = [shot(1, 2, 50), shot(2, 0, 80), shot(3, 2, 50)];
-    let old = film(&[&a, &still, &c]);
-    let new = film(&[&c, &still[..60], &a]);
+    let old = video(&[&a, &still, &c]);
+    let new = video(&[&c, &still[..60], &a]);
     assert_eq!(find(&old, &new, 55), Some(Ok(55)));
     assert_eq!(find(&old, &new, 100), Some(Ok(100)));
 }
@@ -88,11 +88,11 @@ fn a_note_on_a_still_shot_keeps_its_distance_from_the_in_point() {
 #[test]
 fn a_range_stays_a_range() {
     let [a, b, c] = [1, 2, 3].map(|seed| shot(seed, 2, 60));
-    let old = film(&[&a, &b, &c]);
-    let new = film(&[&b, &c[20..], &a]);
-    let place = |frames, is_sure| Some(Place { frames, is_sure });
-    let notes = [65..100, 125..160, 0..180];
-    let got = found(&old, &new, &notes);
+    let old = video(&[&a, &b, &c]);
+    let new = video(&[&b, &c[20..], &a]);
+    let place = |frames, is_sure| Some(MatchedRange { frames, is_sure });
+    let comments = [65..100, 125..160, 0..180];
+    let got = found(&old, &new, &comments);
     assert_eq!(got[0], place(5..40, true));
     assert_eq!(
         got[1],
@@ -105,38 +105,38 @@ fn a_range_stays_a_range() {
 #[test]
 fn frames_are_found_at_another_rate() {
     let [a, b] = [1, 2].map(|seed| shot(seed, 2, 100));
-    let old = film(&[&a, &b]);
+    let old = video(&[&a, &b]);
     let doubled: Vec<Signature> = (b.iter().chain(&a))
         .flat_map(|frame| [*frame, *frame])
         .collect();
     let at = |new: &Signatures, rate| {
-        let old = Film {
+        let old = VideoVersion {
             signatures: &old,
             rate: PAL,
         };
-        let new = Film {
+        let new = VideoVersion {
             signatures: new,
             rate,
         };
         places(old, new, std::slice::from_ref(&(130..131))).remove(0)
     };
-    let start = |place: Option<Place>| place.map(|place| place.frames.start);
-    assert_eq!(start(at(&film(&[&doubled]), (50, 1))), Some(60));
+    let start = |place: Option<MatchedRange>| place.map(|place| place.frames.start);
+    assert_eq!(start(at(&video(&[&doubled]), (50, 1))), Some(60));
     // The same frames, played a little slower.
-    assert_eq!(start(at(&film(&[&b, &a]), (24, 1))), Some(30));
+    assert_eq!(start(at(&video(&[&b, &a]), (24, 1))), Some(30));
 }
 
 #[test]
-fn films_without_frames_have_no_places() {
-    let film = film(&[&shot(1, 1, 9)]);
-    assert_eq!(find(&film, &Signatures::default(), 3), None);
-    assert_eq!(find(&Signatures::default(), &film, 3), None);
-    assert_eq!(find(&film, &film, 9), None);
+fn videos_without_frames_have_no_matches() {
+    let video = video(&[&shot(1, 1, 9)]);
+    assert_eq!(find(&video, &Signatures::default(), 3), None);
+    assert_eq!(find(&Signatures::default(), &video, 3), None);
+    assert_eq!(find(&video, &video, 9), None);
 }
 
 proptest! {
     #[test]
-    fn whatever_the_films_are_places_are_inside(
+    fn matches_are_always_within_the_new_video(
         old in proptest::collection::vec(any::<[u8; CELLS]>(), 0..40),
         new in proptest::collection::vec(any::<[u8; CELLS]>(), 0..40),
         start in 0..50_u64,
@@ -144,10 +144,10 @@ proptest! {
         rate in 1..90_u32,
     ) {
         let [old, new] = [old, new].map(|frames| Signatures { frames, bars: None });
-        let old = Film { signatures: &old, rate: PAL };
-        let new_film = Film { signatures: &new, rate: (rate, 1) };
-        let note = start..start + length;
-        for place in places(old, new_film, std::slice::from_ref(&note)).into_iter().flatten() {
+        let old = VideoVersion { signatures: &old, rate: PAL };
+        let new_video = VideoVersion { signatures: &new, rate: (rate, 1) };
+        let comment = start..start + length;
+        for place in places(old, new_video, std::slice::from_ref(&comment)).into_iter().flatten() {
             prop_assert!(place.frames.start < place.frames.end);
             prop_assert!(place.frames.end <= new.frames.len() as u64);
         }

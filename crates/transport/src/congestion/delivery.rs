@@ -20,7 +20,7 @@ pub(super) struct Delivery {
     pub(super) at: Instant,
     /// Send time of the newest acknowledged packet.
     pub(super) sent_at: Instant,
-    pub(super) moments: VecDeque<Moment>,
+    pub(super) moments: VecDeque<SendState>,
     /// Newest send time covered by the current batch of acknowledgements.
     pub(super) newest: Option<Instant>,
     pub(super) is_idle: bool,
@@ -28,7 +28,7 @@ pub(super) struct Delivery {
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Moment {
+pub(super) struct SendState {
     pub(super) at: Instant,
     pub(super) bytes: u64,
     pub(super) bytes_at: Instant,
@@ -61,7 +61,7 @@ impl Delivery {
         if self.moments.len() == MOMENTS_MAX {
             self.moments.pop_front();
         }
-        self.moments.push_back(Moment {
+        self.moments.push_back(SendState {
             at: now,
             bytes: self.bytes,
             bytes_at: self.at,
@@ -71,7 +71,7 @@ impl Delivery {
     }
 
     /// The snapshot taken at `sent`; older ones are dropped.
-    pub(super) fn moment_of(&mut self, sent: Instant) -> Option<Moment> {
+    pub(super) fn moment_of(&mut self, sent: Instant) -> Option<SendState> {
         let behind = self.moments.partition_point(|moment| moment.at <= sent);
         let at = behind.checked_sub(1)?;
         self.moments.drain(..at);
@@ -80,7 +80,7 @@ impl Delivery {
 
     /// Bytes per second since `moment`. Uses the longer of the send and acknowledgement intervals,
     /// since either may be compressed on the path.
-    pub(super) fn rate_since(&self, moment: &Moment, sent: Instant) -> Option<u64> {
+    pub(super) fn rate_since(&self, moment: &SendState, sent: Instant) -> Option<u64> {
         let acked = self.at.saturating_duration_since(moment.bytes_at);
         let sending = sent.saturating_duration_since(moment.first_sent_at);
         let micros = u64::try_from(acked.max(sending).as_micros()).ok()?;

@@ -86,7 +86,7 @@ impl Path {
         self.longest_rtt = self.longest_rtt.max(rtt);
     }
 
-    pub(super) fn note_cycle_rtt(&mut self, rtt: Option<Duration>) {
+    pub(super) fn record_cycle_rtt(&mut self, rtt: Option<Duration>) {
         if let Some(rtt) = rtt {
             self.cycle_rtt = Some(self.cycle_rtt.map_or(rtt, |least| least.min(rtt)));
         }

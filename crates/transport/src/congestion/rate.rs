@@ -354,7 +354,7 @@ impl Rate {
         is_measured: bool,
         rtt: Option<Duration>,
     ) -> Phase {
-        self.path.note_cycle_rtt(rtt);
+        self.path.record_cycle_rtt(rtt);
         // Packets acknowledged in a round were sent in the previous one.
         match round {
             0 => self.path.full_rate = self.path.rate().unwrap_or(0),
@@ -442,7 +442,7 @@ impl Rate {
             return;
         };
         // On short paths the host delays exceed the path delay and would otherwise starve the flow.
-        let bdp = product(rate, rtt + HOST_DELAY);
+        let bdp = bandwidth_delay_product(rate, rtt + HOST_DELAY);
         // Allowance for acknowledgements that cover several packets.
         let slack = 4 * self.mtu;
         self.window = match (self.phase, &self.cubic) {
@@ -466,7 +466,7 @@ impl Rate {
 }
 
 /// The bandwidth-delay product: bytes in flight at `rate` bytes per second over `time`.
-fn product(rate: u64, time: Duration) -> u64 {
+fn bandwidth_delay_product(rate: u64, time: Duration) -> u64 {
     let bytes = u128::from(rate) * time.as_micros() / 1_000_000;
     u64::try_from(bytes).unwrap_or(u64::MAX)
 }

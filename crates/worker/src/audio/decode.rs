@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use protocol::failure::Failure;
-use protocol::worker::{SOUND_FILE, SOUND_RATE};
+use protocol::worker::{PCM_FILE, PCM_SAMPLE_RATE};
 
 use super::lock;
 use super::pipeline::{CHANNELS, SAMPLE_RATE};
@@ -33,7 +33,7 @@ pub(crate) fn run(input: &str, output: &str) -> Result<(), Failure> {
         .field("codec_data", gst::Buffer::from_slice(CONFIG))
         .build();
     let decoder = format!(
-        "avdec_aac ! audioconvert ! audioresample ! audio/x-raw,format=S16LE,layout=interleaved,channels=1,rate={SOUND_RATE}"
+        "avdec_aac ! audioconvert ! audioresample ! audio/x-raw,format=S16LE,layout=interleaved,channels=1,rate={PCM_SAMPLE_RATE}"
     );
     let decoded: Arc<Mutex<Vec<u8>>> = Arc::default();
     let in_sink = Arc::clone(&decoded);
@@ -43,6 +43,6 @@ pub(crate) fn run(input: &str, output: &str) -> Result<(), Failure> {
         Some(())
     })?;
     let decoded = std::mem::take(&mut *lock(&decoded));
-    fs::write(Path::new(output).join(SOUND_FILE), decoded)
+    fs::write(Path::new(output).join(PCM_FILE), decoded)
         .map_err(|error| internal(&error.to_string()))
 }

@@ -16,7 +16,7 @@ use crate::container::mp4::movie::Movie;
 use crate::input::Input;
 use crate::output::Output;
 use crate::pipeline::internal;
-use crate::proxy::pipeline::{SoundTrack, sound_tracks};
+use crate::proxy::pipeline::{PcmTrackPlan, pcm_track_plans};
 
 /// The range of a video that is exported.
 #[derive(Debug, Clone, Copy)]
@@ -46,15 +46,15 @@ pub(crate) fn sample_at(frame: u64, rate: FrameRate, sample_rate: u32) -> u64 {
 
 /// Decoded audio tracks, in file order.
 #[derive(Debug, Default)]
-pub(crate) struct FileSound {
-    tracks: Vec<(SoundTrack, AudioTrack, PcmTrack)>,
+pub(crate) struct ExportAudio {
+    tracks: Vec<(PcmTrackPlan, AudioTrack, PcmTrack)>,
 }
 
-impl FileSound {
+impl ExportAudio {
     /// Decodes `track` of `input`, which begins `start_ns` after the first frame of the video.
     pub(crate) fn add(
         &mut self,
-        track: &SoundTrack,
+        track: &PcmTrackPlan,
         input: Input<'_>,
         start_ns: i64,
         part: Part,
@@ -78,14 +78,14 @@ impl FileSound {
         scratch: &Output,
     ) -> Result<(), Failure> {
         let input = Input::new(&recording.input, &recording.probe);
-        for track in sound_tracks(&recording.probe)? {
+        for track in pcm_track_plans(&recording.probe)? {
             self.add(&track, input, recording.start_ns, part, scratch)?;
         }
         Ok(())
     }
 
     /// The track descriptions for the file's index.
-    pub(crate) fn described(&self) -> Vec<(&SoundTrack, &AudioTrack)> {
+    pub(crate) fn described(&self) -> Vec<(&PcmTrackPlan, &AudioTrack)> {
         let tracks = self.tracks.iter();
         tracks.map(|(track, facts, _)| (track, facts)).collect()
     }
@@ -99,7 +99,7 @@ impl FileSound {
         self.tracks.iter().map(|(_, _, samples)| samples)
     }
 
-    /// Appends these tracks to `cut`. `movie` must be parsed from [`FileSound::index`].
+    /// Appends these tracks to `cut`. `movie` must be parsed from [`ExportAudio::index`].
     pub(crate) fn behind<'a>(
         &self,
         mut cut: Cut<'a>,

@@ -12,7 +12,7 @@ use super::downmix::Downmix;
 use super::mix::{Limiter, Mixer};
 use super::{CHANNELS, FRAME, PRIMING_FRAMES, SAMPLE_RATE, Timeline, lock};
 use crate::audio::waveform::PeakBuilder;
-use crate::container::audio_clock::SoundClock;
+use crate::container::audio_clock::AudioClock;
 use crate::container::mp4::channels::{self, Speaker};
 use crate::output::Output;
 use crate::pipeline::{Pipeline, Running, internal, sample_time, wake};
@@ -287,10 +287,10 @@ pub(super) fn connect(
     decode: &Running,
     index: usize,
     position: u16,
-    clock: SoundClock,
+    clock: AudioClock,
     mix_graph: &Arc<Mutex<MixGraph>>,
 ) -> Result<(), Failure> {
-    let (mix_graph, fault) = (Arc::clone(mix_graph), decode.fault());
+    let (mix_graph, failure_slot) = (Arc::clone(mix_graph), decode.failure_slot());
     let callbacks = gst_app::AppSinkCallbacks::builder()
         .new_sample(move |sink| {
             let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
@@ -298,7 +298,7 @@ pub(super) fn connect(
             let caps = sample.caps().ok_or(gst::FlowError::Error)?;
             let pcm = buffer
                 .map_readable()
-                .map_err(|error| fault.set(internal(&error.to_string())))?;
+                .map_err(|error| failure_slot.set(internal(&error.to_string())))?;
             let samples: Vec<f32> = pcm
                 .chunks_exact(4)
                 .filter_map(|bytes| Some(f32::from_le_bytes(bytes.try_into().ok()?)))
@@ -316,7 +316,7 @@ pub(super) fn connect(
                 let samples = &samples[from..from + place(part.take)];
                 mix_graph
                     .take(position, part.at, caps, samples)
-                    .map_err(|failure| fault.set(failure))?;
+                    .map_err(|failure| failure_slot.set(failure))?;
             }
             if mix_graph.is_full() {
                 wake(sink);

@@ -64,7 +64,7 @@ pub(super) fn run(
     for wanted in &task.outputs {
         let encode = Running::build(&encode)?;
         let track = Arc::new(AacTrack::new(task, wanted, output, duration_ns));
-        track.attach(&encode.sink(0)?, encode.fault());
+        track.attach(&encode.sink(0)?, encode.failure_slot());
         encode.play()?;
         encoders.push((encode, track));
     }
@@ -118,7 +118,7 @@ pub(super) fn origin(input: Input<'_>) -> Result<i64, Failure> {
         return Ok(start_ns);
     }
     // An audio-only file is timed from its first audio track.
-    let (selection, entry) = if input.probe.is_sound() {
+    let (selection, entry) = if input.probe.is_audio() {
         (Selection::Audio(vec![0]), Pipeline::entry(0))
     } else {
         let codec = input.probe.video.codec.clone();

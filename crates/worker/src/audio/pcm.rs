@@ -5,7 +5,7 @@
 use std::fs::File;
 use std::sync::{Arc, Mutex};
 
-use crate::proxy::pipeline::SoundTrack;
+use crate::proxy::pipeline::PcmTrackPlan;
 use protocol::failure::Failure;
 
 use super::{Timeline, lock};
@@ -29,7 +29,7 @@ pub(crate) struct PcmTrack {
 /// Decodes a track of `input` into a file in `folder`. Samples before `begins_ns`, counted from the
 /// first video frame, are cut off.
 pub(crate) fn decode(
-    task: &SoundTrack,
+    task: &PcmTrackPlan,
     length: u64,
     begins_ns: i64,
     input: Input<'_>,
@@ -45,7 +45,7 @@ pub(crate) fn decode(
     let clock = clocks.into_iter().next();
     let clock = clock.ok_or_else(|| internal("an audio track without a clock"))?;
     let clock = clock.from(begins_ns);
-    let (rate, fault) = (task.sample_rate, decode.fault());
+    let (rate, failure_slot) = (task.sample_rate, decode.failure_slot());
     let sink = Arc::clone(&writer);
     let callbacks = gst_app::AppSinkCallbacks::builder()
         .new_sample(move |appsink| {
@@ -53,7 +53,7 @@ pub(crate) fn decode(
             let buffer = sample.buffer().ok_or(gst::FlowError::Error)?;
             let pcm = buffer
                 .map_readable()
-                .map_err(|error| fault.set(internal(&error.to_string())))?;
+                .map_err(|error| failure_slot.set(internal(&error.to_string())))?;
             let mut writer = lock(&sink);
             let frame_bytes = writer.frame_bytes;
             let count = (pcm.len() / frame_bytes) as u64;
@@ -62,7 +62,7 @@ pub(crate) fn decode(
                 let from = place(part.skip);
                 writer
                     .take(part.at, &pcm[from..from + place(part.take)])
-                    .map_err(|failure| fault.set(failure))?;
+                    .map_err(|failure| failure_slot.set(failure))?;
             }
             Ok(gst::FlowSuccess::Ok)
         })

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use protocol::media::probe::{AudioTrack, Probe};
-use protocol::worker::SoundOutput;
+use protocol::worker::AudioOutput;
 
 use crate::elements::{Error, audio_decoder, audio_entry, source};
 use crate::pipeline::Pipeline;
@@ -74,7 +74,7 @@ const FOLDER: &str = "audio";
 ///
 /// # Errors
 /// No track can be decoded.
-pub fn outputs(probe: &Probe) -> Result<Vec<SoundOutput>, Error> {
+pub fn outputs(probe: &Probe) -> Result<Vec<AudioOutput>, Error> {
     let offered = |(_, track): &(u16, &AudioTrack)| audio_decoder(&track.codec).is_ok();
     let tracks: Vec<(u16, &AudioTrack)> = (0..).zip(&probe.audio).filter(offered).collect();
     let Some((first, _)) = tracks.first() else {
@@ -90,7 +90,7 @@ pub fn outputs(probe: &Probe) -> Result<Vec<SoundOutput>, Error> {
         // Only the mix moves to the front.
         separate.sort_by_key(|(position, _)| *position != existing_mix);
     } else if tracks.len() > 1 && can_be_mixed(&tracks) {
-        outputs.push(SoundOutput {
+        outputs.push(AudioOutput {
             name: FOLDER.to_owned(),
             label: Some("Mix".to_owned()),
             language: probe.audio[usize::from(*first)].language.clone(),
@@ -103,7 +103,7 @@ pub fn outputs(probe: &Probe) -> Result<Vec<SoundOutput>, Error> {
         }
         let number = outputs.len() + 1;
         let named = track.label.is_some() || track.language.is_some() || tracks.len() == 1;
-        outputs.push(SoundOutput {
+        outputs.push(AudioOutput {
             name: if number == 1 {
                 FOLDER.to_owned()
             } else {
@@ -144,7 +144,7 @@ fn can_be_mixed(tracks: &[(u16, &AudioTrack)]) -> bool {
 ///
 /// # Errors
 /// An unsupported container or codec, or a missing track.
-pub(crate) fn decode(probe: &Probe, outputs: &[SoundOutput]) -> Result<Pipeline, Error> {
+pub(crate) fn decode(probe: &Probe, outputs: &[AudioOutput]) -> Result<Pipeline, Error> {
     let tracks: BTreeSet<u16> = outputs
         .iter()
         .flat_map(|output| &output.tracks)

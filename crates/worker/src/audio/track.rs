@@ -6,14 +6,14 @@ use std::sync::{Arc, Mutex};
 
 use protocol::failure::Failure;
 use protocol::media::manifest::TrackKind;
-use protocol::worker::{AudioTask, SoundOutput};
+use protocol::worker::{AudioOutput, AudioTask};
 
 use super::{CHANNELS, FRAME, PRIMING_FRAMES, SAMPLE_RATE, lock};
 use crate::encode::gop::SegmentGrid;
 use crate::input::original::is_arriving;
 use crate::ladder::cmaf::{Media, Sample};
 use crate::output::{Output, TrackWriter};
-use crate::pipeline::{Fault, internal};
+use crate::pipeline::{FailureSlot, internal};
 
 /// AAC-LC (ISO/IEC 14496-3, table 1.17; RFC 6381, 3.3).
 const CODEC: &str = "mp4a.40.2";
@@ -46,7 +46,7 @@ struct State {
 impl AacTrack {
     pub(super) fn new(
         task: &AudioTask,
-        wanted: &SoundOutput,
+        wanted: &AudioOutput,
         output: &Output,
         duration_ns: u64,
     ) -> Self {
@@ -81,12 +81,14 @@ impl AacTrack {
         }
     }
 
-    pub(super) fn attach(self: &Arc<Self>, sink: &gst_app::AppSink, fault: Fault) {
+    pub(super) fn attach(self: &Arc<Self>, sink: &gst_app::AppSink, failure_slot: FailureSlot) {
         let track = Arc::clone(self);
         let callbacks = gst_app::AppSinkCallbacks::builder()
             .new_sample(move |sink| {
                 let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
-                track.take(&sample).map_err(|failure| fault.set(failure))?;
+                track
+                    .take(&sample)
+                    .map_err(|failure| failure_slot.set(failure))?;
                 Ok(gst::FlowSuccess::Ok)
             })
             .build();

@@ -5,13 +5,13 @@ use super::mp4::movie::Track;
 /// Converts times of decoded samples, as a demuxer outputs them, to positions on the timeline of
 /// the video.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SoundClock {
-    parts: Vec<Heard>,
+pub struct AudioClock {
+    parts: Vec<PlayedRange>,
 }
 
 /// A range of the media that the edit list plays. Times are in nanoseconds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Heard {
+struct PlayedRange {
     /// Start and end in media time.
     from: i64,
     to: i64,
@@ -28,11 +28,11 @@ pub struct Part {
     pub at: Option<i64>,
 }
 
-impl SoundClock {
+impl AudioClock {
     /// Creates a clock for timestamps that already have the edit list applied. The video starts at
     /// `origin_ns`.
     pub fn starting(origin_ns: i64) -> Self {
-        let all = Heard {
+        let all = PlayedRange {
             from: i64::MIN / 4,
             to: i64::MAX / 4,
             at: (i64::MIN / 4).saturating_sub(origin_ns),
@@ -49,7 +49,7 @@ impl SoundClock {
         let movie_ns = |ticks: u64| nanoseconds(ticks, movie_timescale);
         // Edits use a coarse timescale, so the last one can end slightly too early.
         let tick_ns = movie_ns(1);
-        let mut parts: Vec<Heard> = Vec::new();
+        let mut parts: Vec<PlayedRange> = Vec::new();
         let mut waited = 0_u64;
         for edit in &track.edits {
             let at = movie_ns(waited).saturating_sub(origin_ns);
@@ -68,7 +68,7 @@ impl SoundClock {
             if !edit.normal_speed || !follows {
                 return None;
             }
-            parts.push(Heard { from, to, at });
+            parts.push(PlayedRange { from, to, at });
         }
         if let Some(last) = parts.last_mut() {
             last.to = last.to.saturating_add(tick_ns);
@@ -129,19 +129,19 @@ mod tests {
 
     const SECOND: i64 = 1_000_000_000;
 
-    fn clock(parts: &[(i64, i64, i64)]) -> SoundClock {
-        let parts = parts.iter().map(|(from, to, at)| Heard {
+    fn clock(parts: &[(i64, i64, i64)]) -> AudioClock {
+        let parts = parts.iter().map(|(from, to, at)| PlayedRange {
             from: from * SECOND,
             to: to * SECOND,
             at: at * SECOND,
         });
-        SoundClock {
+        AudioClock {
             parts: parts.collect(),
         }
     }
 
     #[track_caller]
-    fn check(clock: &SoundClock, ns: i64, expected: &[(u64, u64, i64)]) {
+    fn check(clock: &AudioClock, ns: i64, expected: &[(u64, u64, i64)]) {
         let found = clock.parts(Some(ns), 100, 100);
         let found: Vec<_> = found
             .iter()
@@ -152,9 +152,9 @@ mod tests {
 
     #[test]
     fn samples_are_placed_from_the_start_of_the_video() {
-        check(&SoundClock::starting(0), SECOND, &[(0, 100, 100)]);
-        check(&SoundClock::starting(2 * SECOND), SECOND, &[(0, 100, -100)]);
-        check(&SoundClock::starting(-SECOND), 0, &[(0, 100, 100)]);
+        check(&AudioClock::starting(0), SECOND, &[(0, 100, 100)]);
+        check(&AudioClock::starting(2 * SECOND), SECOND, &[(0, 100, -100)]);
+        check(&AudioClock::starting(-SECOND), 0, &[(0, 100, 100)]);
     }
 
     #[test]

@@ -542,7 +542,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes_stand_in_the_first_picture() {
+    fn sizes_are_read_from_the_first_frame() {
         let vp8 = [0x10, 0, 0, 0x9d, 0x01, 0x2a, 0xff, 0x3f, 0x10, 0x40];
         assert_eq!(size("vp8", &vp8), Some((16383, 16)));
         let vp9 = [0x82, 0x49, 0x83, 0x42, 0x20, 0x13, 0xf0, 0x0b, 0x30];

@@ -12,15 +12,15 @@ use protocol::media::{FrameRange, FrameRate};
 use super::mp4::cut::Cut;
 use super::mp4::layout::Layout;
 use super::mp4::movie::{Kind, Movie};
-use super::mp4::random_access::Access;
-use super::mp4::samples::{MAX_PICTURES, Presentation};
+use super::mp4::random_access::FrameIndex;
+use super::mp4::samples::{MAX_FRAMES, Presentation};
 use super::mp4::timed_text;
 use super::mp4::write::{Brand, FileLayout, Start};
 use super::timing::Timing;
 
 /// Parses a file as the probe does. Returns the number of frames, so that the work is not optimised
 /// away.
-fn look(file: &[u8]) -> usize {
+fn parse_file(file: &[u8]) -> usize {
     let size = file.len() as u64;
     let layout = Layout::scan(&mut Cursor::new(file), size).expect("memory can be read");
     let Some(range) = layout.moov else {
@@ -28,14 +28,14 @@ fn look(file: &[u8]) -> usize {
     };
     let range = usize::try_from(range.start).expect("in memory")
         ..usize::try_from(range.end).expect("in memory");
-    look_at_index(&file[range])
+    parse_index(&file[range])
 }
 
-fn look_at_index(moov: &[u8]) -> usize {
+fn parse_index(moov: &[u8]) -> usize {
     let Ok(movie) = Movie::parse(moov) else {
         return 0;
     };
-    let mut pictures = 0;
+    let mut frame_count = 0;
     assert!(movie.data_end() < u64::MAX || !movie.tracks.is_empty());
     assert!(timed_text::tracks(&movie).count() <= movie.tracks.len());
     for track in &movie.tracks {
@@ -47,11 +47,11 @@ fn look_at_index(moov: &[u8]) -> usize {
         // The probe rejects files whose samples extend past the end before it gets here.
         let fits = track.samples.data_end() <= 1 << 20;
         if fits && let Ok(shown) = Presentation::of(track, movie.timescale) {
-            assert!(shown.starts.len() <= MAX_PICTURES);
+            assert!(shown.starts.len() <= MAX_FRAMES);
             let timing = Timing::of(&shown.starts, shown.end, track.timescale, None);
             assert_eq!(timing.is_some(), !shown.starts.is_empty());
-            pictures += shown.starts.len();
-            if let Ok(Some(access)) = Access::of(track, movie.timescale) {
+            frame_count += shown.starts.len();
+            if let Ok(Some(access)) = FrameIndex::of(track, movie.timescale) {
                 assert!(access.longest_gop() <= track.samples.count());
                 let end = shown.starts.len() as u64;
                 let span = access.span(
@@ -66,7 +66,7 @@ fn look_at_index(moov: &[u8]) -> usize {
         }
     }
     cut(&movie);
-    pictures
+    frame_count
 }
 
 /// Cuts ranges out of a movie, as subclip rendering does.
@@ -214,7 +214,7 @@ fn the_whole_file_is_understood() {
     assert_eq!(shown.starts.first(), Some(&500));
     assert_eq!(shown.starts.len() as u64 + shown.hidden, 20);
     assert_eq!(movie.timecode_of(video).map(|track| track.id), Some(2));
-    assert!(look(&file) > 10);
+    assert!(parse_file(&file) > 10);
     let count = shown.starts.len() as u64;
     let frames = FrameRange { start: 7, end: 9 };
     let cut = Cut::of(&movie, count, frames).expect("it can be cut");
@@ -222,10 +222,10 @@ fn the_whole_file_is_understood() {
 }
 
 #[test]
-fn cut_anywhere_it_is_refused_or_read() {
+fn truncation_at_any_offset_does_not_panic() {
     let file = small_file();
     for len in 0..file.len() {
-        look(&file[..len]);
+        parse_file(&file[..len]);
     }
 }
 
@@ -252,7 +252,7 @@ fn a_byte_or_a_word_changed_anywhere_does_no_harm() {
                 _ => changed[place..place + 4].copy_from_slice(&word),
             }
         }
-        look(&changed);
+        parse_file(&changed);
     }
 }
 
@@ -298,8 +298,8 @@ fn a_small_index_that_claims_a_lot_costs_little() {
 proptest! {
     #[test]
     fn any_bytes_are_a_file(bytes in prop::collection::vec(any::<u8>(), 0..600)) {
-        look(&bytes);
-        look_at_index(&bytes);
+        parse_file(&bytes);
+        parse_index(&bytes);
     }
 
     #[test]
@@ -312,6 +312,6 @@ proptest! {
         for (place, byte) in file[at + 8..].iter_mut().zip(bytes) {
             *place = byte;
         }
-        look(&file);
+        parse_file(&file);
     }
 }

@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn a_gopro_has_a_place_once_it_has_a_signal() {
+    fn gopro_location_requires_a_gps_fix() {
         let position = [488_577_000_i32, 22_950_000, 35_000, 0, 0].map(i32::to_be_bytes);
         let sample = |fix: u8| {
             let stream = [

@@ -6,8 +6,8 @@
 
 use std::io::{self, BufReader, Read, Seek};
 
-use super::mp4::random_access::Access;
-use super::mp4::samples::{MAX_PICTURES, Sample};
+use super::mp4::random_access::FrameIndex;
+use super::mp4::samples::{MAX_FRAMES, Sample};
 
 const EBML: u32 = 0x1a45_dfa3;
 const SEGMENT: u32 = 0x1853_8067;
@@ -36,7 +36,7 @@ const BUFFER_BYTES: usize = 4096;
 
 /// Locates the frames of the only video track of `file`. Returns `None` if there are several video
 /// tracks, if the frames use content encoding such as compression, or if the file is damaged.
-pub fn frames(mut file: impl Read + Seek, size_bytes: u64) -> io::Result<Option<Access>> {
+pub fn frames(mut file: impl Read + Seek, size_bytes: u64) -> io::Result<Option<FrameIndex>> {
     file.rewind()?;
     let file = Elements {
         file: BufReader::with_capacity(BUFFER_BYTES, file),
@@ -49,7 +49,7 @@ pub fn frames(mut file: impl Read + Seek, size_bytes: u64) -> io::Result<Option<
         let is_ordered = times.windows(2).all(|pair| pair[0] < pair[1]);
         is_ordered && samples.first().is_some_and(|first| first.sync)
     });
-    Ok(samples.map(Access::of_all))
+    Ok(samples.map(FrameIndex::of_all))
 }
 
 /// Returns the frames in decoding order.
@@ -103,7 +103,7 @@ fn samples<F: Read + Seek>(mut file: Elements<F>) -> io::Result<Option<Vec<Sampl
                     let (true, Ok(size @ 1..)) = (is_plain, u32::try_from(size)) else {
                         return Ok(None);
                     };
-                    if samples.len() >= MAX_PICTURES {
+                    if samples.len() >= MAX_FRAMES {
                         return Ok(None);
                     }
                     is_in_group = id == BLOCK;
@@ -290,7 +290,7 @@ mod tests {
         [element(EBML, &[1, 2]), segment, tracks, clusters.concat()].concat()
     }
 
-    fn read(bytes: &[u8]) -> Option<Access> {
+    fn read(bytes: &[u8]) -> Option<FrameIndex> {
         frames(Cursor::new(bytes), bytes.len() as u64)
             .ok()
             .flatten()
@@ -328,11 +328,11 @@ mod tests {
             .expect("all")
             .pictures
             .iter()
-            .map(|picture| {
-                let range = picture.range();
+            .map(|coded_frame| {
+                let range = coded_frame.range();
                 let range = usize::try_from(range.start).expect("small")
                     ..usize::try_from(range.end).expect("small");
-                (&bytes[range], picture.sync, picture.rank)
+                (&bytes[range], coded_frame.sync, coded_frame.rank)
             })
             .collect();
         let expected: [(&[u8], bool, u64); 4] = [

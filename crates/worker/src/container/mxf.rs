@@ -6,7 +6,7 @@ use protocol::media::isobmff::Reader;
 
 /// Start timecode and reel of a file.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Facts {
+pub struct HeaderMetadata {
     pub timecode: Option<Start>,
     /// Name of the tape or card that the file was recorded or imported from.
     pub reel: Option<String>,
@@ -80,12 +80,12 @@ impl<'a> Set<'a> {
 }
 
 /// Parses the metadata in the first bytes of a file; `None` if it is not an MXF file.
-pub fn facts(head: &[u8]) -> Option<Facts> {
+pub fn facts(head: &[u8]) -> Option<HeaderMetadata> {
     let start = head
         .windows(PARTITION.len())
         .position(|window| window == PARTITION)?;
     let mut rest = &head[start..];
-    let mut facts = Facts::default();
+    let mut facts = HeaderMetadata::default();
     let mut sets: BTreeMap<Uid, Set<'_>> = BTreeMap::new();
     while let Some((key, value, after)) = packet(rest) {
         if key.starts_with(&PARTITION) {
@@ -251,7 +251,8 @@ mod tests {
         let name = "A001R1AB".encode_utf16().flat_map(u16::to_be_bytes);
         let header = [klv(&PARTITION, &[0; 88]), timecode(1, 100)].concat();
         let material = package(MATERIAL_PACKAGE, 10, 1, (0, Vec::new()));
-        let start = |facts: Option<Facts>| facts.expect("MXF").timecode.map(|start| start.frame);
+        let start =
+            |facts: Option<HeaderMetadata>| facts.expect("MXF").timecode.map(|start| start.frame);
         let plain = [header, material].concat();
         assert_eq!(start(facts(&plain)), Some(100));
         let clip = [

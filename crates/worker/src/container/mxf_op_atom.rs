@@ -9,8 +9,8 @@ use std::ops::Range;
 use protocol::media::FrameRate;
 use protocol::media::isobmff::Reader;
 
-use super::mp4::random_access::Access;
-use super::mp4::samples::{MAX_PICTURES, Sample};
+use super::mp4::random_access::FrameIndex;
+use super::mp4::samples::{MAX_FRAMES, Sample};
 use super::mxf::{PARTITION, Set, length};
 use super::timing::Timing;
 
@@ -18,7 +18,7 @@ use super::timing::Timing;
 #[derive(Debug, Clone)]
 pub struct Atom {
     pub rate: FrameRate,
-    pub frames: Access,
+    pub frames: FrameIndex,
     /// GStreamer's caps for the frames.
     pub caps: &'static str,
 }
@@ -97,7 +97,7 @@ impl Atom {
         let frames = frames(segments, &essence);
         Ok(caps.zip(frames).map(|(caps, (rate, samples))| Self {
             rate,
-            frames: Access::of_all(samples),
+            frames: FrameIndex::of_all(samples),
             caps,
         }))
     }
@@ -185,7 +185,7 @@ fn frames(mut segments: Vec<Segment>, essence: &Range<u64>) -> Option<(FrameRate
             sync: true,
             offset: number * size,
         };
-        (0..count.min(MAX_PICTURES as u64)).map(same).collect()
+        (0..count.min(MAX_FRAMES as u64)).map(same).collect()
     } else {
         let entries = segments.into_iter().flat_map(|segment| segment.entries);
         // Some writers add an entry for the end.
@@ -285,8 +285,12 @@ mod tests {
             end: atom.frames.runs().frames(),
         };
         let span = atom.frames.span(all, 0).expect("all of them");
-        let sample = |picture: &crate::container::mp4::random_access::Picture| {
-            (picture.offset - start, picture.size, picture.rank)
+        let sample = |coded_frame: &crate::container::mp4::random_access::RankedSample| {
+            (
+                coded_frame.offset - start,
+                coded_frame.size,
+                coded_frame.rank,
+            )
         };
         span.pictures.iter().map(sample).collect()
     }

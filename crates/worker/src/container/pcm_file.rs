@@ -67,7 +67,7 @@ const UNKNOWN: u32 = u32::MAX;
 
 impl PcmFile {
     /// Whether `head` is the start of a WAV or AIFF file.
-    pub fn is_one(head: &[u8]) -> bool {
+    pub fn has_signature(head: &[u8]) -> bool {
         let kind = head.get(8..12);
         match head.get(..4) {
             Some(b"RIFF" | b"RF64" | b"BW64") => kind == Some(b"WAVE"),
@@ -85,7 +85,7 @@ impl PcmFile {
         file.rewind()?;
         file.read_exact(&mut head)
             .map_err(|_| Error::Malformed("header"))?;
-        if !Self::is_one(&head) {
+        if !Self::has_signature(&head) {
             return Err(Error::Malformed("header"));
         }
         if head.starts_with(b"FORM") {
@@ -138,7 +138,7 @@ impl PcmFile {
 
     /// Whether the worker reads the samples itself. True for linear PCM, which needs no decoder,
     /// and for all AIFF files, which have no other reader.
-    pub fn has_numbers(&self) -> bool {
+    pub fn is_read_directly(&self) -> bool {
         self.container == "aiff" || self.format().is_some()
     }
 

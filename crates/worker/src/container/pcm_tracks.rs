@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn music_and_films_have_one_track() {
+    fn unnamed_standard_layouts_are_one_track() {
         check(1, 0, &[], &["1 mono "]);
         check(2, 3, &[], &["2 stereo "]);
         check(6, 0x3f, &[], &["6 5.1 "]);

@@ -11,7 +11,7 @@ use super::recording;
 
 /// The metadata that a recorder wrote about a take.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Notes {
+pub struct RecorderMetadata {
     pub recording: Recording,
     /// Name of the tape, roll or card, and the chunk in which it was found.
     pub reel: Option<(String, &'static str)>,
@@ -26,7 +26,7 @@ const NOTE_MAX: usize = 200;
 /// Maximum length of any other field in characters.
 const NAME_MAX: usize = 60;
 
-impl Notes {
+impl RecorderMetadata {
     /// Parses the content of the `bext` and `iXML` chunks of a file with this `sample_rate` and
     /// number of `channels`. Either chunk can be empty.
     pub fn of(bext: &[u8], ixml: &[u8], sample_rate: u32, channels: u16) -> Self {
@@ -315,19 +315,19 @@ pub(crate) mod tests {
     #[test]
     fn the_document_of_a_recorder_is_read() {
         let bext = bext("", "Sound Dev: 633 S#AB123", 172_800_000);
-        let notes = Notes::of(&bext, IXML.as_bytes(), 48_000, 3);
-        let recording = &notes.recording;
+        let metadata = RecorderMetadata::of(&bext, IXML.as_bytes(), 48_000, 3);
+        let recording = &metadata.recording;
         assert_eq!(recording.scene.as_deref(), Some("12A"));
         assert_eq!(recording.take.as_deref(), Some("3"));
         assert_eq!((recording.circled, &recording.note), (true, &None));
         assert_eq!(recording.camera.as_deref(), Some("Sound Dev: 633"));
         assert_eq!(recording.at.as_deref(), Some("2026-05-01T12:34:56"));
-        assert_eq!(notes.reel, Some(("R&D 7".to_owned(), "ixml")));
-        let names: Vec<_> = notes.channels.iter().map(Option::as_deref).collect();
+        assert_eq!(metadata.reel, Some(("R&D 7".to_owned(), "ixml")));
+        let names: Vec<_> = metadata.channels.iter().map(Option::as_deref).collect();
         assert_eq!(names, [Some("Boom"), Some("Lav Ann"), None]);
-        let (rate, drop_frame) = notes.counting.expect("a rate");
+        let (rate, drop_frame) = metadata.counting.expect("a rate");
         assert!(drop_frame);
-        let start = notes.timecode(rate, 48_000).expect("a start");
+        let start = metadata.timecode(rate, 48_000).expect("a start");
         assert_eq!(start.text, "01:00:00;00");
     }
 
@@ -335,19 +335,20 @@ pub(crate) mod tests {
     fn recorders_without_a_document_describe_the_take_in_lines() {
         let lines = "sSPEED=023.976-ND\r\nsTAKE=07\r\nsSCENE=5\r\nsTAPE=\r\nsCIRCLED=FALSE\r\n\
                      sTRK1=Boom\r\nsTRK4=Lav\r\nsNOTE=plane, again\r\n";
-        let notes = Notes::of(&bext(lines, "Lavf59.27.100", 172_972_800), b"", 48_000, 2);
-        let recording = &notes.recording;
+        let metadata =
+            RecorderMetadata::of(&bext(lines, "Lavf59.27.100", 172_972_800), b"", 48_000, 2);
+        let recording = &metadata.recording;
         assert_eq!(recording.scene.as_deref(), Some("5"));
         assert_eq!(recording.take.as_deref(), Some("07"));
         assert_eq!(recording.note.as_deref(), Some("plane, again"));
-        assert_eq!((&recording.camera, &notes.reel), (&None, &None));
+        assert_eq!((&recording.camera, &metadata.reel), (&None, &None));
         assert_eq!(
-            notes.channels,
+            metadata.channels,
             [Some("Boom".to_owned()), Some("Lav".to_owned())]
         );
-        let (rate, _) = notes.counting.expect("a rate");
+        let (rate, _) = metadata.counting.expect("a rate");
         assert_eq!((rate.num(), rate.den()), (24_000, 1001));
-        let start = notes.timecode(rate, 48_000).expect("a start");
+        let start = metadata.timecode(rate, 48_000).expect("a start");
         assert_eq!(
             (start.text.as_str(), start.drop_frame),
             ("01:00:00:00", false)
@@ -363,10 +364,10 @@ pub(crate) mod tests {
                 for sample_rate in [44_100_u64, 48_000, 96_000] {
                     let (num, den) = (u64::from(num), u64::from(den));
                     let first = (frame * den * sample_rate * 2 + num) / (num * 2);
-                    let mut notes = Notes::default();
-                    notes.recording.first_sample = Some(first);
+                    let mut metadata = RecorderMetadata::default();
+                    metadata.recording.first_sample = Some(first);
                     let sample_rate = u32::try_from(sample_rate).expect("small");
-                    let found = notes.timecode(rate, sample_rate).expect("a start");
+                    let found = metadata.timecode(rate, sample_rate).expect("a start");
                     let found = Timecode::parse(&found.text, rate).expect("a timecode");
                     assert_eq!(u64::from(found.frame()), frame, "{num}/{den} {sample_rate}");
                 }
@@ -375,17 +376,20 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn other_texts_are_no_notes() {
+    fn malformed_metadata_is_ignored() {
         for ixml in [
             "",
             "<SCENE>",
             "<BWFXML><SCENE></SCENE><TAKE> \u{7} </TAKE>",
             "</SPEED><SPEED>",
         ] {
-            let notes = Notes::of(&[0xff; 300], ixml.as_bytes(), 48_000, 1);
-            assert_eq!((notes.recording.scene, notes.recording.take), (None, None));
+            let metadata = RecorderMetadata::of(&[0xff; 300], ixml.as_bytes(), 48_000, 1);
+            assert_eq!(
+                (metadata.recording.scene, metadata.recording.take),
+                (None, None)
+            );
         }
-        let late = Notes::of(&bext("", "", u64::MAX), b"", 48_000, 1);
+        let late = RecorderMetadata::of(&bext("", "", u64::MAX), b"", 48_000, 1);
         assert_eq!(late.recording.first_sample, None);
     }
 }

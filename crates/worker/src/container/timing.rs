@@ -300,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn a_variable_rate_is_brought_to_the_one_that_most_pictures_have() {
+    fn a_variable_rate_is_conformed_to_the_most_common_rate() {
         let check = |starts: &[i64], expect: (u32, u32)| {
             let end = starts.last().expect("pictures") + 33;
             let timing = Timing::of(starts, end, 1000, None).expect("pictures");
@@ -332,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn one_picture_and_none() {
+    fn one_frame_and_no_frames() {
         check(&[7], 47, 1000, (rate(25, 1), false));
         assert_eq!(Timing::of(&[], 0, 1000, None), None);
         assert!(Timing::of(&[0, 0, 0], 0, 1000, None).is_some());

@@ -4,7 +4,7 @@ use super::recorder;
 
 /// The header fields of a new WAV file.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Head<'a> {
+pub struct WaveHeader<'a> {
     /// Content of the `fmt ` chunk.
     pub format: &'a [u8],
     /// Content of the source's `bext` and `iXML` chunks. Either can be empty.
@@ -16,7 +16,7 @@ pub struct Head<'a> {
     pub data_bytes: u64,
 }
 
-impl Head<'_> {
+impl WaveHeader<'_> {
     /// Serialises everything before the samples. If the size of the samples is odd, the caller must
     /// append a padding byte to them.
     pub fn bytes(&self) -> Vec<u8> {
@@ -80,7 +80,7 @@ mod tests {
     use std::io::Cursor;
 
     use super::super::pcm_file::PcmFile;
-    use super::super::recorder::Notes;
+    use super::super::recorder::RecorderMetadata;
     use super::*;
 
     #[test]
@@ -89,7 +89,7 @@ mod tests {
                      </TIMESTAMP_SAMPLES_SINCE_MIDNIGHT_LO></SPEED></BWFXML>";
         for data_bytes in [6, 6_000_000_000] {
             let format = format(2, 48_000, 24);
-            let head = Head {
+            let head = WaveHeader {
                 format: &format,
                 bext: b"a description",
                 ixml,
@@ -101,9 +101,9 @@ mod tests {
             let file = PcmFile::read(&mut Cursor::new(&bytes), size_bytes).expect("a WAV file");
             assert_eq!((file.samples(), file.missing_bytes), (data_bytes / 6, 0));
             assert_eq!(file.data.end, size_bytes);
-            let notes = Notes::of(&file.bext, &file.ixml, 48_000, 2);
-            assert_eq!(notes.recording.first_sample, Some(5_000_000_000));
-            assert_eq!(notes.recording.scene.as_deref(), Some("7"));
+            let metadata = RecorderMetadata::of(&file.bext, &file.ixml, 48_000, 2);
+            assert_eq!(metadata.recording.first_sample, Some(5_000_000_000));
+            assert_eq!(metadata.recording.scene.as_deref(), Some("7"));
             // 5 000 000 000 is 1 × 2³² + 705 032 704.
             let text = String::from_utf8(file.ixml).expect("text");
             assert!(text.contains("_LO>705032704</"), "{text}");

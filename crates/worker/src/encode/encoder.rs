@@ -200,7 +200,7 @@ const LARGE_PIXELS: u64 = 1280 * 720;
 /// Maximum x264 bit rate for small, medium and large frames, in percent of the target bit rate. Its
 /// rate control overshoots by 2 to 3 % in pieces of a few seconds, and smaller frames match the
 /// quality of `veryfast` with fewer bits.
-const MOST_PERCENT: [u32; 3] = [90, 94, 97];
+const MAX_BIT_RATE_PERCENT: [u32; 3] = [90, 94, 97];
 /// CRF for small, medium and large frames. Most content stays below the maximum bit rate. Small
 /// frames get higher quality, because the player upscales them.
 const QUALITY: [u32; 3] = [18, 19, 21];
@@ -246,7 +246,7 @@ fn x264(index: usize, rendition: &Rendition, keys: KeyframeInterval) -> String {
         ("bframes=2:b-pyramid=none", "partitions=i8x8:subme=1"),
     ][size];
     let bframes = if keys.min < 12 { "bframes=0" } else { bframes };
-    let kbps = u64::from(rendition.video_kbps) * u64::from(MOST_PERCENT[size]) / 100;
+    let kbps = u64::from(rendition.video_kbps) * u64::from(MAX_BIT_RATE_PERCENT[size]) / 100;
     // GStreamer 1.22 loses a keyframe request while the previous keyframe is still in the encoder,
     // which holds a few frames more than its look-ahead.
     let ahead = (keys.min / 2)

@@ -13,7 +13,7 @@ use crate::pipeline::{Pipeline, Running, internal};
 const FORMATS: [&str; 4] = ["braw", "crm", "nev", "r3d"];
 
 /// Track number of the video. Audio tracks have the following numbers.
-pub(crate) const PICTURES: u32 = 0;
+pub(crate) const VIDEO_TRACK: u32 = 0;
 
 /// The raw format of a file with this name, if there is an element for it.
 pub(crate) fn format_of(filename: &str) -> Option<&'static str> {
@@ -53,7 +53,7 @@ pub(crate) fn open_video(
         start: 0,
         end: probe.video.frames,
     });
-    let source = element(&probe.container, path, PICTURES)?;
+    let source = element(&probe.container, path, VIDEO_TRACK)?;
     source.set_property("first-frame", frames.start);
     source.set_property("frame-count", frames.len());
     Running::with_source(description, &source, Pipeline::ENTRY)
@@ -66,9 +66,13 @@ pub(crate) fn open_audio(
     probe: &Probe,
     positions: &[u16],
 ) -> Result<Running, Failure> {
-    let sources = positions
-        .iter()
-        .map(|position| element(&probe.container, path, u32::from(*position) + PICTURES + 1));
+    let sources = positions.iter().map(|position| {
+        element(
+            &probe.container,
+            path,
+            u32::from(*position) + VIDEO_TRACK + 1,
+        )
+    });
     let sources: Vec<gst::Element> = sources.collect::<Result<_, _>>()?;
     Running::with_sources(description, &sources)
 }

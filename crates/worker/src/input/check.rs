@@ -93,16 +93,16 @@ pub(crate) enum Refusal {
         at_ms: u64,
     },
     IncompleteRecording,
-    NoPictures,
-    NoSound,
+    NoFrames,
+    NoAudioSamples,
     NoVideoTrack,
     NotMedia,
-    PictureTooLarge {
+    FrameTooLarge {
         width: u32,
         height: u32,
     },
     Playlist,
-    StillPicture,
+    StillImage,
     TooLong,
     TooManyTracks {
         video: bool,
@@ -121,7 +121,7 @@ pub(crate) enum Refusal {
         name: String,
     },
     UnsupportedEdit,
-    UnsupportedSound {
+    UnsupportedAudioCodec {
         name: String,
     },
 }
@@ -135,19 +135,21 @@ impl Refusal {
             Self::FrameRateTooHigh(_) => "frame_rate_too_high",
             Self::FramesLost { .. } => "frames_lost",
             Self::IncompleteRecording => "incomplete_recording",
-            Self::NoPictures => "no_pictures",
-            Self::NoSound => "no_sound",
+            Self::NoFrames => "no_pictures",
+            Self::NoAudioSamples => "no_sound",
             Self::NoVideoTrack => "no_video_track",
             Self::NotMedia => "not_media",
-            Self::PictureTooLarge { .. } => "picture_too_large",
+            Self::FrameTooLarge { .. } => "picture_too_large",
             Self::Playlist => "playlist",
-            Self::StillPicture => "still_picture",
+            Self::StillImage => "still_picture",
             Self::TooLong => "too_long",
             Self::TooManyTracks { .. } => "too_many_tracks",
             Self::Truncated { .. } => "truncated",
             Self::Undecodable { .. } => "undecodable",
             Self::Unreadable => "source_unreadable",
-            Self::UnsupportedCodec { .. } | Self::UnsupportedSound { .. } => "unsupported_codec",
+            Self::UnsupportedCodec { .. } | Self::UnsupportedAudioCodec { .. } => {
+                "unsupported_codec"
+            }
             Self::UnsupportedContainer { .. } => "unsupported_container",
             Self::UnsupportedEdit => "unsupported_edit",
         }
@@ -168,15 +170,15 @@ impl Refusal {
                 time(*at_ms)
             ),
             Self::IncompleteRecording => "This recording was never finalised: its index is missing, as when a camera loses power; repair it with the camera maker's tool and upload the result.".into(),
-            Self::NoPictures => "The video track of this file has no frames; check the original and export it again.".into(),
-            Self::NoSound => "This file has an audio track without samples; check the original and export it again.".into(),
+            Self::NoFrames => "The video track of this file has no frames; check the original and export it again.".into(),
+            Self::NoAudioSamples => "This file has an audio track without samples; check the original and export it again.".into(),
             Self::NoVideoTrack => "This file has neither video nor audio that can be played; upload a file with either.".into(),
             Self::NotMedia => "This is not a video file, whatever its name says; check that you picked the right file.".into(),
-            Self::PictureTooLarge { width, height } => format!(
+            Self::FrameTooLarge { width, height } => format!(
                 "The frames of this video have {width} x {height} pixels, and the maximum is {MAX_SIDE} on each side and 67 million in total; export it at a smaller size."
             ),
             Self::Playlist => "This is a playlist that only points to media elsewhere; upload the media file itself.".into(),
-            Self::StillPicture => "This is an image, not a video; upload the video itself.".into(),
+            Self::StillImage => "This is an image, not a video; upload the video itself.".into(),
             Self::TooLong => format!("This video is longer than {MAX_HOURS} hours; split it and upload the parts."),
             Self::TooManyTracks { video: true } => format!(
                 "This file has more than {MAX_VIDEO_TRACKS} video tracks; export it with only the one you need."
@@ -198,7 +200,7 @@ impl Refusal {
             Self::UnsupportedContainer { name } => format!(
                 "This is a file of type {name}, which is not supported; rewrap it as MP4, MOV or MKV."
             ),
-            Self::UnsupportedSound { name } => format!(
+            Self::UnsupportedAudioCodec { name } => format!(
                 "This sound is encoded as {name}, which cannot be decoded here; export it as WAV, FLAC or AAC."
             ),
             Self::UnsupportedEdit => "The edit list of this file plays parts of it faster or slower, which is not supported; export it without speed changes.".into(),
@@ -225,10 +227,10 @@ impl From<Refusal> for Failure {
 pub(crate) fn check_dimensions(width: u32, height: u32) -> Result<(), Refusal> {
     let pixels = u64::from(width) * u64::from(height);
     if width.max(height) > MAX_SIDE || pixels > MAX_PIXELS {
-        return Err(Refusal::PictureTooLarge { width, height });
+        return Err(Refusal::FrameTooLarge { width, height });
     }
     if pixels == 0 {
-        return Err(Refusal::NoPictures);
+        return Err(Refusal::NoFrames);
     }
     Ok(())
 }
@@ -276,7 +278,7 @@ pub(crate) enum Magic {
     Pcm,
     Flac,
     /// MPEG audio frames, or ID3 tags followed by audio.
-    Sound,
+    MpegAudio,
     Asf,
     Avi,
     Dv,
@@ -301,7 +303,7 @@ impl Magic {
         if kind.is_some_and(|kind| boxes.contains(&kind)) {
             return Some(Self::Mp4);
         }
-        if PcmFile::is_one(head) {
+        if PcmFile::has_signature(head) {
             return Some(Self::Pcm);
         }
         if head.starts_with(b"fLaC") {
@@ -310,7 +312,7 @@ impl Magic {
         // An MPEG audio frame starts with eleven set bits (ISO/IEC 11172-3, 2.4.2.3). The upper
         // bound excludes the UTF-16 byte order mark.
         if head.starts_with(b"ID3") || matches!(head, [0xff, 0xe0..=0xfd, ..]) {
-            return Some(Self::Sound);
+            return Some(Self::MpegAudio);
         }
         if head.starts_with(&[0x1a, 0x45, 0xdf, 0xa3]) {
             return Some(Self::Matroska);
@@ -390,7 +392,7 @@ mod tests {
         assert!(check_dimensions(16_385, 2).is_err());
         assert!(check_dimensions(8193, 8192).is_err());
         assert!(check_dimensions(u32::MAX, u32::MAX).is_err());
-        assert_eq!(check_dimensions(0, 5), Err(Refusal::NoPictures));
+        assert_eq!(check_dimensions(0, 5), Err(Refusal::NoFrames));
         assert_eq!(check_tracks(64, 8), Ok(()));
         assert!(check_tracks(65, 1).is_err());
         assert!(check_tracks(9, 9).is_err());
@@ -413,16 +415,16 @@ mod tests {
             Refusal::FrameRateTooHigh(rate),
             Refusal::FramesLost { at_ms: 3_725_000 },
             Refusal::IncompleteRecording,
-            Refusal::NoPictures,
-            Refusal::NoSound,
+            Refusal::NoFrames,
+            Refusal::NoAudioSamples,
             Refusal::NoVideoTrack,
             Refusal::NotMedia,
-            Refusal::PictureTooLarge {
+            Refusal::FrameTooLarge {
                 width: 20_000,
                 height: 20_000,
             },
             Refusal::Playlist,
-            Refusal::StillPicture,
+            Refusal::StillImage,
             Refusal::TooLong,
             Refusal::TooManyTracks { video: true },
             Refusal::Truncated {
@@ -437,7 +439,7 @@ mod tests {
             },
             Refusal::UnsupportedContainer { name: "asf".into() },
             Refusal::UnsupportedEdit,
-            Refusal::UnsupportedSound {
+            Refusal::UnsupportedAudioCodec {
                 name: "dolby".into(),
             },
         ];
@@ -463,8 +465,8 @@ mod tests {
             (b"RIFF\0\0\0\0WAVEfmt ", Some(Magic::Pcm)),
             (b"FORM\0\0\0\0AIFCFVER", Some(Magic::Pcm)),
             (b"fLaC\0\0\0\x22", Some(Magic::Flac)),
-            (b"ID3\x04\0\0", Some(Magic::Sound)),
-            (b"\xff\xfb\x90\x44", Some(Magic::Sound)),
+            (b"ID3\x04\0\0", Some(Magic::MpegAudio)),
+            (b"\xff\xfb\x90\x44", Some(Magic::MpegAudio)),
             (b"just some text", None),
             (b"", None),
         ] {

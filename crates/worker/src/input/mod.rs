@@ -28,12 +28,12 @@ use super::container::matroska;
 use super::elements::{sample_source, source};
 use super::pipeline::{Pipeline, Running, Selection, internal};
 use super::{audio, probe};
-use crate::container::audio_clock::SoundClock;
+use crate::container::audio_clock::AudioClock;
 use crate::container::mp4::demux_patch::{self, Patch};
 use crate::container::mp4::layout::Layout;
 use crate::container::mp4::moov::Moov;
 use crate::container::mp4::movie::{Error, Kind, Movie};
-use crate::container::mp4::random_access::Access;
+use crate::container::mp4::random_access::FrameIndex;
 use crate::container::mp4::samples::Presentation;
 use crate::container::mxf_op_atom::Atom;
 use crate::video::placeholder;
@@ -86,7 +86,7 @@ impl<'a> Input<'a> {
         description: &Pipeline,
         frames: Option<FrameRange>,
     ) -> Result<Running, Failure> {
-        if self.probe.is_sound() {
+        if self.probe.is_audio() {
             return placeholder::open(description, &self.probe.video, frames);
         }
         if camera_raw::is_raw(&self.probe.container) {
@@ -152,7 +152,7 @@ impl<'a> Input<'a> {
         let Some(video) = movie.video().filter(|video| video.entries() == 1) else {
             return Ok(None);
         };
-        let access = Access::of(video, movie.timescale).map_err(to_failure)?;
+        let access = FrameIndex::of(video, movie.timescale).map_err(to_failure)?;
         Ok(access.map(|access| {
             let mut keys = access.keys();
             keys.sort_unstable();
@@ -166,22 +166,22 @@ impl<'a> Input<'a> {
         self,
         description: &Pipeline,
         positions: &[u16],
-    ) -> Result<(Running, Vec<SoundClock>), Failure> {
+    ) -> Result<(Running, Vec<AudioClock>), Failure> {
         if self.has_pcm() {
             let feed = PcmFeed::of(self.path, &self.probe.audio, positions)?;
-            let running = Running::with_sound(description, feed)?;
-            return Ok((running, vec![SoundClock::starting(0); positions.len()]));
+            let running = Running::with_pcm_feed(description, feed)?;
+            return Ok((running, vec![AudioClock::starting(0); positions.len()]));
         }
         if camera_raw::is_raw(&self.probe.container) {
             let running = camera_raw::open_audio(description, self.path, self.probe, positions)?;
-            return Ok((running, vec![SoundClock::starting(0); positions.len()]));
+            return Ok((running, vec![AudioClock::starting(0); positions.len()]));
         }
         if let Some(index) = self.index()? {
             let movie = index
                 .movie()
                 .map_err(|error| internal(&error.to_string()))?;
             let tracks: Vec<_> = movie.of_kind(Kind::Sound).collect();
-            let origin_ns = if self.probe.is_sound() {
+            let origin_ns = if self.probe.is_audio() {
                 0
             } else {
                 video_start(&movie)?
@@ -191,10 +191,10 @@ impl<'a> Input<'a> {
                 .map(|position| {
                     let track = tracks.get(usize::from(*position))?;
                     let clock = match index.moov.offset {
-                        Some(_) => SoundClock::of(track, movie.timescale, origin_ns)?,
-                        None => SoundClock::starting(origin_ns),
+                        Some(_) => AudioClock::of(track, movie.timescale, origin_ns)?,
+                        None => AudioClock::starting(origin_ns),
                     };
-                    let entry = track.sound_entry().unwrap_or_default();
+                    let entry = track.audio_entry().unwrap_or_default();
                     Some((track.id, clock, entry.is_little_float))
                 })
                 .collect();
@@ -218,7 +218,7 @@ impl<'a> Input<'a> {
                 return Ok((running, clocks.collect()));
             }
         }
-        let clock = SoundClock::starting(audio::origin(self)?);
+        let clock = AudioClock::starting(audio::origin(self)?);
         let selection = Selection::Audio(positions.to_vec());
         let running = self.demux(description, selection, Vec::new())?;
         Ok((running, vec![clock; positions.len()]))
@@ -227,7 +227,7 @@ impl<'a> Input<'a> {
     /// Time of the first displayed frame on the file's timeline; `None` if only a demuxer can
     /// determine it.
     pub(super) fn video_start(self) -> Result<Option<i64>, Failure> {
-        if self.probe.is_sound() {
+        if self.probe.is_audio() {
             return Ok(None);
         }
         let Some(index) = self.index()? else {

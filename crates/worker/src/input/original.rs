@@ -52,7 +52,7 @@ pub(crate) fn is_arriving() -> bool {
 ///
 /// # Errors
 /// The listener thread cannot be started.
-pub(crate) fn expect_parts(path: &str, here: Vec<Range<u32>>, events: File) -> io::Result<()> {
+pub(crate) fn expect_chunks(path: &str, here: Vec<Range<u32>>, events: File) -> io::Result<()> {
     let partial = PARTIAL.get_or_init(|| Partial {
         path: PathBuf::from(path),
         events,

@@ -12,7 +12,7 @@ use protocol::media::probe::AudioTrack;
 use super::check::Refusal;
 use super::sample_reader::unreadable;
 use crate::container::pcm_file::{Error, PcmFile};
-use crate::pipeline::{Fault, internal};
+use crate::pipeline::{FailureSlot, internal};
 
 /// Maximum number of bytes queued for each track.
 const QUEUE_BYTES: u64 = 8 << 20;
@@ -96,15 +96,15 @@ impl PcmFeed {
     }
 
     /// Feeds the sources from a separate thread, which ends with the pipeline.
-    pub(crate) fn start(self, fault: Fault) -> Result<(), Failure> {
+    pub(crate) fn start(self, failure_slot: FailureSlot) -> Result<(), Failure> {
         std::thread::Builder::new()
             .name("feed".to_owned())
-            .spawn(move || self.push_all(&fault))
+            .spawn(move || self.push_all(&failure_slot))
             .map_err(|error| internal(&error.to_string()))?;
         Ok(())
     }
 
-    fn push_all(self, fault: &Fault) {
+    fn push_all(self, failure_slot: &FailureSlot) {
         let rate = u64::from(self.pcm.sample_rate);
         let frame_bytes = self.pcm.frame_bytes();
         let block = (rate / 4).max(1);
@@ -119,7 +119,7 @@ impl PcmFeed {
             let mut bytes = vec![0; usize::try_from(count * frame_bytes).unwrap_or(0)];
             let offset = self.pcm.data.start + at * frame_bytes;
             if let Err(error) = self.file.read_exact_at(&mut bytes, offset) {
-                let _ = fault.set(unreadable(&error));
+                let _ = failure_slot.set(unreadable(&error));
                 break;
             }
             let mut is_wanted = false;

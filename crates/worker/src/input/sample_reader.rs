@@ -14,9 +14,9 @@ use protocol::media::{FrameRange, FrameRate};
 use super::original::Original;
 use super::{Index, Input, video_caps};
 use crate::container::mp4::movie::{Error, Track};
-use crate::container::mp4::random_access::{Access, Picture};
+use crate::container::mp4::random_access::{FrameIndex, RankedSample};
 use crate::container::mp4::samples::{Presentation, Runs};
-use crate::pipeline::{Fault, Pipeline, Running, internal};
+use crate::pipeline::{FailureSlot, Pipeline, Running, internal};
 use crate::video::raw_rows;
 
 /// Largest coded frame. An uncompressed frame of 8192×4320 with 16 bits takes about half of this.
@@ -29,7 +29,7 @@ const FRAME_MAX_BYTES: u32 = 512 << 20;
 #[derive(Debug)]
 pub(crate) struct SampleFeed {
     file: Original,
-    pictures: Vec<Picture>,
+    pictures: Vec<RankedSample>,
     rate: FrameRate,
     caps: gst::Caps,
     shown: ShownFrames,
@@ -84,7 +84,7 @@ impl SampleFeed {
         if video.entries() > 1 {
             return Ok(None);
         }
-        let access = Access::of(video, movie.timescale).map_err(|error| to_failure(&error))?;
+        let access = FrameIndex::of(video, movie.timescale).map_err(|error| to_failure(&error))?;
         let Some(access) = access else {
             return Ok(None);
         };
@@ -106,7 +106,7 @@ impl SampleFeed {
     /// Like [`Self::of`], but uses already parsed sample tables and a constant `rate`.
     pub(crate) fn located(
         path: &str,
-        access: &Access,
+        access: &FrameIndex,
         frames: Option<FrameRange>,
         rate: FrameRate,
         caps: gst::Caps,
@@ -140,7 +140,7 @@ impl SampleFeed {
         if !feed.starts_with_idr()? {
             feed.pictures = pictures(1)?;
         }
-        let ranges = feed.pictures.iter().map(Picture::range);
+        let ranges = feed.pictures.iter().map(RankedSample::range);
         let announced = feed.file.announce(ranges);
         announced.map_err(|error| unreadable(&error))?;
         Ok(feed)
@@ -191,25 +191,29 @@ impl SampleFeed {
             .element(Pipeline::SOURCE)?
             .downcast::<gst_app::AppSrc>()
             .map_err(|_| internal("the source is not an appsrc"))?;
-        self.start_with(source, running.fault())
+        self.start_with(source, running.failure_slot())
     }
 
-    /// Like [`Self::start`], but feeds `source`. A read error is stored in `fault`.
-    pub(crate) fn start_with(self, source: gst_app::AppSrc, fault: Fault) -> Result<(), Failure> {
+    /// Like [`Self::start`], but feeds `source`. A read error is stored in `failure_slot`.
+    pub(crate) fn start_with(
+        self,
+        source: gst_app::AppSrc,
+        failure_slot: FailureSlot,
+    ) -> Result<(), Failure> {
         source.set_caps(Some(&self.caps));
         std::thread::Builder::new()
             .name("feed".to_owned())
-            .spawn(move || self.push_all(&source, &fault))
+            .spawn(move || self.push_all(&source, &failure_slot))
             .map_err(|error| internal(&error.to_string()))?;
         Ok(())
     }
 
-    fn push_all(self, source: &gst_app::AppSrc, fault: &Fault) {
-        for picture in &self.pictures {
-            let buffer = match self.read(picture) {
+    fn push_all(self, source: &gst_app::AppSrc, failure_slot: &FailureSlot) {
+        for coded_frame in &self.pictures {
+            let buffer = match self.read(coded_frame) {
                 Ok(buffer) => buffer,
                 Err(failure) => {
-                    let _ = fault.set(failure);
+                    let _ = failure_slot.set(failure);
                     break;
                 }
             };
@@ -222,16 +226,16 @@ impl SampleFeed {
         let _ended = source.end_of_stream();
     }
 
-    fn read_bytes(&self, picture: &Picture) -> Result<Vec<u8>, Failure> {
-        if picture.size > FRAME_MAX_BYTES {
+    fn read_bytes(&self, coded_frame: &RankedSample) -> Result<Vec<u8>, Failure> {
+        if coded_frame.size > FRAME_MAX_BYTES {
             return Err(internal(&format!(
                 "a coded frame of {} bytes",
-                picture.size
+                coded_frame.size
             )));
         }
-        let mut data = vec![0; picture.size as usize];
+        let mut data = vec![0; coded_frame.size as usize];
         self.file
-            .read_exact_at(&mut data, picture.offset)
+            .read_exact_at(&mut data, coded_frame.offset)
             .map_err(|error| unreadable(&error))?;
         Ok(data)
     }
@@ -245,8 +249,8 @@ impl SampleFeed {
         is_packed.then_some((usize::try_from(info.height()).ok()?, stride))
     }
 
-    fn read(&self, picture: &Picture) -> Result<gst::Buffer, Failure> {
-        let mut data = self.read_bytes(picture)?;
+    fn read(&self, coded_frame: &RankedSample) -> Result<gst::Buffer, Failure> {
+        let mut data = self.read_bytes(coded_frame)?;
         if let Some((rows, stride)) = self.raw_rows()
             && let Cow::Owned(aligned) = raw_rows::with_stride(&data, rows, stride)
         {
@@ -256,11 +260,11 @@ impl SampleFeed {
         let fields = buffer
             .get_mut()
             .ok_or_else(|| internal("a new buffer is shared"))?;
-        let at = self.rate.frame_to_ns(picture.rank);
-        let next = self.rate.frame_to_ns(picture.rank + 1);
+        let at = self.rate.frame_to_ns(coded_frame.rank);
+        let next = self.rate.frame_to_ns(coded_frame.rank + 1);
         fields.set_pts(gst::ClockTime::from_nseconds(at));
         fields.set_duration(gst::ClockTime::from_nseconds(next - at));
-        if !picture.sync {
+        if !coded_frame.sync {
             fields.set_flags(gst::BufferFlags::DELTA_UNIT);
         }
         Ok(buffer)

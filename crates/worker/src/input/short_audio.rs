@@ -11,9 +11,9 @@ const SILENT_FRAMES_MAX: usize = 1;
 
 /// The audio decoders of a pipeline, each with the number of coded frames it has received.
 #[derive(Debug, Default)]
-pub(crate) struct SoundDecoders(Vec<(gst::Element, Arc<AtomicUsize>)>);
+pub(crate) struct AudioDecoders(Vec<(gst::Element, Arc<AtomicUsize>)>);
 
-impl SoundDecoders {
+impl AudioDecoders {
     pub(crate) fn of(pipeline: &gst::Pipeline) -> Self {
         let elements = pipeline.iterate_elements().into_iter().flatten();
         let decoders = elements.filter(gst::Element::is::<gst_audio::AudioDecoder>);

@@ -478,7 +478,7 @@ mod tests {
     }
 
     #[test]
-    fn fragments_start_at_their_first_picture_and_join() {
+    fn fragments_start_at_their_first_frame_and_join() {
         // Coding order I P B B, presentation order I B B P, then a second run.
         let first = [
             sample(0, 9),
@@ -526,7 +526,7 @@ mod tests {
     }
 
     #[test]
-    fn two_pictures_at_one_time_are_refused() {
+    fn duplicate_presentation_times_are_rejected() {
         let mut bytes = Vec::new();
         let samples = [sample(0, 1), sample(0, 1)];
         assert!(matches!(

@@ -23,7 +23,7 @@ pub(crate) fn fragments(bytes: &[u8]) -> Result<Vec<(u64, Fragment)>, Error> {
     if boxes.rest().is_empty() {
         Ok(found)
     } else {
-        Err(Error::CutOff)
+        Err(Error::Truncated)
     }
 }
 
@@ -39,7 +39,7 @@ pub(crate) fn samples(bytes: &[u8]) -> Result<Vec<(Vec<u8>, u64)>, Error> {
         for sample in &fragment.samples {
             let size = usize::try_from(sample.size).unwrap_or(usize::MAX);
             let end = start.saturating_add(size);
-            let data = bytes.get(start..end).ok_or(Error::CutOff)?;
+            let data = bytes.get(start..end).ok_or(Error::Truncated)?;
             let shown_at = decoded_at.saturating_add(sample.offset);
             samples.push((data.to_vec(), u64::try_from(shown_at).unwrap_or(0)));
             decoded_at = decoded_at.saturating_add(sample.duration.into());

@@ -18,7 +18,7 @@ use protocol::worker::LadderTask;
 
 use super::input::Input;
 use super::output::{Output, TrackWriter};
-use super::pipeline::{Fault, Pipeline, Running, internal, sample_time};
+use super::pipeline::{FailureSlot, Pipeline, Running, internal, sample_time};
 use crate::encode::av1;
 use crate::encode::gop::SegmentGrid;
 use crate::thumbnails::sprites::SpriteCapture;
@@ -124,7 +124,7 @@ pub(super) fn run_pipeline(
                 rung.continue_from(track);
             }
             let rung = Arc::new(rung);
-            rung.attach(&running.sink(index)?, running.fault());
+            rung.attach(&running.sink(index)?, running.failure_slot());
             Ok(rung)
         })
         .collect::<Result<Vec<_>, Failure>>()?;
@@ -338,12 +338,13 @@ impl Rung {
         }
     }
 
-    fn attach(self: &Arc<Self>, sink: &gst_app::AppSink, fault: Fault) {
+    fn attach(self: &Arc<Self>, sink: &gst_app::AppSink, failure_slot: FailureSlot) {
         let rung = Arc::clone(self);
         let callbacks = gst_app::AppSinkCallbacks::builder()
             .new_sample(move |sink| {
                 let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
-                rung.take(&sample).map_err(|failure| fault.set(failure))?;
+                rung.take(&sample)
+                    .map_err(|failure| failure_slot.set(failure))?;
                 Ok(gst::FlowSuccess::Ok)
             })
             .build();

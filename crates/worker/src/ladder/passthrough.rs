@@ -10,7 +10,7 @@ use protocol::worker::LadderTask;
 use super::TrackClock;
 use super::cmaf::{self, Coding, Colour, Media, Sample};
 use crate::container::mp4::movie::Movie;
-use crate::container::mp4::random_access::{Access, Picture};
+use crate::container::mp4::random_access::{FrameIndex, RankedSample};
 use crate::input::original::Original;
 use crate::input::sample_reader::{has_idr, unreadable};
 use crate::output::{Output, TrackWriter};
@@ -40,7 +40,7 @@ pub(crate) fn run(
     let avcc = track
         .box_of_entry(*b"avcC")
         .ok_or_else(|| internal("the video track has no parameter sets"))?;
-    let access = Access::of(track, movie.timescale).map_err(|e| internal(&e.to_string()))?;
+    let access = FrameIndex::of(track, movie.timescale).map_err(|e| internal(&e.to_string()))?;
     let access = access.ok_or_else(|| internal("the edit list has several parts"))?;
     let file = Original::open(input).map_err(|error| unreadable(&error))?;
 
@@ -79,7 +79,7 @@ pub(crate) fn run(
 
 /// The samples of one segment: exactly its frames, and none that another segment needs.
 fn samples(
-    access: &Access,
+    access: &FrameIndex,
     file: &Original,
     frames: FrameRange,
     task: &LadderTask,
@@ -91,21 +91,21 @@ fn samples(
     if span.pictures.len() as u64 != frames.len() {
         return Err(cannot_copy("they need frames of other segments"));
     }
-    let sample = |picture: &Picture| {
-        let frame = access.runs().frame_of(picture.rank);
+    let sample = |coded_frame: &RankedSample| {
+        let frame = access.runs().frame_of(coded_frame.rank);
         let frame = frame.filter(|frame| (frames.start..frames.end).contains(frame));
         let frame = frame.ok_or_else(|| cannot_copy("a frame is outside the range"))?;
-        if picture.size > FRAME_MAX_BYTES {
+        if coded_frame.size > FRAME_MAX_BYTES {
             return Err(cannot_copy("a frame is too large"));
         }
-        let mut data = vec![0; picture.size as usize];
-        file.read_exact_at(&mut data, picture.offset)
+        let mut data = vec![0; coded_frame.size as usize];
+        file.read_exact_at(&mut data, coded_frame.offset)
             .map_err(|error| unreadable(&error))?;
         // The source may have more keyframes than the encoded renditions. Only the common ones are
         // marked, so that players find the same keyframes in all renditions.
         let sync = task.keys.binary_search(&frame).is_ok();
         // Some files mark frames as keyframes even though playback cannot start there.
-        if sync && !(picture.sync && has_idr(&data, NAL_LENGTH_BYTES)) {
+        if sync && !(coded_frame.sync && has_idr(&data, NAL_LENGTH_BYTES)) {
             return Err(cannot_copy("a keyframe is not an IDR picture"));
         }
         Ok(Sample {

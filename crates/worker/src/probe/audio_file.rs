@@ -17,7 +17,7 @@ use super::scan::{Kind, Scan};
 use super::{Headers, audio, recording};
 use crate::container::pcm_file::{Coding, PcmFile};
 use crate::container::pcm_tracks;
-use crate::container::recorder::Notes;
+use crate::container::recorder::RecorderMetadata;
 use crate::elements::is_audio_decodable;
 use crate::input::check::{MAX_TRACKS, Refusal, check_time};
 
@@ -42,16 +42,16 @@ pub(super) fn of_pcm(file: &PcmFile, remarks: Vec<String>) -> Result<Probe, Fail
         return Err(Refusal::Truncated { missing_bytes }.with_detail("samples beyond the end"));
     }
     if file.samples() == 0 {
-        return Err(Refusal::NoSound.into());
+        return Err(Refusal::NoAudioSamples.into());
     }
     if file.format().is_none() {
         let name = match file.coding {
             Coding::Other(tag) => format!("format {tag:#x} in {}", file.container),
             coding => format!("{coding:?} in {}", file.container),
         };
-        return Err(Refusal::UnsupportedSound { name }.into());
+        return Err(Refusal::UnsupportedAudioCodec { name }.into());
     }
-    let notes = Notes::of(&file.bext, &file.ixml, file.sample_rate, file.channels);
+    let notes = RecorderMetadata::of(&file.bext, &file.ixml, file.sample_rate, file.channels);
     let audio = pcm_tracks::tracks(file, &notes.channels);
     if audio.len() > MAX_TRACKS {
         return Err(Refusal::TooManyTracks { video: false }.into());
@@ -72,9 +72,9 @@ pub(super) fn of_pcm(file: &PcmFile, remarks: Vec<String>) -> Result<Probe, Fail
 }
 
 /// Whether the file has audio but no video.
-pub(super) fn is_only_sound(scan: &Scan, headers: &Headers) -> bool {
+pub(super) fn is_audio_only(scan: &Scan, headers: &Headers) -> bool {
     if let Some(index) = &headers.index {
-        return index.only_sound.is_some();
+        return index.audio_only.is_some();
     }
     // `mxfdemux` can abort the process on MXF files with a single track.
     headers.container.name != "mxf"
@@ -94,18 +94,18 @@ pub(super) fn of_streams(
     if !audio.iter().any(|track| is_audio_decodable(&track.codec)) {
         let name = audio.first().map(|track| track.codec.clone());
         let name = name.unwrap_or_default();
-        return Err(Refusal::UnsupportedSound { name }.with_detail(path.display().to_string()));
+        return Err(Refusal::UnsupportedAudioCodec { name }.with_detail(path.display().to_string()));
     }
     // `wavparse` reports wrong timestamps for blocks of compressed samples.
     let compressed = audio.iter().find(|track| track.codec.starts_with("adpcm"));
     if let Some(track) = compressed.filter(|_| headers.container.name == "wav") {
         let name = track.codec.clone();
-        return Err(Refusal::UnsupportedSound { name }.into());
+        return Err(Refusal::UnsupportedAudioCodec { name }.into());
     }
     if scan.error.is_some() {
         remarks.push("The file is damaged; what can be read is played.".to_owned());
     }
-    let rate = index.and_then(|index| index.only_sound.as_ref()?.rate);
+    let rate = index.and_then(|index| index.audio_only.as_ref()?.rate);
     let container = match (headers.container.demuxer, audio.first()) {
         // Only the parser can identify the format that follows the tags.
         ("parsebin", Some(track)) if track.codec != "mp2" && track.codec != "mp1" => {
@@ -115,7 +115,9 @@ pub(super) fn of_streams(
     };
     let first = scan.of_kind(Kind::Audio).next();
     let longest = audio.iter().map(|track| track.duration_ns).max();
-    let untold = scan.of_kind(Kind::Audio).map(|stream| stream.untold_ns);
+    let untold = scan
+        .of_kind(Kind::Audio)
+        .map(|stream| stream.estimated_last_ns);
     let untold = untold.filter(|_| index.is_none()).max();
     let facts = Facts {
         container,
@@ -129,7 +131,7 @@ pub(super) fn of_streams(
         reel: headers.index.and_then(|index| index.reel),
     };
     if facts.duration_ns == 0 {
-        return Err(Refusal::NoSound.with_detail(scan.error.clone().unwrap_or_default()));
+        return Err(Refusal::NoAudioSamples.with_detail(scan.error.clone().unwrap_or_default()));
     }
     facts.probe(remarks)
 }

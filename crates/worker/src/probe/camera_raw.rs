@@ -13,7 +13,7 @@ use protocol::media::timecode::Timecode;
 
 use super::first_frame;
 use super::video_format;
-use crate::input::camera_raw::{self, PICTURES};
+use crate::input::camera_raw::{self, VIDEO_TRACK};
 use crate::input::check::{Refusal, check_dimensions, check_time};
 use crate::pipeline::{Pipeline, Running, internal};
 
@@ -22,7 +22,7 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Probes the file at `path`, which has this raw format.
 pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
-    let source = camera_raw::element(format, path, PICTURES)?;
+    let source = camera_raw::element(format, path, VIDEO_TRACK)?;
     let first = first_sample(&source)?;
     let undecodable = |why: &str| {
         let codec = format.to_uppercase();
@@ -36,7 +36,7 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
     let rate = rate.ok_or_else(|| undecodable("its caps have no frame rate"))?;
     let frames = source.property::<u64>("frames");
     if frames == 0 {
-        return Err(Refusal::NoPictures.into());
+        return Err(Refusal::NoFrames.into());
     }
     let duration_ns = rate.frame_to_ns(frames);
     check_time(rate, duration_ns)?;
@@ -49,7 +49,8 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
     let timecode = text("timecode").filter(|text| Timecode::parse(text, rate).is_ok());
     let reel = text("reel");
     let tracks = source.property::<u32>("audio-tracks");
-    let audio = (1..=tracks).map(|track| sound(path, format, PICTURES + track, duration_ns));
+    let audio =
+        (1..=tracks).map(|track| probe_audio_track(path, format, VIDEO_TRACK + track, duration_ns));
     Ok(Probe {
         container: format.to_owned(),
         web: Web::default(),
@@ -97,7 +98,12 @@ pub(crate) fn keyframes(frames: u64) -> Vec<u32> {
     (0..u32::try_from(frames).unwrap_or(u32::MAX)).collect()
 }
 
-fn sound(path: &str, format: &str, track: u32, duration_ns: u64) -> Result<AudioTrack, Failure> {
+fn probe_audio_track(
+    path: &str,
+    format: &str,
+    track: u32,
+    duration_ns: u64,
+) -> Result<AudioTrack, Failure> {
     let source = camera_raw::element(format, path, track)?;
     let first = first_sample(&source)?;
     let info = first
@@ -139,5 +145,5 @@ fn first_sample(source: &gst::Element) -> Result<gst::Sample, Failure> {
         }
         running.poll_bus()?;
     }
-    Err(Refusal::NoPictures.with_detail("the element for camera raw gives nothing"))
+    Err(Refusal::NoFrames.with_detail("the element for camera raw gives nothing"))
 }

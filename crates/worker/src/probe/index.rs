@@ -13,8 +13,8 @@ use crate::container::gps;
 use crate::container::mp4::demux_patch::{self, Patch};
 use crate::container::mp4::layout::Layout;
 use crate::container::mp4::moov::Moov;
-use crate::container::mp4::movie::{Error, Kind, Movie, TimecodeEntry, Track, Turn};
-use crate::container::mp4::random_access::Access;
+use crate::container::mp4::movie::{Error, Kind, Movie, Orientation, TimecodeEntry, Track};
+use crate::container::mp4::random_access::FrameIndex;
 use crate::container::mp4::samples::Presentation;
 use crate::container::mp4::timed_text;
 use crate::container::recording;
@@ -36,8 +36,8 @@ pub(super) struct Index {
     pub(super) codec: String,
     /// Locates the samples of the rendered track; `None` if they are in fragments or displayed in
     /// another order.
-    pub(super) access: Option<Access>,
-    pub(super) turn: Turn,
+    pub(super) access: Option<FrameIndex>,
+    pub(super) orientation: Orientation,
     /// Displayed frames and their timing; `None` if the samples are in fragments after the index.
     pub(super) timing: Option<(u64, Timing)>,
     /// Longest keyframe interval in frames; `None` if parts of the track cannot be decoded
@@ -59,12 +59,12 @@ pub(super) struct Index {
     pub(super) pixel_aspect: Option<(u32, u32)>,
     pub(super) recording: Recording,
     /// Set for an audio-only file, in which case the video fields are empty.
-    pub(super) only_sound: Option<OnlySound>,
+    pub(super) audio_only: Option<AudioOnly>,
 }
 
 /// Metadata of an audio-only file.
 #[derive(Debug)]
-pub(super) struct OnlySound {
+pub(super) struct AudioOnly {
     /// Frame rate of its timecode.
     pub(super) rate: Option<FrameRate>,
     /// Whether the samples are in fragments.
@@ -107,7 +107,7 @@ impl Index {
             if movie.of_kind(Kind::Sound).next().is_none() {
                 return Err(Refusal::NoVideoTrack.into());
             }
-            return Self::of_sound(&movie, &layout, moov.offset, size_bytes, file);
+            return Self::of_audio(&movie, &layout, moov.offset, size_bytes, file);
         };
         if matches!(&video.codec, b"encv" | b"drmi") {
             return Err(Refusal::Encrypted.into());
@@ -135,18 +135,18 @@ impl Index {
         let access = if is_fragmented {
             None
         } else {
-            Access::of(video, movie.timescale).map_err(refuse)?
+            FrameIndex::of(video, movie.timescale).map_err(refuse)?
         };
         Ok(Self {
             container: container(&layout),
-            only_sound: None,
+            audio_only: None,
             patches: match moov.offset {
                 Some(offset) if !is_fragmented => demux_patch::patches(&moov.bytes, offset, None),
                 _ => Vec::new(),
             },
             video: video.id,
             codec: fourcc(video),
-            turn: video.turn,
+            orientation: video.orientation,
             web: (!is_fragmented).then(|| web::inspect(video, access.as_ref(), file)),
             keys: (access.as_ref().zip(timing.as_ref()))
                 .map(|(access, (starts, timing))| keys(access, starts, timing, video.timescale))
@@ -176,7 +176,7 @@ impl Index {
             recording: {
                 let recording = recording::of(&movie);
                 Recording {
-                    place: (recording.place).or_else(|| telemetry_place(&movie, file)),
+                    place: (recording.place).or_else(|| telemetry_location(&movie, file)),
                     ..recording
                 }
             },
@@ -190,7 +190,7 @@ impl Index {
 
 impl Index {
     /// The index of a file without a video track.
-    fn of_sound(
+    fn of_audio(
         movie: &Movie<'_>,
         layout: &Layout,
         offset: Option<u64>,
@@ -215,7 +215,7 @@ impl Index {
             video: 0,
             codec: String::new(),
             access: None,
-            turn: Turn::default(),
+            orientation: Orientation::default(),
             timing: None,
             longest_gop: None,
             web: None,
@@ -231,7 +231,7 @@ impl Index {
             field_order: None,
             pixel_aspect: None,
             recording: recording::of(movie),
-            only_sound: Some(OnlySound {
+            audio_only: Some(AudioOnly {
                 rate,
                 is_fragmented,
             }),
@@ -242,7 +242,7 @@ impl Index {
 impl Index {
     /// Whether the index locates all samples, so that the rest of the file need not be read.
     pub(super) fn locates_samples(&self) -> bool {
-        match &self.only_sound {
+        match &self.audio_only {
             Some(sound) => !sound.is_fragmented,
             None => self.timing.is_some(),
         }
@@ -283,7 +283,7 @@ fn remark_on_tracks(movie: &Movie<'_>, video: &Track<'_>, remarks: &mut Vec<Stri
 
 /// Keyframes at which decoding can start. At a variable frame rate, each keyframe is mapped to the
 /// first output frame that shows it.
-fn keys(access: &Access, starts: &[i64], timing: &Timing, timescale: u32) -> Vec<u32> {
+fn keys(access: &FrameIndex, starts: &[i64], timing: &Timing, timescale: u32) -> Vec<u32> {
     let keys = access.keys();
     if !timing.variable {
         return keys;
@@ -364,7 +364,7 @@ const TELEMETRY_SAMPLES: usize = 120;
 const TELEMETRY_MAX_BYTES: u32 = 1 << 20;
 
 /// Reads the recording location from a `GoPro` telemetry track.
-fn telemetry_place(movie: &Movie<'_>, file: &mut Original) -> Option<String> {
+fn telemetry_location(movie: &Movie<'_>, file: &mut Original) -> Option<String> {
     let track = movie
         .of_kind(Kind::Other)
         .find(|track| &track.codec == b"gpmd")?;
@@ -383,12 +383,12 @@ fn telemetry_place(movie: &Movie<'_>, file: &mut Original) -> Option<String> {
 }
 
 fn sound(track: &Track<'_>, movie: &Movie<'_>) -> Sound {
-    let entry = track.sound_entry().unwrap_or_default();
+    let entry = track.audio_entry().unwrap_or_default();
     Sound {
         track: track.id,
         codec: fourcc(track),
         language: track.language.clone(),
-        duration_ns: sound_duration(track, movie),
+        duration_ns: audio_duration(track, movie),
         label: track.label(),
         layout: entry.layout,
         sample_bits: entry.sample_bits,
@@ -403,7 +403,7 @@ fn fourcc(track: &Track<'_>) -> String {
 
 fn refuse(error: Error) -> Failure {
     match error {
-        Error::TooManyPictures => Refusal::TooLong.with_detail(error.to_string()),
+        Error::TooManyFrames => Refusal::TooLong.with_detail(error.to_string()),
         Error::Compressed => {
             let name = "QuickTime with a compressed index".to_owned();
             Refusal::UnsupportedContainer { name }.with_detail(error.to_string())
@@ -434,12 +434,12 @@ fn timing(
         ));
     }
     let timing = Timing::of(&shown.starts, shown.end, video.timescale, None)
-        .ok_or_else(|| Failure::from(Refusal::NoPictures))?;
+        .ok_or_else(|| Failure::from(Refusal::NoFrames))?;
     Ok((shown.starts, timing))
 }
 
 /// Duration according to the edit list, or of the whole track if there are no edits.
-fn sound_duration(track: &Track<'_>, movie: &Movie<'_>) -> u64 {
+fn audio_duration(track: &Track<'_>, movie: &Movie<'_>) -> u64 {
     let edits = track.edits.iter().filter(|edit| edit.media_time.is_some());
     let edited: u64 = edits.map(|edit| edit.duration).fold(0, u64::saturating_add);
     let (ticks, timescale) = match edited {

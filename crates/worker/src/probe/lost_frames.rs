@@ -5,7 +5,7 @@
 use std::path::Path;
 
 use crate::codec::VideoCodec;
-use crate::container::mp4::random_access::Access;
+use crate::container::mp4::random_access::FrameIndex;
 use crate::container::mp4::samples::Sample;
 use crate::input::original::Original;
 use crate::input::sample_reader::nal_length_bytes;
@@ -23,7 +23,7 @@ const CODECS: [&str; 11] = [
 /// the container's caps.
 pub(super) fn lost_frame(
     path: &Path,
-    access: &Access,
+    access: &FrameIndex,
     codec: VideoCodec,
     caps: &gst::CapsRef,
 ) -> Option<u64> {

@@ -34,8 +34,8 @@ use self::scan::{Depth, Kind, Scan, Stream};
 use crate::codec::VideoCodec;
 use crate::container::matroska;
 use crate::container::mp4::demux_patch::Patch;
-use crate::container::mp4::movie::Turn;
-use crate::container::mp4::random_access::Access;
+use crate::container::mp4::movie::Orientation;
+use crate::container::mp4::random_access::FrameIndex;
 use crate::container::mxf;
 use crate::container::mxf_op_atom::Atom;
 use crate::container::pcm_file::{self, PcmFile};
@@ -67,18 +67,18 @@ pub fn run(request: &Request) -> Result<Probe, Failure> {
     let path = Path::new(&request.input);
     let mut remarks = Vec::new();
     let mut headers = Headers::read(path, &mut remarks)?;
-    if let Some(pcm) = headers.pcm.take_if(|pcm| pcm.has_numbers()) {
+    if let Some(pcm) = headers.pcm.take_if(|pcm| pcm.is_read_directly()) {
         return audio_file::of_pcm(&pcm, remarks);
     }
     let scan = headers.scan(path)?;
-    if audio_file::is_only_sound(&scan, &headers) {
+    if audio_file::is_audio_only(&scan, &headers) {
         return audio_file::of_streams(path, headers, &scan, remarks);
     }
-    of_pictures(request, headers, &scan, remarks)
+    probe_video(request, headers, &scan, remarks)
 }
 
 /// Probes a file that has video.
-fn of_pictures(
+fn probe_video(
     request: &Request,
     mut headers: Headers,
     scan: &Scan,
@@ -129,8 +129,8 @@ fn of_pictures(
             .push("The data of some frames is lost; the ones before them are repeated.".to_owned());
     }
 
-    let turn = index.as_ref().map(|index| index.turn);
-    let turn = turn.unwrap_or_else(|| video_format::tagged_rotation(stream, scan));
+    let orientation = index.as_ref().map(|index| index.orientation);
+    let orientation = orientation.unwrap_or_else(|| video_format::tagged_rotation(stream, scan));
     let colour = video_format::colour(index.as_ref(), [caps, &stream.caps], &first_frame);
     let colorimetry = video_format::colorimetry_name(colour);
     let field_order = video_format::field_order(index.as_ref(), codec, &first_frame);
@@ -143,9 +143,9 @@ fn of_pictures(
     let video = VideoTrack {
         codec: codec.name.to_owned(),
         coded,
-        display: video_format::display(coded, square, turn.degrees),
+        display: video_format::display(coded, square, orientation.degrees),
         pixel_aspect: square,
-        rotation: turn.degrees,
+        rotation: orientation.degrees,
         frame_rate: timing.frame_rate,
         variable_frame_rate: timing.variable,
         frames,
@@ -160,7 +160,7 @@ fn of_pictures(
             && field_order == "progressive",
     };
     add_remarks(&mut remarks, &video, pictures, scan, stream);
-    remarks.extend(corrections(turn, pixel_aspect));
+    remarks.extend(corrections(orientation, pixel_aspect));
     let keys = match (&index, &atom) {
         (Some(index), _) if index.timing.is_some() => index.keys.clone(),
         (_, Some(atom)) => atom.frames.keys(),
@@ -193,13 +193,13 @@ struct Headers {
     container: Container,
     /// The index of an MP4 or MOV file.
     index: Option<Index>,
-    mxf: mxf::Facts,
+    mxf: mxf::HeaderMetadata,
     /// The video track of an OP-Atom MXF file.
     atom: Option<Atom>,
     /// The header of a WAV or AIFF file.
     pcm: Option<PcmFile>,
     /// The frames of a Matroska or WebM file.
-    blocks: Option<Access>,
+    blocks: Option<FrameIndex>,
 }
 
 impl Headers {
@@ -213,7 +213,7 @@ impl Headers {
         let mut headers = Self {
             container: typefind::container(path, &mut file)?,
             index: None,
-            mxf: mxf::Facts::default(),
+            mxf: mxf::HeaderMetadata::default(),
             atom: None,
             pcm: None,
             blocks: None,
@@ -262,7 +262,7 @@ impl Headers {
     }
 
     /// Locates the samples of the video.
-    fn access(&mut self) -> Option<Access> {
+    fn access(&mut self) -> Option<FrameIndex> {
         let access = self.index.as_mut().and_then(|index| index.access.take());
         access.or_else(|| Some(self.atom.as_ref()?.frames.clone()))
     }
@@ -275,17 +275,20 @@ impl Headers {
 
 /// The longest keyframe interval according to the Matroska block headers. They are trusted only if
 /// the demuxer finds the same number of frames.
-fn longest_gop_of(blocks: &Access, scan: &Scan, stream: &Stream, frames: u64) -> Option<u64> {
+fn longest_gop_of(blocks: &FrameIndex, scan: &Scan, stream: &Stream, frames: u64) -> Option<u64> {
     let is_whole = scan.error.is_none() && stream.outside == 0;
     (is_whole && blocks.runs().frames() == frames).then(|| blocks.longest_gop() as u64)
 }
 
 /// Messages for the user about file metadata that is ignored.
-fn corrections(turn: Turn, pixel_aspect: Option<(u32, u32)>) -> impl Iterator<Item = String> {
+fn corrections(
+    orientation: Orientation,
+    pixel_aspect: Option<(u32, u32)>,
+) -> impl Iterator<Item = String> {
     let mirrored = "The video is marked as mirrored; it is shown unmirrored.";
     let implausible = "The pixel aspect ratio is implausible; square pixels are assumed.";
     let remarks = [
-        turn.mirrored.then_some(mirrored),
+        orientation.mirrored.then_some(mirrored),
         pixel_aspect.is_none().then_some(implausible),
     ];
     remarks.into_iter().flatten().map(str::to_owned)
@@ -294,7 +297,7 @@ fn corrections(turn: Turn, pixel_aspect: Option<(u32, u32)>) -> impl Iterator<It
 /// Builds a feed with the samples needed to decode the first frame.
 fn first_feed(
     path: &str,
-    access: &Access,
+    access: &FrameIndex,
     stream: &Stream,
     timing: &Timing,
 ) -> Result<SampleFeed, Failure> {
@@ -308,7 +311,7 @@ fn first_feed(
 }
 
 /// The failure if no frame can be decoded.
-fn undecodable(codec: &str, mxf: &mxf::Facts, why: String) -> Failure {
+fn undecodable(codec: &str, mxf: &mxf::HeaderMetadata, why: String) -> Failure {
     if mxf.is_atom {
         let name = "MXF OP-Atom, in which Avid keeps each track".to_owned();
         return Refusal::UnsupportedContainer { name }.with_detail(why);
@@ -409,7 +412,7 @@ fn select_video<'a>(
     let videos = scan.of_kind(Kind::Video).count();
     check_tracks(scan.streams.len(), videos)?;
     let detail = scan.error.clone().unwrap_or_default();
-    let Some(stream) = film(scan, index) else {
+    let Some(stream) = main_video_stream(scan, index) else {
         // The index has a video track that GStreamer does not expose.
         if let Some(index) = index {
             let name = display_name(&index.codec);
@@ -438,12 +441,12 @@ fn select_video<'a>(
 
 /// The main video stream: the one selected from the index, or else the first that is not a still
 /// image.
-fn film<'a>(scan: &'a Scan, index: Option<&Index>) -> Option<&'a Stream> {
+fn main_video_stream<'a>(scan: &'a Scan, index: Option<&Index>) -> Option<&'a Stream> {
     let videos = || scan.of_kind(Kind::Video);
     let indexed = index.and_then(|index| videos().find(|stream| stream.track == Some(index.video)));
-    let films = || videos().filter(|stream| stream.codec.is_some() && stream.shown > 1);
+    let candidates = || videos().filter(|stream| stream.codec.is_some() && stream.shown > 1);
     indexed
-        .or_else(|| films().next())
+        .or_else(|| candidates().next())
         .or_else(|| videos().next())
 }
 

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::scan::{self, Depth, Scan, Stream};
 use super::typefind;
 use crate::container::mp4::movie::{Edit, Kind, Movie, Track};
-use crate::container::mp4::random_access::Access;
+use crate::container::mp4::random_access::FrameIndex;
 use crate::container::pcm_file::PcmFile;
 use crate::container::recorder;
 use crate::input::camera_raw;
@@ -162,7 +162,7 @@ fn track(track: &Track<'_>, movie_timescale: u32, shown: Option<&Probe>) -> Valu
         })
     };
     let keys = shown.and_then(|_| {
-        let access = Access::of(track, movie_timescale).ok().flatten()?;
+        let access = FrameIndex::of(track, movie_timescale).ok().flatten()?;
         let mut keys = access.keys();
         keys.truncate(LISTED_MAX);
         Some(keys)
@@ -184,8 +184,8 @@ fn track(track: &Track<'_>, movie_timescale: u32, shown: Option<&Probe>) -> Valu
         "samples": track.samples.count(),
         "all_are_key_pictures": track.samples.is_all_sync(),
         "stored_size": track.coded,
-        "turn_degrees": track.turn.degrees,
-        "mirrored": track.turn.mirrored,
+        "turn_degrees": track.orientation.degrees,
+        "mirrored": track.orientation.mirrored,
         "colour": track.colour(),
         "field_order": track.field_order(),
         "edits": track.edits.iter().take(LISTED_MAX).map(edit).collect::<Vec<_>>(),

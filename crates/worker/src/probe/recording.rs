@@ -53,7 +53,7 @@ pub(super) fn stream_timecode(
     None
 }
 
-pub(super) fn mxf_facts(file: &mut Original) -> mxf::Facts {
+pub(super) fn mxf_facts(file: &mut Original) -> mxf::HeaderMetadata {
     let mut head = Vec::new();
     let read = file
         .rewind()
@@ -64,7 +64,7 @@ pub(super) fn mxf_facts(file: &mut Original) -> mxf::Facts {
         .unwrap_or_default()
 }
 
-pub(super) fn mxf_timecode(mxf: &mxf::Facts, rate: FrameRate) -> Option<SourceTimecode> {
+pub(super) fn mxf_timecode(mxf: &mxf::HeaderMetadata, rate: FrameRate) -> Option<SourceTimecode> {
     let start = mxf.timecode?;
     let per_second = start.per_second.into();
     let timecode = Timecode::counted(start.frame, per_second, start.drop_frame, rate)?;
@@ -76,7 +76,7 @@ pub(super) fn mxf_timecode(mxf: &mxf::Facts, rate: FrameRate) -> Option<SourceTi
 }
 
 /// The metadata field that the reel name came from.
-pub(super) fn reel_source(index: Option<&Index>, mxf: &mxf::Facts) -> Option<String> {
+pub(super) fn reel_source(index: Option<&Index>, mxf: &mxf::HeaderMetadata) -> Option<String> {
     let source = match index {
         Some(index) => index.reel.as_ref().map(|(_, source)| *source),
         None => mxf.reel.as_ref().map(|_| "mxf"),

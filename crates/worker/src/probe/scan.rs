@@ -13,7 +13,7 @@ use super::codec::{Container, audio_parser};
 use crate::codec::VideoCodec;
 use crate::container::coded_frames::{self, Counter};
 use crate::container::mp4::demux_patch::Patch;
-use crate::container::mp4::samples::MAX_PICTURES;
+use crate::container::mp4::samples::MAX_FRAMES;
 use crate::container::timing::Timing;
 use crate::input::check::{MAX_TRACKS, Refusal};
 use crate::input::original::set_location;
@@ -67,7 +67,7 @@ pub(super) struct Stream {
     pub(super) span: Option<(u64, u64)>,
     /// Estimated duration of the last buffer if the container gives none: its distance from the
     /// previous buffer.
-    pub(super) untold_ns: u64,
+    pub(super) estimated_last_ns: u64,
     /// Frame size from the header of the first frame.
     pub(super) coded: Option<(u32, u32)>,
     /// Timecode attached to the first frame, and whether it is drop-frame.
@@ -195,7 +195,7 @@ pub(super) fn scan(
             let state = lock(&shared);
             let videos = state.of_kind(Kind::Video).count();
             crate::input::check::check_tracks(state.streams.len(), videos)?;
-            if state.streams.iter().any(|s| s.starts.len() >= MAX_PICTURES) {
+            if state.streams.iter().any(|s| s.starts.len() >= MAX_FRAMES) {
                 return Err(Refusal::TooLong.into());
             }
             if depth == Depth::Headers && state.has_headers() {
@@ -412,7 +412,7 @@ impl Stream {
             shown: 0,
             frame_ns: None,
             span: None,
-            untold_ns: 0,
+            estimated_last_ns: 0,
             coded: None,
             timecode: None,
             parsed_buffers: 0,
@@ -445,7 +445,7 @@ impl Stream {
         if let Some(start) = start {
             let end = start.saturating_add(duration.unwrap_or(0));
             let (first, last) = self.span.unwrap_or((start, end));
-            self.untold_ns = match duration {
+            self.estimated_last_ns = match duration {
                 Some(_) => 0,
                 None => start.saturating_sub(last),
             };
@@ -480,7 +480,7 @@ impl Stream {
         }
         self.shown += u64::from(shown);
         self.frame_ns = duration.filter(|ns| *ns > 0).or(self.frame_ns);
-        if self.starts.len() < MAX_PICTURES {
+        if self.starts.len() < MAX_FRAMES {
             let start = buffer.pts().map(gst::ClockTime::nseconds);
             self.starts.extend(start);
             if !buffer.flags().contains(gst::BufferFlags::DELTA_UNIT) {

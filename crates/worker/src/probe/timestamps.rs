@@ -22,7 +22,7 @@ pub(super) fn timing(
     if frames == 0 {
         return Err(match &scan.error {
             Some(text) => Refusal::Damaged.with_detail(text),
-            None => Refusal::NoPictures.into(),
+            None => Refusal::NoFrames.into(),
         });
     }
     let parsed = stream.parsed.as_ref();
@@ -81,7 +81,7 @@ pub(super) fn timing(
     let to_ticks = |ns: i64| ns.saturating_add(tick_ns / 2) / tick_ns;
     let in_ticks: Vec<i64> = starts.iter().map(|ns| to_ticks(*ns)).collect();
     let timing = Timing::of(&in_ticks, to_ticks(end), ticks, declared)
-        .ok_or_else(|| Failure::from(Refusal::NoPictures))?;
+        .ok_or_else(|| Failure::from(Refusal::NoFrames))?;
     Ok((frames, timing))
 }
 

@@ -64,7 +64,7 @@ pub(super) fn container(path: &Path, file: &mut Original) -> Result<Container, F
         "asf" => Magic::Asf,
         "dv" => Magic::Dv,
         "flac" => Magic::Flac,
-        "mp3" | "aac" => Magic::Sound,
+        "mp3" | "aac" => Magic::MpegAudio,
         _ => Magic::Ogg,
     };
     if magic == Some(expected) {
@@ -103,11 +103,11 @@ fn refusal(name: &str, magic: Option<Magic>) -> Refusal {
         return Refusal::Playlist;
     }
     if name.starts_with("image/") {
-        return Refusal::StillPicture;
+        return Refusal::StillImage;
     }
     if let Some(name) = name.strip_prefix("audio/") {
         let name = name.strip_prefix("x-").unwrap_or(name).to_owned();
-        return Refusal::UnsupportedSound { name };
+        return Refusal::UnsupportedAudioCodec { name };
     }
     if name.starts_with("video/") || magic.is_some() || name == "application/vnd.rn-realmedia" {
         let short = name.rsplit('/').next().unwrap_or(name);

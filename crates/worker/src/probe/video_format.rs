@@ -7,7 +7,7 @@ use super::first_frame::FirstFrame;
 use super::index::Index;
 use super::scan::{Scan, Stream};
 use crate::codec::VideoCodec;
-use crate::container::mp4::movie::Turn;
+use crate::container::mp4::movie::Orientation;
 use crate::video::colour;
 
 /// Transfer functions of HDR (ITU-T H.273, table 3).
@@ -84,21 +84,21 @@ pub(super) fn colorimetry_name(colour: Colour) -> String {
 }
 
 /// Rotation from a tag.
-pub(super) fn tagged_rotation(stream: &Stream, scan: &Scan) -> Turn {
+pub(super) fn tagged_rotation(stream: &Stream, scan: &Scan) -> Orientation {
     let mut tags = stream.tags.iter().chain(&scan.tags);
     let text = tags.find_map(|tags| {
         let orientation = tags.get::<gst::tags::ImageOrientation>()?;
         Some(orientation.get().to_owned())
     });
     let Some(text) = text else {
-        return Turn::default();
+        return Orientation::default();
     };
     let degrees = text
         .rsplit('-')
         .next()
         .and_then(|degrees| degrees.parse().ok())
         .filter(|degrees| matches!(degrees, 0 | 90 | 180 | 270));
-    Turn {
+    Orientation {
         degrees: degrees.unwrap_or(0),
         mirrored: text.starts_with("flip-"),
     }

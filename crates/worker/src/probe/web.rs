@@ -4,7 +4,7 @@ use protocol::media::Resolution;
 use protocol::media::probe::{VideoTrack, Web};
 
 use crate::container::mp4::movie::Track;
-use crate::container::mp4::random_access::{Access, Picture};
+use crate::container::mp4::random_access::{FrameIndex, RankedSample};
 use crate::input::original::Original;
 use crate::ladder::cmaf::{self, Coding, Colour, Media};
 
@@ -21,7 +21,7 @@ const MIN_DISTANCE_MS: u64 = 400;
 const LEVEL_MAX: u8 = 51;
 
 /// Checks the index and the keyframes of `track`.
-pub(super) fn inspect(track: &Track<'_>, access: Option<&Access>, file: &Original) -> Web {
+pub(super) fn inspect(track: &Track<'_>, access: Option<&FrameIndex>, file: &Original) -> Web {
     match entries(track, access, file) {
         Ok((entries, bytes)) => Web {
             entries,
@@ -38,7 +38,7 @@ pub(super) fn inspect(track: &Track<'_>, access: Option<&Access>, file: &Origina
 
 fn entries(
     track: &Track<'_>,
-    access: Option<&Access>,
+    access: Option<&FrameIndex>,
     file: &Original,
 ) -> Result<(Vec<u32>, u64), &'static str> {
     let access = access.ok_or("its edit list has several parts")?;
@@ -86,14 +86,14 @@ fn entries(
 }
 
 /// Reads only the headers of the NAL units up to the first slice.
-fn starts_with_idr(file: &Original, picture: &Picture) -> bool {
+fn starts_with_idr(file: &Original, coded_frame: &RankedSample) -> bool {
     // Trust the index for frames that have not been uploaded yet. The file is probed again once it
     // is complete.
-    if !file.has(picture.range()) {
+    if !file.has(coded_frame.range()) {
         return true;
     }
-    let end = picture.range().end;
-    let mut at = picture.offset;
+    let end = coded_frame.range().end;
+    let mut at = coded_frame.offset;
     for _ in 0..NAL_UNITS_MAX {
         let mut head = [0; 5];
         if at.saturating_add(5) > end || file.read_exact_at(&mut head, at).is_err() {

@@ -20,7 +20,7 @@ use super::input::Input;
 use super::output::Output;
 use super::pipeline::internal;
 use super::probe;
-use crate::audio::file_tracks::{FileSound, Part};
+use crate::audio::file_tracks::{ExportAudio, Part};
 use crate::container::mp4::cut::{Chunk, Cut, Span, TrackCut};
 use crate::container::mp4::mov_tracks::{self, Coding};
 use crate::container::mp4::movie::Movie;
@@ -58,7 +58,7 @@ pub(super) fn run(
         },
         rate: task.probe.video.frame_rate,
     };
-    let mut sound = FileSound::default();
+    let mut sound = ExportAudio::default();
     for track in &task.sound {
         sound.add(track, Input::new(input, &task.probe), 0, part, &scratch)?;
         steps.end(Steps::sound(task));
@@ -133,12 +133,12 @@ fn write(
     task: &Plan,
     encoded: &EncodedVideo,
     map: Option<&[u32]>,
-    sound: &FileSound,
+    sound: &ExportAudio,
     output: &Output,
 ) -> Result<Object, Failure> {
     let rate = task.probe.video.frame_rate;
     let index = mov_tracks::index(
-        Some(&mov_tracks::Pictures {
+        Some(&mov_tracks::VideoDescription {
             coding: Coding::Edit(task.preset.codec),
             size: task.size,
             timescale: rate.num(),
@@ -188,7 +188,7 @@ fn write(
         timescale: rate.num(),
         duration,
         tracks: cuts,
-        picture: 0,
+        main_video: 0,
         begins_with_key: true,
     };
     let start = Clock::of(&task.probe).map(|clock| clock.start());

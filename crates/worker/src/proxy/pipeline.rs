@@ -39,17 +39,17 @@ pub(crate) struct Plan {
     /// [`Pipeline::encoder_input`] at run time.
     pub(crate) video: Pipeline,
     /// One pipeline per audio track, in track order. Each outputs samples to sink 0.
-    pub(crate) sound: Vec<SoundTrack>,
+    pub(crate) sound: Vec<PcmTrackPlan>,
     pub(crate) recording: Option<Box<Recording>>,
     /// The tracks of the synced external audio recording.
-    pub(crate) recorded: Vec<SoundTrack>,
+    pub(crate) recorded: Vec<PcmTrackPlan>,
     /// Decodes encoded frames from an `appsrc` named [`Pipeline::SOURCE`] to sink 0.
     pub(crate) readback: Pipeline,
 }
 
 /// How an audio track is decoded to PCM.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SoundTrack {
+pub struct PcmTrackPlan {
     /// Position among the audio tracks of the source.
     pub position: u16,
     pub pipeline: Pipeline,
@@ -69,7 +69,7 @@ pub fn task(
     lut: Option<&Lut>,
     threads: u16,
 ) -> Result<ProxyTask, Error> {
-    if probe.is_sound() {
+    if probe.is_audio() {
         let reason = "the file has only sound, which edit software reads as it is";
         return Err(Error::Preset(reason.to_owned()));
     }
@@ -113,9 +113,9 @@ pub(crate) fn plan(task: &ProxyTask) -> Result<Plan, Error> {
         size: *size,
         lanes,
         video: video(probe, preset, *size, lanes, *threads)?,
-        sound: sound_tracks(probe)?,
+        sound: pcm_track_plans(probe)?,
         recorded: match recording {
-            Some(recording) => sound_tracks(&recording.probe)?,
+            Some(recording) => pcm_track_plans(&recording.probe)?,
             None => Vec::new(),
         },
         recording: recording.clone(),
@@ -246,7 +246,7 @@ fn encoder(lane: usize, video: &VideoTrack, preset: &Preset, threads: u16) -> St
 /// # Errors
 ///
 /// An unsupported container.
-pub(crate) fn sound_tracks(probe: &Probe) -> Result<Vec<SoundTrack>, Error> {
+pub(crate) fn pcm_track_plans(probe: &Probe) -> Result<Vec<PcmTrackPlan>, Error> {
     let tracks = (0..).zip(&probe.audio);
     let decodable = tracks.filter(|(_, track)| is_audio_decodable(&track.codec));
     decodable
@@ -255,7 +255,7 @@ pub(crate) fn sound_tracks(probe: &Probe) -> Result<Vec<SoundTrack>, Error> {
 }
 
 /// Decodes an audio track, preserving its channels, sample rate and bit depth.
-fn sound(probe: &Probe, number: u16, track: &AudioTrack) -> Result<SoundTrack, Error> {
+fn sound(probe: &Probe, number: u16, track: &AudioTrack) -> Result<PcmTrackPlan, Error> {
     let sample_bits = if track.sample_bits > 16 { 24 } else { 16 };
     let format = if sample_bits == 24 { "S24BE" } else { "S16LE" };
     let (rate, channels) = (track.sample_rate, track.channels);
@@ -271,7 +271,7 @@ fn sound(probe: &Probe, number: u16, track: &AudioTrack) -> Result<SoundTrack, E
         audio_decoder(&track.codec)?,
         Pipeline::sink(0),
     );
-    Ok(SoundTrack {
+    Ok(PcmTrackPlan {
         position: number,
         pipeline: Pipeline { text },
         sample_rate: rate,

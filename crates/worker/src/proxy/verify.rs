@@ -43,11 +43,15 @@ pub(super) fn run(
         ..Comparison::default()
     }));
     let done = Arc::new(AtomicU64::new(0));
-    let (found, count, fault) = (Arc::clone(&comparison), Arc::clone(&done), running.fault());
+    let (found, count, failure_slot) = (
+        Arc::clone(&comparison),
+        Arc::clone(&done),
+        running.failure_slot(),
+    );
     let callbacks = gst_app::AppSinkCallbacks::builder()
         .new_sample(move |sink| {
             let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
-            let fingerprint = fingerprint(&sample).map_err(|failure| fault.set(failure))?;
+            let fingerprint = fingerprint(&sample).map_err(|failure| failure_slot.set(failure))?;
             let at = sample_time(&sample).and_then(|ns| u64::try_from(ns).ok());
             let frame_number = at.map_or(u64::MAX, |at| rate.ns_to_frame(at));
             let wanted = usize::try_from(frame_number)
@@ -93,14 +97,14 @@ fn feed(
     let file = video.file.try_clone();
     let file = file.map_err(|error| internal(&error.to_string()))?;
     let frames = video.frames.clone();
-    let fault = running.fault();
+    let failure_slot = running.failure_slot();
     std::thread::Builder::new()
         .name("verify".to_owned())
         .spawn(move || {
             for (number, frame) in (0..).zip(frames) {
                 let mut data = vec![0; usize::try_from(frame.size).unwrap_or(0)];
                 if let Err(error) = file.read_exact_at(&mut data, frame.offset) {
-                    let _ = fault.set(internal(&error.to_string()));
+                    let _ = failure_slot.set(internal(&error.to_string()));
                     break;
                 }
                 let mut buffer = gst::Buffer::from_mut_slice(data);

@@ -104,7 +104,11 @@ pub(super) fn run(
     let done = Arc::new(AtomicU64::new(0));
     for lane in 0..task.lanes {
         encoder::link(&running, lane, task.lanes)?;
-        let (received, done, fault) = (Arc::clone(&received), Arc::clone(&done), running.fault());
+        let (received, done, failure_slot) = (
+            Arc::clone(&received),
+            Arc::clone(&done),
+            running.failure_slot(),
+        );
         let (codec, colour) = (task.preset.codec, Arc::clone(&colour));
         let mut prores = Prores::new(codec, video);
         let callbacks = gst_app::AppSinkCallbacks::builder()
@@ -120,7 +124,7 @@ pub(super) fn run(
                 };
                 encoded
                     .and_then(|(data, caps)| lock(&received).take(&sample, &data, caps, codec))
-                    .map_err(|failure| fault.set(failure))?;
+                    .map_err(|failure| failure_slot.set(failure))?;
                 done.fetch_add(1, Ordering::Relaxed);
                 Ok(gst::FlowSuccess::Ok)
             })
@@ -201,10 +205,10 @@ fn install_timecode(
     let with_timecode = task.preset.burn_in.timecode;
     let clock = Clock::of(&task.probe);
     let rate = task.probe.video.frame_rate;
-    let (fingerprints, colour, fault) = (
+    let (fingerprints, colour, failure_slot) = (
         Arc::clone(fingerprints),
         Arc::clone(colour),
-        running.fault(),
+        running.failure_slot(),
     );
     pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
         let of = pad
@@ -227,7 +231,7 @@ fn install_timecode(
         match fingerprint.ok().and_then(|frame| Fingerprint::of(&frame)) {
             Some(fingerprint) => lock(&fingerprints).push(fingerprint),
             None => {
-                let _ = fault.set(internal("a frame cannot be fingerprinted"));
+                let _ = failure_slot.set(internal("a frame cannot be fingerprinted"));
             }
         }
         gst::PadProbeReturn::Ok

@@ -15,13 +15,13 @@ use super::mismatch;
 use crate::audio::file_tracks::sample_at;
 use crate::audio::pcm;
 use crate::container::pcm_file::{Coding, PcmFile};
-use crate::container::wave_write::{self, Head};
+use crate::container::wave_write::{self, WaveHeader};
 use crate::input::Input;
 use crate::input::pcm_reader;
 use crate::input::sample_reader::unreadable;
 use crate::output::{Output, Stream};
 use crate::pipeline::internal;
-use crate::proxy::pipeline::{SoundTrack, sound_tracks};
+use crate::proxy::pipeline::{PcmTrackPlan, pcm_track_plans};
 
 /// Approximate size of the copy buffer.
 const COPY_BYTES: u64 = 1 << 20;
@@ -71,7 +71,7 @@ fn copy(
     };
     let first = task.probe.found.recording.first_sample;
     let mut writer = output.stream()?;
-    let head = Head {
+    let head = WaveHeader {
         format: &format,
         bext: &pcm.bext,
         ixml: &pcm.ixml,
@@ -118,11 +118,11 @@ fn decode(
     output: &Output,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<(Object, u64), Failure> {
-    let all = sound_tracks(&task.probe)?;
+    let all = pcm_track_plans(&task.probe)?;
     let first = all.first().ok_or_else(|| internal("no track to decode"))?;
     let (rate, bits) = (first.sample_rate, first.sample_bits);
-    let is_like = |track: &&SoundTrack| (track.sample_rate, track.sample_bits) == (rate, bits);
-    let tracks: Vec<&SoundTrack> = all.iter().filter(is_like).collect();
+    let is_like = |track: &&PcmTrackPlan| (track.sample_rate, track.sample_bits) == (rate, bits);
+    let tracks: Vec<&PcmTrackPlan> = all.iter().filter(is_like).collect();
     let (start, end) = range(task, rate);
     let samples = end - start;
     let begins_ns = task.probe.video.frame_rate.frame_to_ns(task.frames.start);
@@ -140,7 +140,7 @@ fn decode(
     let total = samples * frame_bytes;
     let format = wave_write::format(channels, rate, bits);
     let mut writer = output.stream()?;
-    let head = Head {
+    let head = WaveHeader {
         format: &format,
         bext: &[],
         ixml: &[],

@@ -63,7 +63,7 @@ pub(super) fn replace_video(
         timescale: track.timescale,
         duration: 0,
         tracks: Vec::new(),
-        picture: 0,
+        main_video: 0,
         begins_with_key: true,
     });
     // At a variable rate, the source's frames may end a little before the last encoded frame.
@@ -79,7 +79,7 @@ pub(super) fn replace_video(
         shift: 0,
         parameter_sets: None,
     };
-    match new_cut.tracks.get_mut(new_cut.picture) {
+    match new_cut.tracks.get_mut(new_cut.main_video) {
         Some(old) => *old = video,
         None => new_cut.tracks.push(video),
     }

@@ -23,8 +23,8 @@ use self::pipeline::Plan;
 use super::init_gstreamer;
 use super::output::Output;
 use super::pipeline::internal;
-use super::proxy::pipeline::sound_tracks;
-use crate::audio::file_tracks::{FileSound, Part};
+use super::proxy::pipeline::pcm_track_plans;
+use crate::audio::file_tracks::{ExportAudio, Part};
 use crate::container::mp4::cut::{self, Cut};
 use crate::container::mp4::layout::Layout;
 use crate::container::mp4::moov::Moov;
@@ -43,7 +43,7 @@ pub(super) fn run(
     output: &Output,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<Manifest, Failure> {
-    if task.probe.is_sound() {
+    if task.probe.is_audio() {
         return audio_file::run(task, input, output, progress);
     }
     let unreadable = |error: std::io::Error| Refusal::Unreadable.with_detail(error.to_string());
@@ -61,24 +61,24 @@ pub(super) fn run(
     let (brand, audio_tracks, seam) =
         match (movie.filter(|movie| !movie.fragmented), &plan.sequential) {
             (Some(movie), _) => {
-                let sound = recorded_sound(task, output)?;
-                let sound_index = sound.index();
-                let sound_movie = Movie::parse(&sound_index);
-                let sound_movie = sound_movie.map_err(|error| internal(&error.to_string()))?;
+                let sound = synced_audio(task, output)?;
+                let audio_index = sound.index();
+                let audio_movie = Movie::parse(&audio_index);
+                let audio_movie = audio_movie.map_err(|error| internal(&error.to_string()))?;
                 let mut finish = |cut: Cut<'_>, files: Vec<File>| {
-                    let (cut, files) = sound.behind(cut, files, &sound_movie)?;
+                    let (cut, files) = sound.behind(cut, files, &audio_movie)?;
                     let layout = copy::layout(task, &cut).map_err(cannot_cut)?;
                     copy::write(&layout, &files, &mut writer, &mut |_, _| ())
                 };
                 let seam = cut_video(task, &plan, &movie, source, output, progress, &mut finish)?;
-                let tracks = task.probe.audio.len() + sound_movie.tracks.len();
+                let tracks = task.probe.audio.len() + audio_movie.tracks.len();
                 (copy::brand(task), tracks, seam)
             }
             (None, Some(pipelines)) => {
                 let seam =
                     sequential::run(task, &plan, pipelines, input, output, &mut writer, progress)?;
                 let recorded = task.recording.as_deref();
-                let recorded = recorded.map(|recording| sound_tracks(&recording.probe));
+                let recorded = recorded.map(|recording| pcm_track_plans(&recording.probe));
                 let recorded = recorded.transpose()?.map_or(0, |tracks| tracks.len());
                 (Brand::Mov, pipelines.sound.len() + recorded, seam)
             }
@@ -94,8 +94,8 @@ pub(super) fn run(
 }
 
 /// Decodes the tracks of the audio recording that is synced to the video, if there is one.
-fn recorded_sound(task: &ClipTask, output: &Output) -> Result<FileSound, Failure> {
-    let mut sound = FileSound::default();
+fn synced_audio(task: &ClipTask, output: &Output) -> Result<ExportAudio, Failure> {
+    let mut sound = ExportAudio::default();
     if let Some(recording) = &task.recording {
         init_gstreamer()?;
         let scratch = output.subfolder("recording")?;

@@ -16,14 +16,14 @@ use crate::elements::{Error, entry, source};
 use crate::encode::encoder::at_fixed_rate;
 use crate::ladder::pipeline::KeyframeInterval;
 use crate::pipeline::Pipeline;
-use crate::proxy::pipeline::{SoundTrack, sound_tracks};
+use crate::proxy::pipeline::{PcmTrackPlan, pcm_track_plans};
 
 /// Checks that `mode` supports this source.
 ///
 /// # Errors
 /// The mode is not supported. The error gives the reason.
 pub fn offered(mode: Mode, probe: &Probe) -> Result<(), Error> {
-    if probe.is_sound() {
+    if probe.is_audio() {
         return Ok(());
     }
     let reason = match mode {
@@ -80,7 +80,7 @@ pub(crate) struct SequentialRead {
     /// Outputs coded frames, one in each buffer, to sink 0; `None` if they cannot be copied.
     pub(crate) remux: Option<Pipeline>,
     /// One entry per audio track, in file order.
-    pub(crate) sound: Vec<SoundTrack>,
+    pub(crate) sound: Vec<PcmTrackPlan>,
     /// Encodes frames directly from the file, if the mode requires encoding. It has one rendition,
     /// and frame numbers count from the start of the file.
     pub(crate) encode: Option<Encode>,
@@ -122,7 +122,7 @@ fn sequential_read(task: &ClipTask, encoder: Option<Encoder>) -> Result<Sequenti
     let encode = encoder.map(|encoder| ladder(probe, task, encoder));
     Ok(SequentialRead {
         remux: remux.transpose()?,
-        sound: sound_tracks(probe)?,
+        sound: pcm_track_plans(probe)?,
         encode: encode.transpose()?,
     })
 }

@@ -15,7 +15,7 @@ use super::read_moov;
 use crate::container::mp4::cut::{Chunk, Cut, Span, TrackCut};
 use crate::container::mp4::mov_tracks::{self, Coding};
 use crate::container::mp4::movie::Movie;
-use crate::container::mp4::samples::MAX_PICTURES;
+use crate::container::mp4::samples::MAX_FRAMES;
 use crate::container::mp4::write::{Brand, FileLayout};
 use crate::input::Input;
 use crate::output::{Output, Stream};
@@ -58,13 +58,13 @@ pub(super) fn video(
         can_copy: true,
         is_done: false,
     }));
-    let (sink, fault) = (Arc::clone(&remuxer), running.fault());
+    let (sink, failure_slot) = (Arc::clone(&remuxer), running.failure_slot());
     let callbacks = gst_app::AppSinkCallbacks::builder()
         .new_sample(move |appsink| {
             let sample = appsink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
             lock(&sink)
                 .take(&sample)
-                .map_err(|failure| fault.set(failure))?;
+                .map_err(|failure| failure_slot.set(failure))?;
             Ok(gst::FlowSuccess::Ok)
         })
         .build();
@@ -141,7 +141,7 @@ impl Remuxer {
         }
         let number = self.arrived();
         if number >= self.frames.end.saturating_add(REORDER_FRAMES)
-            || self.coded_frames.len() >= MAX_PICTURES
+            || self.coded_frames.len() >= MAX_FRAMES
         {
             self.is_done = true;
             return Ok(());
@@ -288,7 +288,7 @@ impl Remuxer {
             _ => return Ok(None),
         };
         let described = mov_tracks::index(
-            Some(&mov_tracks::Pictures {
+            Some(&mov_tracks::VideoDescription {
                 coding,
                 size: video.coded,
                 timescale,
@@ -322,7 +322,7 @@ impl Remuxer {
                 shift,
                 parameter_sets: None,
             }],
-            picture: 0,
+            main_video: 0,
             begins_with_key: true,
         };
         let layout = FileLayout::of(&cut, Brand::Mov, None);

@@ -12,7 +12,7 @@ use protocol::worker::ClipTask;
 use super::remux::{self, Remuxed};
 use super::seam_check::SeamCheck;
 use super::{cannot_cut, copy, cut_video, encode, part};
-use crate::audio::file_tracks::FileSound;
+use crate::audio::file_tracks::ExportAudio;
 use crate::container::mp4::cut::{self, Cut};
 use crate::container::mp4::movie::Movie;
 use crate::container::mp4::write::{Brand, FileLayout};
@@ -45,10 +45,10 @@ pub(super) fn run(
         _ => None,
     };
     let sound = decode_audio(task, pipelines, input, &scratch)?;
-    let sound_index = sound.index();
-    let sound_movie = Movie::parse(&sound_index).map_err(|error| internal(&error.to_string()))?;
+    let audio_index = sound.index();
+    let audio_movie = Movie::parse(&audio_index).map_err(|error| internal(&error.to_string()))?;
     let mut finish = |cut: Cut<'_>, files: Vec<File>| {
-        let (cut, files) = sound.behind(without_audio(cut), files, &sound_movie)?;
+        let (cut, files) = sound.behind(without_audio(cut), files, &audio_movie)?;
         let start = copy::timecode_start(task);
         let layout = FileLayout::of(&cut, Brand::Mov, start).map_err(cannot_cut)?;
         copy::write(&layout, &files, writer, &mut |_, _| ())
@@ -102,8 +102,8 @@ fn decode_audio(
     pipelines: &SequentialRead,
     input: &str,
     scratch: &Output,
-) -> Result<FileSound, Failure> {
-    let mut sound = FileSound::default();
+) -> Result<ExportAudio, Failure> {
+    let mut sound = ExportAudio::default();
     let input = Input::new(input, &task.probe);
     for track in &pipelines.sound {
         sound.add(track, input, 0, part(task), scratch)?;
@@ -116,8 +116,8 @@ fn decode_audio(
 
 /// Removes every track of `cut` except the video track.
 fn without_audio(mut cut: Cut<'_>) -> Cut<'_> {
-    let picture = cut.tracks.swap_remove(cut.picture);
-    cut.tracks = vec![picture];
-    cut.picture = 0;
+    let main_video = cut.tracks.swap_remove(cut.main_video);
+    cut.tracks = vec![main_video];
+    cut.main_video = 0;
     cut
 }

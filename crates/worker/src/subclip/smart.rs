@@ -7,7 +7,7 @@ use std::fs::File;
 use std::os::unix::fs::FileExt as _;
 
 use protocol::failure::Failure;
-use protocol::subclip::joins;
+use protocol::subclip::check_smart_render;
 use protocol::worker::ClipTask;
 
 use super::seam_check::{self, SeamCheck};
@@ -39,9 +39,9 @@ pub(super) struct Plan<'a> {
 /// Whether the first frame of `cut` is an IDR frame. Frames that follow other H.264 keyframes can
 /// still reference earlier frames.
 pub(super) fn starts_with_idr(cut: &Cut<'_>, source: &File) -> Result<bool, Failure> {
-    let picture = &cut.tracks[cut.picture];
-    match picture.spans().next() {
-        Some(span) => is_idr(picture.track, (span.offset, span.size), source),
+    let main_video = &cut.tracks[cut.main_video];
+    match main_video.spans().next() {
+        Some(span) => is_idr(main_video.track, (span.offset, span.size), source),
         None => Ok(true),
     }
 }
@@ -89,11 +89,11 @@ fn plan_by_index<'a>(
 ) -> Option<Plan<'a>> {
     let facts = &task.probe.video;
     let video = movie.video()?;
-    if joins(facts).is_err() || &video.codec != b"avc1" {
+    if check_smart_render(facts).is_err() || &video.codec != b"avc1" {
         return None;
     }
     let avcc = Avcc::parse(video.box_of_entry(*b"avcC")?)?;
-    let number = avcc.free_number()?;
+    let number = avcc.unused_id()?;
     let seam = Cut::seam(movie, task.frames).ok().flatten()?;
     let mut ladder = ladder.clone();
     let text = &ladder.pipeline.text;
@@ -168,7 +168,7 @@ pub(super) fn run<'a>(
     let seam_check = SeamCheck::of(fingerprints, after_seam??);
     files.push(joined);
     let body = TrackCut::behind(video, &plan.seam).map_err(|error| to_failure(&error))?;
-    full_cut.tracks[full_cut.picture] =
+    full_cut.tracks[full_cut.main_video] =
         join_tracks(chunks, body, &plan.seam, full_cut.duration, sets);
     finish(full_cut, files)?;
     scratch.remove()?;

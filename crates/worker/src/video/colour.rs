@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_file_does_not_say_follows_from_its_size() {
+    fn missing_colour_values_default_by_frame_size() {
         check(1080, codes(0, 0, 0), "2:3:5:1");
         check(480, codes(0, 0, 0), "2:4:16:4");
         check(480, codes(0, 0, 1), "2:3:16:4");

@@ -89,7 +89,7 @@ pub(crate) fn proxy(
 }
 
 /// The values that an independent reader must find in a file.
-struct Wanted<'a> {
+struct Expected<'a> {
     frames: u64,
     /// The result of our own probe.
     facts: &'a Probe,
@@ -98,7 +98,7 @@ struct Wanted<'a> {
 /// Checks a file with `ffprobe`, which shares no code with ours; `scripts/setup.sh test` installs
 /// it. The other independent reader is GStreamer's demuxer, which all comparisons of frames and
 /// samples below use.
-fn independent(path: &Path, wanted: &Wanted<'_>) -> Checked {
+fn independent(path: &Path, wanted: &Expected<'_>) -> Checked {
     let output = std::process::Command::new("ffprobe")
         .args([
             "-v",
@@ -178,7 +178,7 @@ fn check_proxy(case: &Numbered, path: &Path, source: &Probe, preset: &Preset) ->
     let (_folder, file, made) = proxy(path, source, preset)?;
     let frames = made.facts.video.frames;
     let facts = &made.facts;
-    independent(&file, &Wanted { frames, facts })?;
+    independent(&file, &Expected { frames, facts })?;
     let wanted = match &made.frame_map {
         Some(map) => {
             check_map(source, map)?;
@@ -223,7 +223,7 @@ fn check_proxy(case: &Numbered, path: &Path, source: &Probe, preset: &Preset) ->
         probe.audio.iter().map(track).collect()
     };
     same("sound", &tracks(source), &tracks(found))?;
-    check_sound(path, source, (0, made.facts.video.frames), &file, found)?;
+    check_audio(path, source, (0, made.facts.video.frames), &file, found)?;
     let colour = |probe: &Probe| probe.video.colour;
     let (one, other) = (colour(source), colour(found));
     if one.primaries != 0 && (one.primaries, one.transfer) != (other.primaries, other.transfer) {
@@ -234,7 +234,7 @@ fn check_proxy(case: &Numbered, path: &Path, source: &Probe, preset: &Preset) ->
 
 /// Compares the audio with a PCM source, sample by sample: from the first frame to the last, with
 /// silence where the source has none.
-fn check_sound(
+fn check_audio(
     path: &Path,
     source: &Probe,
     (start, end): (u64, u64),
@@ -447,14 +447,14 @@ fn check_clips(case: &Numbered, path: &Path, source: &Probe, map: Option<&[u32]>
                 same(&label, &wanted, &found)?;
             }
             let Ok(facts) = probe(&file) else { continue };
-            let wanted = Wanted {
+            let wanted = Expected {
                 frames: wanted.len() as u64,
                 facts: &facts,
             };
             independent(&file, &wanted).map_err(|what| format!("{label}: {what}"))?;
             if !matches!(source.container.as_str(), "mp4" | "mov") {
                 let range = (frames.start, frames.end);
-                check_sound(path, source, range, &file, &facts)
+                check_audio(path, source, range, &file, &facts)
                     .map_err(|what| format!("{label}: {what}"))?;
             }
             let wanted = Clock::of(source).map(|clock| clock.at(frames.start).to_string());
@@ -503,9 +503,9 @@ fn every_frame_of_proxies_renditions_and_subclips_shows_its_number() {
     assert!(complaints.is_empty(), "\n{}", complaints.join("\n"));
 }
 
-/// The whole set with all presets: `make acceptance`.
+/// The whole set with all presets: `make long-test ONLY=acceptance`.
 #[test]
-#[ignore = "takes minutes: make acceptance"]
+#[ignore = "takes minutes: make long-test ONLY=acceptance"]
 fn the_whole_acceptance_set_holds() {
     gst::init().expect("GStreamer is installed");
     let only = std::env::var("REELMESH_CASE").ok();

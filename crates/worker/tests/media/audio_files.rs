@@ -9,7 +9,7 @@ use protocol::media::probe::Probe;
 use protocol::subclip::Mode;
 use protocol::worker::Task;
 use worker::container::pcm_file::PcmFile;
-use worker::container::recorder::Notes;
+use worker::container::recorder::RecorderMetadata;
 
 use super::render::{amplitude, audio, ladder, left_channel, probe, rendered, stills};
 use super::subclips::cut;
@@ -32,7 +32,7 @@ pub(super) fn made(folder: &Path, name: &str, arguments: &str) -> PathBuf {
 }
 
 /// Container, frames, and codec and channels of each track.
-fn told(probe: &Probe) -> String {
+fn summary(probe: &Probe) -> String {
     let track =
         |track: &protocol::media::probe::AudioTrack| format!("{}/{}", track.codec, track.channels);
     let tracks: Vec<String> = probe.audio.iter().map(track).collect();
@@ -43,8 +43,8 @@ fn told(probe: &Probe) -> String {
 /// Probes and renders the file, and checks the tone in its first rendition.
 fn check(input: &Path, wanted: &str, hertz: f64) {
     let source = probe(input).unwrap_or_else(|error| panic!("{wanted}: {error}"));
-    assert!(source.is_sound());
-    assert_eq!(told(&source), wanted);
+    assert!(source.is_audio());
+    assert_eq!(summary(&source), wanted);
     media::verify::facts(&source).expect("plausible");
     let folder = tempfile::tempdir().expect("a temporary folder");
     let task = audio(&source).expect("offered");
@@ -54,7 +54,7 @@ fn check(input: &Path, wanted: &str, hertz: f64) {
 }
 
 #[test]
-fn sound_of_every_format_is_heard() {
+fn audio_of_every_format_is_rendered() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let folder = folder.path();
     let make = |name: &str, options: &str| made(folder, name, &format!("{TONES} {options}"));
@@ -82,9 +82,9 @@ fn sound_of_every_format_is_heard() {
         assert!(
             (51..=53).contains(&source.video.frames),
             "{}",
-            told(&source)
+            summary(&source)
         );
-        check(&input, &told(&source), 440.0);
+        check(&input, &summary(&source), 440.0);
     }
 }
 
@@ -103,7 +103,7 @@ fn a_cover_is_no_video() {
             cover.display()
         );
         let source = probe(&made(folder, name, &options)).expect("readable");
-        assert!(source.is_sound(), "{name}: {}", told(&source));
+        assert!(source.is_audio(), "{name}: {}", summary(&source));
     }
 }
 
@@ -127,7 +127,7 @@ fn each_microphone_of_a_recorder_is_heard_alone() {
     bytes[mask..mask + 4].fill(0);
     fs::write(&input, bytes).expect("writable");
     let source = probe(&input).expect("readable");
-    assert_eq!(told(&source), "wav 50 pcm/1 pcm/1 pcm/1 pcm/1");
+    assert_eq!(summary(&source), "wav 50 pcm/1 pcm/1 pcm/1 pcm/1");
     let task = audio(&source).expect("offered");
     let output = folder.path().join("sound");
     let manifest = rendered(&input, &output, &task).expect("rendered");
@@ -144,7 +144,7 @@ fn each_microphone_of_a_recorder_is_heard_alone() {
 }
 
 #[test]
-fn sound_whose_length_would_be_wrong_is_refused() {
+fn audio_whose_length_would_be_wrong_is_refused() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let input = made(folder.path(), "a.wav", &format!("{TONES} -c:a adpcm_ms"));
     let error = probe(&input).expect_err("compressed");
@@ -152,7 +152,7 @@ fn sound_whose_length_would_be_wrong_is_refused() {
 }
 
 #[test]
-fn a_plain_picture_is_shown_with_sound() {
+fn audio_only_files_get_a_placeholder_video() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let input = made(folder.path(), "a.wav", TONES);
     let source = probe(&input).expect("readable");
@@ -192,7 +192,7 @@ fn a_subclip_of_a_recording_keeps_its_time_of_day() {
         let size_bytes = file.metadata().expect("readable").len();
         let pcm = PcmFile::read(&mut file, size_bytes).expect("a WAV file");
         assert_eq!((pcm.samples(), pcm.channels), (38_400, 2));
-        let notes = Notes::of(&pcm.bext, &pcm.ixml, 48_000, 2);
+        let notes = RecorderMetadata::of(&pcm.bext, &pcm.ixml, 48_000, 2);
         assert_eq!(notes.recording.first_sample, Some(first));
         // The first sample of the subclip is that of the original.
         let samples = |path: &Path, options: &str| {

@@ -79,7 +79,7 @@ fn check(file: &Path, first: usize, length: usize) {
 }
 
 #[test]
-fn files_have_the_recording_behind_the_sound_of_the_camera() {
+fn the_recording_follows_the_camera_audio_track() {
     let take = Take::new("mp4");
     let recording = Some(Box::new(take.recording.clone()));
     let preset = Preset::built_in()

@@ -11,7 +11,7 @@ use protocol::media::manifest::{Manifest, Segment, Track};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution, SHORTEST_SEGMENT_MS};
 use protocol::worker::{
-    AudioTask, Cells, Encoder, LadderTask, Output, Request, SO_FAR, StillsTask, Task,
+    AudioTask, Cells, Encoder, LadderTask, Output, PROGRESS_FILE_SUFFIX, Request, StillsTask, Task,
 };
 
 use super::cases::{Case, Expect, Recipe, for_each};
@@ -178,7 +178,7 @@ fn check(case: &Case, folder: &Path) -> Result<(), String> {
         check_parts(&input, &source, folder, &played)?;
     }
     if !source.audio.is_empty() {
-        check_sound(&input, &source, folder)?;
+        check_audio(&input, &source, folder)?;
     }
     let stills = rendered(&input, &folder.join("stills"), &stills(&source))?;
     let widest = stills
@@ -296,7 +296,7 @@ fn check_parts(input: &Path, source: &Probe, folder: &Path, whole: &Path) -> Res
 
 /// Renders the audio as a whole and in two parts. The seam is inaudible, because the segments are
 /// identical.
-fn check_sound(input: &Path, source: &Probe, folder: &Path) -> Result<(), String> {
+fn check_audio(input: &Path, source: &Probe, folder: &Path) -> Result<(), String> {
     let task = audio(source)?;
     let whole = rendered(input, &folder.join("audio"), &task)?;
     let Task::Audio(task) = task else {
@@ -391,7 +391,7 @@ pub(super) fn with_keyframes(options: &str) -> Case {
 }
 
 #[test]
-fn a_film_can_be_watched_before_all_renditions_are_done() {
+fn a_video_can_be_watched_before_all_renditions_are_done() {
     gst::init().expect("GStreamer is installed");
     let input = with_keyframes("bframes=2").file();
     let source = probe(&input).expect("readable");
@@ -399,7 +399,7 @@ fn a_film_can_be_watched_before_all_renditions_are_done() {
     for end in [24, 100] {
         let task = ladder(&source, FrameRange { start: 0, end });
         let folder = tempfile::tempdir().expect("a temporary folder");
-        let list = folder.path().join(format!("half{SO_FAR}"));
+        let list = folder.path().join(format!("half{PROGRESS_FILE_SUFFIX}"));
         let mut early = None;
         let request = Request {
             input: input.to_str().expect("a plain path").to_owned(),

@@ -247,8 +247,8 @@ fn decode<T: Send + 'static>(
         let caps = pad.current_caps().unwrap_or_else(|| pad.query_caps(None));
         let codec = VideoCodec::of(&caps);
         let raw = caps.to_string().contains("x-raw");
-        let is_sound = caps.to_string().starts_with("audio/");
-        let track = is_sound.then(|| tracks.fetch_add(1, Ordering::Relaxed));
+        let is_audio = caps.to_string().starts_with("audio/");
+        let track = is_audio.then(|| tracks.fetch_add(1, Ordering::Relaxed));
         let text = match (codec, wanted) {
             (Some(codec), Selection::Frames | Selection::Thumbnails | Selection::Grid) => {
                 let small = match wanted {

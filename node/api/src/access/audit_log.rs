@@ -2,9 +2,9 @@
 
 use axum::extract::State;
 use catalog::access::audit_action::Action;
-use catalog::access::audit_log::{Entry, Note};
+use catalog::access::audit_log::{AuditCommand, Entry};
 use catalog::access::caller::Caller;
-use catalog::access::caller::Who;
+use catalog::access::caller::Principal;
 use catalog::{Catalog, Command};
 use node_publish::audit_archive;
 use protocol::cluster::format_level::Only;
@@ -26,17 +26,20 @@ const ARCHIVES_MAX: usize = 5;
 const DOWNLOAD_LASTS: protocol::time::Span = protocol::time::Span::from_secs(3600);
 
 /// Records a sensitive read in the audit log. Does nothing until the cluster has users.
-pub(crate) async fn record(api: &Api, caller: Caller, note: Note) -> Result<(), Error> {
+pub(crate) async fn record(api: &Api, caller: Caller, note: AuditCommand) -> Result<(), Error> {
     if !api.catalog.read(Catalog::has_people) {
         return Ok(());
     }
-    let noted = api.catalog.propose(caller, Command::Note(Only(note))).await;
+    let noted = api
+        .catalog
+        .propose(caller, Command::AuditCommand(Only(note)))
+        .await;
     let is_machine = caller
         .by()
-        .is_some_and(|by| matches!(by.who, Who::Machine(_)));
+        .is_some_and(|by| matches!(by.who, Principal::Machine(_)));
     match noted {
         // An administrator on the machine must be able to rescue originals without a quorum.
-        Err(error) if is_machine && matches!(note, Note::Original { .. }) => {
+        Err(error) if is_machine && matches!(note, AuditCommand::Original { .. }) => {
             tracing::warn!(%error, "a download is missing from the audit log");
         }
         noted => {
@@ -47,10 +50,10 @@ pub(crate) async fn record(api: &Api, caller: Caller, note: Note) -> Result<(), 
 }
 
 /// Whether the audit log has a recent entry for this caller's download of an original.
-pub(crate) fn has_download(api: &Api, who: Who, video: VideoId) -> bool {
+pub(crate) fn has_download(api: &Api, who: Principal, video: VideoId) -> bool {
     let now = api.catalog.now();
     api.catalog.read(|catalog| {
-        let entries = catalog.history_before(None);
+        let entries = catalog.audit_entries_before(None);
         let mut recent = entries.take_while(|entry| now < entry.at + DOWNLOAD_LASTS);
         recent.any(|entry| {
             entry.video == Some(video)
@@ -63,7 +66,7 @@ pub(crate) fn has_download(api: &Api, who: Who, video: VideoId) -> bool {
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct List {
+pub(crate) struct ListQuery {
     /// Only changes in this project.
     #[param(value_type = Option<String>)]
     project: Option<ProjectId>,
@@ -86,14 +89,14 @@ pub(crate) struct List {
 /// but not those of a sealed project that they are not a member of. `total` counts the entries that
 /// the caller can see. If the caller cannot see all entries, it excludes those that were archived
 /// to the origin.
-#[utoipa::path(get, path = "/api/v1/trail", tag = "history", params(List),
+#[utoipa::path(get, path = "/api/v1/trail", tag = "history", params(ListQuery),
     responses((status = 200, body = Page<HistoryEntry>), (status = 400, body = Problem)))]
 pub(crate) async fn list(
     State(api): State<Api>,
     access: Access,
-    Query(list): Query<List>,
+    Query(list): Query<ListQuery>,
 ) -> Result<axum::Json<Page<HistoryEntry>>, Error> {
-    let List {
+    let ListQuery {
         project,
         video,
         after,
@@ -139,16 +142,16 @@ impl Filter {
     fn is_wanted(&self, catalog: &Catalog, entry: &Entry) -> bool {
         let is_about = self.project.is_none_or(|project| project == entry.project)
             && self.video.is_none_or(|video| Some(video) == entry.video);
-        is_about && catalog.sees_entry(&self.access.0, entry)
+        is_about && catalog.can_see_entry(&self.access.0, entry)
     }
 
     fn count(&self, catalog: &Catalog) -> u64 {
         let wanted = catalog
-            .history_after(0)
+            .audit_entries_after(0)
             .filter(|entry| self.is_wanted(catalog, entry))
             .count();
-        let newest = catalog.history_after(0).next_back();
-        match newest.filter(|_| self.access.0.is_admin && wanted == catalog.history_len()) {
+        let newest = catalog.audit_entries_after(0).next_back();
+        match newest.filter(|_| self.access.0.is_admin && wanted == catalog.audit_log_len()) {
             Some(newest) => newest.number,
             None => wanted as u64,
         }
@@ -171,7 +174,7 @@ impl Filter {
 
 /// The entries collected for one page.
 #[derive(Default)]
-struct Found {
+struct EntryPage {
     entries: Vec<HistoryEntry>,
     /// The entry number at which the next page continues, if some archive files were not read.
     unread: Option<u64>,
@@ -183,14 +186,17 @@ async fn oldest_first(
     filter: &Filter,
     mut from: u64,
     room: usize,
-) -> Result<Found, Error> {
-    let mut found = Found::default();
+) -> Result<EntryPage, Error> {
+    let mut found = EntryPage::default();
     for read in 0..=ARCHIVES_MAX {
         let left = room - found.entries.len();
         // Entries can be archived concurrently, so check for a gap before them in the same
         // catalogue read.
         let (newer, is_next) = api.catalog.read(|catalog| {
-            let mut entries = catalog.history_after(from).map(AsRef::as_ref).peekable();
+            let mut entries = catalog
+                .audit_entries_after(from)
+                .map(AsRef::as_ref)
+                .peekable();
             let first: Option<&&Entry> = entries.peek();
             let is_next = first.is_none_or(|first| first.number <= from.saturating_add(1));
             (filter.pick(catalog, entries, left), is_next)
@@ -225,14 +231,14 @@ async fn newest_first(
     filter: &Filter,
     before: Option<u64>,
     room: usize,
-) -> Result<Found, Error> {
+) -> Result<EntryPage, Error> {
     let (entries, oldest) = api.catalog.read(|catalog| {
-        let oldest = catalog.history_after(0).next();
-        let entries = catalog.history_before(before).map(AsRef::as_ref);
+        let oldest = catalog.audit_entries_after(0).next();
+        let entries = catalog.audit_entries_before(before).map(AsRef::as_ref);
         let oldest = oldest.map_or(0, |entry| entry.number);
         (filter.pick(catalog, entries, room), oldest)
     });
-    let mut found = Found {
+    let mut found = EntryPage {
         entries,
         unread: None,
     };
@@ -256,17 +262,17 @@ async fn newest_first(
 }
 
 /// The display name of the actor in an audit log entry.
-pub(crate) fn name_of(catalog: &Catalog, who: &Who) -> String {
+pub(crate) fn name_of(catalog: &Catalog, who: &Principal) -> String {
     match who {
-        &Who::CLUSTER => "Reelmesh".to_owned(),
-        Who::Machine(node) => {
+        &Principal::CLUSTER => "Reelmesh".to_owned(),
+        Principal::Machine(node) => {
             let name = catalog.node(*node).map(|node| node.name.clone());
             format!(
                 "a command on {}",
                 name.unwrap_or_else(|| format!("node {node}"))
             )
         }
-        Who::Guest { share, guest } => {
+        Principal::Guest { share, guest } => {
             let visit = catalog.visit(*share, *guest);
             let name = visit.map(|visit| visit.name.as_str());
             match name.filter(|name| !name.is_empty()) {
@@ -274,7 +280,7 @@ pub(crate) fn name_of(catalog: &Catalog, who: &Who) -> String {
                 None => "a guest".to_owned(),
             }
         }
-        Who::Account(account) => match catalog.api_token(account) {
+        Principal::Account(account) => match catalog.api_token(account) {
             Some(token) => match token.person.and_then(|id| catalog.person(id)) {
                 Some(person) => person.shown().to_owned(),
                 None => token.name.clone(),

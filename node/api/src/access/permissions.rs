@@ -8,7 +8,7 @@ use std::sync::Arc;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use catalog::Catalog;
-use catalog::access::users::{Act, Rights};
+use catalog::access::users::{Permission, Permissions};
 use coordinator::raft::Handle;
 use protocol::id::{PersonId, ProjectId, VideoId};
 
@@ -33,12 +33,12 @@ pub(crate) enum Object {
 /// an invalid id.
 pub(crate) fn check(
     catalog: &Catalog,
-    rights: &Rights,
-    act: Act,
+    rights: &Permissions,
+    act: Permission,
     kind: Object,
     id: &str,
 ) -> Result<(), Error> {
-    let Some(found) = Named::find(catalog, kind, id) else {
+    let Some(found) = PathObject::find(catalog, kind, id) else {
         return Ok(());
     };
     let may = |act| {
@@ -50,25 +50,25 @@ pub(crate) fn check(
     let sees = found
         .projects
         .iter()
-        .any(|id| catalog.permits(rights, Act::Watch, *id));
+        .any(|id| catalog.permits(rights, Permission::Watch, *id));
     if !sees {
         return Err(found.missing);
     }
-    if act == Act::Watch || may(act) {
+    if act == Permission::Watch || may(act) {
         return Ok(());
     }
     Err(Error::forbidden())
 }
 
 /// An object that is referenced in a request path.
-struct Named {
+struct PathObject {
     /// The object's project. A card can have files in several projects.
     projects: Vec<ProjectId>,
     /// The error for accounts that cannot see the object.
     missing: Error,
 }
 
-impl Named {
+impl PathObject {
     fn find(catalog: &Catalog, kind: Object, text: &str) -> Option<Self> {
         let of = |video: VideoId| {
             let project = *catalog.video(video)?.project;
@@ -135,12 +135,12 @@ impl Named {
 
 /// The permissions of a request, for handlers that filter their responses.
 #[derive(Debug, Clone)]
-pub(crate) struct Access(pub(crate) Arc<Rights>);
+pub(crate) struct Access(pub(crate) Arc<Permissions>);
 
 /// A request that skipped authentication has no permissions.
 impl Default for Access {
     fn default() -> Self {
-        Self(Arc::new(Rights::NONE))
+        Self(Arc::new(Permissions::NONE))
     }
 }
 
@@ -155,7 +155,12 @@ impl<S: Sync> FromRequestParts<S> for Access {
 impl Access {
     /// Checks a permission on a video that is referenced in a body or query. A video that the
     /// account cannot see gets the same error as one that doesn't exist.
-    pub(crate) fn check(&self, catalog: &Catalog, act: Act, id: VideoId) -> Result<(), Error> {
+    pub(crate) fn check(
+        &self,
+        catalog: &Catalog,
+        act: Permission,
+        id: VideoId,
+    ) -> Result<(), Error> {
         let Some(video) = catalog.video(id) else {
             return Ok(());
         };
@@ -183,7 +188,7 @@ impl Access {
             if !is_known || !self.0.sees(wanted) {
                 return Err(Error::project_not_found(wanted));
             }
-            let may = catalog.permits(&self.0, Act::Edit, wanted);
+            let may = catalog.permits(&self.0, Permission::Edit, wanted);
             may.then_some(wanted).ok_or_else(Error::forbidden)
         })
     }

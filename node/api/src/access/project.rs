@@ -4,7 +4,7 @@ use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use catalog::access::caller::Caller;
 use catalog::access::users::{
-    Act, ChangeProject, CreateProject, Member, MoveVideos, PeopleCommand, SetMember,
+    ChangeProject, CreateProject, Member, MoveVideos, Permission, SetMember, UserCommand,
 };
 use catalog::{Catalog, Command};
 use protocol::cluster::format_level::Only;
@@ -99,7 +99,7 @@ fn changed(api: &Api, access: &Access, id: ProjectId) -> Result<axum::Json<Proje
         .ok_or_else(|| Error::project_not_found(id))
 }
 
-async fn propose(api: &Api, caller: Caller, command: PeopleCommand) -> Result<(), Error> {
+async fn propose(api: &Api, caller: Caller, command: UserCommand) -> Result<(), Error> {
     api.catalog
         .propose(caller, Command::People(Only(command)))
         .await?;
@@ -136,7 +136,7 @@ pub(crate) async fn create(
 ) -> Result<(StatusCode, axum::Json<Project>), Error> {
     let project = ProjectId::from_uuid(crate::server::idempotency::new_id());
     let name = new.name.trim().to_owned();
-    let create = PeopleCommand::CreateProject(CreateProject { project, name });
+    let create = UserCommand::CreateProject(CreateProject { project, name });
     propose(&api, caller, create).await?;
     found(&api, &access, project).map(|project| (StatusCode::CREATED, axum::Json(project)))
 }
@@ -165,7 +165,7 @@ pub(crate) async fn change(
     Json(change): Json<ProjectChange>,
 ) -> Result<axum::Json<Project>, Error> {
     found(&api, &access, project)?;
-    let change = PeopleCommand::ChangeProject(ChangeProject {
+    let change = UserCommand::ChangeProject(ChangeProject {
         project,
         name: change.name.map(|name| name.trim().to_owned()),
         viewers_download: change.viewers_download,
@@ -194,7 +194,7 @@ pub(crate) async fn remove(
     Id(project): Id<ProjectId>,
 ) -> Result<StatusCode, Error> {
     found(&api, &access, project)?;
-    propose(&api, caller, PeopleCommand::RemoveProject { project }).await?;
+    propose(&api, caller, UserCommand::RemoveProject { project }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -261,7 +261,7 @@ async fn set_member(
         member,
         level,
     };
-    propose(api, caller, PeopleCommand::SetMember(set)).await
+    propose(api, caller, UserCommand::SetMember(set)).await
 }
 
 /// Move videos into a project
@@ -282,7 +282,7 @@ pub(crate) async fn take_videos(
     propose(
         &api,
         caller,
-        PeopleCommand::MoveVideos(MoveVideos { videos, to }),
+        UserCommand::MoveVideos(MoveVideos { videos, to }),
     )
     .await?;
     Ok(StatusCode::NO_CONTENT)
@@ -337,9 +337,9 @@ fn check_move(api: &Api, access: &Access, videos: &[VideoId], to: ProjectId) -> 
     api.catalog.read(|catalog| {
         videos
             .iter()
-            .try_for_each(|id| access.check(catalog, Act::Manage, *id))?;
+            .try_for_each(|id| access.check(catalog, Permission::Manage, *id))?;
         catalog
-            .permits(&access.0, Act::Manage, to)
+            .permits(&access.0, Permission::Manage, to)
             .then_some(())
             .ok_or_else(Error::forbidden)
     })

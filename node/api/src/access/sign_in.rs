@@ -28,7 +28,7 @@ pub(crate) struct SignIn {
 
 /// The redirect target after sign-in.
 #[derive(Deserialize)]
-pub(crate) struct Onward {
+pub(crate) struct NextQuery {
     #[serde(default)]
     next: String,
 }
@@ -36,7 +36,7 @@ pub(crate) struct Onward {
 pub(crate) async fn ask(
     State(api): State<Api>,
     headers: HeaderMap,
-    Query(Onward { next }): Query<Onward>,
+    Query(NextQuery { next }): Query<NextQuery>,
 ) -> Response {
     if sso::signs_in_automatically(&api, &headers) && api.catalog.read(Catalog::has_people) {
         let mut response = Redirect::to(&sso::address(&next)).into_response();

@@ -5,7 +5,7 @@ use axum::http::header::{self, HeaderMap, HeaderValue};
 use axum::http::{StatusCode, Uri};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use catalog::access::caller::Caller;
-use catalog::access::users::{Identity, PeopleCommand};
+use catalog::access::users::{Identity, UserCommand};
 use catalog::{Catalog, Command};
 use node_core::auth::oidc::policy::{self, Attempt, Decision, Denial};
 use node_core::auth::oidc::{self, Account, Flow, Provider, form_encoded};
@@ -49,7 +49,7 @@ pub(crate) fn address(next: &str) -> String {
 }
 
 #[derive(Deserialize)]
-pub(crate) struct Begin {
+pub(crate) struct BeginQuery {
     #[serde(default)]
     next: String,
     /// Whether the browser was already redirected here from a node's own address. This prevents a
@@ -62,7 +62,7 @@ pub(crate) async fn begin(
     State(api): State<Api>,
     uri: Uri,
     headers: HeaderMap,
-    Query(Begin { next, is_moved }): Query<Begin>,
+    Query(BeginQuery { next, is_moved }): Query<BeginQuery>,
 ) -> Response {
     // The provider redirects back to the public address, so the flow cookie must be set there.
     if let Some(public) = api.pages.public()
@@ -85,7 +85,7 @@ pub(crate) async fn begin(
 
 /// Selects the account to link: the invited user's, or else the signed-in user's.
 #[derive(Deserialize)]
-pub(crate) struct Join {
+pub(crate) struct LinkAccountForm {
     #[serde(default)]
     invitation: Option<String>,
 }
@@ -96,7 +96,7 @@ pub(crate) async fn join(
     State(api): State<Api>,
     uri: Uri,
     headers: HeaderMap,
-    Form(Join { invitation }): Form<Join>,
+    Form(LinkAccountForm { invitation }): Form<LinkAccountForm>,
 ) -> Response {
     // As in `begin`, the flow must start at the public address. The user submits the form again
     // there.
@@ -156,7 +156,7 @@ async fn redirect_to_provider(
         Ok(address) => {
             let mut response = answer(&address);
             let text = flow.to_text();
-            for name in forgotten(headers, text.len()) {
+            for name in evicted_flows(headers, text.len()) {
                 set_cookie(&mut response, &here, name, "", 0);
             }
             let name = flow_cookie(&flow.state);
@@ -174,14 +174,14 @@ fn flow_cookie(state: &str) -> String {
 
 /// Names of the oldest flow cookies that must be deleted to make room for a new one of `size`
 /// bytes.
-fn forgotten(headers: &HeaderMap, size: usize) -> Vec<&str> {
+fn evicted_flows(headers: &HeaderMap, size: usize) -> Vec<&str> {
     let mut sum = size;
     let begun = cookie::all(headers).filter(|(name, _)| name.starts_with(FLOW_COOKIE));
-    let forgotten = begun.rev().filter(|(_, flow)| {
+    let evicted_flows = begun.rev().filter(|(_, flow)| {
         sum += flow.len();
         sum > FLOWS_MAX_BYTES
     });
-    forgotten.map(|(name, _)| name).collect()
+    evicted_flows.map(|(name, _)| name).collect()
 }
 
 /// The scheme and host under which the browser reaches this cluster.
@@ -233,7 +233,7 @@ pub(crate) fn signs_in_automatically(api: &Api, headers: &HeaderMap) -> bool {
 }
 
 #[derive(Deserialize)]
-pub(crate) struct Answer {
+pub(crate) struct CallbackQuery {
     #[serde(default)]
     state: String,
     #[serde(default)]
@@ -250,7 +250,7 @@ pub(crate) async fn finish(
     uri: Uri,
     access: Access,
     headers: HeaderMap,
-    Query(answer): Query<Answer>,
+    Query(answer): Query<CallbackQuery>,
 ) -> Response {
     let Some(provider) = &api.oidc else {
         return failed(&api, "No company directory is set up in this cluster.");
@@ -332,7 +332,7 @@ pub(crate) async fn enter(
         }
     };
     let (identity, join) = (account.identity(), command.join);
-    let command = PeopleCommand::EnterByDirectory(command);
+    let command = UserCommand::SsoSignIn(command);
     let entered = api
         .catalog
         .propose(
@@ -352,7 +352,7 @@ pub(crate) async fn enter(
     entered?;
     let person = api
         .catalog
-        .read(|catalog| catalog.person_with(&identity).map(|person| person.id));
+        .read(|catalog| catalog.user_by_identity(&identity).map(|person| person.id));
     let person = person.ok_or_else(Error::sign_in_refused)?;
     let sign_in = session::NewSignIn {
         person,
@@ -361,7 +361,7 @@ pub(crate) async fn enter(
         is_by_directory: true,
         sso_session: account.session,
     };
-    Ok(session::remember(api, sign_in).await?.0)
+    Ok(session::create_session(api, sign_in).await?.0)
 }
 
 fn denied(reason: Denial) -> Error {
@@ -413,13 +413,13 @@ pub(crate) async fn signed_out(
     let issuer = provider.settings.issuer.clone();
     let identity = api.catalog.read(|catalog: &Catalog| match logout {
         oidc::Logout::Subject(subject) => Some(Identity { issuer, subject })
-            .filter(|identity| catalog.person_with(identity).is_some()),
+            .filter(|identity| catalog.user_by_identity(identity).is_some()),
         oidc::Logout::Session(session) => catalog.identity_in_session(&issuer, session).cloned(),
     });
     // Only propose for a known identity, so that an unauthenticated client cannot flood the Raft
     // log with repeated requests.
     if let Some(identity) = identity {
-        let leave = PeopleCommand::LeaveByDirectory { identity };
+        let leave = UserCommand::SsoSignOut { identity };
         api.catalog
             .propose(Caller::Node, Command::People(Only(leave)))
             .await?;

@@ -4,7 +4,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::access::users::{ChangePerson, CreatePerson, Invite, PeopleCommand};
+use catalog::access::users::{ChangeUser, CreateUser, Invite, UserCommand};
 use protocol::cluster::format_level::Only;
 use protocol::http::Page;
 use protocol::http::access::users::{
@@ -42,7 +42,7 @@ fn one(api: &Api, id: PersonId) -> Result<Person, Error> {
     found.ok_or_else(|| Error::person_not_found(id))
 }
 
-async fn propose(api: &Api, caller: Caller, command: PeopleCommand) -> Result<(), Error> {
+async fn propose(api: &Api, caller: Caller, command: UserCommand) -> Result<(), Error> {
     api.catalog
         .propose(caller, Command::People(Only(command)))
         .await?;
@@ -75,7 +75,7 @@ pub(crate) async fn of_video(
 ) -> Result<axum::Json<Page<Person>>, Error> {
     let found = api.catalog.read(|catalog| {
         let video = catalog.video(id)?;
-        let people = catalog.people_in(*video.project).into_iter();
+        let people = catalog.users_in_project(*video.project).into_iter();
         Some(people.map(shown).collect::<Vec<_>>())
     });
     let items = found.ok_or_else(|| Error::video_not_found(id))?;
@@ -100,7 +100,7 @@ pub(crate) async fn create(
 ) -> Result<(StatusCode, axum::Json<Invitation>), Error> {
     let person = PersonId::from_uuid(uuid::Uuid::now_v7());
     let (path, invitation) = link(&api)?;
-    let create = PeopleCommand::CreatePerson(CreatePerson {
+    let create = UserCommand::CreateUser(CreateUser {
         person,
         name: new.name.trim().to_owned(),
         full_name: new.full_name.trim().to_owned(),
@@ -108,7 +108,7 @@ pub(crate) async fn create(
         invitation: Some(invitation),
     });
     propose(&api, caller, create).await?;
-    let invitation = told(&api, person, path, invitation.valid_until).await?;
+    let invitation = invitation_response(&api, person, path, invitation.valid_until).await?;
     Ok((StatusCode::CREATED, axum::Json(invitation)))
 }
 
@@ -137,16 +137,16 @@ pub(crate) async fn invite(
     propose(
         &api,
         caller,
-        PeopleCommand::Invite(Invite { person, invitation }),
+        UserCommand::Invite(Invite { person, invitation }),
     )
     .await?;
-    let invitation = told(&api, person, path, invitation.valid_until).await?;
+    let invitation = invitation_response(&api, person, path, invitation.valid_until).await?;
     Ok(axum::Json(invitation))
 }
 
 /// Builds the invitation response. Also emails the link if email is configured and the user's name
 /// is an email address.
-async fn told(
+async fn invitation_response(
     api: &Api,
     person: PersonId,
     path: String,
@@ -177,7 +177,7 @@ pub(crate) async fn change(
     Json(change): Json<PersonChange>,
 ) -> Result<axum::Json<Person>, Error> {
     one(&api, person)?;
-    let change = PeopleCommand::ChangePerson(ChangePerson {
+    let change = UserCommand::ChangeUser(ChangeUser {
         person,
         name: change.name.map(|name| name.trim().to_owned()),
         full_name: change.full_name.map(|name| name.trim().to_owned()),
@@ -202,7 +202,7 @@ pub(crate) async fn remove(
     Id(person): Id<PersonId>,
 ) -> Result<StatusCode, Error> {
     one(&api, person)?;
-    propose(&api, caller, PeopleCommand::RemovePerson { person }).await?;
+    propose(&api, caller, UserCommand::RemoveUser { person }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -274,7 +274,7 @@ async fn put_group(
             .filter(|name| !name.is_empty()),
     };
     let shown = shown_group(&group);
-    propose(api, caller, PeopleCommand::PutGroup { group }).await?;
+    propose(api, caller, UserCommand::PutGroup { group }).await?;
     Ok(shown)
 }
 
@@ -290,6 +290,6 @@ pub(crate) async fn remove_group(
     _: Local,
     Id(group): Id<GroupId>,
 ) -> Result<StatusCode, Error> {
-    propose(&api, caller, PeopleCommand::RemoveGroup { group }).await?;
+    propose(&api, caller, UserCommand::RemoveGroup { group }).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -10,7 +10,7 @@ use axum::body::Body;
 use axum::extract::{Query, State};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use catalog::access::audit_log::Note;
+use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::Caller;
 use coordinator::raft::Backup;
 use futures::TryStreamExt;
@@ -29,14 +29,14 @@ const READ_BYTES: usize = 256 << 10;
 
 /// Query parameters.
 #[derive(Debug, serde::Deserialize, utoipa::IntoParams)]
-pub(crate) struct Asked {
+pub(crate) struct BackupQuery {
     /// Back up this node's copy even if the cluster has no leader. It may lack recent changes.
     #[serde(default)]
     without_leader: bool,
 }
 
 /// Download a backup of the catalogue
-#[utoipa::path(get, path = "/api/v1/cluster/backup", tag = "nodes", params(Asked),
+#[utoipa::path(get, path = "/api/v1/cluster/backup", tag = "nodes", params(BackupQuery),
     responses(
         (status = 200, content_type = "application/octet-stream"),
         (status = 403, body = Problem),
@@ -45,12 +45,12 @@ pub(crate) async fn backup(
     State(api): State<Api>,
     caller: Caller,
     _: Local,
-    Query(asked): Query<Asked>,
+    Query(asked): Query<BackupQuery>,
 ) -> Result<Response, Error> {
     // The backup includes every change that was acknowledged before the request.
     if !asked.without_leader {
         api.catalog.linearize().await?;
-        audit_log::record(&api, caller, Note::Backup).await?;
+        audit_log::record(&api, caller, AuditCommand::Backup).await?;
     }
     let failed = |error: &dyn std::fmt::Display| Error::internal("write the backup", error);
     let written = tokio::task::spawn_blocking(move || {

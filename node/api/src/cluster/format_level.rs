@@ -2,7 +2,7 @@
 
 use axum::extract::State;
 use node_core::cluster::format_level::begins_at;
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::http::cluster::{ClusterLevel, Obstacle};
 use protocol::http::problem::Problem;
 
@@ -28,7 +28,7 @@ pub(crate) async fn raise_level(
     _: Local,
 ) -> Result<axum::Json<ClusterLevel>, Error> {
     let next = api.catalog.level().next();
-    if next > Level::NEWEST {
+    if next > FormatLevel::NEWEST {
         return Err(Error::conflict(
             "newest_level",
             "The cluster is at the newest level that this version supports.",
@@ -40,7 +40,7 @@ pub(crate) async fn raise_level(
 
 fn describe(api: &Api) -> ClusterLevel {
     let level = api.catalog.level();
-    let next = Some(level.next()).filter(|next| *next <= Level::NEWEST);
+    let next = Some(level.next()).filter(|next| *next <= FormatLevel::NEWEST);
     let mut answer = ClusterLevel {
         level,
         next,

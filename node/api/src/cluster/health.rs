@@ -13,7 +13,7 @@ use catalog::render::job::Phase;
 use coordinator::raft::Handle;
 use node_core::cluster::settings;
 use node_core::telemetry::metrics;
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::id::{NodeId, VideoId};
 use protocol::time::Span;
 use serde::Serialize;
@@ -121,7 +121,7 @@ fn no_leader(api: &Api) -> String {
 /// Warnings about wrong clocks. The catalogue follows the clocks of a majority of voters.
 fn clocks(api: &Api) -> Vec<String> {
     let mut warnings = Vec::new();
-    if let Some(off) = api.catalog.clock_off() {
+    if let Some(off) = api.catalog.clock_skew() {
         warnings.push(if off.is_outvoted {
             format!("This machine's clock is {off} those of most voters, which the cluster goes by. Correct it, preferably with NTP; until then another node leads.")
         } else {
@@ -236,9 +236,9 @@ async fn measure(api: &Api) {
     metrics::originals_damaged(api.blobs.damaged().borrow().len());
     let (memory_bytes, disk_bytes) = api.edge.used_bytes();
     metrics::edge_used(memory_bytes, disk_bytes);
-    let figures = api.live.look();
+    let figures = api.live.snapshot();
     let me = api.catalog.node();
-    metrics::levels(api.catalog.level(), Level::NEWEST);
+    metrics::levels(api.catalog.level(), FormatLevel::NEWEST);
     metrics::raft(api.catalog.is_leader(), *api.catalog.changes().borrow());
     let nodes = super::node::all(api);
     if let Some(node) = nodes.iter().find(|node| node.id == me) {
@@ -247,7 +247,7 @@ async fn measure(api: &Api) {
     if let Some(vitals) = figures.vitals.get(&me) {
         metrics::vitals(vitals);
     }
-    if api.catalog.knows_own_work_only() {
+    if api.catalog.has_no_replica() {
         // This node's partial catalogue would give wrong counts for the library.
         return;
     }

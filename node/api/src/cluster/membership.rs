@@ -6,7 +6,7 @@ use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use catalog::access::caller::Caller;
 use catalog::cluster::membership::{
-    self, ClusterCommand, Difference, DrainNode, PlaceNode, Wanted, differences,
+    self, ClusterCommand, Difference, DrainNode, NodeSpec, PlaceNode, differences,
 };
 use catalog::cluster::node::Role;
 use catalog::{Command, Rejection};
@@ -141,7 +141,7 @@ pub(crate) async fn apply_file(
         .nodes
         .into_iter()
         .map(|machine| {
-            Ok(Wanted {
+            Ok(NodeSpec {
                 name: machine.name,
                 site: machine.site,
                 role: role(&machine.role)?,
@@ -174,7 +174,7 @@ impl From<settings::Error> for Error {
 pub async fn apply(
     catalog: &Handle,
     caller: Caller,
-    wanted: &[Wanted],
+    wanted: &[NodeSpec],
 ) -> Result<Vec<String>, raft::Error> {
     catalog.linearize().await?;
     let mut found = catalog.read(|catalog| differences(catalog, wanted));

@@ -1,7 +1,7 @@
 //! Serves `/api/v1/nodes`: the nodes of the cluster.
 
 use axum::extract::{Path, State};
-use catalog::access::users::Rights;
+use catalog::access::users::Permissions;
 use node_base::runtime::now;
 use protocol::http::Page;
 use protocol::http::cluster::node::Node;
@@ -71,7 +71,7 @@ impl FileNames {
     }
 
     /// Returns `node` with only the file names that `rights` allow.
-    pub(crate) fn shown(&self, node: Node, rights: &Rights) -> Node {
+    pub(crate) fn shown(&self, node: Node, rights: &Permissions) -> Node {
         // A watched folder may have files for any project.
         let sees_watches = rights.is_admin || rights.sees_all();
         let damaged = self.damaged.iter();
@@ -95,7 +95,7 @@ pub(crate) fn shown(api: &Api, access: &Access, name: &str) -> Result<Node, Erro
 /// All nodes, without the [`FileNames`] of damaged originals. Not paginated: a cluster has a
 /// thousand nodes at most.
 pub(crate) fn all(api: &Api) -> Vec<Node> {
-    let figures = api.live.look();
+    let figures = api.live.snapshot();
     let observer = Observer {
         me: api.catalog.node(),
         leader: api.catalog.leader(),

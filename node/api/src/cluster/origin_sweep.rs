@@ -9,7 +9,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use node_publish::orphans;
 use node_publish::sweep;
-use node_publish::sweep::{Ended, Options, Report, Sweeper};
+use node_publish::sweep::{Options, Report, SweepOutcome, Sweeper};
 use protocol::http::cluster::origin::{BeginSweep, Orphan, Reason, Sum, Sweep, Sweeps};
 use protocol::http::problem::Problem;
 use protocol::time::Timestamp;
@@ -24,7 +24,7 @@ const LISTED: usize = 1000;
 
 /// The garbage collector of this node.
 #[derive(Debug, Clone)]
-pub struct Sweeping {
+pub struct SweepSettings {
     pub sweeper: Sweeper,
     pub grace: Duration,
 }
@@ -70,7 +70,7 @@ fn shown(sweeper: &Sweeper) -> Sweeps {
     }
 }
 
-fn ended(ended: Ended) -> Sweep {
+fn ended(ended: SweepOutcome) -> Sweep {
     let (report, error) = match ended.result {
         Ok(report) => (report, None),
         Err(error) => (Arc::new(Report::default()), Some(error)),

@@ -3,9 +3,9 @@
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use catalog::access::caller::Caller;
-use catalog::access::users::Act;
+use catalog::access::users::Permission;
 use catalog::editing::audio_sync::{
-    self as pairs, Choice, SettleSound, SoundState, SyncedSoundCommand,
+    self as pairs, AudioSyncCommand, Choice, DecideAudioMatch, SyncState,
 };
 use catalog::{Catalog, Command};
 use protocol::cluster::format_level::Only;
@@ -27,7 +27,7 @@ const LISTED_MAX: usize = 500;
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct Asked {
+pub(crate) struct ListQuery {
     /// Only pairs that include this video or recording.
     video: Option<VideoId>,
     /// `true` lists only uncertain matches, which a user has to confirm; `false` lists only the
@@ -39,31 +39,31 @@ pub(crate) struct Asked {
 ///
 /// Returns at most 500 pairs, newest video first. Uncertain matches for a video that already has
 /// synced audio are left out unless `video` is given.
-#[utoipa::path(get, path = "/api/v1/synced-sound", tag = "sound", params(Asked),
+#[utoipa::path(get, path = "/api/v1/synced-sound", tag = "sound", params(ListQuery),
     responses((status = 200, body = Page<SyncedSound>)))]
 pub(crate) async fn list(
     State(api): State<Api>,
     access: Access,
-    Query(asked): Query<Asked>,
+    Query(asked): Query<ListQuery>,
 ) -> axum::Json<Page<SyncedSound>> {
     api.catalog.read(|catalog| {
         let all: Box<dyn Iterator<Item = &pairs::SyncedSound>> = match asked.video {
-            Some(video) => Box::new(catalog.synced_sounds_of(video)),
-            None => Box::new(catalog.synced_sounds()),
+            Some(video) => Box::new(catalog.audio_matches_of(video)),
+            None => Box::new(catalog.audio_matches()),
         };
         let is_open = |pair: &pairs::SyncedSound| {
             asked.video.is_some()
-                || pair.state != SoundState::Doubtful
-                || catalog.used_sound(pair.video).is_none()
+                || pair.state != SyncState::Doubtful
+                || catalog.active_recording(pair.video).is_none()
         };
         let is_asked = |pair: &&pairs::SyncedSound| {
-            let is_doubtful = pair.state == SoundState::Doubtful;
+            let is_doubtful = pair.state == SyncState::Doubtful;
             asked
                 .doubtful
                 .is_none_or(|doubtful| doubtful == is_doubtful)
                 && is_open(pair)
         };
-        let sees = |id| access.check(catalog, Act::Watch, id).is_ok();
+        let sees = |id| access.check(catalog, Permission::Watch, id).is_ok();
         let found = all.filter(is_asked);
         let mut found: Vec<_> = found
             .filter(|pair| sees(pair.video) && sees(pair.recording))
@@ -93,7 +93,7 @@ pub(crate) async fn choose(
     Json(choice): Json<SoundChoice>,
 ) -> Result<axum::Json<SyncedSound>, Error> {
     let is_used = choice.is_used.unwrap_or(true);
-    let choice = SettleSound {
+    let choice = DecideAudioMatch {
         video,
         recording,
         start_ns: choice.start_ns,
@@ -121,7 +121,7 @@ pub(crate) async fn refuse(
     access: Access,
     Path((video, recording)): Path<(VideoId, VideoId)>,
 ) -> Result<StatusCode, Error> {
-    let choice = SettleSound {
+    let choice = DecideAudioMatch {
         video,
         recording,
         start_ns: None,
@@ -135,18 +135,18 @@ async fn settle(
     api: &Api,
     caller: Caller,
     access: &Access,
-    choice: SettleSound,
+    choice: DecideAudioMatch,
 ) -> Result<(), Error> {
     api.catalog.read(|catalog| {
         for id in [choice.video, choice.recording] {
-            access.check(catalog, Act::Edit, id)?;
+            access.check(catalog, Permission::Edit, id)?;
             catalog
                 .video(id)
                 .ok_or_else(|| Error::video_not_found(id))?;
         }
         Ok::<_, Error>(())
     })?;
-    let command = SyncedSoundCommand::Settle(choice);
+    let command = AudioSyncCommand::Settle(choice);
     api.catalog
         .propose(caller, Command::SyncedSound(Only(command)))
         .await?;
@@ -167,7 +167,7 @@ fn shown_pair(catalog: &Catalog, pair: &pairs::SyncedSound) -> Option<SyncedSoun
             pairs::FoundBy::Listening => FoundBy::Listening,
             pairs::FoundBy::Person => FoundBy::Person,
         },
-        is_doubtful: pair.state == SoundState::Doubtful,
+        is_doubtful: pair.state == SyncState::Doubtful,
         is_used: pair.is_used,
     })
 }

@@ -4,7 +4,7 @@ use axum::extract::State;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use catalog::access::caller::Caller;
-use catalog::editing::colour_transform::{Look, LookOf, SetLook};
+use catalog::editing::colour_transform::{Look, SetLook, TransformScope};
 use catalog::library::video::Video;
 use catalog::{Catalog, Command};
 use media::colour_transforms::curves;
@@ -44,9 +44,9 @@ pub(crate) async fn choose_look(
         let found = catalog.video(video);
         let found = found.ok_or_else(|| Error::video_not_found(video))?;
         match change.chosen_for {
-            ChosenFor::Video => Ok(LookOf::Video(video)),
-            ChosenFor::Project => Ok(LookOf::Project(*found.project)),
-            ChosenFor::Camera => LookOf::camera(found).ok_or_else(|| {
+            ChosenFor::Video => Ok(TransformScope::Video(video)),
+            ChosenFor::Project => Ok(TransformScope::Project(*found.project)),
+            ChosenFor::Camera => TransformScope::camera(found).ok_or_else(|| {
                 let detail = "The file of this video names no camera; choose a look for the video or its project.";
                 Error::bad_request("no_camera", detail)
             }),
@@ -87,9 +87,9 @@ pub(crate) fn shown(catalog: &Catalog, video: &Video) -> Option<body::Look> {
             Look::Lut(lut) => lut.to_string(),
         },
         chosen_for: of.map(|of| match of {
-            LookOf::Video(_) => ChosenFor::Video,
-            LookOf::Camera(_) => ChosenFor::Camera,
-            LookOf::Project(_) => ChosenFor::Project,
+            TransformScope::Video(_) => ChosenFor::Video,
+            TransformScope::Camera(_) => ChosenFor::Camera,
+            TransformScope::Project(_) => ChosenFor::Project,
         }),
     })
 }

@@ -4,7 +4,7 @@ use axum::extract::State;
 use axum::http::{HeaderName, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use catalog::Catalog;
-use catalog::access::users::Act;
+use catalog::access::users::Permission;
 use catalog::editing::proxy::{Proxy, Status};
 use catalog::library::query::{VideoCursor, VideoOrder, VideoQuery};
 use catalog::library::video::Video;
@@ -22,10 +22,10 @@ use crate::library::original;
 use crate::server::extract::{Id, Query};
 use crate::state::Api;
 use crate::view;
-use media::interchange::read::markers::Known;
+use media::interchange::read::markers::KnownComments;
 use media::interchange::{
-    self, Document, Format, Location, Marker, Picture, Recording, Reel, Source, Subclip,
-    TimecodeOrigin, Verdict,
+    self, Approval, Document, Format, FrameFormat, Location, Marker, Recording, Reel, Source,
+    Subclip, TimecodeOrigin,
 };
 
 /// Maximum number of videos in one document.
@@ -57,7 +57,7 @@ pub(crate) enum MediaFiles {
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Wanted {
+pub(crate) struct ExportQuery {
     /// `edl`, `fcpxml`, `fcpxml-resolve`, `fcp7xml`, `otio`, `csv`, `resolve-markers`,
     /// `premiere-markers` or `avid-markers`.
     format: String,
@@ -77,7 +77,7 @@ pub(crate) struct Wanted {
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct WantedOfMany {
+pub(crate) struct MultiExportQuery {
     /// Video ids, separated by commas; at most 100.
     videos: String,
     /// `edl`, `fcpxml`, `fcpxml-resolve`, `fcp7xml`, `otio` or `csv`.
@@ -100,7 +100,7 @@ pub(crate) struct WantedOfMany {
 /// The `Reelmesh-Remarks` header lists anything that the format cannot represent, as
 /// percent-encoded text.
 #[utoipa::path(get, path = "/api/v1/videos/{id}/export", tag = "clips",
-    params(("id" = VideoId, Path), Wanted),
+    params(("id" = VideoId, Path), ExportQuery),
     responses(
         (status = 200, content_type = "application/octet-stream"),
         (status = 400, body = Problem),
@@ -110,7 +110,7 @@ pub(crate) struct WantedOfMany {
 pub(crate) async fn of_one(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
-    Query(wanted): Query<Wanted>,
+    Query(wanted): Query<ExportQuery>,
 ) -> Result<Response, Error> {
     export(&api, &wanted, &[id])
 }
@@ -119,7 +119,7 @@ pub(crate) async fn of_one(
 ///
 /// The `Reelmesh-Remarks` header lists anything that the format cannot represent, as
 /// percent-encoded text.
-#[utoipa::path(get, path = "/api/v1/export", tag = "clips", params(WantedOfMany),
+#[utoipa::path(get, path = "/api/v1/export", tag = "clips", params(MultiExportQuery),
     responses(
         (status = 200, content_type = "application/octet-stream"),
         (status = 400, body = Problem),
@@ -129,7 +129,7 @@ pub(crate) async fn of_one(
 pub(crate) async fn of_many(
     State(api): State<Api>,
     access: Access,
-    Query(wanted): Query<WantedOfMany>,
+    Query(wanted): Query<MultiExportQuery>,
 ) -> Result<Response, Error> {
     let ids: Vec<&str> = wanted.videos.split(',').collect();
     if ids.len() > VIDEOS_MAX {
@@ -143,9 +143,9 @@ pub(crate) async fn of_many(
     let ids: Vec<VideoId> = ids.iter().map(parse).collect::<Result<_, _>>()?;
     api.catalog.read(|catalog| {
         let mut ids = ids.iter();
-        ids.try_for_each(|id| access.check(catalog, Act::Watch, *id))
+        ids.try_for_each(|id| access.check(catalog, Permission::Watch, *id))
     })?;
-    let wanted = Wanted {
+    let wanted = ExportQuery {
         format: wanted.format,
         media: wanted.media,
         media_folder: wanted.media_folder,
@@ -154,7 +154,7 @@ pub(crate) async fn of_many(
     export(&api, &wanted, &ids)
 }
 
-fn export(api: &Api, wanted: &Wanted, ids: &[VideoId]) -> Result<Response, Error> {
+fn export(api: &Api, wanted: &ExportQuery, ids: &[VideoId]) -> Result<Response, Error> {
     let format = format(&wanted.format)?;
     let folder = folder(wanted.media_folder.as_deref())?;
     let exported: Vec<Exported> = api.catalog.read(|catalog| {
@@ -285,7 +285,7 @@ pub(crate) fn exported(
     };
     let size = proxy.and_then(|proxy| proxy.preset.size(&probe.video).ok());
     // If the camera recorded a raw file alongside a proxy, the NLE should link to the raw file.
-    let raw = catalog.raw_beside(video).filter(|_| proxy.is_none());
+    let raw = catalog.raw_original_of(video).filter(|_| proxy.is_none());
     let original = raw.map_or(video, |(_, raw)| raw);
     let filename = match proxy {
         None => original.filename.clone(),
@@ -307,7 +307,7 @@ pub(crate) fn exported(
         clock,
         timecode: timecode_origin(probe, proxy.is_some()),
         frames: probe.video.frames,
-        picture: Picture::of(&probe.video, size.unwrap_or(probe.video.coded)),
+        picture: FrameFormat::of(&probe.video, size.unwrap_or(probe.video.coded)),
         audio: probe.audio.iter().map(|track| track.channels).collect(),
         sample_rate: probe.audio.first().map_or(0, |track| track.sample_rate),
         recording: recording(catalog, folder, id),
@@ -324,7 +324,7 @@ pub(crate) fn exported(
 
 /// The external audio recording that is synced to a video, if any.
 fn recording(catalog: &Catalog, folder: &str, video: VideoId) -> Option<Recording> {
-    let pair = catalog.used_sound(video)?;
+    let pair = catalog.active_recording(video)?;
     let sound = catalog.video(pair.recording)?;
     let probe = sound.probe.as_deref()?;
     let sample_rate = probe.audio.first()?.sample_rate;
@@ -396,7 +396,7 @@ pub(crate) fn reel(catalog: &Catalog, video: &Video, probe: &Probe) -> Reel {
 fn has_namesake(catalog: &Catalog, video: &Video) -> bool {
     /// Enough for the files that share one name. Missing one only affects the short form of the
     /// reel name.
-    const LOOKED_AT: usize = 16;
+    const SCAN_LIMIT: usize = 16;
 
     let stem = |filename: &str| {
         let lower = filename.to_lowercase();
@@ -412,7 +412,7 @@ fn has_namesake(catalog: &Catalog, video: &Video) -> bool {
             key: format!("{own}."),
             id: VideoId::from_uuid(uuid::Uuid::nil()),
         }),
-        limit: LOOKED_AT,
+        limit: SCAN_LIMIT,
         ..VideoQuery::default()
     });
     let mut others = page.items.iter().filter(|other| other.id != video.id);
@@ -457,9 +457,9 @@ fn replies(catalog: &Catalog, marker: MarkerId) -> impl Iterator<Item = String> 
     })
 }
 
-fn verdicts(catalog: &Catalog, id: VideoId) -> Vec<Verdict> {
+fn verdicts(catalog: &Catalog, id: VideoId) -> Vec<Approval> {
     let verdicts = catalog.verdicts(id).into_iter();
-    let verdicts = verdicts.map(|verdict| Verdict {
+    let verdicts = verdicts.map(|verdict| Approval {
         name: verdict.name.clone(),
         is_approved: verdict.decision == Decision::Approved,
     });
@@ -468,10 +468,10 @@ fn verdicts(catalog: &Catalog, id: VideoId) -> Vec<Verdict> {
 
 /// The exported comments and approvals of a video, so that they are recognised when an NLE's
 /// markers are imported again.
-pub(crate) fn known(catalog: &Catalog, id: VideoId) -> Known {
-    let mut known = Known::default();
+pub(crate) fn known(catalog: &Catalog, id: VideoId) -> KnownComments {
+    let mut known = KnownComments::default();
     for verdict in verdicts(catalog, id) {
-        known.add_verdict(&verdict);
+        known.add_approval(&verdict);
     }
     for marker in catalog.markers_of_video(id) {
         let replies: Vec<String> = replies(catalog, marker.id).collect();

@@ -4,7 +4,7 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::editing::proxy::ProxyCommand;
 use coordinator::raft::{self, Handle};
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::codec;
 use protocol::preset::{LUT_SIZE_MAX, Lut};
 
@@ -16,7 +16,7 @@ const WHOLE_SIZE_MAX: u8 = 19;
 
 /// Points per axis of the largest LUT that the cluster can store at its current format level.
 pub(crate) fn size_max(catalog: &Handle) -> u8 {
-    if catalog.level() < Level::new(2) {
+    if catalog.level() < FormatLevel::new(2) {
         WHOLE_SIZE_MAX
     } else {
         LUT_SIZE_MAX

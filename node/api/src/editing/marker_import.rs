@@ -27,7 +27,7 @@ use crate::state::Api;
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct How {
+pub(crate) struct ImportQuery {
     /// Only report which markers would be imported; don't create anything.
     #[serde(default)]
     dry_run: bool,
@@ -44,7 +44,7 @@ pub(crate) struct How {
 /// Pro 7 XML, or a table in the format of the `csv` export. Markers that the video already has are
 /// not created again.
 #[utoipa::path(post, path = "/api/v1/videos/{id}/markers/import", tag = "review",
-    params(("id" = VideoId, Path), How),
+    params(("id" = VideoId, Path), ImportQuery),
     request_body(content = String, content_type = "application/octet-stream"),
     responses(
         (status = 200, body = MarkerList),
@@ -55,7 +55,7 @@ pub(crate) async fn import(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<VideoId>,
-    Query(how): Query<How>,
+    Query(how): Query<ImportQuery>,
     body: axum::body::Bytes,
 ) -> Result<axum::Json<MarkerList>, Error> {
     let refused = |error: markers::Error| {

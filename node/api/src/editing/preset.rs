@@ -105,7 +105,7 @@ pub(crate) async fn remove(
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Named {
+pub(crate) struct LutUploadQuery {
     /// Name to use if the file has no title.
     #[serde(default)]
     name: Option<String>,
@@ -126,13 +126,13 @@ pub(crate) async fn luts(State(api): State<Api>) -> axum::Json<Vec<Lut>> {
 ///
 /// The body is a `.cube` file in the Adobe, Iridas or Resolve format, containing a 3D LUT, a 1D
 /// LUT, or both.
-#[utoipa::path(post, path = "/api/v1/luts", tag = "presets", params(Named),
+#[utoipa::path(post, path = "/api/v1/luts", tag = "presets", params(LutUploadQuery),
     request_body(content = String, content_type = "application/octet-stream"),
     responses((status = 201, body = Lut), (status = 422, body = Problem)))]
 pub(crate) async fn add_lut(
     State(api): State<Api>,
     caller: Caller,
-    Query(named): Query<Named>,
+    Query(named): Query<LutUploadQuery>,
     body: axum::body::Bytes,
 ) -> Result<(StatusCode, axum::Json<Lut>), Error> {
     let name = named.name.unwrap_or_else(|| "look".to_owned());

@@ -109,7 +109,7 @@ pub(crate) async fn list(
 }
 
 pub(crate) fn of_video(api: &Api, video: VideoId) -> Result<Proxies, Error> {
-    let figures = api.live.look();
+    let figures = api.live.snapshot();
     api.catalog.read(|catalog| {
         if catalog.video(video).is_none() {
             return Err(Error::video_not_found(video));
@@ -163,7 +163,7 @@ pub(crate) async fn download(
     Id(id): Id<ProxyId>,
     headers: HeaderMap,
 ) -> Result<Response, Error> {
-    let made = Made::of(&api, id).await?;
+    let made = RenderedProxy::of(&api, id).await?;
     let key = names::key(made.video, made.generation, &made.proxy.object.name);
     let name = view::proxy_name(&made.filename);
     immutable::file(&api, &headers, &key, &made.proxy.object, &name).await
@@ -180,7 +180,7 @@ pub(crate) async fn report(
     State(api): State<Api>,
     Id(id): Id<ProxyId>,
 ) -> Result<axum::Json<Report>, Error> {
-    let made = Made::of(&api, id).await?;
+    let made = RenderedProxy::of(&api, id).await?;
     let name = view::proxy_name(&made.filename);
     let rules = relink::rules(&relink::Pair {
         original: &made.original,
@@ -198,7 +198,7 @@ pub(crate) async fn report(
 }
 
 fn shown(api: &Api, id: ProxyId) -> Result<Proxy, Error> {
-    let figures = api.live.look();
+    let figures = api.live.snapshot();
     api.catalog.read(|catalog| {
         let proxy = catalog
             .proxy(id)
@@ -208,7 +208,7 @@ fn shown(api: &Api, id: ProxyId) -> Result<Proxy, Error> {
 }
 
 /// An edit proxy whose file is in the origin.
-pub(crate) struct Made {
+pub(crate) struct RenderedProxy {
     pub(crate) video: VideoId,
     pub(crate) generation: GenerationId,
     filename: String,
@@ -216,7 +216,7 @@ pub(crate) struct Made {
     pub(crate) proxy: manifest::Proxy,
 }
 
-impl Made {
+impl RenderedProxy {
     pub(crate) async fn of(api: &Api, id: ProxyId) -> Result<Self, Error> {
         let (video, generation, filename, original) = api.catalog.read(|catalog| {
             let proxy = catalog

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::access::caller::Caller;
-use catalog::editing::proxy_rule::{Concerned, Made, PutRule, Rule, RuleCommand};
+use catalog::editing::proxy_rule::{ProxyCounts, PutRule, Rule, RuleCommand, RuleSelector};
 use catalog::{Catalog, Command};
 use protocol::cluster::format_level::Only;
 use protocol::http::Page;
@@ -23,9 +23,9 @@ use crate::server::extract::{Id, Json};
 use crate::server::idempotency::new_id;
 use crate::state::Api;
 
-fn shown(catalog: &Catalog, rule: &Rule, made: &BTreeMap<RuleId, Made>) -> ProxyRule {
+fn shown(catalog: &Catalog, rule: &Rule, made: &BTreeMap<RuleId, ProxyCounts>) -> ProxyRule {
     let made = made.get(&rule.id).copied().unwrap_or_default();
-    let found = catalog.count_concerned(&Concerned::from(rule));
+    let found = catalog.count_matching(&RuleSelector::from(rule));
     ProxyRule {
         id: rule.id,
         name: rule.name.clone(),
@@ -61,7 +61,11 @@ fn known(catalog: &Catalog, access: &Access, id: RuleId) -> Result<Rule, Error> 
 fn one(api: &Api, access: &Access, id: RuleId) -> Result<axum::Json<ProxyRule>, Error> {
     api.catalog.read(|catalog| {
         let rule = known(catalog, access, id)?;
-        Ok(axum::Json(shown(catalog, &rule, &catalog.made_by_rules())))
+        Ok(axum::Json(shown(
+            catalog,
+            &rule,
+            &catalog.proxy_counts_by_rule(),
+        )))
     })
 }
 
@@ -76,12 +80,12 @@ fn preset_of(catalog: &Catalog, access: &Access, new: &NewProxyRule) -> Result<P
 }
 
 fn check_filter(catalog: &Catalog, new: &NewProxyRule) -> Result<(), Error> {
-    let rule = Concerned {
+    let rule = RuleSelector {
         project: new.project,
         filter: &new.filter,
         since: None,
     };
-    let found = catalog.count_concerned(&rule);
+    let found = catalog.count_matching(&rule);
     found.map_err(|error| Error::bad_request("bad_filter", error.to_string()))?;
     Ok(())
 }
@@ -98,11 +102,11 @@ async fn propose(api: &Api, caller: Caller, command: RuleCommand) -> Result<(), 
     responses((status = 200, body = Page<ProxyRule>)))]
 pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<ProxyRule>> {
     let mut items: Vec<ProxyRule> = api.catalog.read(|catalog| {
-        let made = catalog.made_by_rules();
+        let made = catalog.proxy_counts_by_rule();
         let seen = catalog.rules().filter(|rule| sees(&access, rule.project));
         seen.map(|rule| shown(catalog, rule, &made)).collect()
     });
-    items.sort_by_cached_key(|rule| protocol::name::searched(&rule.name));
+    items.sort_by_cached_key(|rule| protocol::name::fold_for_search(&rule.name));
     axum::Json(Page {
         total: items.len() as u64,
         items,
@@ -150,7 +154,7 @@ pub(crate) async fn estimate(
 ) -> Result<axum::Json<ProxyRuleEstimate>, Error> {
     api.catalog.read(|catalog| {
         let preset = preset_of(catalog, &access, &new)?;
-        let rule = Concerned {
+        let rule = RuleSelector {
             project: new.project,
             filter: &new.filter,
             since: None,

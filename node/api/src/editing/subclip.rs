@@ -190,7 +190,7 @@ pub(crate) async fn download(
 }
 
 pub(crate) fn shown(api: &Api, id: ClipId) -> Result<Clip, Error> {
-    let figures = api.live.look();
+    let figures = api.live.snapshot();
     api.catalog.read(|catalog| {
         let clip = catalog.clip(id).ok_or_else(|| Error::clip_not_found(id))?;
         Ok(view::clip(catalog, &figures, clip))
@@ -292,8 +292,8 @@ impl Source {
         if frames.is_empty() {
             let detail = format!(
                 "The out point, {}, must come after the in point, {}; it is the first frame that does not belong to the range.",
-                self.told(frames.end),
-                self.told(frames.start),
+                self.format_frame(frames.end),
+                self.format_frame(frames.start),
             );
             return Err(Error::bad_clip("clip_empty", detail));
         }
@@ -301,9 +301,9 @@ impl Source {
             let detail = format!(
                 "The video has {} frames, {} to {}; the range would end at {}.",
                 self.frames,
-                self.told(0),
-                self.told(self.frames),
-                self.told(frames.end),
+                self.format_frame(0),
+                self.format_frame(self.frames),
+                self.format_frame(frames.end),
             );
             return Err(Error::bad_clip("clip_out_of_range", detail));
         }
@@ -312,7 +312,7 @@ impl Source {
 
     /// Formats a frame for error messages: as timecode, or as a frame number if the frame rate has
     /// no timecode.
-    fn told(&self, frame: u64) -> String {
+    fn format_frame(&self, frame: u64) -> String {
         match &self.clock {
             Some(clock) => format!("{} (frame {frame})", clock.at(frame)),
             None => format!("frame {frame}"),

@@ -8,7 +8,7 @@ use catalog::{Catalog, Effect};
 use node_render::preview::rendering;
 use protocol::id::{ClipId, JobId, MarkerId, ProjectId, ProxyId, VideoId};
 
-use crate::state::{Api, Figures};
+use crate::state::{Api, LiveStats};
 
 /// Maximum number of uploads and jobs whose progress is sent in one round.
 const MOVED_MAX: usize = 150;
@@ -28,7 +28,7 @@ pub(super) struct Changed {
     pub(super) bins: bool,
     pub(super) shares: bool,
     /// Notifications for individual users.
-    pub(super) told: Vec<Notice>,
+    pub(super) notices: Vec<Notice>,
     pub(super) jobs: BTreeSet<JobId>,
     pub(super) nodes: bool,
     pub(super) access: bool,
@@ -47,7 +47,7 @@ impl Changed {
             && self.deleted_markers.is_empty()
             && !self.bins
             && !self.shares
-            && self.told.is_empty()
+            && self.notices.is_empty()
             && self.jobs.is_empty()
             && !self.nodes
             && !self.access
@@ -109,7 +109,7 @@ impl Changed {
             | Effect::WebhooksChanged => {}
             Effect::BinsChanged => self.bins = true,
             Effect::SharesChanged => self.shares = true,
-            Effect::Told(ref notice) => self.told.push(Notice::clone(notice)),
+            Effect::Told(ref notice) => self.notices.push(Notice::clone(notice)),
             Effect::MarkerChanged(id) => {
                 self.markers.insert(id);
                 // The video's record includes its number of unresolved comments.
@@ -139,7 +139,7 @@ impl Changed {
     /// Records the uploads and jobs whose progress differs between two rounds. If there are more
     /// than [`MOVED_MAX`], they are reported round-robin by `round`, so that progress alone never
     /// triggers a `reset` that makes every client reload.
-    pub(super) fn compare(&mut self, api: &Api, old: &Figures, new: &Figures, round: usize) {
+    pub(super) fn compare(&mut self, api: &Api, old: &LiveStats, new: &LiveStats, round: usize) {
         let turns = (new.uploads.len() + new.jobs.len())
             .div_ceil(MOVED_MAX)
             .max(1);

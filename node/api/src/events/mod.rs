@@ -18,14 +18,14 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
 use axum::response::sse::{Event as Frame, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
 use catalog::Effect;
-use catalog::access::users::Rights;
+use catalog::access::users::Permissions;
 use changed::Changed;
 use futures::Stream;
 use node_core::telemetry::metrics;
 use pace::Pauses;
 use protocol::http::event::Event;
 use protocol::http::problem::Problem;
-use round::{Audience, Text};
+use round::{Audience, EncodedEvent};
 use serde::Deserialize;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::{Semaphore, broadcast, watch};
@@ -56,15 +56,15 @@ const STREAMS_MAX: usize = 4000;
 
 /// Delay between consecutive streams when an event is fanned out. Writing to thousands of streams
 /// at once would starve all other tasks, including health checks.
-const TURN: Duration = Duration::from_micros(60);
+const STAGGER: Duration = Duration::from_micros(60);
 /// With fewer streams than this, events are sent without staggering.
-const TURNS_FROM: usize = 200;
+const STAGGER_FROM: usize = 200;
 
 /// Subscribes clients to events; cheap to clone.
 #[derive(Debug, Clone)]
 pub(super) struct Handle {
     streams: Arc<Semaphore>,
-    events: broadcast::Sender<Arc<[Text]>>,
+    events: broadcast::Sender<Arc<[EncodedEvent]>>,
     subscribers: Subscribers,
     stopping: CancellationToken,
     /// Number of streams opened so far.
@@ -83,12 +83,12 @@ impl Handle {
     }
 
     /// How long to delay events for the stream with sequence number `place`.
-    fn turn(&self, place: usize) -> Duration {
+    fn stagger_delay(&self, place: usize) -> Duration {
         let streams = self.events.receiver_count();
-        if streams < TURNS_FROM {
+        if streams < STAGGER_FROM {
             return Duration::ZERO;
         }
-        TURN * u32::try_from(place % streams).unwrap_or(0)
+        STAGGER * u32::try_from(place % streams).unwrap_or(0)
     }
 
     /// Ends all streams. Browsers reconnect automatically, to this node or another.
@@ -132,7 +132,7 @@ impl Handle {
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Follow {
+pub(super) struct EventsQuery {
     /// The `at` of the data that the client shows. If anything changed since, the first event is
     /// `reset`.
     #[serde(default)]
@@ -145,7 +145,7 @@ pub(super) struct Follow {
 
 /// Subscribe to changes as server-sent events
 #[utoipa::path(get, path = "/api/v1/events", tag = "events",
-    params(Follow),
+    params(EventsQuery),
     responses(
         (status = 200, content_type = "text/event-stream", body = Event,
             description = "The `event` field is the name, `data` the body of the same name."),
@@ -154,11 +154,11 @@ pub(super) async fn follow(
     State(api): State<Api>,
     access: Access,
     identity: Option<Extension<Identity>>,
-    Query(follow): Query<Follow>,
+    Query(follow): Query<EventsQuery>,
     headers: HeaderMap,
 ) -> Result<Response, Error> {
-    let seat = Arc::clone(&api.events.streams).try_acquire_owned();
-    let seat = seat.map_err(|_| Error::too_many_connections())?;
+    let slot = Arc::clone(&api.events.streams).try_acquire_owned();
+    let slot = slot.map_err(|_| Error::too_many_connections())?;
     let Access(mut rights) = access;
     let identity = identity.map_or_else(Identity::default, |Extension(identity)| identity);
     let catalog = api.catalog.clone();
@@ -174,9 +174,9 @@ pub(super) async fn follow(
     // Events are not stored, so a client that reconnects has to fetch everything again.
     let again = headers.contains_key(HeaderName::from_static("last-event-id"));
     let stream = async_stream::stream! {
-        let _open = (Open::new(), seat);
+        let _open = (StreamGauge::new(), slot);
         let mut number = 0_u64;
-        let mut frame = move |text: &Text| {
+        let mut frame = move |text: &EncodedEvent| {
             number += 1;
             Frame::default().id(number.to_string()).event(&text.name).data(&text.data)
         };
@@ -185,7 +185,7 @@ pub(super) async fn follow(
         let hello = Frame::default().id("0").comment("reelmesh");
         yield Ok(hello.retry(Duration::from_secs(2)));
         if again || missed {
-            yield Ok(frame(&Text::of(&Event::Reset {})));
+            yield Ok(frame(&EncodedEvent::of(&Event::Reset {})));
         }
         'stream: loop {
             let is_first = events.is_empty();
@@ -195,39 +195,39 @@ pub(super) async fn follow(
             };
             if is_first {
                 // Events that arrive during the delay are sent in the same write.
-                tokio::time::sleep(handle.turn(place)).await;
+                tokio::time::sleep(handle.stagger_delay(place)).await;
             }
             let round = match round {
                 Ok(round) => round,
                 Err(RecvError::Lagged(_)) => {
                     events = events.resubscribe();
-                    yield Ok(frame(&Text::of(&Event::Reset {})));
+                    yield Ok(frame(&EncodedEvent::of(&Event::Reset {})));
                     continue;
                 }
                 Err(RecvError::Closed) => break,
             };
             for text in round.iter().filter(|text| subscription.wants(text.topic)) {
                 match &text.audience {
-                    Audience::Everybody => yield Ok(frame(text)),
+                    Audience::All => yield Ok(frame(text)),
                     Audience::Named(node, names) => {
                         let node = names.shown((**node).clone(), &rights);
-                        yield Ok(frame(&Text::of(&Event::Node(Box::new(node)))));
+                        yield Ok(frame(&EncodedEvent::of(&Event::Node(Box::new(node)))));
                     }
                     Audience::Project(project) if rights.sees(*project) => yield Ok(frame(text)),
                     Audience::Person(person) if rights.person == Some(*person) => {
                         yield Ok(frame(text));
                     }
                     Audience::Project(_) | Audience::Person(_) => {}
-                    Audience::Nobody => {
+                    Audience::AccessChanged => {
                         let now = catalog.now();
                         let new = catalog.read(|catalog| identity.rights(catalog, now));
-                        if new == Rights::NONE {
+                        if new == Permissions::NONE {
                             // The browser reconnects and is asked to sign in.
                             break 'stream;
                         }
                         if new != *rights {
                             rights = Arc::new(new);
-                            yield Ok(frame(&Text::of(&Event::Reset {})));
+                            yield Ok(frame(&EncodedEvent::of(&Event::Reset {})));
                         }
                     }
                 }
@@ -254,16 +254,16 @@ pub(super) fn response(
 }
 
 /// Counts an open event stream in the metrics.
-struct Open;
+struct StreamGauge;
 
-impl Open {
+impl StreamGauge {
     fn new() -> Self {
         metrics::event_streams(1);
         Self
     }
 }
 
-impl Drop for Open {
+impl Drop for StreamGauge {
     fn drop(&mut self) {
         metrics::event_streams(-1);
     }
@@ -278,7 +278,7 @@ pub(super) fn run(api: Api, shutdown: CancellationToken) -> impl Future<Output =
 async fn write(api: Api, mut effects: broadcast::Receiver<Effect>, shutdown: CancellationToken) {
     let (mut uploads, mut jobs) = (api.live.uploads.clone(), api.live.jobs.clone());
     let mut so_far = api.live.so_far.changes();
-    let mut figures = api.live.look();
+    let mut figures = api.live.snapshot();
     let mut changed = Changed::default();
     let mut nodes = tokio::time::interval(NODES);
     nodes.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -311,7 +311,7 @@ async fn write(api: Api, mut effects: broadcast::Receiver<Effect>, shutdown: Can
             () = tokio::time::sleep_until(next), if waiting => {
                 if moved && progress_due <= Instant::now() {
                     moved = false;
-                    let new = api.live.look();
+                    let new = api.live.snapshot();
                     changed.compare(&api, &figures, &new, rounds);
                     rounds = rounds.wrapping_add(1);
                     figures = new;

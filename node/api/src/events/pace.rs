@@ -13,7 +13,7 @@ use std::time::Duration;
 use super::PACE;
 
 /// Target average data rate for one client.
-const PAGE_BYTES_PER_S: u64 = 100_000;
+const CLIENT_BYTES_PER_S: u64 = 100_000;
 /// Target data rate for all clients together.
 const ALL_BYTES_PER_S: u64 = 20_000_000;
 /// Maximum delay before a change is sent.
@@ -31,7 +31,7 @@ pub(super) struct Pauses {
 impl Pauses {
     /// The delays after a round that sent `page_bytes` to one client and `all_bytes` in total.
     pub(super) fn after(page_bytes: u64, all_bytes: u64) -> Self {
-        let of_page = page_bytes.saturating_mul(1000) / PAGE_BYTES_PER_S;
+        let of_page = page_bytes.saturating_mul(1000) / CLIENT_BYTES_PER_S;
         let of_all = all_bytes.saturating_mul(1000) / ALL_BYTES_PER_S;
         let pause = Duration::from_millis(of_page.max(of_all));
         Self {
@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn many_changes_for_many_pages_are_sent_rarely() {
+    fn large_rounds_for_many_clients_are_throttled() {
         let ms = |bytes: u64, pages: u64| {
             let pauses = Pauses::after(bytes, bytes * pages);
             (pauses.changes.as_millis(), pauses.progress.as_millis())

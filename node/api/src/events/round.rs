@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use catalog::Catalog;
-use catalog::notify::mail::{Notice, Remark};
+use catalog::notify::mail::{Notice, NoticeSubject};
 use node_base::runtime::now;
 use protocol::http::cluster::node::Node;
 use protocol::http::event::{Event, Told};
@@ -12,15 +12,15 @@ use protocol::id::{PersonId, ProjectId, VideoId};
 use super::changed::Changed;
 use super::topic::{Subscribers, Topic};
 use crate::cluster::node::{self, FileNames};
-use crate::state::{Api, Figures};
-use crate::view::{self, Reasons};
+use crate::state::{Api, LiveStats};
+use crate::view::{self, WaitReasons};
 
 /// If a topic has more changes than this, a single `reset` is sent instead.
 const CHANGES_MAX: usize = 500;
 
 /// A serialised event, shared by all subscribers.
 #[derive(Debug)]
-pub(super) struct Text {
+pub(super) struct EncodedEvent {
     pub(super) name: String,
     pub(super) data: String,
     /// `None` if the event goes to all streams.
@@ -31,17 +31,17 @@ pub(super) struct Text {
 /// The clients that receive an event.
 #[derive(Debug)]
 pub(super) enum Audience {
-    Everybody,
+    All,
     /// All clients, with file names filtered by each client's permissions.
     Named(Box<Node>, Arc<FileNames>),
     /// Clients with access to the project.
     Project(ProjectId),
     Person(PersonId),
     /// Not sent. Signals that permissions changed, so each stream rechecks its client's access.
-    Nobody,
+    AccessChanged,
 }
 
-impl Text {
+impl EncodedEvent {
     /// Splits an event into the `event` and `data` fields of the stream.
     pub(super) fn of(event: &Event) -> Self {
         let mut value = serde_json::to_value(event).expect("an event is always JSON");
@@ -49,7 +49,7 @@ impl Text {
             name: value["event"].as_str().unwrap_or_default().to_owned(),
             data: value["data"].take().to_string(),
             topic: None,
-            audience: Audience::Everybody,
+            audience: Audience::All,
         }
     }
 
@@ -63,24 +63,30 @@ impl Text {
 }
 
 /// Returns the events of a round in sending order, skipping topics that have no subscribers.
-pub(super) fn events(api: &Api, changed: &Changed, subscribers: &Subscribers) -> Vec<Text> {
+pub(super) fn events(api: &Api, changed: &Changed, subscribers: &Subscribers) -> Vec<EncodedEvent> {
     let mut round = Vec::new();
     if changed.access {
-        round.push(Text::to(&Event::Reset {}, None, Audience::Nobody));
+        round.push(EncodedEvent::to(
+            &Event::Reset {},
+            None,
+            Audience::AccessChanged,
+        ));
     }
     if changed.missed {
-        round.push(Text::of(&Event::Reset {}));
+        round.push(EncodedEvent::of(&Event::Reset {}));
         return round;
     }
-    let figures = api.live.look();
+    let figures = api.live.snapshot();
     let mut add = |topic, changes: usize, events: &dyn Fn() -> Vec<(Event, Audience)>| {
         let events = match (subscribers.of(topic), changes) {
             (0, _) => Vec::new(),
             (_, ..=CHANGES_MAX) => events(),
-            _ => vec![(Event::Reset {}, Audience::Everybody)],
+            _ => vec![(Event::Reset {}, Audience::All)],
         };
         let events = events.into_iter();
-        round.extend(events.map(|(event, audience)| Text::to(&event, Some(topic), audience)));
+        round.extend(
+            events.map(|(event, audience)| EncodedEvent::to(&event, Some(topic), audience)),
+        );
     };
     let of_library = [
         changed.proxies.len(),
@@ -100,7 +106,7 @@ pub(super) fn events(api: &Api, changed: &Changed, subscribers: &Subscribers) ->
     round
 }
 
-fn library(catalog: &Catalog, figures: &Figures, changed: &Changed) -> Vec<(Event, Audience)> {
+fn library(catalog: &Catalog, figures: &LiveStats, changed: &Changed) -> Vec<(Event, Audience)> {
     let of = |video| audience(catalog, changed, video);
     let mut events = Vec::new();
     for &(id, project) in &changed.deleted {
@@ -116,15 +122,15 @@ fn library(catalog: &Catalog, figures: &Figures, changed: &Changed) -> Vec<(Even
         events.push((Event::MarkerDeleted { id, video_id }, of(video_id)));
     }
     if changed.bins {
-        events.push((Event::Bins {}, Audience::Everybody));
+        events.push((Event::Bins {}, Audience::All));
     }
     if changed.shares {
-        events.push((Event::Shares {}, Audience::Everybody));
+        events.push((Event::Shares {}, Audience::All));
     }
-    let told = changed.told.iter();
-    events.extend(told.filter_map(|notice| {
+    let notices = changed.notices.iter();
+    events.extend(notices.filter_map(|notice| {
         Some((
-            told_event(catalog, notice)?,
+            notice_event(catalog, notice)?,
             Audience::Person(notice.person),
         ))
     }));
@@ -147,14 +153,14 @@ fn library(catalog: &Catalog, figures: &Figures, changed: &Changed) -> Vec<(Even
     events
 }
 
-fn jobs(api: &Api, figures: &Figures, changed: &Changed) -> Vec<(Event, Audience)> {
+fn jobs(api: &Api, figures: &LiveStats, changed: &Changed) -> Vec<(Event, Audience)> {
     let (jobs, reasons) = api.catalog.read(|catalog| {
         let found = || changed.jobs.iter().filter_map(|id| catalog.job(*id));
         let shown = found().map(|job| {
             let audience = audience(catalog, changed, job.video);
             (view::job(catalog, figures, job), audience)
         });
-        let reasons = Reasons::of(catalog, figures, now(), found().map(Arc::as_ref));
+        let reasons = WaitReasons::of(catalog, figures, now(), found().map(Arc::as_ref));
         (shown.collect::<Vec<_>>(), reasons)
     });
     let event = |(mut job, audience)| {
@@ -165,7 +171,7 @@ fn jobs(api: &Api, figures: &Figures, changed: &Changed) -> Vec<(Event, Audience
 }
 
 /// Every stream gets this node's own event, which shows the client that the stream is alive.
-fn nodes(api: &Api, are_others_wanted: bool) -> Vec<Text> {
+fn nodes(api: &Api, are_others_wanted: bool) -> Vec<EncodedEvent> {
     let (me, names) = (api.catalog.node(), Arc::new(FileNames::of(api)));
     let nodes = node::all(api).into_iter();
     let nodes = nodes.filter(|node| are_others_wanted || node.id == me);
@@ -174,9 +180,9 @@ fn nodes(api: &Api, are_others_wanted: bool) -> Vec<Text> {
         let audience = if names.are_in(&node) {
             Audience::Named(Box::new(node.clone()), Arc::clone(&names))
         } else {
-            Audience::Everybody
+            Audience::All
         };
-        Text::to(&Event::Node(Box::new(node)), topic, audience)
+        EncodedEvent::to(&Event::Node(Box::new(node)), topic, audience)
     };
     nodes.map(text).collect()
 }
@@ -185,10 +191,10 @@ fn audience(catalog: &Catalog, changed: &Changed, video: VideoId) -> Audience {
     let gone = changed.deleted.iter().find(|(id, _)| *id == video);
     let project = gone.map(|(_, project)| *project);
     let project = project.or_else(|| Some(*catalog.original(video)?.project));
-    project.map_or(Audience::Everybody, Audience::Project)
+    project.map_or(Audience::All, Audience::Project)
 }
 
-fn told_event(catalog: &Catalog, notice: &Notice) -> Option<Event> {
+fn notice_event(catalog: &Catalog, notice: &Notice) -> Option<Event> {
     Some(Event::Told(Box::new(Told {
         reason: notice.reason,
         author: notice.author.clone(),
@@ -196,8 +202,8 @@ fn told_event(catalog: &Catalog, notice: &Notice) -> Option<Event> {
         filename: catalog.video(notice.video)?.filename.clone(),
         marker_id: catalog.marker_of(notice.remark),
         verdict: match notice.remark {
-            Remark::Verdict(decision) => Some(decision),
-            Remark::Note(_) | Remark::Reply(_) | Remark::Asked => None,
+            NoticeSubject::Verdict(decision) => Some(decision),
+            NoticeSubject::Note(_) | NoticeSubject::Reply(_) | NoticeSubject::Asked => None,
         },
     })))
 }
@@ -209,9 +215,9 @@ mod tests {
     #[test]
     fn an_event_is_split_into_name_and_data() {
         let id = VideoId::from_uuid(uuid::Uuid::from_u128(1));
-        let deleted = Text::of(&Event::VideoDeleted { id });
+        let deleted = EncodedEvent::of(&Event::VideoDeleted { id });
         assert_eq!(deleted.name, "video_deleted");
         assert_eq!(deleted.data, format!(r#"{{"id":"{id}"}}"#));
-        assert_eq!(Text::of(&Event::Reset {}).data, "{}");
+        assert_eq!(EncodedEvent::of(&Event::Reset {}).data, "{}");
     }
 }

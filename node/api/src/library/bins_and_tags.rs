@@ -154,7 +154,7 @@ pub(crate) async fn create_bin(
         Some(parent) => outer(&api, &access, parent)?.project,
         None => access.project(&api.catalog, wanted.project)?,
     };
-    let place = Place {
+    let place = BinLocation {
         project,
         parent: wanted.parent,
     };
@@ -180,7 +180,7 @@ pub(crate) async fn rename_bin(
 ) -> Result<axum::Json<Bin>, Error> {
     let known = shown(&api, bin)?;
     let name = wanted.name.trim().to_owned();
-    check_bin_name(&api, &name, Some(bin), Place::of(&known))?;
+    check_bin_name(&api, &name, Some(bin), BinLocation::of(&known))?;
     propose(
         &api,
         caller,
@@ -207,9 +207,9 @@ pub(crate) async fn move_bin(
     if let Some(parent) = parent {
         outer(&api, &access, parent)?;
     }
-    let place = Place {
+    let place = BinLocation {
         parent,
-        ..Place::of(&known)
+        ..BinLocation::of(&known)
     };
     check_bin_name(&api, &known.name, Some(bin), place)?;
     let moved = MoveBin { bin, parent };
@@ -254,7 +254,7 @@ pub(crate) async fn order_clips(
         ReviewCommand::OrderClips(OrderClips { video, clips }),
     )
     .await?;
-    let figures = api.live.look();
+    let figures = api.live.snapshot();
     let items: Vec<Clip> = api.catalog.read(|catalog| {
         (catalog.clips_of_video(video))
             .map(|clip| view::clip(catalog, &figures, clip))
@@ -269,12 +269,12 @@ pub(crate) async fn order_clips(
 
 /// The location of a bin. Names must be unique within a location.
 #[derive(Debug, Clone, Copy)]
-struct Place {
+struct BinLocation {
     project: ProjectId,
     parent: Option<BinId>,
 }
 
-impl Place {
+impl BinLocation {
     const fn of(bin: &Bin) -> Self {
         Self {
             project: bin.project,
@@ -289,11 +289,11 @@ fn check_bin_name(
     api: &Api,
     name: &str,
     own: Option<BinId>,
-    Place { project, parent }: Place,
+    BinLocation { project, parent }: BinLocation,
 ) -> Result<(), Error> {
     api.catalog.read(|catalog| {
         let other = catalog
-            .bin_called(name, project, parent)
+            .bin_by_name(name, project, parent)
             .filter(|bin| Some(bin.id) != own && bin.name.to_lowercase() != name.to_lowercase());
         match other {
             Some(other) => Err(raft::Error::Rejected(Rejection::Exists {

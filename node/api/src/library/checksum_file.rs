@@ -3,7 +3,7 @@
 use axum::extract::State;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
-use media::checksum::mhl::{self, Written, WrittenFile};
+use media::checksum::mhl::{self, NewChecksumFile, NewMhlEntry};
 use node_base::runtime::now;
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
@@ -17,7 +17,7 @@ use crate::state::Api;
 
 /// Query parameters.
 #[derive(Debug, Deserialize)]
-pub(crate) struct Asked {
+pub(crate) struct ChecksumQuery {
     /// Name of the algorithm as in ASC MHL.
     hash: Option<String>,
 }
@@ -31,7 +31,7 @@ pub(crate) struct Asked {
 pub(crate) async fn hash_list(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
-    Query(asked): Query<Asked>,
+    Query(asked): Query<ChecksumQuery>,
 ) -> Result<Response, Error> {
     let name = asked.hash.as_deref().unwrap_or("xxh128");
     let algorithm = mhl::standard(name).ok_or_else(|| {
@@ -47,8 +47,8 @@ pub(crate) async fn hash_list(
         let node = catalog.node(node);
         node.map_or_else(String::new, |node| node.name.clone())
     });
-    let text = mhl::write(&Written {
-        files: &[WrittenFile {
+    let text = mhl::write(&NewChecksumFile {
+        files: &[NewMhlEntry {
             path: found.filename.clone(),
             size_bytes: found.size_bytes,
             hashes: vec![(algorithm, hash)],

@@ -11,7 +11,7 @@ use crate::state::Api;
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Place {
+pub(crate) struct FolderQuery {
     /// The parent folder, such as `san/Day 4`. Omit it to list the storage locations themselves.
     within: Option<String>,
 }
@@ -19,12 +19,12 @@ pub(crate) struct Place {
 /// List folders on external storage
 ///
 /// Returns the folders that contain in-place media.
-#[utoipa::path(get, path = "/api/v1/folders", tag = "videos", params(Place),
+#[utoipa::path(get, path = "/api/v1/folders", tag = "videos", params(FolderQuery),
     responses((status = 200, body = Folders)))]
 pub(crate) async fn folders(
     State(api): State<Api>,
     access: Access,
-    Query(place): Query<Place>,
+    Query(place): Query<FolderQuery>,
 ) -> axum::Json<Folders> {
     let within = place.within.filter(|within| !within.is_empty());
     let items = api.catalog.read(|catalog| {

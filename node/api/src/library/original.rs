@@ -9,8 +9,8 @@ use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::Response;
 use bytes::Bytes;
-use catalog::access::audit_log::Note;
-use catalog::access::caller::{Caller, Who};
+use catalog::access::audit_log::AuditCommand;
+use catalog::access::caller::{Caller, Principal};
 use futures::stream::BoxStream;
 use media::checksum::Algorithm;
 use node_core::blob;
@@ -43,14 +43,14 @@ pub(crate) async fn original(
         .is_some_and(|by| needs_entry(&api, by.who, id, &headers))
     {
         find(&api, id).await?;
-        audit_log::record(&api, caller, Note::Original { video: id }).await?;
+        audit_log::record(&api, caller, AuditCommand::Original { video: id }).await?;
     }
     send(&api, id, &headers).await
 }
 
 /// Whether a request starts a new download. A download gets one audit log entry, however many
 /// ranges it fetches.
-pub(crate) fn needs_entry(api: &Api, who: Who, video: VideoId, headers: &HeaderMap) -> bool {
+pub(crate) fn needs_entry(api: &Api, who: Principal, video: VideoId, headers: &HeaderMap) -> bool {
     let range = text(headers, &header::RANGE);
     range.is_none_or(|range| range.starts_with("bytes=0-"))
         || !audit_log::has_download(api, who, video)
@@ -85,7 +85,7 @@ pub(crate) async fn send(api: &Api, id: VideoId, headers: &HeaderMap) -> Result<
 
 /// An original on this node or another one.
 #[derive(Debug)]
-pub(crate) struct Found {
+pub(crate) struct OpenOriginal {
     pub(crate) filename: String,
     pub(crate) hash: BlobHash,
     pub(crate) size_bytes: u64,
@@ -93,7 +93,7 @@ pub(crate) struct Found {
 }
 
 /// Finds the original of a video, and checks that a node can supply it.
-pub(crate) async fn find(api: &Api, id: VideoId) -> Result<Found, Error> {
+pub(crate) async fn find(api: &Api, id: VideoId) -> Result<OpenOriginal, Error> {
     let (filename, hash, size_bytes) = api.catalog.read(|catalog| {
         let video = catalog
             .video(id)
@@ -102,7 +102,7 @@ pub(crate) async fn find(api: &Api, id: VideoId) -> Result<Found, Error> {
         Ok::<_, Error>((video.filename.clone(), hash, video.size_bytes))
     })?;
     let original = api.originals.open(hash, size_bytes).await;
-    Ok(Found {
+    Ok(OpenOriginal {
         original: original.map_err(|error| Error::original(&filename, &error))?,
         filename,
         hash,
@@ -110,7 +110,7 @@ pub(crate) async fn find(api: &Api, id: VideoId) -> Result<Found, Error> {
     })
 }
 
-impl Found {
+impl OpenOriginal {
     /// Streams `range`, reading only as fast as the client takes it. The stream ends with an error
     /// at data that cannot be verified.
     pub(crate) async fn bytes(

@@ -22,7 +22,7 @@ use crate::state::Api;
 use media::hls::{manifest, names};
 
 /// Number of manifests that are read concurrently.
-const AT_ONCE: usize = 16;
+const CONCURRENT_READS: usize = 16;
 
 /// Get the analysis of an original
 ///
@@ -94,7 +94,7 @@ pub(crate) async fn frames(
     });
     let pieces = (0..).take(pieces).map(Unit::Piece);
     let manifests = stream::iter(pieces).map(|piece| listed(&api, id, generation, piece));
-    let manifests: Vec<Manifest> = manifests.buffered(AT_ONCE).try_collect().await?;
+    let manifests: Vec<Manifest> = manifests.buffered(CONCURRENT_READS).try_collect().await?;
     let maps = manifests.into_iter().filter_map(|found| found.frame_map);
     Ok(axum::Json(FrameMap {
         frame_rate: video.frame_rate,

@@ -19,7 +19,7 @@ use media::hls::{manifest, names};
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Wanted {
+pub(crate) struct ThumbnailQuery {
     /// `320w`, `640w` (default) or `1280w`.
     size: Option<String>,
     /// `jpeg` or `webp`. By default a versioned URL returns JPEG, and any other redirects to the
@@ -33,7 +33,7 @@ pub(crate) struct Wanted {
 
 /// Get a poster image
 #[utoipa::path(get, path = "/api/v1/videos/{id}/thumbnail", tag = "videos",
-    params(("id" = VideoId, Path), Wanted),
+    params(("id" = VideoId, Path), ThumbnailQuery),
     responses(
         (status = 200, content(("image/jpeg"), ("image/webp"))),
         (status = 302, description = "Redirects to the versioned URL"),
@@ -41,7 +41,7 @@ pub(crate) struct Wanted {
 pub(crate) async fn thumbnail(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
-    Query(wanted): Query<Wanted>,
+    Query(wanted): Query<ThumbnailQuery>,
     headers: HeaderMap,
 ) -> Result<Response, Error> {
     send(&api, id, &wanted, &headers, "/api/v1").await
@@ -51,7 +51,7 @@ pub(crate) async fn thumbnail(
 pub(crate) async fn send(
     api: &Api,
     id: VideoId,
-    wanted: &Wanted,
+    wanted: &ThumbnailQuery,
     headers: &HeaderMap,
     below: &str,
 ) -> Result<Response, Error> {

@@ -3,7 +3,7 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::access::caller::Caller;
-use catalog::access::users::Act;
+use catalog::access::users::Permission;
 use catalog::library::trash::{TrashCommand, Trashed};
 use catalog::{Catalog, Command};
 use protocol::cluster::format_level::Only;
@@ -39,8 +39,9 @@ fn shown(catalog: &Catalog, trashed: &Trashed) -> TrashedVideo {
     responses((status = 200, body = Page<TrashedVideo>)))]
 pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<TrashedVideo>> {
     let mut items: Vec<TrashedVideo> = api.catalog.read(|catalog| {
-        let may =
-            |trashed: &&Trashed| catalog.permits(&access.0, Act::Edit, *trashed.video.project);
+        let may = |trashed: &&Trashed| {
+            catalog.permits(&access.0, Permission::Edit, *trashed.video.project)
+        };
         let trash = catalog.trash().filter(may);
         trash.map(|trashed| shown(catalog, trashed)).collect()
     });
@@ -62,7 +63,7 @@ pub(crate) async fn restore(
     access: Access,
     Id(id): Id<VideoId>,
 ) -> Result<axum::Json<Video>, Error> {
-    check(&api, &access, Act::Edit, id)?;
+    check(&api, &access, Permission::Edit, id)?;
     let restore = TrashCommand::Restore { video: id };
     api.catalog
         .propose(caller, Command::Trash(Only(restore)))
@@ -80,7 +81,7 @@ pub(crate) async fn remove(
     access: Access,
     Id(id): Id<VideoId>,
 ) -> Result<StatusCode, Error> {
-    check(&api, &access, Act::Manage, id)?;
+    check(&api, &access, Permission::Manage, id)?;
     let delete = TrashCommand::Delete { video: id };
     api.catalog
         .propose(caller, Command::Trash(Only(delete)))
@@ -88,7 +89,7 @@ pub(crate) async fn remove(
     Ok(StatusCode::NO_CONTENT)
 }
 
-fn check(api: &Api, access: &Access, act: Act, id: VideoId) -> Result<(), Error> {
+fn check(api: &Api, access: &Access, act: Permission, id: VideoId) -> Result<(), Error> {
     api.catalog.read(|catalog| {
         let trashed = catalog.trashed(id);
         let project = trashed.map(|trashed| *trashed.video.project);

@@ -92,7 +92,7 @@ fn video_of(api: &Api, access: &Access, id: MarkerId) -> Result<VideoId, Error> 
 fn shown(catalog: &Catalog, access: &Access, thread: &TrashedThread) -> Option<TrashedComment> {
     let marker = &thread.marker;
     let video = catalog.video(marker.video)?;
-    let can_restore = catalog.may_edit_note(&access.0, *video.project, *marker.by);
+    let can_restore = catalog.can_edit_comment(&access.0, *video.project, *marker.by);
     can_restore.then(|| TrashedComment {
         id: marker.id,
         video_id: video.id,

@@ -18,7 +18,7 @@ use catalog::command::RenameVideo;
 use catalog::library::query::{VideoCursor, VideoOrder, VideoQuery};
 use catalog::library::tags::TAGS_PER_VIDEO_MAX;
 use catalog::library::video::Status;
-use catalog::review::pending_approval::WaitsFor;
+use catalog::review::pending_approval::ReviewerFilter;
 use catalog::{Catalog, Command};
 use protocol::codec;
 use protocol::http::Page;
@@ -127,7 +127,7 @@ pub(crate) async fn list(
     Query(list): Query<List>,
 ) -> Result<axum::Json<Page<Video>>, Error> {
     if let Some(hash) = &list.blake3 {
-        return twins(&api, &access, hash).map(axum::Json);
+        return duplicates(&api, &access, hash).map(axum::Json);
     }
     let order = order(list.sort.as_deref())?;
     let limit = limit(list.limit)?;
@@ -179,13 +179,13 @@ pub(crate) async fn list(
 }
 
 /// Videos with identical content. There are never many, so the list is not paginated.
-fn twins(api: &Api, access: &Access, hash: &str) -> Result<Page<Video>, Error> {
+fn duplicates(api: &Api, access: &Access, hash: &str) -> Result<Page<Video>, Error> {
     let hash: BlobHash = hash.parse().map_err(|_| {
         Error::bad_query(
             "blake3 must have 64 hexadecimal digits: the BLAKE3 hash of a file.".to_owned(),
         )
     })?;
-    let figures = api.live.look();
+    let figures = api.live.snapshot();
     Ok(api.catalog.read(|catalog| {
         let videos = catalog.videos_of_blob(&hash);
         let is_shown = |video: &&Arc<catalog::library::video::Video>| {
@@ -221,15 +221,15 @@ pub(crate) fn seen(
 }
 
 /// Parses the `waits_for` filter into a reviewer.
-fn waits_for(access: &Access, who: &str) -> Result<WaitsFor, Error> {
+fn waits_for(access: &Access, who: &str) -> Result<ReviewerFilter, Error> {
     if who == "me" {
         let person = access.0.person.ok_or_else(|| {
             Error::bad_query("waits_for=me needs somebody who has signed in; write a name.")
         })?;
-        return Ok(WaitsFor::Person(person));
+        return Ok(ReviewerFilter::Person(person));
     }
-    let named = || WaitsFor::Name(who.to_owned());
-    Ok(who.parse().map_or_else(|_| named(), WaitsFor::Person))
+    let named = || ReviewerFilter::Name(who.to_owned());
+    Ok(who.parse().map_or_else(|_| named(), ReviewerFilter::Person))
 }
 
 /// The first page of the library in its default order, with only the latest version of each video.
@@ -244,7 +244,7 @@ pub(crate) fn newest(api: &Api, access: &Access, limit: usize) -> Page<Video> {
 }
 
 fn page(api: &Api, query: &VideoQuery) -> Page<Video> {
-    let figures = api.live.look();
+    let figures = api.live.snapshot();
     api.catalog.read(|catalog| {
         let page = catalog.page_of_videos(query);
         Page {
@@ -319,7 +319,7 @@ pub(crate) async fn remove(
 }
 
 pub(crate) fn shown(api: &Api, id: VideoId) -> Result<Video, Error> {
-    let figures = api.live.look();
+    let figures = api.live.snapshot();
     api.catalog.read(|catalog| {
         let video = catalog
             .video(id)

@@ -9,11 +9,11 @@ use axum::extract::State;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
-use catalog::access::audit_log::Note;
+use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::Caller;
-use catalog::access::users::Act;
+use catalog::access::users::Permission;
 use futures::stream::{self, BoxStream, Stream, StreamExt as _, TryStreamExt as _};
-use media::archive::paths::{Wanted, paths, portable_name};
+use media::archive::paths::{RequestedPath, paths, portable_name};
 use media::archive::zip::{self, Entry};
 use media::hls::names;
 use protocol::http::library::video::ArchiveSummary;
@@ -86,8 +86,8 @@ pub(crate) async fn of_videos(
         .map(parse)
         .collect::<Result<_, _>>()?;
     let act = match wanted.media {
-        MediaFiles::Originals => Act::DownloadOriginal,
-        MediaFiles::Proxies => Act::DownloadFile,
+        MediaFiles::Originals => Permission::DownloadOriginal,
+        MediaFiles::Proxies => Permission::DownloadFile,
     };
     api.catalog.read(|catalog| {
         let mut ids = ids.iter();
@@ -208,7 +208,7 @@ impl File {
             MediaFiles::Originals => return Ok(None),
             MediaFiles::Proxies => {
                 let Some(proxy) = proxy else { return Ok(None) };
-                let made = proxy::Made::of(api, proxy).await?;
+                let made = proxy::RenderedProxy::of(api, proxy).await?;
                 file.size_bytes = made.proxy.object.size_bytes;
                 file.path = view::proxy_name(&file.path);
                 let key = names::key(made.video, made.generation, &made.proxy.object.name);
@@ -244,15 +244,15 @@ async fn answer(
 ) -> Result<Response, Error> {
     if caller.by().is_some() {
         let originals = files.iter().filter_map(|file| match file.content {
-            Content::Original(video) => Some(Note::Original { video }),
+            Content::Original(video) => Some(AuditCommand::Original { video }),
             Content::Empty | Content::Proxy(_) => None,
         });
-        let originals: Vec<Note> = originals.collect();
+        let originals: Vec<AuditCommand> = originals.collect();
         let noted = stream::iter(originals).map(|note| audit_log::record(api, caller, note));
         let noted = noted.buffer_unordered(PARALLEL);
         noted.try_collect::<()>().await?;
     }
-    let paths = paths(files.iter().map(|file| Wanted {
+    let paths = paths(files.iter().map(|file| RequestedPath {
         card: (file.card.as_ref()).map(|(id, name)| (*id, name.as_str())),
         path: &file.path,
     }));

@@ -76,16 +76,18 @@ fn delivery(delivery: &Delivery) -> WebhookDelivery {
 }
 
 /// Reads a webhook that the account can manage. Any other webhook is reported as not found.
-fn look<T>(
+fn read_webhook<T>(
     api: &Api,
     access: &Access,
     id: WebhookId,
-    look: impl FnOnce(&Catalog, &Known) -> T,
+    read_webhook: impl FnOnce(&Catalog, &Known) -> T,
 ) -> Result<T, Error> {
     let found = api.catalog.read(|catalog| {
         let webhook = catalog.webhook(id);
-        let may = |webhook: &&Known| catalog.may_manage_webhooks(&access.0, webhook.project);
-        webhook.filter(may).map(|webhook| look(catalog, webhook))
+        let may = |webhook: &&Known| catalog.can_manage_webhooks(&access.0, webhook.project);
+        webhook
+            .filter(may)
+            .map(|webhook| read_webhook(catalog, webhook))
     });
     found.ok_or_else(|| Error::webhook_not_found(id))
 }
@@ -114,7 +116,7 @@ fn new_secret() -> Result<Secret, Error> {
     responses((status = 200, body = Page<Webhook>)))]
 pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<Webhook>> {
     let mut items: Vec<Webhook> = api.catalog.read(|catalog| {
-        let may = |webhook: &&Known| catalog.may_manage_webhooks(&access.0, webhook.project);
+        let may = |webhook: &&Known| catalog.can_manage_webhooks(&access.0, webhook.project);
         let mine = catalog.webhooks().filter(may);
         mine.map(|webhook| shown(catalog, webhook)).collect()
     });
@@ -163,7 +165,7 @@ fn with_secret(
     webhook: WebhookId,
     secret: Secret,
 ) -> Result<axum::Json<WebhookSecret>, Error> {
-    let (webhook, stored) = look(api, access, webhook, |catalog, webhook| {
+    let (webhook, stored) = read_webhook(api, access, webhook, |catalog, webhook| {
         (shown(catalog, webhook), webhook.secret)
     })?;
     // A retry returns the secret of its first attempt, but never that of a later request.
@@ -188,7 +190,7 @@ pub(crate) async fn change(
     Id(webhook): Id<WebhookId>,
     Json(change): Json<WebhookChange>,
 ) -> Result<axum::Json<Webhook>, Error> {
-    look(&api, &access, webhook, |_, _| ())?;
+    read_webhook(&api, &access, webhook, |_, _| ())?;
     let change = NotifyCommand::ChangeWebhook(Box::new(ChangeWebhook {
         webhook,
         url: change.url.map(|url| TargetUrl(url.trim().to_owned())),
@@ -197,7 +199,7 @@ pub(crate) async fn change(
         is_on: change.is_on,
     }));
     propose(&api, caller, change).await?;
-    look(&api, &access, webhook, shown).map(axum::Json)
+    read_webhook(&api, &access, webhook, shown).map(axum::Json)
 }
 
 /// Delete a webhook and its queued messages
@@ -210,7 +212,7 @@ pub(crate) async fn remove(
     access: Access,
     Id(webhook): Id<WebhookId>,
 ) -> Result<StatusCode, Error> {
-    look(&api, &access, webhook, |_, _| ())?;
+    read_webhook(&api, &access, webhook, |_, _| ())?;
     propose(&api, caller, NotifyCommand::DeleteWebhook { webhook }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -227,7 +229,7 @@ pub(crate) async fn replace_secret(
     access: Access,
     Id(webhook): Id<WebhookId>,
 ) -> Result<axum::Json<WebhookSecret>, Error> {
-    look(&api, &access, webhook, |_, _| ())?;
+    read_webhook(&api, &access, webhook, |_, _| ())?;
     let secret = new_secret()?;
     propose(
         &api,
@@ -250,7 +252,7 @@ pub(crate) async fn test(
     access: Access,
     Id(webhook): Id<WebhookId>,
 ) -> Result<StatusCode, Error> {
-    look(&api, &access, webhook, |_, _| ())?;
+    read_webhook(&api, &access, webhook, |_, _| ())?;
     propose(&api, caller, NotifyCommand::Test { webhook }).await?;
     Ok(StatusCode::ACCEPTED)
 }
@@ -266,7 +268,7 @@ pub(crate) async fn deliveries(
     access: Access,
     Id(webhook): Id<WebhookId>,
 ) -> Result<axum::Json<Page<WebhookDelivery>>, Error> {
-    let items: Vec<WebhookDelivery> = look(&api, &access, webhook, |catalog, webhook| {
+    let items: Vec<WebhookDelivery> = read_webhook(&api, &access, webhook, |catalog, webhook| {
         let messages = catalog.deliveries(webhook.id).rev();
         messages.map(|one| delivery(one)).collect()
     })?;
@@ -287,7 +289,7 @@ pub(crate) async fn send_again(
     access: Access,
     Path((webhook, message)): Path<(WebhookId, MessageId)>,
 ) -> Result<StatusCode, Error> {
-    look(&api, &access, webhook, |_, _| ())?;
+    read_webhook(&api, &access, webhook, |_, _| ())?;
     propose(&api, caller, NotifyCommand::SendAgain { webhook, message }).await?;
     Ok(StatusCode::ACCEPTED)
 }

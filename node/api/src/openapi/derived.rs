@@ -1,11 +1,11 @@
 //! Derives the authentication, shared headers and errors of an operation from its route.
 
 use axum::http::Method;
-use catalog::access::users::Act;
+use catalog::access::users::Permission;
 use serde_json::{Value, json};
 
 use crate::access::authenticate::COOKIE;
-use crate::route::{Declaration, Idempotency, Permission};
+use crate::route::{Declaration, Idempotency, RouteAccess};
 
 const BYTES: &str = "application/octet-stream";
 
@@ -91,21 +91,25 @@ pub(super) fn operation(route: &Declaration) -> Option<Value> {
     Some(operation)
 }
 
-fn permission(permission: Permission) -> String {
+fn permission(permission: RouteAccess) -> String {
     let needed = match permission {
-        Permission::Public(reason) => return format!("Needs no token: {reason}."),
-        Permission::ReviewLink => "a review link, and its password if it has one",
-        Permission::Account => "any account",
-        Permission::CheckedByHandler => "an account with access to the projects concerned",
-        Permission::On(_, Act::Watch) => "permission to view the project",
-        Permission::On(_, Act::Comment) => "permission to comment in the project",
-        Permission::On(_, Act::DownloadFile) => "permission to download proxies and subclips",
-        Permission::On(_, Act::DownloadOriginal) => "permission to download originals",
-        Permission::On(_, Act::Edit) => "permission to edit in the project",
-        Permission::On(_, Act::Share) => "permission to create review links in the project",
-        Permission::On(_, Act::Moderate | Act::Manage) => "the manager role in the project",
-        Permission::Admin => "an administrator",
-        Permission::Machine => "a client on the node's own machine",
+        RouteAccess::Public(reason) => return format!("Needs no token: {reason}."),
+        RouteAccess::ReviewLink => "a review link, and its password if it has one",
+        RouteAccess::Account => "any account",
+        RouteAccess::CheckedByHandler => "an account with access to the projects concerned",
+        RouteAccess::On(_, Permission::Watch) => "permission to view the project",
+        RouteAccess::On(_, Permission::Comment) => "permission to comment in the project",
+        RouteAccess::On(_, Permission::DownloadFile) => {
+            "permission to download proxies and subclips"
+        }
+        RouteAccess::On(_, Permission::DownloadOriginal) => "permission to download originals",
+        RouteAccess::On(_, Permission::Edit) => "permission to edit in the project",
+        RouteAccess::On(_, Permission::Share) => "permission to create review links in the project",
+        RouteAccess::On(_, Permission::Moderate | Permission::Manage) => {
+            "the manager role in the project"
+        }
+        RouteAccess::Admin => "an administrator",
+        RouteAccess::Machine => "a client on the node's own machine",
     };
     format!("Requires {needed}.")
 }
@@ -113,9 +117,9 @@ fn permission(permission: Permission) -> String {
 /// The error statuses that middleware, extractors and the catalogue can return for `route`.
 fn errors(route: &Declaration, has_parameters: bool, has_body: bool) -> Vec<&'static str> {
     let is_change = route.idempotency != Idempotency::Safe;
-    let can_refuse = route.permission != Permission::Account || route.method != Method::GET;
+    let can_refuse = route.permission != RouteAccess::Account || route.method != Method::GET;
     let names_objects =
-        route.path.contains('{') || route.permission == Permission::CheckedByHandler;
+        route.path.contains('{') || route.permission == RouteAccess::CheckedByHandler;
     let statuses = [
         ("400", has_parameters || has_body),
         ("401", true),
@@ -128,7 +132,7 @@ fn errors(route: &Declaration, has_parameters: bool, has_body: bool) -> Vec<&'st
         ("422", is_change || has_body),
         (
             "429",
-            is_change && route.permission == Permission::ReviewLink,
+            is_change && route.permission == RouteAccess::ReviewLink,
         ),
         ("503", true),
         ("504", is_change),

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use catalog::access::audit_log::Note;
+use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::Caller;
 use catalog::playback::{AddKey, DeliveryCommand, Secret, WantUnit};
 use catalog::render::generation::{Generation, Stage, UnitState};
@@ -33,10 +33,10 @@ use crate::view;
 
 /// Minimum interval between priority hints for one video, since its viewers wait for roughly the
 /// same frames.
-const WISH_EVERY: Duration = Duration::from_secs(5);
+const HINT_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Number of videos whose last hint is remembered.
-const WISHES_MAX: usize = 256;
+const HINTS_MAX: usize = 256;
 
 /// Path prefix of a grant: `/hls/s/{grant}/{video}/…`.
 fn prefix(catalog: &Catalog, grant: &str) -> String {
@@ -56,12 +56,12 @@ fn keys(catalog: &Catalog) -> impl DoubleEndedIterator<Item = Key<'_>> {
 const GUEST_LIFE: Span = Span::from_secs(8 * 60);
 
 /// A playback grant for a guest.
-pub(crate) struct Granted {
+pub(crate) struct GuestGrant {
     prefix: String,
     pub(crate) renew_at: Timestamp,
 }
 
-impl Granted {
+impl GuestGrant {
     /// Rewrites `url`, which begins with `/hls/`, to use this grant.
     pub(crate) fn url(&self, url: &str) -> String {
         let name = url.strip_prefix("/hls/").unwrap_or(url);
@@ -77,7 +77,7 @@ pub(crate) fn for_guests(
     video: VideoId,
     now: Timestamp,
     ends_at: Option<Timestamp>,
-) -> Option<Granted> {
+) -> Option<GuestGrant> {
     if !catalog.is_playback_private() {
         return None;
     }
@@ -86,7 +86,7 @@ pub(crate) fn for_guests(
     let expires = ends_at.map_or(expires, |end| end.min(expires));
     let left = expires.since(now).as_millis();
     let grant = grant::sign(api.delivery.scheme, key, video, expires);
-    Some(Granted {
+    Some(GuestGrant {
         prefix: prefix(catalog, &grant),
         renew_at: now + Span::from_millis(left / 2),
     })
@@ -182,7 +182,7 @@ pub(crate) async fn list_keys(
     // cannot commit changes.
     let asked = api.clone();
     tokio::spawn(async move {
-        if let Err(error) = audit_log::record(&asked, caller, Note::Keys).await {
+        if let Err(error) = audit_log::record(&asked, caller, AuditCommand::Keys).await {
             warn!(
                 error = error.detail(),
                 "the history lacks that the keys of private playback were read"
@@ -196,7 +196,7 @@ pub(crate) async fn list_keys(
 /// Selects the next signing key.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct Rotate {
+pub(crate) struct RotateQuery {
     /// Use the announced key, which a CDN may have already, instead of a new random one.
     #[serde(default)]
     announced: bool,
@@ -206,13 +206,13 @@ pub(crate) struct Rotate {
 ///
 /// Grants signed with the previous key stay valid; those signed with older keys don't. Rotating
 /// twice therefore revokes all grants.
-#[utoipa::path(post, path = "/api/v1/delivery/keys", tag = "nodes", params(Rotate),
+#[utoipa::path(post, path = "/api/v1/delivery/keys", tag = "nodes", params(RotateQuery),
     responses((status = 200, body = Vec<SigningKey>), (status = 403, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn add_key(
     State(api): State<Api>,
     caller: Caller,
     _: Local,
-    Query(Rotate { announced }): Query<Rotate>,
+    Query(RotateQuery { announced }): Query<RotateQuery>,
 ) -> Result<axum::Json<Vec<SigningKey>>, Error> {
     let newest = |catalog: &Catalog| catalog.signing_keys().last().map_or(0, |key| key.id);
     let (after, next) = api
@@ -252,7 +252,7 @@ pub(crate) async fn want(
         Ok::<_, Error>(building.map(Arc::clone))
     })?;
     if let Some(generation) = building {
-        wish(&api, &generation, |pieces| {
+        prioritise_piece(&api, &generation, |pieces| {
             pieces.position(|piece| piece.end > frame)
         });
     }
@@ -261,12 +261,12 @@ pub(crate) async fn want(
 
 /// Prioritises the next missing piece when a viewer gets close to the end of the rendered part.
 pub(crate) fn watching(api: &Api, generation: &Generation) {
-    wish(api, generation, |_| None);
+    prioritise_piece(api, generation, |_| None);
 }
 
 /// Raises the priority of the piece that `find` selects, or else of the first missing one. Runs in
 /// the background, so that no viewer waits for the catalogue.
-fn wish<'a>(
+fn prioritise_piece<'a>(
     api: &Api,
     generation: &'a Generation,
     find: impl FnOnce(&mut std::slice::Iter<'a, protocol::media::FrameRange>) -> Option<usize>,
@@ -282,7 +282,7 @@ fn wish<'a>(
     let Some(unit) = waiting.filter(|_| generation.stage == Stage::Building) else {
         return;
     };
-    if !api.wishes.may(generation.id, asked.is_some()) {
+    if !api.hint_times.try_acquire(generation.id, asked.is_some()) {
         return;
     }
     let (catalog, id) = (api.catalog.clone(), generation.id);
@@ -309,11 +309,11 @@ pub(crate) struct HintTimes(Arc<Mutex<BTreeMap<(GenerationId, bool), Instant>>>)
 
 impl HintTimes {
     /// Whether the rate limit allows another hint now. Seeks and playback are limited separately.
-    fn may(&self, generation: GenerationId, seek: bool) -> bool {
+    fn try_acquire(&self, generation: GenerationId, seek: bool) -> bool {
         let now = Instant::now();
         let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        last.retain(|_, at| now.duration_since(*at) < WISH_EVERY);
-        if last.len() >= WISHES_MAX || last.contains_key(&(generation, seek)) {
+        last.retain(|_, at| now.duration_since(*at) < HINT_INTERVAL);
+        if last.len() >= HINTS_MAX || last.contains_key(&(generation, seek)) {
             return false;
         }
         last.insert((generation, seek), now);
@@ -322,7 +322,7 @@ impl HintTimes {
 }
 
 /// Caps the `max-age` in `cache_control` at `left`, the remaining lifetime of the request's grant.
-pub(crate) fn shortened(cache_control: &str, left: Span) -> String {
+pub(crate) fn cap_max_age(cache_control: &str, left: Span) -> String {
     let left_s = left.as_millis() / 1000;
     let directives = cache_control.split(',').map(str::trim);
     let life_s = directives
@@ -342,7 +342,7 @@ mod tests {
 
     #[test]
     fn caching_ends_with_the_grant() {
-        let check = |text, left_s| shortened(text, Span::from_secs(left_s));
+        let check = |text, left_s| cap_max_age(text, Span::from_secs(left_s));
         let year = "public, max-age=31536000, immutable";
         assert_eq!(check(year, 3600), "public, max-age=3600");
         assert_eq!(check(year, 40_000_000), year);
@@ -355,9 +355,9 @@ mod tests {
 
     #[tokio::test]
     async fn hints_are_rate_limited_by_kind() {
-        let wishes = HintTimes::default();
+        let hint_times = HintTimes::default();
         let id = GenerationId::derived(Timestamp::from_millis(1), 1, 1);
-        assert!(wishes.may(id, false) && wishes.may(id, true));
-        assert!(!wishes.may(id, false) && !wishes.may(id, true));
+        assert!(hint_times.try_acquire(id, false) && hint_times.try_acquire(id, true));
+        assert!(!hint_times.try_acquire(id, false) && !hint_times.try_acquire(id, true));
     }
 }

@@ -17,7 +17,7 @@ use catalog::render::generation::{Generation, Stage};
 use media::hls;
 use media::hls::audio_sync;
 use media::hls::names::{self, Kind};
-use media::hls::subclip::{self, Asked, List};
+use media::hls::subclip::{self, FileRequest, List};
 use node_core::edge;
 use node_core::playlists::{self, Building};
 use protocol::id::{BlobHash, GenerationId, VideoId};
@@ -80,7 +80,7 @@ pub(crate) async fn granted(
         let mut response = find(&api, &video, &generation, &name, &headers).await?;
         let headers = response.headers_mut();
         if let Some(value) = text(headers, &header::CACHE_CONTROL) {
-            let value = HeaderValue::from_str(&grants::shortened(value, left));
+            let value = HeaderValue::from_str(&grants::cap_max_age(value, left));
             headers.insert(
                 header::CACHE_CONTROL,
                 value.expect("digits and plain words"),
@@ -143,7 +143,7 @@ async fn find(
     let (video_id, generation_id) = ids
         .filter(|(v, g)| v.to_string() == video && g.to_string() == generation)
         .ok_or_else(Error::object_not_found)?;
-    let synced = audio_sync::Asked::parse(name);
+    let synced = audio_sync::FileRequest::parse(name);
     let kind = Kind::of(name)
         .filter(|kind| names::is_valid(name) && (synced.is_some() || *kind != Kind::Manifest))
         .ok_or_else(Error::object_not_found)?;
@@ -155,7 +155,7 @@ async fn find(
         return preview_uploading::object(api, video_id, generation_id, name, kind, headers).await;
     };
     let key = names::key(video_id, generation_id, name);
-    if let Some(asked) = Asked::parse(name) {
+    if let Some(asked) = FileRequest::parse(name) {
         let mut response = clip_playlist(api, &generation, &asked, headers).await?;
         tag(response.headers_mut(), video_id, generation_id);
         return Ok(response);
@@ -300,7 +300,7 @@ async fn published(
 async fn clip_playlist(
     api: &Api,
     generation: &Generation,
-    asked: &Asked<'_>,
+    asked: &FileRequest<'_>,
     headers: &HeaderMap,
 ) -> Result<Response, Error> {
     let plays = generation.stage == Stage::Published && !generation.is_file();

@@ -8,14 +8,14 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 use bytes::Bytes;
 use catalog::Catalog;
-use catalog::editing::audio_sync::SoundState;
+use catalog::editing::audio_sync::SyncState;
 use catalog::render::generation::{Generation, Stage};
-use media::hls::audio_sync::{self, Asked, File, Frames, Placed};
+use media::hls::audio_sync::{self, File, FileRequest, Frames, RecordingOffset};
 use media::hls::manifest::OBJECT_MAX_BYTES;
 use media::hls::names::{self, Kind};
 use media::hls::playlist::{self as playlists, Rendition};
 use media::hls::shifted_waveform;
-use node_core::playlists::has_outline;
+use node_core::playlists::has_waveform;
 use protocol::http::playback::scrub::{Outline, Outlines};
 use protocol::id::{BlobHash, GenerationId, VideoId};
 use protocol::job::Unit;
@@ -49,25 +49,25 @@ pub(crate) fn peaks_url(
     if let Some(placed) = used(catalog, video, generation) {
         return Some(placed.peaks_url(video, generation));
     }
-    let has_outline = catalog
+    let has_waveform = catalog
         .generation(generation)
-        .is_some_and(|of| has_outline(of));
-    has_outline.then(|| names::peaks_url(video, generation))
+        .is_some_and(|of| has_waveform(of));
+    has_waveform.then(|| names::peaks_url(video, generation))
 }
 
 /// The audio recording that is synced to a generation, and its offset.
-fn used(catalog: &Catalog, video: VideoId, generation: GenerationId) -> Option<Placed> {
+fn used(catalog: &Catalog, video: VideoId, generation: GenerationId) -> Option<RecordingOffset> {
     let found = catalog.generation(generation)?;
-    let used = catalog.used_sound(video)?;
+    let used = catalog.active_recording(video)?;
     let recording = catalog.video(used.recording)?.published?;
-    (found.stage == Stage::Published).then(|| Placed::new(recording, used.start_ns))
+    (found.stage == Stage::Published).then(|| RecordingOffset::new(recording, used.start_ns))
 }
 
 /// Serves the requested synced-audio file of the generation `video`.
 pub(crate) async fn file(
     api: &Api,
     video: &Generation,
-    asked: &Asked<'_>,
+    asked: &FileRequest<'_>,
     headers: &HeaderMap,
 ) -> Result<Response, Error> {
     let recording = api
@@ -127,7 +127,7 @@ pub(crate) async fn file(
             let recorded =
                 recorded.map(|peaks| shifted_waveform::entry(peaks, asked.placed, length));
             let mut tracks: Vec<Outline> = recorded.collect();
-            if has_outline(video) {
+            if has_waveform(video) {
                 let own: Outlines =
                     serde_json::from_str(&of_video(api, video, names::PEAKS).await?)
                         .map_err(|error| Error::internal("read the list of waveforms", &error))?;
@@ -160,10 +160,14 @@ pub(crate) async fn file(
 }
 
 /// Returns the recording's generation if it is synced to `video` at exactly this offset.
-fn recording(catalog: &Catalog, video: &Generation, placed: Placed) -> Option<Arc<Generation>> {
+fn recording(
+    catalog: &Catalog,
+    video: &Generation,
+    placed: RecordingOffset,
+) -> Option<Arc<Generation>> {
     let recording = catalog.generation(placed.recording)?;
     let pair = catalog.synced_sound(video.video, recording.video)?;
-    let is_offered = pair.state != SoundState::Wrong && placed.is_at(pair.start_ns);
+    let is_offered = pair.state != SyncState::Wrong && placed.is_at(pair.start_ns);
     let plays =
         |generation: &Generation| generation.stage == Stage::Published && !generation.is_file();
     (is_offered && plays(video) && plays(recording)).then(|| Arc::clone(recording))
@@ -199,7 +203,7 @@ async fn segment(
     api: &Api,
     recording: &Generation,
     track: &[&Track],
-    placed: Placed,
+    placed: RecordingOffset,
     frames: Frames,
 ) -> Result<Bytes, Error> {
     let at = placed

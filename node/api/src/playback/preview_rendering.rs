@@ -7,7 +7,7 @@ use axum::response::Response;
 use catalog::render::generation::Generation;
 use media::hls::names::Kind;
 use node_base::runtime::blocking;
-use node_core::playlists::{self, Building, is_published, sound_so_far};
+use node_core::playlists::{self, Building, is_published, published_audio};
 use node_render::preview::rendering;
 use protocol::job::Unit;
 
@@ -26,7 +26,7 @@ pub(crate) async fn playlists(
 ) -> Result<Option<BTreeMap<String, String>>, Error> {
     let broken = |error: &dyn std::error::Error| Error::internal("write the playlist", &error);
     let folders = api.live.so_far.table().get(&generation.id).cloned();
-    let (sound, heard) = sound_so_far(generation);
+    let (audio, heard) = published_audio(generation);
     let Some(folders) = folders.filter(|_| heard > 0) else {
         return Ok(None);
     };
@@ -40,7 +40,7 @@ pub(crate) async fn playlists(
     let Some(piece) = piece.and_then(|piece| rendering::until(piece, heard)) else {
         return Ok(None);
     };
-    let mut manifests = hls::manifests(api, generation, &sound).await?;
+    let mut manifests = hls::manifests(api, generation, &audio).await?;
     manifests.insert(FIRST, piece);
     let building = api
         .catalog

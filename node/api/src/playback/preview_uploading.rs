@@ -10,7 +10,7 @@ use bytes::Bytes;
 use catalog::Catalog;
 use media::hls::names::{self, Kind};
 use node_base::runtime::blocking;
-use node_render::preview::uploading::Early;
+use node_render::preview::uploading::EarlyRender;
 use protocol::id::{GenerationId, VideoId};
 
 use super::hls;
@@ -78,7 +78,7 @@ pub(crate) fn file(
 }
 
 /// Returns the video's regular generation once it is at least as long as the early render.
-fn overtaken_by(catalog: &Catalog, early: &Arc<Early>) -> Option<GenerationId> {
+fn overtaken_by(catalog: &Catalog, early: &Arc<EarlyRender>) -> Option<GenerationId> {
     let video = catalog.video(early.generation.video)?;
     let plays = view::plays(catalog, video)?;
     early.is_overtaken(catalog).then_some(plays)

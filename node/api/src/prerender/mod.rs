@@ -58,7 +58,7 @@ pub(super) fn library(page: &Page<Video>, now: Timestamp) -> String {
 /// Renders the page of a playable video.
 pub(super) fn video(video: &Video) -> String {
     let mut poster = String::new();
-    picture(&mut poster, "player-poster", video, POSTER_SIZES, true);
+    poster_image(&mut poster, "player-poster", video, POSTER_SIZES, true);
     let parts = format!(
         "{}{}",
         video.sprites_url.as_ref().map_or("", |_| "pictures "),
@@ -154,10 +154,10 @@ fn card(out: &mut String, video: &Video, eager: bool, now: Timestamp) {
         "<li class=\"cell\"><a class=\"card\" href=\"/videos/{}\"><span class=\"card-picture\">",
         video.id
     );
-    picture(out, "poster", video, CARD_SIZES, eager);
+    poster_image(out, "poster", video, CARD_SIZES, eager);
     if video.status == VideoStatus::Ready {
         out.push_str("<span class=\"sr-only\">Ready</span>");
-        out.push_str(&verdict_chip(video));
+        out.push_str(&approval_chip(video));
     } else {
         out.push_str(&chip(video));
     }
@@ -191,7 +191,7 @@ fn card(out: &mut String, video: &Video, eager: bool, now: Timestamp) {
 }
 
 /// The poster in all available sizes, or a placeholder.
-fn picture(out: &mut String, class: &str, video: &Video, sizes: &str, eager: bool) {
+fn poster_image(out: &mut String, class: &str, video: &Video, sizes: &str, eager: bool) {
     let (Some(smallest), Some(largest)) = (video.thumbnails.first(), video.thumbnails.last())
     else {
         let sign = if video.status == VideoStatus::Failed {
@@ -250,7 +250,7 @@ fn chip(video: &Video) -> String {
 }
 
 /// The overall approval status of a video; must match `StateChip.tsx` and `strings/states.ts`.
-fn verdict_chip(video: &Video) -> String {
+fn approval_chip(video: &Video) -> String {
     let (tone, sign, text) = match video.review {
         None => return String::new(),
         Some(ReviewState::Approved) => ("good", "check", "Approved".to_owned()),
@@ -414,7 +414,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_picture_behind_a_link_is_drawn_and_its_names_are_text() {
+    fn the_review_page_has_a_poster_and_escapes_names() {
         let thumbnail = serde_json::json!({
             "size": "320w", "url": "/a.jpg", "webp_url": "/a.webp", "width": 320, "height": 180,
         });

@@ -24,12 +24,12 @@ use crate::error::Error;
 use crate::library::video;
 use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
-use crate::view::{self, Reasons};
+use crate::view::{self, WaitReasons};
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct List {
+pub(crate) struct ListQuery {
     /// Only jobs in this state.
     state: Option<JobState>,
     /// Only jobs of this video.
@@ -42,12 +42,12 @@ pub(crate) struct List {
 }
 
 /// List jobs, newest first
-#[utoipa::path(get, path = "/api/v1/jobs", tag = "jobs", params(List),
+#[utoipa::path(get, path = "/api/v1/jobs", tag = "jobs", params(ListQuery),
     responses((status = 200, body = Page<Job>), (status = 400, body = Problem)))]
 pub(crate) async fn list(
     State(api): State<Api>,
     access: Access,
-    Query(list): Query<List>,
+    Query(list): Query<ListQuery>,
 ) -> Result<axum::Json<Page<Job>>, Error> {
     let query = JobQuery {
         projects: api.catalog.read(|catalog| catalog.visible(&access.0)),
@@ -60,11 +60,11 @@ pub(crate) async fn list(
 }
 
 pub(crate) fn page(api: &Api, query: &JobQuery) -> Page<Job> {
-    let figures = api.live.look();
+    let figures = api.live.snapshot();
     let (mut page, reasons) = api.catalog.read(|catalog| {
         let page = catalog.page_of_jobs(query);
         let jobs = || page.items.iter().map(Arc::as_ref);
-        let reasons = Reasons::of(catalog, &figures, now(), jobs());
+        let reasons = WaitReasons::of(catalog, &figures, now(), jobs());
         let shown = Page {
             items: jobs()
                 .map(|job| view::job(catalog, &figures, job))
@@ -222,10 +222,10 @@ pub(crate) async fn log(
 }
 
 fn shown(api: &Api, id: JobId) -> Result<Job, Error> {
-    let figures = api.live.look();
+    let figures = api.live.snapshot();
     let (mut job, reasons) = api.catalog.read(|catalog| {
         let job = catalog.job(id).ok_or_else(|| Error::job_not_found(id))?;
-        let reasons = Reasons::of(catalog, &figures, now(), [job.as_ref()]);
+        let reasons = WaitReasons::of(catalog, &figures, now(), [job.as_ref()]);
         Ok::<_, Error>((view::job(catalog, &figures, job), reasons))
     })?;
     reasons.fill(&mut job);

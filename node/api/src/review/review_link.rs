@@ -35,11 +35,15 @@ pub(crate) async fn list(
     access: Access,
     headers: HeaderMap,
 ) -> axum::Json<Page<Share>> {
-    let site = Site::of(&api, &access, &headers);
+    let site = LinkContext::of(&api, &access, &headers);
     let mut items: Vec<Share> = api.catalog.read(|catalog| {
         let shares = catalog.shares();
         let own = shares.filter(|share| {
-            catalog.permits(&access.0, catalog::access::users::Act::Share, share.project)
+            catalog.permits(
+                &access.0,
+                catalog::access::users::Permission::Share,
+                share.project,
+            )
         });
         own.map(|share| site.shown(catalog, share)).collect()
     });
@@ -88,7 +92,7 @@ pub(crate) async fn create(
     api.catalog
         .propose(caller, Command::Share(Only(create)))
         .await?;
-    let site = Site::of(&api, &access, &headers);
+    let site = LinkContext::of(&api, &access, &headers);
     site.find(&api, id)
         .map(|share| (StatusCode::CREATED, axum::Json(share)))
 }
@@ -103,7 +107,7 @@ pub(crate) async fn one(
     Id(id): Id<ShareId>,
     headers: HeaderMap,
 ) -> Result<axum::Json<Share>, Error> {
-    Site::of(&api, &access, &headers)
+    LinkContext::of(&api, &access, &headers)
         .find(&api, id)
         .map(axum::Json)
 }
@@ -120,7 +124,7 @@ pub(crate) async fn change(
     headers: HeaderMap,
     Json(change): Json<ShareChange>,
 ) -> Result<axum::Json<Share>, Error> {
-    let site = Site::of(&api, &access, &headers);
+    let site = LinkContext::of(&api, &access, &headers);
     site.find(&api, id)?;
     let items = change.items.as_deref().map(items).transpose()?;
     if let Some(items) = &items {
@@ -256,13 +260,13 @@ fn secret() -> Result<ShareSecret, Error> {
 }
 
 /// Context for building review link responses, including the web UI's origin for their URLs.
-struct Site {
+struct LinkContext {
     access: Access,
     origin: String,
     now: Timestamp,
 }
 
-impl Site {
+impl LinkContext {
     /// Uses the public address, or else the host of the request.
     fn of(api: &Api, access: &Access, headers: &HeaderMap) -> Self {
         let asked = || {
@@ -299,7 +303,7 @@ impl Site {
             .contains(&protocol::review_link::Download::Original)
             || catalog.permits(
                 &self.access.0,
-                catalog::access::users::Act::DownloadOriginal,
+                catalog::access::users::Permission::DownloadOriginal,
                 share.project,
             );
         let url = can_use.then(|| format!("{}{}", self.origin, link::path(share)));

@@ -4,10 +4,10 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::Catalog;
 use catalog::access::caller::Caller;
-use catalog::access::users::Act;
+use catalog::access::users::Permission;
 use catalog::review::ReviewCommand;
-use catalog::review::approval::SetVerdict;
-use catalog::review::pending_approval::AskForVerdict;
+use catalog::review::approval::SetApproval;
+use catalog::review::pending_approval::RequestApproval;
 use catalog::review::version::AddVersion;
 use protocol::cluster::format_level::Only;
 use protocol::http::Page;
@@ -54,7 +54,7 @@ pub(crate) async fn add(
     Json(NewVersion { video }): Json<NewVersion>,
 ) -> Result<axum::Json<Versions>, Error> {
     api.catalog.read(|catalog| {
-        access.check(catalog, Act::Edit, video)?;
+        access.check(catalog, Permission::Edit, video)?;
         let is_there = catalog.video(video).is_some();
         is_there
             .then_some(())
@@ -117,7 +117,7 @@ pub(crate) async fn decide(
     Json(new): Json<NewVerdict>,
 ) -> Result<axum::Json<Page<Verdict>>, Error> {
     shown(&api, video)?;
-    let set = ReviewCommand::SetVerdict(Only(SetVerdict {
+    let set = ReviewCommand::SetApproval(Only(SetApproval {
         video,
         name: author(&api, &access, &new.name),
         decision: new.decision,
@@ -168,7 +168,7 @@ pub(crate) async fn ask(
         Some(person) => catalog::review::approval::Reviewer::Person(person),
         None => catalog::review::approval::Reviewer::Named(folded(new.name.trim())),
     };
-    let ask = ReviewCommand::AskForVerdict(Only(AskForVerdict {
+    let ask = ReviewCommand::RequestApproval(Only(RequestApproval {
         video,
         reviewer,
         name: new.name.trim().to_owned(),

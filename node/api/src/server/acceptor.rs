@@ -25,7 +25,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use tower::ServiceExt as _;
 use tracing::{debug, error, warn};
 
-use super::local_client::Caller;
+use super::local_client::Peer;
 use crate::cluster::health;
 
 /// Prefixes of the requests that this thread answers itself.
@@ -33,17 +33,17 @@ const CHECKS: [&[u8]; 2] = [b"GET /healthz ", b"GET /readyz "];
 /// Length of the longest prefix in [`CHECKS`].
 const HEAD: usize = 13;
 /// Maximum connections that have not sent a request yet. Browsers open some in advance.
-const SILENT_MAX: usize = 8192;
+const IDLE_MAX: usize = 8192;
 /// Time limit for a client to send the head of its request.
 pub(crate) const HEAD_TIMEOUT: Duration = Duration::from_secs(30);
 /// Maximum connections queued for the server.
 const WAITING_MAX: usize = 1024;
 /// Polling interval for a connection that has sent only a few bytes.
-const LOOK_EVERY: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Pause after a failed attempt to accept a connection.
 const PAUSE: Duration = Duration::from_millis(100);
 /// Interval at which the watchdog spawns an empty task on the node's main runtime.
-const ASK_EVERY: Duration = Duration::from_secs(1);
+const WATCHDOG_INTERVAL: Duration = Duration::from_secs(1);
 /// The node counts as stuck if the watchdog's task has not run within this time, whatever the load.
 const STUCK_AFTER: Duration = Duration::from_secs(30);
 
@@ -150,9 +150,9 @@ async fn accept(
     connections: &mpsc::Sender<(net::TcpStream, SocketAddr)>,
     checks: &Checks,
 ) {
-    let silent = Arc::new(Semaphore::new(SILENT_MAX));
+    let silent = Arc::new(Semaphore::new(IDLE_MAX));
     loop {
-        let Ok(seat) = Arc::clone(&silent).acquire_owned().await else {
+        let Ok(permit) = Arc::clone(&silent).acquire_owned().await else {
             return;
         };
         match listener.accept().await {
@@ -162,7 +162,7 @@ async fn accept(
                     match timeout(HEAD_TIMEOUT, begins_check(&stream)).await {
                         Ok(Ok(Some(true))) => checks.answer(stream, address).await,
                         Ok(Ok(Some(false))) => {
-                            drop(seat);
+                            drop(permit);
                             if let Ok(stream) = stream.into_std() {
                                 // The server is gone if this fails.
                                 drop(connections.send((stream, address)).await);
@@ -196,7 +196,7 @@ async fn begins_check(stream: &TcpStream) -> io::Result<Option<bool>> {
             return Ok(Some(is_check));
         }
         // `peek` returns immediately while unread bytes are buffered, so sleep to avoid spinning.
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -224,7 +224,7 @@ impl Checks {
         loop {
             let done = timeout(STUCK_AFTER, node.spawn(async {})).await;
             self.is_stuck.store(done.is_err(), Ordering::Relaxed);
-            sleep(ASK_EVERY).await;
+            sleep(WATCHDOG_INTERVAL).await;
         }
     }
 
@@ -232,7 +232,7 @@ impl Checks {
     /// health check.
     async fn answer(&self, stream: TcpStream, address: SocketAddr) {
         let service = service_fn(move |mut request: Request<Incoming>| {
-            request.extensions_mut().insert(Caller::Network(address));
+            request.extensions_mut().insert(Peer::Network(address));
             async move { Ok::<_, Infallible>(self.response(request).await) }
         });
         let served = http1::Builder::new()
@@ -291,7 +291,7 @@ mod tests {
         let mut stream = net::TcpStream::connect(address).unwrap();
         let (first, second) = path.split_at(4);
         write!(stream, "GET {first}").unwrap();
-        std::thread::sleep(2 * LOOK_EVERY);
+        std::thread::sleep(2 * POLL_INTERVAL);
         write!(stream, "{second} HTTP/1.1\r\nhost: node\r\n\r\n").unwrap();
         let mut answer = String::new();
         stream.read_to_string(&mut answer).unwrap();

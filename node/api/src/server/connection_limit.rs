@@ -22,21 +22,21 @@ const RESERVED: usize = 64;
 
 /// Limits the number of open connections.
 #[derive(Debug)]
-pub(crate) struct Seats {
+pub(crate) struct ConnectionLimiter {
     all: Arc<Semaphore>,
     reserved: Arc<Semaphore>,
 }
 
 /// A permit for one connection.
 #[derive(Debug)]
-pub(crate) struct Seat {
+pub(crate) struct ConnectionPermit {
     _permit: OwnedSemaphorePermit,
     /// Whether the permit comes from the reserve, in which case only health checks and metrics are
     /// served.
     pub(crate) is_reserved: bool,
 }
 
-impl Seats {
+impl ConnectionLimiter {
     pub(crate) fn new() -> Self {
         Self::with(CONNECTIONS_MAX, RESERVED)
     }
@@ -49,13 +49,13 @@ impl Seats {
     }
 
     /// Waits until a connection slot is free.
-    pub(crate) async fn take(&self) -> Seat {
+    pub(crate) async fn take(&self) -> ConnectionPermit {
         let (permit, is_reserved) = tokio::select! {
             biased;
             permit = Arc::clone(&self.all).acquire_owned() => (permit, false),
             permit = Arc::clone(&self.reserved).acquire_owned() => (permit, true),
         };
-        Seat {
+        ConnectionPermit {
             _permit: permit.expect("a semaphore that is never closed"),
             is_reserved,
         }
@@ -90,13 +90,17 @@ mod tests {
 
     #[tokio::test]
     async fn the_last_connections_are_reserved() {
-        let seats = Seats::with(2, 1);
-        let taken = [seats.take().await, seats.take().await, seats.take().await];
-        let reserved = taken.each_ref().map(|seat| seat.is_reserved);
+        let connection_slots = ConnectionLimiter::with(2, 1);
+        let taken = [
+            connection_slots.take().await,
+            connection_slots.take().await,
+            connection_slots.take().await,
+        ];
+        let reserved = taken.each_ref().map(|slot| slot.is_reserved);
         assert_eq!(reserved, [false, false, true]);
-        assert!(seats.take().now_or_never().is_none(), "it waits");
+        assert!(connection_slots.take().now_or_never().is_none(), "it waits");
         drop(taken);
-        assert!(!seats.take().await.is_reserved);
+        assert!(!connection_slots.take().await.is_reserved);
     }
 
     #[tokio::test]

@@ -17,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 use tower::ServiceExt as _;
 use tracing::debug;
 
-use super::local_client::Caller;
+use super::local_client::Peer;
 use transport::Handler;
 
 /// Maximum HTTP/3 connections. The endpoint's own limit is higher, so that uploads and other nodes
@@ -37,19 +37,19 @@ const EXCESSIVE_LOAD: VarInt = VarInt::from_u32(0x0107);
 #[derive(Debug)]
 pub struct Server {
     routes: Router,
-    seats: Arc<Semaphore>,
+    connection_slots: Arc<Semaphore>,
 }
 
 impl Server {
     pub fn new(routes: Router) -> Self {
         Self {
             routes,
-            seats: Arc::new(Semaphore::new(CONNECTIONS_MAX)),
+            connection_slots: Arc::new(Semaphore::new(CONNECTIONS_MAX)),
         }
     }
 
     async fn serve(&self, connection: Connection, shutdown: CancellationToken) {
-        let Ok(_seat) = self.seats.try_acquire() else {
+        let Ok(_permit) = self.connection_slots.try_acquire() else {
             connection.close(EXCESSIVE_LOAD, b"too many viewers");
             return;
         };
@@ -112,7 +112,7 @@ async fn answer(
     let (head, stream) = resolver.resolve_request().await?;
     let (mut sending, receiving) = stream.split();
     let (mut parts, ()) = head.into_parts();
-    parts.extensions.insert(Caller::Network(caller));
+    parts.extensions.insert(Peer::Network(caller));
     let body = if matches!(parts.method, Method::GET | Method::HEAD) {
         Body::empty()
     } else {

@@ -114,7 +114,7 @@ pub(crate) async fn consistent(
 /// Middleware: turns a 404 into 410 if the request's change was committed, because 404 would imply
 /// that nothing happened.
 pub(crate) async fn own_write(request: Request, next: Next) -> Response {
-    let (response, has_committed) = idempotency::noting_commits(next.run(request)).await;
+    let (response, has_committed) = idempotency::track_commits(next.run(request)).await;
     if has_committed && response.status() == StatusCode::NOT_FOUND {
         return Error::gone().into_response();
     }

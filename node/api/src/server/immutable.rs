@@ -10,7 +10,7 @@ use bytes::Bytes;
 use protocol::media::manifest::Object;
 
 use super::extract::text;
-use super::range::{self, Asked};
+use super::range::{self, RangeRequest};
 use crate::error::Error;
 use crate::library::original;
 use crate::state::Api;
@@ -54,9 +54,9 @@ pub(crate) fn answer(headers: &HeaderMap, meta: &Meta<'_>) -> Answer {
         meta.size_bytes,
     );
     let (status, range) = match asked {
-        Asked::Whole => (StatusCode::OK, 0..meta.size_bytes),
-        Asked::Part(range) => (StatusCode::PARTIAL_CONTENT, range),
-        Asked::Beyond => {
+        RangeRequest::Whole => (StatusCode::OK, 0..meta.size_bytes),
+        RangeRequest::Part(range) => (StatusCode::PARTIAL_CONTENT, range),
+        RangeRequest::Unsatisfiable => {
             return Answer::Ready(Error::range_not_satisfiable(meta.size_bytes).into_response());
         }
     };
@@ -163,7 +163,10 @@ mod tests {
     use super::*;
 
     /// The status, `ETag`, `Vary` and `Accept-Ranges` of an object of `content_type`.
-    fn told(content_type: &'static str, asked: &[(header::HeaderName, &str)]) -> [String; 4] {
+    fn response_headers(
+        content_type: &'static str,
+        asked: &[(header::HeaderName, &str)],
+    ) -> [String; 4] {
         let mut headers = HeaderMap::new();
         for (name, value) in asked {
             headers.insert(name.clone(), HeaderValue::from_str(value).unwrap());
@@ -201,17 +204,26 @@ mod tests {
             "application/vnd.apple.mpegurl",
             "application/json",
         ] {
-            assert_eq!(told(kind, &[]), ["200", "W/\"e\"", encoding, ""]);
             assert_eq!(
-                told(kind, std::slice::from_ref(&none_match)),
+                response_headers(kind, &[]),
+                ["200", "W/\"e\"", encoding, ""]
+            );
+            assert_eq!(
+                response_headers(kind, std::slice::from_ref(&none_match)),
                 ["304", "W/\"e\"", encoding, ""]
             );
             assert_eq!(
-                told(kind, std::slice::from_ref(&range)),
+                response_headers(kind, std::slice::from_ref(&range)),
                 ["200", "W/\"e\"", encoding, ""]
             );
         }
-        assert_eq!(told("video/mp4", &[range]), ["206", "\"e\"", "", "bytes"]);
-        assert_eq!(told("video/mp4", &[none_match]), ["304", "\"e\"", "", ""]);
+        assert_eq!(
+            response_headers("video/mp4", &[range]),
+            ["206", "\"e\"", "", "bytes"]
+        );
+        assert_eq!(
+            response_headers("video/mp4", &[none_match]),
+            ["304", "\"e\"", "", ""]
+        );
     }
 }

@@ -15,13 +15,13 @@ use crate::error::Error;
 
 /// How a request reached the node.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Caller {
+pub(crate) enum Peer {
     /// Over the Unix socket: the kernel guarantees that the peer is root or the node's own user.
     Socket,
     Network(SocketAddr),
 }
 
-impl Caller {
+impl Peer {
     /// Whether the connection cannot be intercepted even without TLS. Does not authenticate the
     /// client.
     pub(crate) fn is_on_loopback(self) -> bool {
@@ -66,9 +66,9 @@ impl Local {
         if is_forwarded(request.headers()) || is_cross_origin(request) {
             return None;
         }
-        let is_local = match request.extensions().get::<Caller>()? {
-            Caller::Socket => true,
-            caller @ Caller::Network(_) => {
+        let is_local = match request.extensions().get::<Peer>()? {
+            Peer::Socket => true,
+            caller @ Peer::Network(_) => {
                 loopback == Loopback::Trusted
                     && caller.is_on_loopback()
                     && middleware::names_loopback(request)
@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     fn is_local(
-        caller: impl Into<Option<Caller>>,
+        caller: impl Into<Option<Peer>>,
         loopback: Loopback,
         headers: &[(&str, &str)],
     ) -> bool {
@@ -130,8 +130,8 @@ mod tests {
         Local::find(&request, loopback).is_some()
     }
 
-    fn tcp(address: &str) -> Caller {
-        Caller::Network(address.parse().unwrap())
+    fn tcp(address: &str) -> Peer {
+        Peer::Network(address.parse().unwrap())
     }
 
     #[test]
@@ -150,10 +150,10 @@ mod tests {
         for (require_token, has_public_url) in [(true, false), (false, true), (true, true)] {
             let loopback = Loopback::new(require_token, has_public_url);
             assert!(!is_local(tcp("127.0.0.1:5000"), loopback, &here));
-            assert!(is_local(Caller::Socket, loopback, &here));
+            assert!(is_local(Peer::Socket, loopback, &here));
         }
         assert!(!is_local(tcp("10.0.0.7:5000"), Loopback::Trusted, &here));
-        assert!(!is_local(None::<Caller>, Loopback::Trusted, &here));
+        assert!(!is_local(None::<Peer>, Loopback::Trusted, &here));
     }
 
     #[test]
@@ -179,7 +179,7 @@ mod tests {
                 "{name}"
             );
             assert!(
-                !is_local(Caller::Socket, Loopback::Trusted, &headers),
+                !is_local(Peer::Socket, Loopback::Trusted, &headers),
                 "{name}"
             );
         };

@@ -8,8 +8,8 @@ use node_base::local_socket::Socket;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
-use super::local_client::Caller;
-use super::{STOP_TIMEOUT, speak};
+use super::local_client::Peer;
+use super::{STOP_TIMEOUT, serve_http};
 
 /// Serves until `shutdown`, then gives in-flight requests some time to finish.
 ///
@@ -33,7 +33,7 @@ pub(crate) async fn serve(socket: Socket, routes: Router, shutdown: Cancellation
         };
         let (routes, watcher) = (routes.clone(), graceful.watcher());
         tokio::spawn(async move {
-            if let Err(error) = speak(stream, Caller::Socket, routes, None, watcher).await {
+            if let Err(error) = serve_http(stream, Peer::Socket, routes, None, watcher).await {
                 debug!(error, "a connection failed");
             }
         });

@@ -106,7 +106,7 @@ pub(crate) async fn guard(
 /// Browsers are redirected to HTTPS. Proxies are served media directly, because they would pass the
 /// redirect on to viewers with their internal name for this node. Health checks are also served
 /// directly, because they don't follow redirects and treat any status but 200 as a dead node.
-pub(crate) async fn in_plain_text(State(routes): State<Router>, request: Request) -> Response {
+pub(crate) async fn handle_plain_http(State(routes): State<Router>, request: Request) -> Response {
     let path = request.uri().path();
     let is_media = path.starts_with("/hls/") && is_safe(request.method());
     if matches!(path, "/healthz" | "/readyz") || is_media && is_from_proxy(request.headers()) {
@@ -200,7 +200,7 @@ pub(crate) async fn fresh(request: Request, next: Next) -> Response {
 }
 
 /// Drops `Range` from `HEAD` requests: it is defined for `GET` only (RFC 9110, 14.2).
-pub(crate) async fn whole_head(mut request: Request, next: Next) -> Response {
+pub(crate) async fn strip_range_unless_get(mut request: Request, next: Next) -> Response {
     if request.method() != Method::GET {
         request.headers_mut().remove(header::RANGE);
     }
@@ -237,7 +237,7 @@ mod tests {
     #[tokio::test]
     async fn a_cdn_over_plain_http_is_not_redirected() {
         let routes = Router::new().fallback(|| async { "served" });
-        let router = Router::new().fallback(in_plain_text).with_state(routes);
+        let router = Router::new().fallback(handle_plain_http).with_state(routes);
         let check = async |method, path: &str, by: Option<&str>, expected: &str| {
             let mut request = Request::builder().method(method).uri(path);
             request = request.header("host", "node.example");
@@ -280,7 +280,7 @@ mod tests {
             None => StatusCode::OK,
         };
         let router = Router::new().fallback(echo);
-        let router = router.layer(axum::middleware::from_fn(whole_head));
+        let router = router.layer(axum::middleware::from_fn(strip_range_unless_get));
         let range = [("range", "bytes=0-9")];
         let get = ask(router.clone(), Method::GET, range).await;
         assert_eq!(get.status(), StatusCode::PARTIAL_CONTENT);

@@ -26,13 +26,13 @@ use axum::Router;
 use axum::http::{HeaderValue, Request, header};
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::Response;
-use connection_limit::Seats;
+use connection_limit::ConnectionLimiter;
 use hyper::body::Incoming;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
 use hyper_util::server::graceful::{GracefulShutdown, Watcher};
 use hyper_util::service::TowerToHyperService;
-use local_client::{Caller, Loopback};
+use local_client::{Loopback, Peer};
 use node_base::local_socket::Socket;
 use tls_buffer::Corked;
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -111,7 +111,7 @@ impl Server {
                 shutdown.clone(),
             ))
         });
-        let seats = Seats::new();
+        let connection_slots = ConnectionLimiter::new();
         let few = connection_limit::routes(routes.clone());
         let graceful = GracefulShutdown::new();
         info!(%address, "HTTP is open");
@@ -126,23 +126,23 @@ impl Server {
         loop {
             let accept = async {
                 let connection = acceptor.next().await?;
-                Some((connection, seats.take().await))
+                Some((connection, connection_slots.take().await))
             };
             let accepted = tokio::select! {
                 accepted = accept => accepted,
                 () = shutdown.cancelled() => break,
             };
-            let Some(((stream, caller), seat)) = accepted else {
+            let Some(((stream, caller), slot)) = accepted else {
                 let ended = "the thread that accepts connections has ended";
                 return Err(std::io::Error::other(ended));
             };
-            let routes = if seat.is_reserved { &few } else { &routes };
+            let routes = if slot.is_reserved { &few } else { &routes };
             let (routes, tls, watcher) = (routes.clone(), tls.clone(), graceful.watcher());
             tokio::spawn(async move {
                 if let Err(error) = serve(stream, caller, routes, tls, watcher).await {
                     debug!(error, "a connection failed");
                 }
-                drop(seat);
+                drop(slot);
             });
         }
         acceptor.close().await;
@@ -172,13 +172,13 @@ async fn serve(
     tls: Option<Tls>,
     watcher: Watcher,
 ) -> Result<(), Failure> {
-    let caller = Caller::Network(address);
+    let caller = Peer::Network(address);
     // Nagle's algorithm would delay events and small responses.
     if let Err(error) = stream.set_nodelay(true) {
         debug!(%error, "cannot set TCP_NODELAY");
     }
     let Some(tls) = tls else {
-        return speak(stream, caller, routes, None, watcher).await;
+        return serve_http(stream, caller, routes, None, watcher).await;
     };
     let mut first = [0];
     let count = tokio::time::timeout(HEAD_TIMEOUT, stream.peek(&mut first)).await??;
@@ -190,26 +190,26 @@ async fn serve(
         let stream = tokio::time::timeout(HEAD_TIMEOUT, accept).await??;
         let frames = stream.get_ref().1.alpn_protocol() == Some(b"h2");
         let stream = Corked::new(stream, frames);
-        let elsewhere = format!("h3=\":{}\"; ma=86400", tls.quic_port);
-        let elsewhere = HeaderValue::from_str(&elsewhere)?;
-        return speak(stream, caller, routes, Some(elsewhere), watcher).await;
+        let alt_svc = format!("h3=\":{}\"; ma=86400", tls.quic_port);
+        let alt_svc = HeaderValue::from_str(&alt_svc)?;
+        return serve_http(stream, caller, routes, Some(alt_svc), watcher).await;
     }
     let routes = if caller.is_on_loopback() {
         routes
     } else {
         Router::new()
-            .fallback(middleware::in_plain_text)
+            .fallback(middleware::handle_plain_http)
             .with_state(routes)
     };
-    speak(stream, caller, routes, None, watcher).await
+    serve_http(stream, caller, routes, None, watcher).await
 }
 
-/// Serves HTTP/1.1 or HTTP/2 over `stream`. `elsewhere` is the `Alt-Svc` header of every response.
-pub(super) async fn speak<S>(
+/// Serves HTTP/1.1 or HTTP/2 over `stream`. `alt_svc` is the `Alt-Svc` header of every response.
+pub(super) async fn serve_http<S>(
     stream: S,
-    caller: Caller,
+    caller: Peer,
     routes: Router,
-    elsewhere: Option<HeaderValue>,
+    alt_svc: Option<HeaderValue>,
     watcher: Watcher,
 ) -> Result<(), Failure>
 where
@@ -221,7 +221,7 @@ where
     };
     let service = ServiceExt::<Request<Incoming>>::map_request(routes, known);
     let service = service.map_response(move |mut response: Response| {
-        if let Some(value) = &elsewhere {
+        if let Some(value) = &alt_svc {
             let headers = response.headers_mut();
             headers.insert(header::ALT_SVC, value.clone());
         }
@@ -273,9 +273,9 @@ pub fn router(api: Api, uploads: Router, quic: Router, loopback: bool) -> Router
         .merge(uploads)
         .merge(quic)
         .layer(from_fn(error::plain::to_problem))
-        .layer(from_fn_with_state(gate, authenticate::admit))
+        .layer(from_fn_with_state(gate, authenticate::authenticate_request))
         .layer(middleware::compression())
-        .layer(from_fn(middleware::whole_head))
+        .layer(from_fn(middleware::strip_range_unless_get))
         .layer(from_fn_with_state(pages, middleware::secure))
         .layer(from_fn_with_state(names.clone(), cors::allow))
         .layer(from_fn_with_state(names, middleware::guard))

@@ -10,46 +10,51 @@ use std::ops::Range;
 
 /// The part of an object that a request asks for.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Asked {
+pub(crate) enum RangeRequest {
     /// The whole object. Also used for `Range` headers that a server may ignore: multiple ranges,
     /// other units or invalid syntax.
     Whole,
     Part(Range<u64>),
     /// The range starts beyond the end. The response is 416, with the object's size.
-    Beyond,
+    Unsatisfiable,
 }
 
 /// Evaluates the `Range` header for an object of `size` bytes. `if_range` is compared with `etag`
 /// strongly; if they differ, the client has another version and needs the whole object.
-pub(crate) fn asked(range: Option<&str>, if_range: Option<&str>, etag: &str, size: u64) -> Asked {
+pub(crate) fn asked(
+    range: Option<&str>,
+    if_range: Option<&str>,
+    etag: &str,
+    size: u64,
+) -> RangeRequest {
     let Some(range) = range else {
-        return Asked::Whole;
+        return RangeRequest::Whole;
     };
     if if_range.is_some_and(|tag| tag.starts_with("W/") || tag != etag) {
-        return Asked::Whole;
+        return RangeRequest::Whole;
     }
     let Some((unit, set)) = range.split_once('=') else {
-        return Asked::Whole;
+        return RangeRequest::Whole;
     };
     let Some((first, last)) = set.trim().split_once('-') else {
-        return Asked::Whole;
+        return RangeRequest::Whole;
     };
     if !unit.trim().eq_ignore_ascii_case("bytes") || last.contains(',') {
-        return Asked::Whole;
+        return RangeRequest::Whole;
     }
     let (Ok(first), Ok(last)) = (number(first), number(last)) else {
-        return Asked::Whole;
+        return RangeRequest::Whole;
     };
     match (first, last) {
-        (None, None) => Asked::Whole,
-        (Some(first), Some(last)) if last < first => Asked::Whole,
-        (Some(first), _) if first >= size => Asked::Beyond,
+        (None, None) => RangeRequest::Whole,
+        (Some(first), Some(last)) if last < first => RangeRequest::Whole,
+        (Some(first), _) if first >= size => RangeRequest::Unsatisfiable,
         (Some(first), last) => {
-            Asked::Part(first..last.map_or(size, |last| size.min(last.saturating_add(1))))
+            RangeRequest::Part(first..last.map_or(size, |last| size.min(last.saturating_add(1))))
         }
-        (None, Some(0)) => Asked::Beyond,
-        (None, Some(_)) if size == 0 => Asked::Beyond,
-        (None, Some(suffix)) => Asked::Part(size.saturating_sub(suffix)..size),
+        (None, Some(0)) => RangeRequest::Unsatisfiable,
+        (None, Some(_)) if size == 0 => RangeRequest::Unsatisfiable,
+        (None, Some(suffix)) => RangeRequest::Part(size.saturating_sub(suffix)..size),
     }
 }
 
@@ -85,23 +90,29 @@ fn opaque(tag: &str) -> &str {
 mod tests {
     use super::*;
 
-    fn check(range: &str, expect: &Asked) {
+    fn check(range: &str, expect: &RangeRequest) {
         assert_eq!(&asked(Some(range), None, "\"e\"", 100), expect, "{range}");
     }
 
     #[test]
     fn single_ranges() {
-        check("bytes=0-0", &Asked::Part(0..1));
-        check("bytes=10-19", &Asked::Part(10..20));
-        check("bytes=90-", &Asked::Part(90..100));
-        check("bytes=90-1000", &Asked::Part(90..100));
-        check("bytes=-7", &Asked::Part(93..100));
-        check("bytes=-700", &Asked::Part(0..100));
-        check("Bytes= 1-2 ", &Asked::Part(1..3));
-        check("bytes=99-99999999999999999999999", &Asked::Part(99..100));
-        check("bytes=100-", &Asked::Beyond);
-        check("bytes=99999999999999999999999-", &Asked::Beyond);
-        check("bytes=-0", &Asked::Beyond);
+        check("bytes=0-0", &RangeRequest::Part(0..1));
+        check("bytes=10-19", &RangeRequest::Part(10..20));
+        check("bytes=90-", &RangeRequest::Part(90..100));
+        check("bytes=90-1000", &RangeRequest::Part(90..100));
+        check("bytes=-7", &RangeRequest::Part(93..100));
+        check("bytes=-700", &RangeRequest::Part(0..100));
+        check("Bytes= 1-2 ", &RangeRequest::Part(1..3));
+        check(
+            "bytes=99-99999999999999999999999",
+            &RangeRequest::Part(99..100),
+        );
+        check("bytes=100-", &RangeRequest::Unsatisfiable);
+        check(
+            "bytes=99999999999999999999999-",
+            &RangeRequest::Unsatisfiable,
+        );
+        check("bytes=-0", &RangeRequest::Unsatisfiable);
     }
 
     #[test]
@@ -118,19 +129,22 @@ mod tests {
             "bytes=0-1,3-4",
             "bytes=0,1-2",
         ] {
-            check(range, &Asked::Whole);
+            check(range, &RangeRequest::Whole);
         }
-        assert_eq!(asked(None, None, "\"e\"", 100), Asked::Whole);
-        assert_eq!(asked(Some("bytes=-1"), None, "\"e\"", 0), Asked::Beyond);
+        assert_eq!(asked(None, None, "\"e\"", 100), RangeRequest::Whole);
+        assert_eq!(
+            asked(Some("bytes=-1"), None, "\"e\"", 0),
+            RangeRequest::Unsatisfiable
+        );
     }
 
     #[test]
     fn if_range_is_strong() {
         let part = |if_range| asked(Some("bytes=0-0"), Some(if_range), "\"e\"", 100);
-        assert_eq!(part("\"e\""), Asked::Part(0..1));
-        assert_eq!(part("W/\"e\""), Asked::Whole);
-        assert_eq!(part("\"other\""), Asked::Whole);
-        assert_eq!(part("Sun, 22 Nov 2026 20:00:00 GMT"), Asked::Whole);
+        assert_eq!(part("\"e\""), RangeRequest::Part(0..1));
+        assert_eq!(part("W/\"e\""), RangeRequest::Whole);
+        assert_eq!(part("\"other\""), RangeRequest::Whole);
+        assert_eq!(part("Sun, 22 Nov 2026 20:00:00 GMT"), RangeRequest::Whole);
     }
 
     #[test]

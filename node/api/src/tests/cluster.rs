@@ -4,7 +4,7 @@ use protocol::http::Page;
 
 use super::*;
 use crate::cluster::membership::Membership;
-use crate::server::local_client::Caller;
+use crate::server::local_client::Peer;
 
 #[tokio::test]
 async fn nodes_and_health_answer() {
@@ -40,7 +40,7 @@ async fn membership_is_managed_from_local_machines_only() {
             .body(Body::from(body.to_owned()))
             .unwrap();
         if let Some(caller) = caller {
-            let caller = Caller::Network(caller.parse().unwrap());
+            let caller = Peer::Network(caller.parse().unwrap());
             request.extensions_mut().insert(caller);
         }
         request

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::access::users::{film, secret};
 use super::*;
-use crate::route::{Declaration, Idempotency, Permission};
+use crate::route::{Declaration, Idempotency, RouteAccess};
 use crate::routes;
 
 const NOTHING: &str = "01a20fe8-28c5-7254-b34b-0c5202948d8f";
@@ -42,13 +42,13 @@ impl Node {
 fn declarations_match_their_method_and_path() {
     for route in routes::all() {
         let name = format!("{} {}", route.method, route.path);
-        if matches!(route.permission, Permission::On(..)) {
+        if matches!(route.permission, RouteAccess::On(..)) {
             assert!(route.path.contains("{id}"), "{name}");
         }
         let is_for_guests = route.path.starts_with("/r/");
         assert_eq!(
             is_for_guests,
-            route.permission == Permission::ReviewLink,
+            route.permission == RouteAccess::ReviewLink,
             "{name}"
         );
         assert!(
@@ -90,7 +90,7 @@ async fn exactly_the_keyed_routes_read_the_key() {
     // Signing out would end the administrator's session.
     let changes =
         declared().filter(|route| !route.method.is_safe() && !route.path.ends_with("/session"));
-    for route in changes.filter(|route| route.permission != Permission::Machine) {
+    for route in changes.filter(|route| route.permission != RouteAccess::Machine) {
         let path = filled(&route.path, NOTHING);
         let answer = node
             .keyed(route.method.clone(), &path, &too_long, "{}")

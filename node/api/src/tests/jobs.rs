@@ -86,7 +86,7 @@ async fn a_job_has_a_priority_and_a_log() {
     let path = format!("/api/v1/jobs/{}/priority", job.id);
     let refused = post(&path, "{\"priority\":\"low\"}").await;
     assert_eq!(refused.status.as_u16(), 409);
-    node.api.logs.logs.say(job.id, "one\ntwo");
+    node.api.logs.logs.log_line(job.id, "one\ntwo");
     let log: protocol::http::job::JobLog = node
         .get(&format!("/api/v1/jobs/{}/log", job.id))
         .await

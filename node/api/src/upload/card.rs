@@ -3,7 +3,7 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::access::caller::Caller;
-use catalog::access::users::Act;
+use catalog::access::users::Permission;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::{Catalog, Command};
 use node_base::card_manifest::id_of_key;
@@ -28,7 +28,7 @@ const KEY_MAX: usize = 4096;
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct List {
+pub(crate) struct ListQuery {
     /// Page size, 1 to 200; the default is 50.
     limit: Option<usize>,
     /// `next_cursor` of the previous page.
@@ -36,12 +36,12 @@ pub(crate) struct List {
 }
 
 /// List camera cards, newest first
-#[utoipa::path(get, path = "/api/v1/cards", tag = "cards", params(List),
+#[utoipa::path(get, path = "/api/v1/cards", tag = "cards", params(ListQuery),
     responses((status = 200, body = Page<Card>), (status = 400, body = Problem)))]
 pub(crate) async fn list(
     State(api): State<Api>,
     access: Access,
-    Query(list): Query<List>,
+    Query(list): Query<ListQuery>,
 ) -> Result<axum::Json<Page<Card>>, Error> {
     let limit = video::limit(list.limit)?;
     let after: Option<CardId> = (list.cursor.as_deref())
@@ -101,7 +101,7 @@ pub(crate) async fn file(
     }
     let project = match wanted.video {
         Some(id) => api.catalog.read(|catalog| {
-            access.check(catalog, Act::Edit, id)?;
+            access.check(catalog, Permission::Edit, id)?;
             let video = catalog
                 .video(id)
                 .ok_or_else(|| Error::video_not_found(id))?;

@@ -2,7 +2,7 @@
 
 use axum::extract::State;
 use node_base::card_manifest::{CardManifest, CardMatch};
-use node_ingest::upload::card_identity::{History, Incoming, Matcher, file_at, stored_id};
+use node_ingest::upload::card_identity::{CardHistory, Incoming, Matcher, file_at, stored_id};
 use protocol::http::problem::Problem;
 use protocol::id::{CardId, ProjectId, VideoId};
 use protocol::upload::card::{FILES_MAX, Place};
@@ -33,7 +33,7 @@ pub(crate) async fn match_card(
             "A card can have at most {FILES_MAX} files."
         )));
     }
-    let (matcher, history) = (matcher(&api, project), History::default());
+    let (matcher, history) = (matcher(&api, project), CardHistory::default());
     Ok(axum::Json(matcher.identify(&manifest, &history).await))
 }
 

@@ -9,7 +9,7 @@ use axum::{Json, Router};
 use protocol::http::upload::quic::Quic;
 
 use crate::route::Idempotency::Safe;
-use crate::route::Permission::Account;
+use crate::route::RouteAccess::Account;
 use crate::route::{self, Route, route};
 
 pub(crate) fn routes() -> Vec<Route<Quic>> {

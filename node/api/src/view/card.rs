@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use catalog::Catalog;
-use catalog::access::users::Rights;
+use catalog::access::users::Permissions;
 use catalog::library::video::Video;
 use catalog::upload::card::Card;
 use protocol::http as body;
@@ -11,7 +11,11 @@ use protocol::upload::card::File;
 
 use super::video::status;
 
-pub(crate) fn card(catalog: &Catalog, rights: &Rights, card: &Card) -> body::upload::card::Card {
+pub(crate) fn card(
+    catalog: &Catalog,
+    rights: &Permissions,
+    card: &Card,
+) -> body::upload::card::Card {
     let mut shown = body::upload::card::Card {
         id: card.id,
         name: card.name.clone(),
@@ -35,7 +39,7 @@ pub(crate) fn card(catalog: &Catalog, rights: &Rights, card: &Card) -> body::upl
 /// The files of a card, grouped by the clip they belong to.
 pub(crate) fn contents(
     catalog: &Catalog,
-    rights: &Rights,
+    rights: &Permissions,
     card: &Card,
 ) -> body::upload::card::CardContents {
     let empty = card.empty.iter().map(|path| (path.as_str(), None));

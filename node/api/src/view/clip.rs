@@ -8,12 +8,12 @@ use protocol::subclip::Clock;
 
 use super::job::job_permille;
 use super::video::error;
-use crate::state::Figures;
+use crate::state::LiveStats;
 use media::hls::names;
 
 pub(crate) fn clip(
     catalog: &Catalog,
-    figures: &Figures,
+    figures: &LiveStats,
     clip: &Clip,
 ) -> body::editing::subclip::Clip {
     let video = catalog.video(clip.video);

@@ -11,10 +11,10 @@ use protocol::http as body;
 use protocol::time::Timestamp;
 
 use super::node::node_name;
-use crate::state::Figures;
+use crate::state::LiveStats;
 
-/// Converts a job. [`Reasons`] adds why it is still waiting for a node.
-pub(crate) fn job(catalog: &Catalog, figures: &Figures, job: &Job) -> body::job::Job {
+/// Converts a job. [`WaitReasons`] adds why it is still waiting for a node.
+pub(crate) fn job(catalog: &Catalog, figures: &LiveStats, job: &Job) -> body::job::Job {
     let node = match job.state {
         State::Running { node, .. } => Some(node),
         _ => job.last_node,
@@ -64,17 +64,17 @@ fn unpublished(catalog: &Catalog, job: &Job) -> Option<String> {
 /// Explains why jobs are queued. The data is collected under the catalogue's lock. The explanation
 /// is computed later, because it takes a dry run of the scheduler.
 #[derive(Debug)]
-pub(crate) struct Reasons {
+pub(crate) struct WaitReasons {
     now: Timestamp,
     /// `None` if no job is queued.
     view: Option<View>,
     forecast: OnceLock<Forecast>,
 }
 
-impl Reasons {
+impl WaitReasons {
     pub(crate) fn of<'a>(
         catalog: &Catalog,
-        figures: &Figures,
+        figures: &LiveStats,
         now: Timestamp,
         jobs: impl IntoIterator<Item = &'a Job>,
     ) -> Self {
@@ -115,7 +115,7 @@ const fn job_state(phase: Phase) -> body::job::JobState {
     }
 }
 
-pub(super) fn job_permille(figures: &Figures, job: &Job) -> u16 {
+pub(super) fn job_permille(figures: &LiveStats, job: &Job) -> u16 {
     match &job.state {
         State::Done => 1000,
         State::Running { progress, .. } => {

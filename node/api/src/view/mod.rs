@@ -17,7 +17,7 @@ mod video;
 
 pub(super) use card::{card, contents};
 pub(super) use clip::{clip, size_bytes};
-pub(super) use job::{Reasons, job};
+pub(super) use job::{WaitReasons, job};
 pub(super) use node::{Observer, node};
 pub(super) use proxy::{proxy, proxy_name};
 pub(super) use review::{awaited, bin, marker, search, searches, strokes, verdicts};

@@ -12,10 +12,10 @@ use protocol::id::NodeId;
 use protocol::time::{Span, Timestamp};
 
 use crate::cluster::node_urls::Pages;
-use crate::state::Figures;
+use crate::state::LiveStats;
 
 /// A node is considered down if it has not reported for this long; it reports every two seconds.
-const AWAY: Span = Span::from_secs(6);
+const DOWN_AFTER: Span = Span::from_secs(6);
 
 /// The node that serves the request, and its view of the cluster.
 #[derive(Debug, Clone, Copy)]
@@ -31,13 +31,13 @@ pub(crate) struct Observer<'a> {
 
 pub(crate) fn node(
     catalog: &Catalog,
-    figures: &Figures,
+    figures: &LiveStats,
     observer: Observer<'_>,
     node: &Node,
 ) -> body::cluster::node::Node {
     let vitals = figures.vitals.get(&node.id);
     let busy = catalog.jobs_running_on(node.id).count();
-    let heard = vitals.is_some_and(|vitals| observer.now.since(vitals.at) <= AWAY);
+    let heard = vitals.is_some_and(|vitals| observer.now.since(vitals.at) <= DOWN_AFTER);
     let applied = |id: NodeId| figures.vitals.get(&id).map(|vitals| vitals.applied);
     let lag = match (observer.leader.and_then(applied), applied(node.id)) {
         (Some(leader), Some(own)) => leader.saturating_sub(own),
@@ -51,7 +51,7 @@ pub(crate) fn node(
     let up = node.id == observer.me
         || heard
         || found.is_some_and(|member| member.answers == Some(true))
-        || observer.due_now.since(node.announced_at) <= AWAY;
+        || observer.due_now.since(node.announced_at) <= DOWN_AFTER;
     let member = match found {
         None => "none",
         Some(member) if member.voter => "voter",

@@ -7,11 +7,11 @@ use protocol::http as body;
 use super::clip::size_bytes;
 use super::job::job_permille;
 use super::video::error;
-use crate::state::Figures;
+use crate::state::LiveStats;
 
 pub(crate) fn proxy(
     catalog: &Catalog,
-    figures: &Figures,
+    figures: &LiveStats,
     proxy: &Proxy,
 ) -> body::editing::proxy::Proxy {
     let video = catalog.video(proxy.video);

@@ -2,7 +2,7 @@
 
 use catalog::Catalog;
 use catalog::access::caller::Writer;
-use catalog::access::users::Rights;
+use catalog::access::users::Permissions;
 use catalog::library::bins::Bin;
 use catalog::library::saved_search::SavedSearch;
 use catalog::review::approval::Reviewer;
@@ -140,7 +140,7 @@ pub(crate) fn search(search: &SavedSearch) -> body::review::SavedSearch {
 }
 
 /// The saved searches that an account can see, in alphabetical order.
-pub(crate) fn searches(catalog: &Catalog, rights: &Rights) -> Vec<body::review::SavedSearch> {
+pub(crate) fn searches(catalog: &Catalog, rights: &Permissions) -> Vec<body::review::SavedSearch> {
     let seen = catalog
         .searches()
         .filter(|search| rights.sees(search.project));

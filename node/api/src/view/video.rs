@@ -8,8 +8,8 @@ use catalog::library::video::{Status, Video};
 use catalog::render::generation::{Generation, UnitState};
 use catalog::render::job::{Kind, State};
 use media::hls::names;
-use node_core::playlists::{playable, sound_so_far};
-use node_render::preview::uploading::Early;
+use node_core::playlists::{playable, published_audio};
+use node_render::preview::uploading::EarlyRender;
 use protocol::failure::Failure;
 use protocol::http as body;
 use protocol::id::{GenerationId, NodeId, UploadId};
@@ -23,7 +23,7 @@ use super::review::{awaited, verdicts};
 use super::stills::thumbnails;
 use crate::editing::colour_transform;
 use crate::playback::hls_audio_sync::{master_url, peaks_url};
-use crate::state::Figures;
+use crate::state::LiveStats;
 
 /// Cost of rendering a generation's audio and its stills, in thousandths of the cost of its video.
 const AUDIO_SHARE: u64 = 60;
@@ -41,7 +41,7 @@ pub(crate) fn plays(catalog: &Catalog, video: &Video) -> Option<GenerationId> {
 
 pub(crate) fn video(
     catalog: &Catalog,
-    figures: &Figures,
+    figures: &LiveStats,
     video: &Video,
 ) -> body::library::video::Video {
     let early = early(catalog, figures, video);
@@ -137,10 +137,10 @@ pub(crate) fn video(
 /// URL of the multivariant playlist, once there is something to play.
 fn hls_url(
     catalog: &Catalog,
-    figures: &Figures,
+    figures: &LiveStats,
     video: &Video,
     plays: Option<GenerationId>,
-    early: Option<&Early>,
+    early: Option<&EarlyRender>,
 ) -> Option<String> {
     if let Some(generation) = plays {
         let base = &catalog.settings().delivery_base_url;
@@ -156,8 +156,8 @@ fn hls_url(
 }
 
 /// The early render made during the upload, until the published video has caught up with it.
-fn early<'a>(catalog: &Catalog, figures: &'a Figures, video: &Video) -> Option<&'a Early> {
-    if is_played_elsewhere(catalog) {
+fn early<'a>(catalog: &Catalog, figures: &'a LiveStats, video: &Video) -> Option<&'a EarlyRender> {
+    if is_played_from_cdn(catalog) {
         return None;
     }
     let early = figures.early.get(&video.id)?;
@@ -165,14 +165,14 @@ fn early<'a>(catalog: &Catalog, figures: &'a Figures, video: &Video) -> Option<&
 }
 
 /// The generation whose first piece this node is rendering, once it has playable video and audio.
-fn growing(catalog: &Catalog, figures: &Figures, video: &Video) -> Option<GenerationId> {
+fn growing(catalog: &Catalog, figures: &LiveStats, video: &Video) -> Option<GenerationId> {
     let building = catalog.generation(video.building?)?;
-    let plays = figures.so_far.contains_key(&building.id) && sound_so_far(building).1 > 0;
-    (plays && !is_played_elsewhere(catalog)).then_some(building.id)
+    let plays = figures.so_far.contains_key(&building.id) && published_audio(building).1 > 0;
+    (plays && !is_played_from_cdn(catalog)).then_some(building.id)
 }
 
 /// Whether playback grants point to a CDN, which cannot serve files that exist only on this node.
-fn is_played_elsewhere(catalog: &Catalog) -> bool {
+fn is_played_from_cdn(catalog: &Catalog) -> bool {
     catalog.is_playback_private() && !catalog.settings().delivery_base_url.is_empty()
 }
 
@@ -303,7 +303,7 @@ fn renditions(generation: &Generation) -> Vec<body::library::video::Rendition> {
         .collect()
 }
 
-fn progress_permille(catalog: &Catalog, figures: &Figures, video: &Video) -> u16 {
+fn progress_permille(catalog: &Catalog, figures: &LiveStats, video: &Video) -> u16 {
     match video.status {
         Status::Ready | Status::Kept => 1000,
         Status::Uploading => {
@@ -320,7 +320,7 @@ fn progress_permille(catalog: &Catalog, figures: &Figures, video: &Video) -> u16
 
 /// Progress of a generation, with each unit weighted by its share of the work. 1000 only when
 /// published.
-fn rendered(catalog: &Catalog, figures: &Figures, generation: &Generation) -> u16 {
+fn rendered(catalog: &Catalog, figures: &LiveStats, generation: &Generation) -> u16 {
     let frames: u64 = generation.pieces.iter().map(|piece| piece.len()).sum();
     let length = |ranges: &[FrameRange], number: u32| {
         let range = usize::try_from(number).ok().and_then(|n| ranges.get(n));

@@ -8,7 +8,7 @@ use super::{Config, Error, origin};
 
 /// Substrings of keys whose value may be a credential. They are matched without `_` and `-`, so
 /// that misspelt keys match too.
-const SECRETIVE: [&str; 10] = [
+const CREDENTIAL_KEYS: [&str; 10] = [
     "accesskey",
     "accountkey",
     "apikey",
@@ -50,7 +50,7 @@ fn explained(path: &Path, text: &str, source: toml::de::Error) -> Error {
     let before = text.get(..start).unwrap_or_default();
     let line = before.matches('\n').count();
     let value = value(text, line);
-    if !is_secretive(&value) {
+    if !may_contain_credential(&value) {
         return Error::Parse {
             path,
             source: Box::new(source),
@@ -77,14 +77,14 @@ fn value(text: &str, line: usize) -> String {
     lines[first..].join("\n")
 }
 
-fn is_secretive(text: &str) -> bool {
+fn may_contain_credential(text: &str) -> bool {
     let plain = text
         .chars()
         .filter(|c| !matches!(c, '_' | '-' | ' ' | '\t' | '"' | '\''));
     let plain = plain.collect::<String>().to_ascii_lowercase();
     // `require_token` looks like a credential but is an ordinary setting.
     let plain = plain.replace("requiretoken=", "");
-    SECRETIVE.iter().any(|part| plain.contains(part))
+    CREDENTIAL_KEYS.iter().any(|part| plain.contains(part))
 }
 
 #[cfg(test)]

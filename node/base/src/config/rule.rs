@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use catalog::Catalog;
-use catalog::editing::proxy_rule::{Concerned, PutRule, RuleCommand};
+use catalog::editing::proxy_rule::{PutRule, RuleCommand, RuleSelector};
 use protocol::id::RuleId;
 use protocol::job::Priority;
 use protocol::name::folded;
@@ -92,12 +92,12 @@ impl Rule {
         let filter = self.filter.iter();
         let filter = filter.map(|(name, value)| (name.clone(), text(value)));
         let filter: BTreeMap<String, String> = filter.collect();
-        let concerned = Concerned {
+        let concerned = RuleSelector {
             project,
             filter: &filter,
             since: None,
         };
-        let found = catalog.count_concerned(&concerned);
+        let found = catalog.count_matching(&concerned);
         found.map_err(|error| key(error.to_string()))?;
         let known = catalog.rule_called(&self.name);
         Ok(RuleCommand::Put(Box::new(PutRule {

@@ -58,7 +58,7 @@ impl Dir {
     pub fn create_folder(&self, name: &str) -> io::Result<bool> {
         match fs::mkdirat(&self.0, plain(name)?, Mode::from_raw_mode(0o777)) {
             Ok(()) => {
-                self.admit(&self.folder(name)?.0, 0o7777)?;
+                self.inherit_mode(&self.folder(name)?.0, 0o7777)?;
                 Ok(true)
             }
             Err(Errno::EXIST) => Ok(false),
@@ -95,13 +95,13 @@ impl Dir {
     fn open_writable(&self, name: &str, flags: OFlags) -> io::Result<File> {
         let flags = FILE | OFlags::RDWR | flags;
         let file = fs::openat(&self.0, plain(name)?, flags, Mode::from_raw_mode(0o644))?;
-        self.admit(&file, 0o644)?;
+        self.inherit_mode(&file, 0o644)?;
         Ok(file.into())
     }
 
     /// Gives a new entry the permissions of this folder, limited to `mask`, regardless of the
     /// node's umask.
-    fn admit(&self, new: &OwnedFd, mask: u32) -> io::Result<()> {
+    fn inherit_mode(&self, new: &OwnedFd, mask: u32) -> io::Result<()> {
         let mode = Mode::from_raw_mode(fs::fstat(&self.0)?.st_mode & mask);
         // Ignore errors: some network file systems have no modes, or assign a different owner.
         let _is_set = fs::fchmod(new, mode);
@@ -112,7 +112,7 @@ impl Dir {
     ///
     /// # Errors
     /// The disk fails.
-    pub fn look(&self, name: &str) -> io::Result<Option<Metadata>> {
+    pub fn inspect(&self, name: &str) -> io::Result<Option<Metadata>> {
         match fs::openat(&self.0, plain(name)?, FILE | OFlags::PATH, Mode::empty()) {
             Ok(found) => File::from(found).metadata().map(Some),
             Err(Errno::NOENT) => Ok(None),
@@ -151,7 +151,7 @@ impl Dir {
         match fs::linkat(&self.0, from, &self.0, to, AtFlags::empty()) {
             Ok(()) => self.remove_file(from),
             Err(Errno::EXIST) => Err(Errno::EXIST.into()),
-            Err(_) if self.look(to)?.is_none() => self.rename(from, to),
+            Err(_) if self.inspect(to)?.is_none() => self.rename(from, to),
             Err(_) => Err(Errno::EXIST.into()),
         }
     }
@@ -232,11 +232,11 @@ mod tests {
         let dir = Dir::open(inside.path()).unwrap();
         assert!(dir.folder("link").is_err() && dir.below("link/a").is_err());
         assert!(dir.read("file").is_err() && dir.append("file").is_err());
-        assert!(dir.look("file").unwrap().unwrap().is_symlink());
+        assert!(dir.inspect("file").unwrap().unwrap().is_symlink());
 
         for path in ["..", "a/..", "../a"] {
             assert!(
-                dir.below(path).is_err() && dir.look(path).is_err(),
+                dir.below(path).is_err() && dir.inspect(path).is_err(),
                 "{path}"
             );
             assert!(dir.remove_file(path).is_err(), "{path}");
@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn who_may_use_the_folder_may_use_what_is_in_it() {
+    fn new_entries_inherit_the_permissions_of_the_folder() {
         let outer = tempfile::tempdir().unwrap();
         for (mode, folder, file) in [(0o2777, 0o2777, 0o644), (0o700, 0o700, 0o600)] {
             let set = std::fs::Permissions::from_mode(mode);
@@ -270,7 +270,7 @@ mod tests {
             dir.create_folder("folder").unwrap();
             dir.create("file").unwrap();
             for (name, expected) in [("folder", folder), ("file", file)] {
-                let found = dir.look(name).unwrap().unwrap().mode() & 0o7777;
+                let found = dir.inspect(name).unwrap().unwrap().mode() & 0o7777;
                 assert_eq!(found, expected, "{name} in {mode:o}");
             }
             dir.remove_folder("folder").unwrap();

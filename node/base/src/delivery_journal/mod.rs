@@ -214,7 +214,7 @@ impl Journals {
     ///
     /// # Errors
     /// The disk fails or is full.
-    pub fn shorten(&mut self, folder: &Dir, node: &str) -> io::Result<()> {
+    pub fn compact(&mut self, folder: &Dir, node: &str) -> io::Result<()> {
         let lines = self.read.get(node).map_or(0, |read| read.lines);
         if lines <= LINES_MAX * 1000 {
             return Ok(());
@@ -295,7 +295,7 @@ pub fn claims(folder: &Dir) -> io::Result<BTreeMap<String, Claim>> {
 /// The disk fails or is full.
 pub fn replace(folder: &Dir, name: &str, content: &[u8]) -> io::Result<()> {
     let new = format!("{name}.new");
-    if folder.look(&new)?.is_some() {
+    if folder.inspect(&new)?.is_some() {
         folder.remove_file(&new)?;
     }
     let mut file = folder.create(&new)?;
@@ -385,7 +385,7 @@ mod tests {
     }
 
     #[test]
-    fn a_journal_is_shortened_and_read_anew() {
+    fn a_journal_is_compacted_and_read_again() {
         let (dir, folder) = folder();
         let (mut own, mut other) = (Journals::default(), Journals::default());
         let many = (0..5000).map(|number| {
@@ -398,7 +398,7 @@ mod tests {
         own.record(&folder, "a", made("y")).unwrap();
         own.refresh(&folder).unwrap();
         other.refresh(&folder).unwrap();
-        own.shorten(&folder, "a").unwrap();
+        own.compact(&folder, "a").unwrap();
         let size = std::fs::metadata(dir.path().join("a.jsonl")).unwrap().len();
         assert!(size < 1000, "{size} bytes");
         // The other node must detect the compaction, although it had already read these entries.

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use super::Listing;
 use super::skipped::Reason;
-use super::stable_files::Look;
+use super::stable_files::FileStamp;
 use crate::delivery_journal::dir::Dir;
 use crate::delivery_journal::record::File;
 use crate::delivery_journal::{FOLDER, Journals, claims};
@@ -46,7 +46,7 @@ impl Deliveries {
             let claims = claims(&own)?;
             let journals = self.journals.entry(folder.clone()).or_default();
             journals.refresh(&own)?;
-            let is_delivered = |path: &Path, look: &Look| {
+            let is_delivered = |path: &Path, look: &FileStamp| {
                 let path = root.join(path);
                 let path = path.strip_prefix(&folder).ok().and_then(Path::to_str);
                 let is_same = |file: &File| file.size_bytes == look.size_bytes;

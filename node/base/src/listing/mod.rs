@@ -15,7 +15,7 @@ use tracing::debug;
 use crate::delivery_journal::FOLDER;
 use deliveries::Deliveries;
 use skipped::{Mode, Reason};
-use stable_files::Look;
+use stable_files::FileStamp;
 
 /// Maximum number of files in a watched folder. Exceeding it is an error.
 pub const FILES_MAX: usize = 100_000;
@@ -29,7 +29,7 @@ pub const TAKEN: &str = "taken";
 /// The files of a folder.
 #[derive(Debug, Default)]
 pub struct Listing {
-    pub files: BTreeMap<PathBuf, Look>,
+    pub files: BTreeMap<PathBuf, FileStamp>,
     /// Subfolders that could not be read, so the state of their files is unknown.
     pub unreadable: Vec<PathBuf>,
     /// Files and folders that are not listed, except for those that operating systems create.
@@ -42,7 +42,7 @@ pub struct Listing {
 ///
 /// # Errors
 /// The folder cannot be read, or has more than 100,000 files.
-pub fn files(root: &Path, deliveries: &mut Deliveries) -> io::Result<BTreeMap<PathBuf, Look>> {
+pub fn files(root: &Path, deliveries: &mut Deliveries) -> io::Result<BTreeMap<PathBuf, FileStamp>> {
     list(root, FILES_MAX, deliveries).map(|listing| listing.files)
 }
 
@@ -129,8 +129,8 @@ fn walk(
     Ok(found)
 }
 
-pub fn look(metadata: &fs::Metadata) -> Look {
-    Look {
+pub fn look(metadata: &fs::Metadata) -> FileStamp {
+    FileStamp {
         size_bytes: metadata.len(),
         modified_ns: i128::from(metadata.mtime()) * 1_000_000_000
             + i128::from(metadata.mtime_nsec()),

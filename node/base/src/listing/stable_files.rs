@@ -17,13 +17,13 @@ use serde::{Deserialize, Serialize};
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode, Serialize, Deserialize,
 )]
-pub struct Look {
+pub struct FileStamp {
     pub size_bytes: u64,
     pub modified_ns: i128,
     pub inode: u64,
 }
 
-impl Look {
+impl FileStamp {
     /// Compares size and modification time but not the inode, which can change when a share is
     /// remounted.
     pub fn is_like(&self, other: &Self) -> bool {
@@ -33,11 +33,11 @@ impl Look {
 
 /// Tracks how long each file has been unchanged.
 #[derive(Debug, Default)]
-pub struct Steady {
-    seen: BTreeMap<PathBuf, (Look, Timestamp)>,
+pub struct StabilityTracker {
+    seen: BTreeMap<PathBuf, (FileStamp, Timestamp)>,
 }
 
-impl Steady {
+impl StabilityTracker {
     /// Processes one listing of the folder, and returns the files that have not changed for
     /// `stable`.
     ///
@@ -47,8 +47,8 @@ impl Steady {
         &mut self,
         now: Timestamp,
         stable: Span,
-        files: BTreeMap<PathBuf, Look>,
-    ) -> Vec<(PathBuf, Look)> {
+        files: BTreeMap<PathBuf, FileStamp>,
+    ) -> Vec<(PathBuf, FileStamp)> {
         let mut seen = BTreeMap::new();
         for (path, look) in files {
             let since = match self.seen.get(&path) {
@@ -76,9 +76,9 @@ pub fn card(path: &Path) -> Option<&Path> {
 
 /// Filters the unchanged files down to those whose whole card is unchanged.
 pub fn whole_cards(
-    all: &BTreeMap<PathBuf, Look>,
-    steady: Vec<(PathBuf, Look)>,
-) -> Vec<(PathBuf, Look)> {
+    all: &BTreeMap<PathBuf, FileStamp>,
+    steady: Vec<(PathBuf, FileStamp)>,
+) -> Vec<(PathBuf, FileStamp)> {
     let mut moving: BTreeMap<&Path, usize> = BTreeMap::new();
     // Ignore empty files: cameras create them, and they never count as unchanged.
     for (path, _) in all.iter().filter(|(_, look)| look.size_bytes > 0) {
@@ -120,21 +120,21 @@ pub fn is_unfinished(name: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn look(size_bytes: u64, modified_ns: i128) -> Look {
-        Look {
+    fn look(size_bytes: u64, modified_ns: i128) -> FileStamp {
+        FileStamp {
             size_bytes,
             modified_ns,
             inode: 1,
         }
     }
 
-    fn files(list: &[(&str, u64, i128)]) -> BTreeMap<PathBuf, Look> {
+    fn files(list: &[(&str, u64, i128)]) -> BTreeMap<PathBuf, FileStamp> {
         list.iter()
             .map(|(path, size, modified)| (PathBuf::from(path), look(*size, *modified)))
             .collect()
     }
 
-    fn names(steady: &[(PathBuf, Look)]) -> Vec<&str> {
+    fn names(steady: &[(PathBuf, FileStamp)]) -> Vec<&str> {
         steady
             .iter()
             .filter_map(|(path, _)| path.to_str())
@@ -145,7 +145,7 @@ mod tests {
 
     #[test]
     fn a_growing_file_is_never_ready() {
-        let mut steady = Steady::default();
+        let mut steady = StabilityTracker::default();
         for second in 0..100 {
             let now = Timestamp::from_millis(second * 1000);
             let size = u64::try_from(second).unwrap() + 1;
@@ -162,7 +162,7 @@ mod tests {
 
     #[test]
     fn changed_replaced_and_empty_files_are_not_ready() {
-        let mut steady = Steady::default();
+        let mut steady = StabilityTracker::default();
         let at = Timestamp::from_millis;
         steady.handle(
             at(0),

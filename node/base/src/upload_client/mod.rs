@@ -18,8 +18,8 @@ use protocol::error_code::ErrorCode;
 use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
 use protocol::upload::card::Place;
 use protocol::upload::{
-    ANSWER_MAX, Answer, CHUNK_SIZE, Empty, Finish, Known, Look, NodeOutlook, Open, Opened,
-    PROOF_LABEL, Put, Refused, Request,
+    ANSWER_MAX, Answer, CHUNK_SIZE, Empty, Finish, Known, NodeUploadStatus, Open, Opened,
+    PROOF_LABEL, Put, QueryStatus, Refused, Request,
 };
 use quinn::Connection;
 use tokio::task::JoinSet;
@@ -126,8 +126,16 @@ pub struct Begin {
 ///
 /// # Errors
 /// The connection breaks.
-pub async fn look(connection: &Connection, size_bytes: u64) -> Result<NodeOutlook, Error> {
-    match ask(connection, &Request::Look(Look { size_bytes })).await? {
+pub async fn node_status(
+    connection: &Connection,
+    size_bytes: u64,
+) -> Result<NodeUploadStatus, Error> {
+    match ask(
+        connection,
+        &Request::QueryStatus(QueryStatus { size_bytes }),
+    )
+    .await?
+    {
         Answer::Seen(outlook) => Ok(outlook),
         _ => Err(Error::Protocol),
     }

@@ -12,7 +12,7 @@ use std::time::UNIX_EPOCH;
 use bytes::Bytes;
 use protocol::api_token::Secret;
 use protocol::id::{BlobHash, ProjectId};
-use protocol::media::isobmff::{IndexPlace, find_index};
+use protocol::media::isobmff::{IndexLocation, find_index};
 use protocol::time::Timestamp;
 use protocol::upload::card::Place;
 use protocol::upload::{CHUNK_SIZE, ChunkHash, ChunkHasher, FileKey, Layout, Proof};
@@ -160,7 +160,7 @@ impl Source {
             self.file.read_exact_at(&mut bytes, range.start).ok()?;
             Some(bytes)
         };
-        if let IndexPlace::At(index) = find_index(self.size_bytes(), read) {
+        if let IndexLocation::At(index) = find_index(self.size_bytes(), read) {
             let chunk = |offset: u64| offset / u64::from(CHUNK_SIZE);
             let index = chunk(index.start)..=chunk(index.end - 1);
             chunks.sort_by_key(|number| {

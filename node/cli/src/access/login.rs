@@ -82,21 +82,21 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     Ok(())
 }
 
-struct Done {
+struct Credentials {
     person: Person,
     token: String,
 }
 
-fn no_people() -> Error {
+fn no_users() -> Error {
     Error::new(Kind::Usage, "nobody has to sign in here").hint(
         "`reelmesh people add NAME --admin` on a machine of the cluster makes the first account",
     )
 }
 
 /// Fails if the node has no users. Called before the user is sent to a browser.
-pub(crate) async fn check_people(stranger: &Client) -> Result<(), Error> {
-    match stranger.fetch::<Me>("/me", &[]).await {
-        Ok(me) if !me.has_people => Err(no_people()),
+pub(crate) async fn check_has_users(anonymous: &Client) -> Result<(), Error> {
+    match anonymous.fetch::<Me>("/me", &[]).await {
+        Ok(me) if !me.has_people => Err(no_users()),
         // A command on the node's own machine needs no account, but can use one.
         Ok(_) => Ok(()),
         Err(error) if error.code() == "token_missing" => Ok(()),
@@ -106,8 +106,8 @@ pub(crate) async fn check_people(stranger: &Client) -> Result<(), Error> {
 
 /// Prints a URL to open in a browser, and waits until the user confirms the sign-in there.
 #[expect(clippy::print_stderr, reason = "a request beside the output")]
-async fn by_browser(shared: &Shared) -> Result<Done, Error> {
-    check_people(&Client::new(shared)?.without_token()).await?;
+async fn by_browser(shared: &Shared) -> Result<Credentials, Error> {
+    check_has_users(&Client::new(shared)?.without_token()).await?;
     let secret = authority::random_secret()
         .map_err(|error| Error::new(Kind::Failed, format!("cannot make a secret: {error}")))?;
     let secret = Secret::from_bytes(secret);
@@ -130,9 +130,9 @@ async fn by_browser(shared: &Shared) -> Result<Done, Error> {
                 ..
             }) => {
                 let token = secret.to_string();
-                return Ok(Done { person, token });
+                return Ok(Credentials { person, token });
             }
-            Ok(_) => return Err(no_people()),
+            Ok(_) => return Err(no_users()),
             // The user has not confirmed yet.
             Err(error) if error.code() == "token_unknown" => {}
             Err(error) => return Err(error),
@@ -153,7 +153,7 @@ async fn by_browser(shared: &Shared) -> Result<Done, Error> {
     )
 }
 
-async fn by_password(shared: &Shared, name: String) -> Result<Done, Error> {
+async fn by_password(shared: &Shared, name: String) -> Result<Credentials, Error> {
     let password = prompt::password()?;
     let machine = sysinfo::System::host_name().unwrap_or_default();
     let sign_in = SignIn {
@@ -163,7 +163,7 @@ async fn by_password(shared: &Shared, name: String) -> Result<Done, Error> {
     };
     let client = Client::new(shared)?;
     let signed_in: SignedIn = client.post_json("/session", &sign_in).await?;
-    Ok(Done {
+    Ok(Credentials {
         person: signed_in.person,
         token: signed_in.token.unwrap_or_default(),
     })

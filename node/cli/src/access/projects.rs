@@ -12,7 +12,7 @@ use protocol::role::AccessLevel;
 use reqwest::Method;
 
 use super::token::Quota;
-use super::users::{find_person, print};
+use super::users::{find_user, print};
 use crate::client::Client;
 use crate::{Error, Kind, Shared, table};
 
@@ -324,7 +324,7 @@ async fn find_member(client: &Client, project: &Project, name: &str) -> Result<S
     if let Some(group) = groups.items.iter().find(|group| is_same(&group.name, name)) {
         return Ok(group.id.to_string());
     }
-    find_person(client, name)
+    find_user(client, name)
         .await
         .map(|person| person.id.to_string())
 }

@@ -51,7 +51,7 @@ pub(crate) async fn run(shared: &Shared, action: People) -> Result<(), Error> {
             is_disabled,
             ..PersonChange::default()
         };
-        let person = find_person(&client, name).await?;
+        let person = find_user(&client, name).await?;
         let path = format!("/people/{}", person.id);
         let person: Person = client.send_json(Method::PATCH, &path, &change).await?;
         print(shared, &person, || state(&person));
@@ -91,7 +91,7 @@ pub(crate) async fn run(shared: &Shared, action: People) -> Result<(), Error> {
             Ok(())
         }
         People::Link { name } => {
-            let person = find_person(&client, &name).await?;
+            let person = find_user(&client, &name).await?;
             let path = format!("/people/{}/invitation", person.id);
             let invitation: Invitation = client.post_json(&path, &()).await?;
             show_link(shared, &client, &invitation);
@@ -101,7 +101,7 @@ pub(crate) async fn run(shared: &Shared, action: People) -> Result<(), Error> {
         People::Disable { name } => change(&name, None, Some(true)).await,
         People::Enable { name } => change(&name, None, Some(false)).await,
         People::Remove { name } => {
-            let person = find_person(&client, &name).await?;
+            let person = find_user(&client, &name).await?;
             client.delete(&format!("/people/{}", person.id)).await?;
             print(shared, &serde_json::json!({ "removed": person.id }), || {
                 format!("removed {}", person.name)
@@ -157,7 +157,7 @@ fn show_link(shared: &Shared, client: &Client, invitation: &Invitation) {
     }
 }
 
-pub(crate) async fn find_person(client: &Client, name: &str) -> Result<Person, Error> {
+pub(crate) async fn find_user(client: &Client, name: &str) -> Result<Person, Error> {
     let page: Page<Person> = client.fetch("/people", &[]).await?;
     let is_wanted = |one: &Person| is_same(&one.name, name) || one.id.to_string() == name;
     page.items.into_iter().find(is_wanted).ok_or_else(|| {

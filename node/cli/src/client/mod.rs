@@ -45,7 +45,8 @@ const ONCE_ONLY: [&str; 9] = [
 ];
 
 /// Hint for a change whose response did not arrive.
-const DOUBT: &str = "it is not known whether the change was made: check before you repeat it";
+const UNKNOWN_OUTCOME_HINT: &str =
+    "it is not known whether the change was made: check before you repeat it";
 
 /// Client for the nodes in `--to` or `REELMESH_URL`. It keeps using the node that served the last
 /// request, and fails over to the next if that node does not respond or is temporarily unavailable.
@@ -200,7 +201,7 @@ impl Client {
     }
 
     pub(crate) async fn post(&self, path: &str) -> Result<(), Error> {
-        let request = self.changing(Method::POST, path, None);
+        let request = self.mutating_request(Method::POST, path, None);
         self.exchange(&request).await.map(drop)
     }
 
@@ -220,7 +221,7 @@ impl Client {
         path: &str,
         body: &impl Serialize,
     ) -> Result<T, Error> {
-        let request = self.changing(method, path, Some(json(body)));
+        let request = self.mutating_request(method, path, Some(json(body)));
         let body = self.exchange(&request).await?;
         self.parse(&body)
     }
@@ -259,12 +260,12 @@ impl Client {
         path: &str,
         body: &impl Serialize,
     ) -> Result<(), Error> {
-        let request = self.changing(method, path, Some(json(body)));
+        let request = self.mutating_request(method, path, Some(json(body)));
         self.exchange(&request).await.map(drop)
     }
 
     pub(crate) async fn delete(&self, path: &str) -> Result<(), Error> {
-        let request = self.changing(Method::DELETE, path, None);
+        let request = self.mutating_request(Method::DELETE, path, None);
         self.exchange(&request).await.map(drop)
     }
 
@@ -274,13 +275,13 @@ impl Client {
         path: &str,
         body: &impl Serialize,
     ) -> Result<(T, bool), Error> {
-        let request = self.changing(Method::POST, path, Some(json(body)));
+        let request = self.mutating_request(Method::POST, path, Some(json(body)));
         let attempt = async |node: &Endpoint| {
             let response = node.send(&request, self.token).await?;
             let is_new = response.status() == StatusCode::CREATED;
             Ok((node.body(response).await?, is_new))
         };
-        let (body, is_new) = self.at_any(&request, attempt).await?;
+        let (body, is_new) = self.with_failover(&request, attempt).await?;
         Ok((self.parse(&body)?, is_new))
     }
 
@@ -308,7 +309,7 @@ impl Client {
 
     /// Downloads `path` into `part` and closes it.
     pub async fn download(&self, path: &str, part: &mut Part) -> Result<(), Error> {
-        self.download_seen(path, part, &mut |_| ()).await
+        self.download_observed(path, part, &mut |_| ()).await
     }
 
     /// Like [`Self::download`], but posts a form and downloads the response. Passes every chunk to
@@ -324,7 +325,7 @@ impl Client {
     }
 
     /// Like [`Self::download`], and passes every chunk to `see`.
-    pub(crate) async fn download_seen(
+    pub(crate) async fn download_observed(
         &self,
         path: &str,
         part: &mut Part,
@@ -410,7 +411,12 @@ impl Client {
 
     /// Builds a mutating request. If there are several nodes and the path supports it, the request
     /// gets an idempotency key so that it can be retried.
-    fn changing<'a>(&self, method: Method, path: &'a str, body: Option<Vec<u8>>) -> Request<'a> {
+    fn mutating_request<'a>(
+        &self,
+        method: Method,
+        path: &'a str,
+        body: Option<Vec<u8>>,
+    ) -> Request<'a> {
         let is_once_only = ONCE_ONLY.iter().any(|prefix| path.starts_with(prefix));
         let has_key = self.nodes.len() > 1 && !is_once_only;
         Request {
@@ -427,7 +433,7 @@ impl Client {
             let response = node.send(request, self.token).await?;
             node.body(response).await
         };
-        self.at_any(request, attempt).await
+        self.with_failover(request, attempt).await
     }
 
     /// Like [`Self::exchange`], but also returns the response header `name`.
@@ -444,18 +450,18 @@ impl Client {
                 .map(str::to_owned);
             Ok((node.body(response).await?, value))
         };
-        self.at_any(request, attempt).await
+        self.with_failover(request, attempt).await
     }
 
     /// Sends a request and returns the response as soon as its headers arrive.
     async fn open(&self, request: &Request<'_>) -> Result<Response, Error> {
         let attempt = async |node: &Endpoint| node.send(request, self.token).await;
-        self.at_any(request, attempt).await
+        self.with_failover(request, attempt).await
     }
 
     /// Runs `attempt` on each node in turn until one serves the request. A change that may already
     /// have been applied is retried only if it has an idempotency key.
-    async fn at_any<T>(
+    async fn with_failover<T>(
         &self,
         request: &Request<'_>,
         attempt: impl AsyncFn(&Endpoint) -> Result<T, Failure>,
@@ -484,7 +490,7 @@ impl Client {
         }
         let error = unserved(errors);
         Err(if is_in_doubt {
-            error.hint(DOUBT)
+            error.hint(UNKNOWN_OUTCOME_HINT)
         } else {
             error
         })
@@ -638,12 +644,12 @@ mod tests {
 
     /// Regression: `login` waited ten minutes for a browser, regardless of the node's response.
     #[tokio::test]
-    async fn a_terminal_asks_for_a_browser_only_if_somebody_can_sign_in() {
+    async fn login_opens_a_browser_only_if_the_cluster_has_users() {
         let ask = async |status: &str, body: &str| {
             let length = body.len();
             let answer = format!("HTTP/1.1 {status}\r\ncontent-length: {length}\r\n\r\n{body}");
             let node = Node::new(answer.leak()).await;
-            login::check_people(&client(&[&node]).without_token()).await
+            login::check_has_users(&client(&[&node]).without_token()).await
         };
         let me = r#"{"has_people":false,"person":null,"is_admin":true,"has_directory":false,"projects":[]}"#;
         let error = ask("200 OK", me).await.unwrap_err();

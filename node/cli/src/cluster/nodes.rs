@@ -40,7 +40,7 @@ enum Action {
 }
 
 /// Time between two polls while a node drains.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const POLL_EVERY: Duration = Duration::from_secs(1);
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
@@ -97,7 +97,7 @@ async fn drain(
         if no_wait || (node.slots_busy == 0 && sole == 0) {
             return Ok(());
         }
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_EVERY).await;
         node = client.fetch(&format!("/nodes/{name}"), &[]).await?;
     }
 }

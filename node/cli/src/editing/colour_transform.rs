@@ -72,7 +72,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     } else {
         output::report(
             file,
-            format!("{}: {}", video.filename, told(&luts, look.as_ref())),
+            format!("{}: {}", video.filename, describe(&luts, look.as_ref())),
         );
     }
     Ok(())
@@ -104,7 +104,7 @@ fn list(shared: &Shared, luts: &[Lut]) {
     table::print(["LOOK", "NAME"], &rows);
 }
 
-fn told(luts: &[Lut], look: Option<&Look>) -> String {
+fn describe(luts: &[Lut], look: Option<&Look>) -> String {
     let Some(look) = look else {
         return "no look".to_owned();
     };

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use percent_encoding::percent_decode_str;
 
 use crate::client::Client;
-use crate::progress::print_note;
+use crate::progress::print_notice;
 use crate::{Error, Kind, Shared, output};
 use media::interchange::Format;
 
@@ -80,7 +80,7 @@ fn write(
         && !shared.json
     {
         // Print to standard error, because the document may go to standard output.
-        print_note(remarks);
+        print_notice(remarks);
     }
     let Some(path) = &args.output else {
         if shared.json {

@@ -6,7 +6,7 @@ use protocol::http::editing::marker_import::{ListedMarker, MarkerList, MarkerOut
 
 use super::timeline_import::one_step;
 use crate::client::Client;
-use crate::progress::print_note;
+use crate::progress::print_notice;
 use crate::{Error, Shared, table};
 
 #[derive(Debug, clap::Subcommand)]
@@ -72,7 +72,7 @@ fn show(shared: &Shared, args: &ImportArgs, result: &MarkerList) {
     let rows: Vec<_> = result.markers.iter().map(row).collect();
     table::print(["MARKER", "FRAME", "TEXT"], &rows);
     for remark in &result.remarks {
-        print_note(remark);
+        print_notice(remark);
     }
     let start = result
         .start

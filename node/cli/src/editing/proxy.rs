@@ -70,7 +70,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             let path = format!("/videos/{}/proxies", video.id);
             let proxies: Proxies = client.fetch(&path, &[]).await?;
             for proxy in &proxies.items {
-                println!("{}", told(shared, proxy));
+                println!("{}", describe(shared, proxy));
             }
             Ok(())
         }
@@ -101,11 +101,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             };
             let Some(path) = &args.output else {
                 let (proxy, _) = client.make_proxy(video, &new).await?;
-                println!("{}", told(shared, &proxy));
+                println!("{}", describe(shared, &proxy));
                 return Ok(());
             };
             let (proxy, file) = save(&client, video, &new, path, args.force).await?;
-            output::report(Some(&file), told(shared, &proxy));
+            output::report(Some(&file), describe(shared, &proxy));
             if !shared.json {
                 output::report(Some(&file), format!("wrote {}", file.display()));
             }
@@ -132,7 +132,7 @@ async fn save(
     let work = async {
         let source = format!("/proxies/{}/download", proxy.id);
         if let Some(mut part) = named {
-            let proxy = client.made(proxy).await?;
+            let proxy = client.wait_until_rendered(proxy).await?;
             client.download(&source, &mut part).await?;
             part.commit()?;
             return Ok((proxy, path.to_owned()));
@@ -142,7 +142,7 @@ async fn save(
             output::plain_name(&proxy.filename),
         );
         let mut part = folder.stage(&name)?;
-        let proxy = client.made(proxy).await?;
+        let proxy = client.wait_until_rendered(proxy).await?;
         client.download(&source, &mut part).await?;
         folder.commit(vec![part]).await?;
         Ok((proxy, path.join(name)))
@@ -176,12 +176,12 @@ async fn report(shared: &Shared, client: &Client, proxy: ProxyId) -> Result<(), 
         }
     }
     for editor in &report.editors {
-        let verdict = if editor.relinks {
+        let outcome = if editor.relinks {
             "relinks".to_owned()
         } else {
             format!("does not relink: {}", editor.blocked_by.join(", "))
         };
-        println!("{}: {verdict}", editor.editor);
+        println!("{}: {outcome}", editor.editor);
         if !editor.warnings.is_empty() {
             println!("  warnings: {}", editor.warnings.join(", "));
         }
@@ -190,7 +190,7 @@ async fn report(shared: &Shared, client: &Client, proxy: ProxyId) -> Result<(), 
 }
 
 /// Formats a proxy as one line of text, or as JSON.
-fn told(shared: &Shared, proxy: &Proxy) -> String {
+fn describe(shared: &Shared, proxy: &Proxy) -> String {
     if shared.json {
         return serde_json::json!(proxy).to_string();
     }
@@ -228,7 +228,7 @@ impl Client {
     }
 
     /// Waits until the proxy is rendered.
-    async fn made(&self, mut proxy: Proxy) -> Result<Proxy, Error> {
+    async fn wait_until_rendered(&self, mut proxy: Proxy) -> Result<Proxy, Error> {
         loop {
             match proxy.status {
                 ProxyStatus::Ready => return Ok(proxy),

@@ -8,7 +8,7 @@ use protocol::http::Page;
 use protocol::http::editing::proxy_rule::{
     NewProxyRule, ProxyRule, ProxyRuleChange, ProxyRuleEstimate,
 };
-use protocol::name::searched;
+use protocol::name::fold_for_search;
 use reqwest::Method;
 
 use crate::access::projects::find_project;
@@ -25,7 +25,7 @@ pub(crate) enum Rules {
     Add {
         name: String,
         #[command(flatten)]
-        which: Which,
+        which: RuleFilter,
         /// Only videos in this project. Without it, the rule applies to all projects, which
         /// requires an administrator.
         #[arg(long, value_name = "NAME")]
@@ -49,7 +49,7 @@ pub(crate) enum Rules {
     Set {
         rule: String,
         #[command(flatten)]
-        which: Which,
+        which: RuleFilter,
         #[arg(long, value_name = "NAME")]
         name: Option<String>,
         /// New preset. All proxies that the rule has created are rendered again.
@@ -69,7 +69,7 @@ pub(crate) enum Rules {
 
 /// The filters of a rule. Names are case-insensitive, and `*` matches any text.
 #[derive(Debug, Default, clap::Args)]
-pub(crate) struct Which {
+pub(crate) struct RuleFilter {
     /// Only videos from this camera, by make and model, such as "ARRI*".
     #[arg(long, value_name = "NAME")]
     camera: Option<String>,
@@ -100,7 +100,7 @@ pub(crate) struct Which {
     search: Option<String>,
 }
 
-impl Which {
+impl RuleFilter {
     fn filter(self) -> BTreeMap<String, String> {
         let tags = Some(self.tag.join(",")).filter(|tags| !tags.is_empty());
         let all = [
@@ -234,8 +234,9 @@ async fn set(
 
 async fn find(client: &Client, name: &str) -> Result<ProxyRule, Error> {
     let page: Page<ProxyRule> = client.fetch("/rules", &[]).await?;
-    let is_wanted =
-        |one: &ProxyRule| searched(&one.name) == searched(name) || one.id.to_string() == name;
+    let is_wanted = |one: &ProxyRule| {
+        fold_for_search(&one.name) == fold_for_search(name) || one.id.to_string() == name
+    };
     page.items.into_iter().find(is_wanted).ok_or_else(|| {
         Error::new(Kind::NotFound, format!("there is no rule {name:?}"))
             .hint("`reelmesh rules ls` lists them")

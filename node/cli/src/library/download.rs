@@ -82,7 +82,9 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     };
     if is_plain {
         let source = source(&client, &videos[0], args.proxies).await?;
-        client.download_seen(&source, &mut part, &mut see).await?;
+        client
+            .download_observed(&source, &mut part, &mut see)
+            .await?;
     } else {
         client
             .download_form("/archive", &form, &mut part, &mut see)

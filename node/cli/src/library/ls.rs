@@ -84,12 +84,12 @@ pub(crate) async fn find(
 
 fn row(video: &Video) -> [String; 6] {
     let length = video.duration_frames.zip(video.frame_rate);
-    let picture = video.width.zip(video.height);
+    let resolution = video.width.zip(video.height);
     [
         video.id.to_string(),
         status(video),
         length.map_or_else(String::new, |(frames, rate)| table::length(frames, rate)),
-        picture.map_or_else(String::new, |(width, height)| format!("{width}x{height}")),
+        resolution.map_or_else(String::new, |(width, height)| format!("{width}x{height}")),
         table::bytes(video.size_bytes),
         video.filename.clone(),
     ]

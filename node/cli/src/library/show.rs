@@ -80,7 +80,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 }
 
 /// Formats the location and state of an in-place original.
-fn lies(place: &VideoPlace) -> String {
+fn storage_location(place: &VideoPlace) -> String {
     let VideoPlace {
         folder,
         path,
@@ -112,7 +112,7 @@ fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
         add("card", Some(text));
     }
     if let Some(place) = &video.in_place {
-        add("storage", Some(lies(place)));
+        add("storage", Some(storage_location(place)));
     }
     add(
         "length",
@@ -130,7 +130,7 @@ fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
         "video",
         video.width.zip(video.height).map(|(width, height)| {
             match (&video.video_codec, &video.container) {
-                (Some(codec), Some(container)) if codec == VideoTrack::PLAIN => {
+                (Some(codec), Some(container)) if codec == VideoTrack::PLACEHOLDER_CODEC => {
                     format!("only sound, in {container}")
                 }
                 (Some(codec), Some(container)) => {

@@ -26,7 +26,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     for name in &args.videos {
         let video = client.video(name).await?;
         let done = again(&client, &video, args.missing).await?;
-        tell(shared, &video, done);
+        print_summary(shared, &video, done);
     }
     Ok(())
 }
@@ -50,7 +50,7 @@ pub(crate) async fn missing(shared: &Shared, client: &Client) -> Result<(), Erro
                 Ok(done) if done.is_nothing() => {}
                 Ok(done) => {
                     rendered += 1;
-                    tell(shared, video, done);
+                    print_summary(shared, video, done);
                 }
                 // The video was deleted in the meantime.
                 Err(error) if error.kind() == Kind::NotFound => {}
@@ -86,7 +86,7 @@ async fn again(client: &Client, video: &Video, missing: bool) -> Result<Rendered
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-fn tell(shared: &Shared, video: &Video, done: RenderedAgain) {
+fn print_summary(shared: &Shared, video: &Video, done: RenderedAgain) {
     if shared.json {
         println!(
             "{}",

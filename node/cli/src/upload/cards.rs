@@ -16,7 +16,7 @@ use crate::client::Client;
 use crate::output::{self, Folder, Part};
 use crate::progress::{Bars, Progress};
 use crate::{Error, Kind, Shared, table};
-use media::checksum::mhl::{self, Listed, Written, WrittenFile};
+use media::checksum::mhl::{self, MhlEntry, NewChecksumFile, NewMhlEntry};
 use media::checksum::{Algorithm, Hasher};
 use media::text::decode_xml;
 
@@ -208,7 +208,7 @@ async fn archive(shared: &Shared, client: &Client, card: &Card, file: &Path) -> 
     let from = format!("/cards/{}/archive", card.id);
     let mut part = Part::replacing(file)?;
     client
-        .download_seen(&from, &mut part, &mut |bytes| {
+        .download_observed(&from, &mut part, &mut |bytes| {
             progress.advance(bytes.len() as u64);
         })
         .await?;
@@ -237,7 +237,7 @@ async fn fetch(
 ) -> Result<(), Error> {
     let bars = Bars::new(shared);
     let lists = folder.join(LISTS);
-    let earlier = Earlier::read(&lists)?;
+    let earlier = ExistingChecksums::read(&lists)?;
     let mut target = Folder::new(folder, force);
     let mut inspected = Vec::new();
     for file in files(card) {
@@ -273,7 +273,9 @@ async fn fetch(
                     progress.advance(bytes.len() as u64);
                 };
                 let source = format!("/videos/{id}/original");
-                client.download_seen(&source, &mut part, &mut see).await?;
+                client
+                    .download_observed(&source, &mut part, &mut see)
+                    .await?;
             }
             progress.clear();
             part.verify(&blake3)?;
@@ -282,7 +284,7 @@ async fn fetch(
         };
         // A checksum file does not cover the `ascmhl` folder itself.
         if !file.path.starts_with(LISTS) {
-            listed.push(WrittenFile {
+            listed.push(NewMhlEntry {
                 path: file.path.clone(),
                 size_bytes: file.size_bytes,
                 hashes,
@@ -373,16 +375,16 @@ impl Hashes {
 
 /// The checksum files that already exist in a folder.
 #[derive(Debug, Default)]
-struct Earlier {
+struct ExistingChecksums {
     /// Sequence number of the newest checksum file.
     number: u32,
     /// Entries of all checksum files, oldest first.
-    files: Vec<Listed>,
+    files: Vec<MhlEntry>,
     /// The hash algorithm to compare for each file, keyed by its path in Unicode NFC.
     kinds: BTreeMap<String, Algorithm>,
 }
 
-impl Earlier {
+impl ExistingChecksums {
     /// Reads the checksum files in `lists`. An unreadable one contributes no hashes and is left
     /// unchanged.
     fn read(lists: &Path) -> Result<Self, Error> {
@@ -422,14 +424,14 @@ impl Earlier {
     }
 
     /// Returns the paths of the files whose hash differs from the first one recorded.
-    fn changed(&self, files: &[WrittenFile]) -> Vec<String> {
+    fn changed(&self, files: &[NewMhlEntry]) -> Vec<String> {
         let mut first = BTreeMap::new();
         for file in &self.files {
             for (kind, hash) in &file.hashes {
                 first.entry((composed(&file.path), *kind)).or_insert(hash);
             }
         }
-        let is_changed = |file: &&WrittenFile| {
+        let is_changed = |file: &&NewMhlEntry| {
             let mut hashes = file.hashes.iter();
             hashes.any(|(kind, hash)| {
                 let before = first.get(&(composed(&file.path), *kind));
@@ -445,14 +447,14 @@ impl Earlier {
         &self,
         lists: &Path,
         name: &str,
-        files: &[WrittenFile],
+        files: &[NewMhlEntry],
     ) -> Result<PathBuf, Error> {
         // The download may have added the card's own checksum files.
         let number = Self::read(lists)?.number + 1;
         let now = jiff::Timestamp::now();
         // The host name is optional in ASC MHL.
         let host = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
-        let text = mhl::write(&Written {
+        let text = mhl::write(&NewChecksumFile {
             files,
             known: &self.files,
             hashed_at: &now.strftime("%Y-%m-%dT%H:%M:%S+00:00").to_string(),
@@ -506,11 +508,11 @@ mod tests {
         let first = "<hashlist><hashes><hash><path>Cafe\u{301}.mov</path>\
             <md5>900150983cd24fb0d6963f7d28e17f72</md5></hash></hashes></hashlist>";
         fs::write(lists.join("0003_A001.mhl"), first).unwrap();
-        let earlier = Earlier::read(&lists).unwrap();
+        let earlier = ExistingChecksums::read(&lists).unwrap();
         let written = |content: &[u8]| {
             let mut hashes = Hashes::new(&earlier.kinds("Café.mov"));
             hashes.update(content);
-            let file = WrittenFile {
+            let file = NewMhlEntry {
                 path: "Café.mov".to_owned(),
                 size_bytes: content.len() as u64,
                 hashes: hashes.listed(),
@@ -526,6 +528,6 @@ mod tests {
         let (list, changed) = written(b"abd");
         assert_eq!(list.matches("action=\"failed\"").count(), 2, "{list}");
         assert_eq!(changed, ["Café.mov"]);
-        assert_eq!(Earlier::read(&lists).unwrap().number, 5);
+        assert_eq!(ExistingChecksums::read(&lists).unwrap().number, 5);
     }
 }

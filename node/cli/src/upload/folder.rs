@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use node_base::card_manifest::{CardManifest, ManifestFile};
-use node_base::checksum_files::{Lists, Wanted};
+use node_base::checksum_files::{ChecksumEntry, ChecksumFiles};
 use node_base::listing::skipped::Reason;
 use node_base::listing::{self, Listing};
 use protocol::id::{BlobHash, CardId, VideoId};
@@ -21,7 +21,7 @@ pub(super) struct Item {
     /// The id of its card in the API. In a project, it can differ from the id in `place`.
     pub(super) card: Option<CardId>,
     /// Expected hash from a checksum file.
-    pub(super) wanted: Option<Wanted>,
+    pub(super) wanted: Option<ChecksumEntry>,
     /// Whether the file is only stored and not rendered, such as a sidecar.
     pub(super) is_kept: bool,
     /// The file that the card already has at this path, with its hash.
@@ -82,7 +82,7 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
     // A fallback id, for nodes that cannot identify a card by its content.
     let card = CardId::of_key(&card::key(&name, known));
     let clips = Clips::of(named.iter().map(|(_, text, _)| *text));
-    let mut lists = Lists::default();
+    let mut lists = ChecksumFiles::default();
     let remarks = lists.refresh(root, &files);
     let mut folder = Folder {
         card,
@@ -117,7 +117,7 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
                 path: root.join(path),
                 place: Some(place),
                 wanted: lists.wanted(path),
-                is_kept: !card::is_video(text) && !clips.is_own_sound(text),
+                is_kept: !card::is_video(text) && !clips.is_standalone_audio(text),
             });
         }
     }

@@ -13,10 +13,10 @@ use node_base::config::Config;
 use node_base::upload_client;
 use protocol::cluster::alpn;
 use protocol::http::upload::quic::Quic;
-use protocol::upload::NodeOutlook;
+use protocol::upload::NodeUploadStatus;
 use quinn::{Connection, ConnectionError, Endpoint, TransportErrorCode};
 use tokio::sync::watch;
-use transport::nearest::{self, Sighting};
+use transport::nearest::{self, Candidate};
 use transport::router::CLOSE_SHUTDOWN;
 
 use super::super::client::{Client, addresses};
@@ -30,7 +30,7 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(5);
 const GRACE: Duration = Duration::from_millis(250);
 
 /// Longest wait for connections to close at the end.
-const GOODBYE: Duration = Duration::from_millis(5);
+const CLOSE_TIMEOUT: Duration = Duration::from_millis(5);
 
 const NO_ANSWER: &str = "no answer in time";
 
@@ -62,23 +62,23 @@ struct Inner {
 /// State of one node, keyed by host and port.
 #[derive(Default)]
 struct Entry {
-    seen: Option<Seen>,
+    seen: Option<ConnectedNode>,
     is_asked: bool,
     /// Error of the last query.
-    trouble: Option<Trouble>,
+    trouble: Option<ConnectError>,
     /// Whether this is another address of a node that is already connected.
-    is_double: bool,
+    is_duplicate: bool,
 }
 
 /// Why a node did not respond.
-struct Trouble {
+struct ConnectError {
     text: String,
     /// Whether the node is reachable but refuses connections for now, because it is restarting or
     /// has too many new ones.
     is_refusing: bool,
 }
 
-impl Trouble {
+impl ConnectError {
     fn new(text: &dyn ToString) -> Self {
         Self {
             text: text.to_string(),
@@ -103,13 +103,13 @@ impl Trouble {
 
 /// A node that responded.
 #[derive(Clone)]
-pub(crate) struct Seen {
+pub(crate) struct ConnectedNode {
     pub(crate) address: String,
     pub(crate) connection: Connection,
-    pub(crate) outlook: NodeOutlook,
+    pub(crate) outlook: NodeUploadStatus,
 }
 
-impl Seen {
+impl ConnectedNode {
     /// HTTP address of the node.
     pub(crate) fn http(&self) -> Option<String> {
         let host = match self.connection.remote_address() {
@@ -120,8 +120,8 @@ impl Seen {
         (port != 0).then(|| format!("http://{host}:{port}"))
     }
 
-    fn sighting(&self) -> Sighting {
-        Sighting {
+    fn sighting(&self) -> Candidate {
+        Candidate {
             name: self.outlook.node.clone(),
             rtt: self.connection.rtt(),
             free_bytes: self.outlook.free_bytes,
@@ -134,7 +134,7 @@ impl Seen {
 
 /// The node chosen for a file, with the reason.
 pub(crate) struct Chosen {
-    pub(crate) node: Seen,
+    pub(crate) node: ConnectedNode,
     pub(crate) why: String,
 }
 
@@ -157,7 +157,7 @@ impl KnownNodes {
         while let Some(answer) = asked.next().await {
             match answer {
                 Ok((quic, address, (page, base))) => {
-                    let fleet = Self {
+                    let statuses = Self {
                         inner: Arc::new(Inner {
                             authority_pem: quic.authority_pem,
                             server_name: quic.server_name,
@@ -169,20 +169,20 @@ impl KnownNodes {
                             answers: watch::channel(0).0,
                         }),
                     };
-                    fleet.know(address.to_string());
-                    if fleet.inner.is_fixed {
+                    statuses.know(address.to_string());
+                    if statuses.inner.is_fixed {
                         // Peer discovery is off with `--to`, since it could add nodes that the user
                         // did not list. So wait briefly for the other listed nodes.
                         let others = async {
                             while let Some(answer) = asked.next().await {
                                 if let Ok((_, address, _)) = answer {
-                                    fleet.know(address.to_string());
+                                    statuses.know(address.to_string());
                                 }
                             }
                         };
                         let _in_time = tokio::time::timeout(GRACE, others).await;
                     }
-                    return Ok(fleet);
+                    return Ok(statuses);
                 }
                 Err(one) => error = error.or(Some(one)),
             }
@@ -223,7 +223,7 @@ impl KnownNodes {
         };
         let _in_time = tokio::time::timeout(ANSWER_WITHIN, wait).await;
         let seen = self.seen();
-        let sightings: Vec<Sighting> = seen.iter().map(Seen::sighting).collect();
+        let sightings: Vec<Candidate> = seen.iter().map(ConnectedNode::sighting).collect();
         let best = if self.inner.is_fixed && seen.len() == 1 {
             // The user chose this node; it refuses the file itself if it has to.
             Some(0)
@@ -247,7 +247,11 @@ impl KnownNodes {
     }
 
     /// Connects to the node at `address`, to which another node redirected the upload.
-    pub(crate) async fn go_to(&self, address: &str, size_bytes: u64) -> Result<Seen, Error> {
+    pub(crate) async fn go_to(
+        &self,
+        address: &str,
+        size_bytes: u64,
+    ) -> Result<ConnectedNode, Error> {
         let known = self.seen().into_iter().find(|seen| seen.address == address);
         if let Some(known) = known {
             return Ok(known);
@@ -266,10 +270,10 @@ impl KnownNodes {
     }
 
     /// Forgets a node whose connection broke, so that it is queried again.
-    pub(crate) fn lose(&self, node: &Seen) {
+    pub(crate) fn lose(&self, node: &ConnectedNode) {
         node.connection.close(0_u32.into(), b"lost");
         for (address, entry) in self.nodes().iter_mut() {
-            if *address == node.address || entry.is_double {
+            if *address == node.address || entry.is_duplicate {
                 *entry = Entry::default();
             }
         }
@@ -283,7 +287,7 @@ impl KnownNodes {
         let endpoints: Vec<Endpoint> = self.endpoints().values().cloned().collect();
         for endpoint in endpoints {
             // Long enough to send the close frames, without waiting for their acknowledgement.
-            let idle = tokio::time::timeout(GOODBYE, endpoint.wait_idle());
+            let idle = tokio::time::timeout(CLOSE_TIMEOUT, endpoint.wait_idle());
             let _in_time = idle.await;
         }
     }
@@ -292,12 +296,12 @@ impl KnownNodes {
     async fn refresh(&self, size_bytes: u64) {
         let seen = self.seen();
         let looks = seen.into_iter().map(|seen| async move {
-            let look = upload_client::look(&seen.connection, size_bytes);
-            let look = tokio::time::timeout(GRACE, look).await;
-            (seen, look)
+            let node_status = upload_client::node_status(&seen.connection, size_bytes);
+            let node_status = tokio::time::timeout(GRACE, node_status).await;
+            (seen, node_status)
         });
-        for (seen, look) in futures::future::join_all(looks).await {
-            match look {
+        for (seen, node_status) in futures::future::join_all(looks).await {
+            match node_status {
                 Ok(Ok(outlook)) => {
                     let mut nodes = self.nodes();
                     if let Some(known) = nodes
@@ -332,32 +336,35 @@ impl KnownNodes {
                 .collect()
         };
         for address in unasked {
-            let fleet = self.clone();
+            let statuses = self.clone();
             tokio::spawn(async move {
-                let answer = fleet.ask(&address, size_bytes).await;
+                let answer = statuses.ask(&address, size_bytes).await;
                 if let Err(trouble) = answer {
-                    if let Some(entry) = fleet.nodes().get_mut(&address) {
+                    if let Some(entry) = statuses.nodes().get_mut(&address) {
                         entry.trouble = Some(trouble);
                     }
                 } else {
                     // The response may have named further nodes.
-                    fleet.ask_all(size_bytes);
+                    statuses.ask_all(size_bytes);
                 }
-                fleet.inner.answers.send_modify(|count| *count += 1);
+                statuses.inner.answers.send_modify(|count| *count += 1);
             });
         }
     }
 
-    async fn ask(&self, address: &str, size_bytes: u64) -> Result<Seen, Trouble> {
+    async fn ask(&self, address: &str, size_bytes: u64) -> Result<ConnectedNode, ConnectError> {
         let exchange = async {
             let connection = self.connect(address).await?;
-            let outlook = upload_client::look(&connection, size_bytes)
+            let outlook = upload_client::node_status(&connection, size_bytes)
                 .await
                 .map_err(|error| {
                     let closed = connection.close_reason();
-                    closed.map_or_else(|| Trouble::new(&error), |reason| Trouble::of(&reason))
+                    closed.map_or_else(
+                        || ConnectError::new(&error),
+                        |reason| ConnectError::of(&reason),
+                    )
                 })?;
-            Ok::<_, Trouble>(Seen {
+            Ok::<_, ConnectError>(ConnectedNode {
                 address: address.to_owned(),
                 connection,
                 outlook,
@@ -365,7 +372,7 @@ impl KnownNodes {
         };
         let seen = tokio::time::timeout(ANSWER_WITHIN, exchange)
             .await
-            .unwrap_or_else(|_| Err(Trouble::new(&NO_ANSWER)))?;
+            .unwrap_or_else(|_| Err(ConnectError::new(&NO_ANSWER)))?;
         if !self.inner.is_fixed {
             for peer in &seen.outlook.peers {
                 self.know(peer.address.clone());
@@ -382,7 +389,7 @@ impl KnownNodes {
         });
         let entry = nodes.entry(address.to_owned()).or_default();
         entry.is_asked = true;
-        entry.is_double = is_known;
+        entry.is_duplicate = is_known;
         if is_known {
             seen.connection.close(0_u32.into(), b"known");
         } else {
@@ -391,18 +398,18 @@ impl KnownNodes {
         Ok(seen)
     }
 
-    async fn connect(&self, address: &str) -> Result<Connection, Trouble> {
+    async fn connect(&self, address: &str) -> Result<Connection, ConnectError> {
         let target = tokio::net::lookup_host(address)
             .await
             .ok()
             .and_then(|mut found| found.next())
-            .ok_or_else(|| Trouble::new(&format!("cannot resolve host {address}")))?;
+            .ok_or_else(|| ConnectError::new(&format!("cannot resolve host {address}")))?;
         let endpoint = self
             .endpoint(target)
-            .map_err(|error| Trouble::new(&error))?;
+            .map_err(|error| ConnectError::new(&error))?;
         let connecting = endpoint.connect(target, &self.inner.server_name);
-        let connecting = connecting.map_err(|error| Trouble::new(&error))?;
-        connecting.await.map_err(|error| Trouble::of(&error))
+        let connecting = connecting.map_err(|error| ConnectError::new(&error))?;
+        connecting.await.map_err(|error| ConnectError::of(&error))
     }
 
     fn endpoint(&self, target: SocketAddr) -> Result<Endpoint, String> {
@@ -424,7 +431,7 @@ impl KnownNodes {
         }
     }
 
-    fn seen(&self) -> Vec<Seen> {
+    fn seen(&self) -> Vec<ConnectedNode> {
         let nodes = self.nodes();
         let seen = nodes.values().filter_map(|entry| entry.seen.clone());
         seen.filter(|seen| seen.connection.close_reason().is_none())
@@ -441,7 +448,7 @@ impl KnownNodes {
     fn is_waiting(&self) -> bool {
         let nodes = self.nodes();
         nodes.values().any(|entry| {
-            let is_told = entry.seen.is_some() || entry.trouble.is_some() || entry.is_double;
+            let is_told = entry.seen.is_some() || entry.trouble.is_some() || entry.is_duplicate;
             entry.is_asked && !is_told
         })
     }

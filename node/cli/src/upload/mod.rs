@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 use folder::{Folder, Item};
 use futures::StreamExt;
 use known_nodes::KnownNodes;
-use node_base::checksum_files::{self, Wanted};
+use node_base::checksum_files::{self, ChecksumEntry};
 use node_base::listing::skipped::Reason;
 use node_base::runtime::blocking;
 use node_base::upload_client::{self, Finished, Source};
@@ -65,19 +65,19 @@ pub(crate) struct Args {
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
-    let fleet = KnownNodes::find(shared, args.config.as_deref()).await?;
-    let result = all(shared, &fleet, &args).await;
-    fleet.close().await;
+    let statuses = KnownNodes::find(shared, args.config.as_deref()).await?;
+    let result = all(shared, &statuses, &args).await;
+    statuses.close().await;
     result
 }
 
-async fn all(shared: &Shared, fleet: &KnownNodes, args: &Args) -> Result<(), Error> {
+async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), Error> {
     let mut bars = Bars::new(shared);
     let project = match &args.project {
         Some(name) => Some(find_project(&Client::new(shared)?, name).await?.id),
         None => None,
     };
-    let (items, folders) = items(shared, fleet, args, project).await?;
+    let (items, folders) = items(shared, statuses, args, project).await?;
     for remark in folders.iter().flat_map(|folder| &folder.remarks) {
         bars.say(remark);
         bars.event("warning", json!({ "message": remark }));
@@ -91,7 +91,7 @@ async fn all(shared: &Shared, fleet: &KnownNodes, args: &Args) -> Result<(), Err
     // Send in parallel over one connection: small files do not wait for each other's round trips,
     // and no file waits for a large one.
     let mut running = futures::stream::iter(&items)
-        .map(|item| one(shared, fleet, &bars, item, project, args.wait))
+        .map(|item| one(shared, statuses, &bars, item, project, args.wait))
         .buffer_unordered(FILES_AT_ONCE);
     while let Some(end) = running.next().await {
         bars.one_more();
@@ -109,7 +109,9 @@ async fn all(shared: &Shared, fleet: &KnownNodes, args: &Args) -> Result<(), Err
     }
     drop(running);
     for folder in &folders {
-        if let Err(error) = send::empty(fleet, &folder.empty, login::token(shared), project).await {
+        if let Err(error) =
+            send::empty(statuses, &folder.empty, login::token(shared), project).await
+        {
             ends.failed.push(error.kind());
             let _code_of_one = bars.suspend(|| error.report(shared));
         }
@@ -124,7 +126,7 @@ async fn all(shared: &Shared, fleet: &KnownNodes, args: &Args) -> Result<(), Err
     }
     if ends.failed.is_empty() {
         for folder in &folders {
-            tell(&bars, folder);
+            report_card(&bars, folder);
         }
     }
     ends.result(items.len())
@@ -133,7 +135,7 @@ async fn all(shared: &Shared, fleet: &KnownNodes, args: &Args) -> Result<(), Err
 /// Returns the files to send, and the folders that some of them belong to.
 async fn items(
     shared: &Shared,
-    fleet: &KnownNodes,
+    statuses: &KnownNodes,
     args: &Args,
     project: Option<ProjectId>,
 ) -> Result<(Vec<Item>, Vec<Folder>), Error> {
@@ -155,7 +157,7 @@ async fn items(
         // A node that requires a token does not look up files by hash, so it would store each file
         // of a known card as a duplicate video.
         let finds_stored = login::token(shared).is_some();
-        let client = Client::of(fleet.http(), shared)?;
+        let client = Client::of(statuses.http(), shared)?;
         identify::identify(&client, &mut folder, project, finds_stored).await?;
         items.extend(folder.items.iter().cloned());
         folders.push(folder);
@@ -171,7 +173,7 @@ fn report_skipped(bars: &Bars, path: &Path, reason: Reason) {
 }
 
 /// Reports that a card is complete.
-fn tell(bars: &Bars, folder: &Folder) {
+fn report_card(bars: &Bars, folder: &Folder) {
     let videos = folder.items.iter().filter(|item| !item.is_kept).count();
     let others = folder.items.len() - videos + folder.empty.len();
     let skipped = folder.skipped.len();
@@ -214,7 +216,7 @@ impl FailedKinds {
 
 async fn one(
     shared: &Shared,
-    fleet: &KnownNodes,
+    statuses: &KnownNodes,
     bars: &Bars,
     item: &Item,
     project: Option<ProjectId>,
@@ -236,8 +238,8 @@ async fn one(
     let is_kept = item.is_kept;
     let progress = Progress::new(bars, path, source.filename(), source.size_bytes());
     let result = match identify::find_stored(item).await {
-        Some(finished) => send::nothing(fleet, finished).await,
-        None => send::send(fleet, &source, &progress).await,
+        Some(finished) => send::nothing(statuses, finished).await,
+        None => send::send(statuses, &source, &progress).await,
     };
     let sent = result.inspect_err(|_| progress.clear())?;
     let (finished, node) = (sent.finished, sent.node);
@@ -248,7 +250,7 @@ async fn one(
             "video": video, "blake3": finished.hash,
             "size_bytes": source.size_bytes(), "was_there": finished.was_there,
             "was_sent": finished.was_sent, "node": node.outlook.node,
-            "hash_list": item.wanted.as_ref().and_then(Wanted::compared),
+            "hash_list": item.wanted.as_ref().and_then(ChecksumEntry::compared),
             "card": item.card, "is_video": !is_kept,
         }),
     );
@@ -365,12 +367,12 @@ fn told(error: &upload_client::Error) -> Error {
 
 /// Polls the video until it is ready or has failed.
 async fn watch(client: &Client, finished: &Finished, progress: &Progress) -> Result<Video, Error> {
-    let mut patience = RetryTimer::new();
+    let mut backoff = RetryTimer::new();
     loop {
         let path = format!("/videos/{}", finished.video);
         match client.fetch::<Video>(&path, &[]).await {
             Ok(video) => {
-                patience = RetryTimer::new();
+                backoff = RetryTimer::new();
                 let status = json!(video.status);
                 let fields = json!({
                     "video": video.id, "status": status,
@@ -384,14 +386,14 @@ async fn watch(client: &Client, finished: &Finished, progress: &Progress) -> Res
                 progress.work(status.as_str().unwrap_or_default(), video.progress_permille);
                 tokio::time::sleep(POLL_EVERY).await;
             }
-            Err(error) if error.kind() == Kind::Unreachable && patience.is_left() => {
-                if patience.is_first() {
+            Err(error) if error.kind() == Kind::Unreachable && backoff.is_left() => {
+                if backoff.is_first() {
                     progress.note(&format!(
                         "lost the connection to the node, trying again ({error})"
                     ));
                 }
                 progress.event("retry", json!({ "message": error.to_string() }));
-                patience.pause().await;
+                backoff.pause().await;
             }
             Err(error) => return Err(error),
         }

@@ -12,13 +12,13 @@ use serde_json::json;
 
 use super::super::progress::Progress;
 use super::super::{Error, table};
-use super::known_nodes::{KnownNodes, Seen};
+use super::known_nodes::{ConnectedNode, KnownNodes};
 use super::{RetryTimer, told};
 
 /// A completed upload, with the node that received it.
 pub(super) struct Sent {
     pub(super) finished: Finished,
-    pub(super) node: Seen,
+    pub(super) node: ConnectedNode,
 }
 
 /// State that is kept between attempts.
@@ -34,39 +34,39 @@ struct RetryState {
     told: Option<String>,
     /// Set after the first connection, or after a node temporarily refused one. Failures before
     /// that are not retried.
-    patience: Option<RetryTimer>,
+    backoff: Option<RetryTimer>,
 }
 
 /// Sends the file, and retries until it is complete or the retry time is over.
 pub(super) async fn send(
-    fleet: &KnownNodes,
+    statuses: &KnownNodes,
     source: &Arc<Source>,
     progress: &Progress,
 ) -> Result<Sent, Error> {
-    let mut course = RetryState::default();
+    let mut retry = RetryState::default();
     loop {
-        let error = match reach(fleet, source, progress, &mut course).await {
+        let error = match reach(statuses, source, progress, &mut retry).await {
             Ok(node) => {
                 let alive = Arc::new(AtomicBool::new(false));
-                let result = attempt(&node, source, progress, &mut course, &alive).await;
+                let result = attempt(&node, source, progress, &mut retry, &alive).await;
                 if alive.load(Ordering::Relaxed) {
-                    course.begin = Begin::default();
-                    course.patience = None;
+                    retry.begin = Begin::default();
+                    retry.backoff = None;
                 }
                 match result {
                     Ok(finished) => return Ok(Sent { finished, node }),
                     // The partial upload belongs to an older file of the same name and size: start
                     // again.
                     Err(upload_client::Error::Refused(refused))
-                        if refused.code == ErrorCode::FileMismatch && !course.has_been_fresh =>
+                        if refused.code == ErrorCode::FileMismatch && !retry.has_been_fresh =>
                     {
-                        (course.begin.is_fresh, course.has_been_fresh) = (true, true);
+                        (retry.begin.is_fresh, retry.has_been_fresh) = (true, true);
                         continue;
                     }
                     Err(upload_client::Error::Elsewhere { node, address }) => {
                         progress.event("elsewhere", json!({ "node": node }));
-                        course.target = Some(address);
-                        course.patience.get_or_insert_with(RetryTimer::new);
+                        retry.target = Some(address);
+                        retry.backoff.get_or_insert_with(RetryTimer::new);
                         continue;
                     }
                     Err(error) => {
@@ -76,9 +76,9 @@ pub(super) async fn send(
                         if !error.is_retryable() && !is_gone {
                             return Err(told(&error));
                         }
-                        course.patience.get_or_insert_with(RetryTimer::new);
+                        retry.backoff.get_or_insert_with(RetryTimer::new);
                         if matches!(error, upload_client::Error::Broken(_)) {
-                            fleet.lose(&node);
+                            statuses.lose(&node);
                         }
                         told(&error)
                     }
@@ -86,36 +86,36 @@ pub(super) async fn send(
             }
             Err(error) => error,
         };
-        if fleet.is_any_refusing() {
-            course.patience.get_or_insert_with(RetryTimer::new);
+        if statuses.is_any_refusing() {
+            retry.backoff.get_or_insert_with(RetryTimer::new);
         }
         // Do not wait for a node that was never reachable.
-        let Some(patience) = &mut course.patience else {
+        let Some(backoff) = &mut retry.backoff else {
             return Err(error);
         };
-        if !patience.is_left() {
+        if !backoff.is_left() {
             return Err(error.hint("run the command again later; it resumes where it stopped"));
         }
         progress.say("lost the connection to the node, trying again");
-        if patience.is_first() {
+        if backoff.is_first() {
             progress.note(&format!(
                 "lost the connection to the node, trying again ({error})"
             ));
         }
         progress.event("retry", json!({ "message": error.to_string() }));
-        patience.pause().await;
+        backoff.pause().await;
     }
 }
 
 /// The result for a file that is already on its card.
-pub(super) async fn nothing(fleet: &KnownNodes, finished: Finished) -> Result<Sent, Error> {
-    let node = fleet.choose(0).await?.node;
+pub(super) async fn nothing(statuses: &KnownNodes, finished: Finished) -> Result<Sent, Error> {
+    let node = statuses.choose(0).await?.node;
     Ok(Sent { finished, node })
 }
 
 /// Registers the empty files of a card, which have no content to send.
 pub(super) async fn empty(
-    fleet: &KnownNodes,
+    statuses: &KnownNodes,
     places: &[Place],
     secret: Option<Secret>,
     project: Option<ProjectId>,
@@ -123,7 +123,7 @@ pub(super) async fn empty(
     if places.is_empty() {
         return Ok(());
     }
-    let node = fleet.choose(0).await?.node;
+    let node = statuses.choose(0).await?.node;
     for place in places {
         let filed =
             upload_client::file_empty(&node.connection, place.clone(), secret, project).await;
@@ -134,37 +134,37 @@ pub(super) async fn empty(
 
 /// Connects to the target of a redirect if there is one, or else to the best node.
 async fn reach(
-    fleet: &KnownNodes,
+    statuses: &KnownNodes,
     source: &Source,
     progress: &Progress,
-    course: &mut RetryState,
-) -> Result<Seen, Error> {
-    if let Some(address) = course.target.take() {
-        match fleet.go_to(&address, source.size_bytes()).await {
+    retry: &mut RetryState,
+) -> Result<ConnectedNode, Error> {
+    if let Some(address) = retry.target.take() {
+        match statuses.go_to(&address, source.size_bytes()).await {
             Ok(node) => {
-                tell(progress, course, &node, "the node before referred to it");
+                show_node(progress, retry, &node, "the node before referred to it");
                 return Ok(node);
             }
             Err(error) => {
                 // That node is unreachable from here: upload to another one instead.
                 progress.event("retry", json!({ "message": error.to_string() }));
-                course.begin.is_here = true;
+                retry.begin.is_here = true;
             }
         }
     }
-    let chosen = fleet.choose(source.size_bytes()).await?;
-    tell(progress, course, &chosen.node, &chosen.why);
+    let chosen = statuses.choose(source.size_bytes()).await?;
+    show_node(progress, retry, &chosen.node, &chosen.why);
     Ok(chosen.node)
 }
 
 /// Shows the node and the reason for choosing it, unless it was shown before.
-fn tell(progress: &Progress, course: &mut RetryState, node: &Seen, why: &str) {
+fn show_node(progress: &Progress, retry: &mut RetryState, node: &ConnectedNode, why: &str) {
     let name = &node.outlook.node;
     progress.to(name);
-    if course.told.as_ref() == Some(name) {
+    if retry.told.as_ref() == Some(name) {
         return;
     }
-    let is_first = course.told.replace(name.clone()).is_none();
+    let is_first = retry.told.replace(name.clone()).is_none();
     let rtt_us = u64::try_from(node.connection.rtt().as_micros()).unwrap_or(u64::MAX);
     progress.event(
         "node",
@@ -177,10 +177,10 @@ fn tell(progress: &Progress, course: &mut RetryState, node: &Seen, why: &str) {
 }
 
 async fn attempt(
-    node: &Seen,
+    node: &ConnectedNode,
     source: &Arc<Source>,
     progress: &Progress,
-    course: &mut RetryState,
+    retry: &mut RetryState,
     alive: &Arc<AtomicBool>,
 ) -> Result<Finished, upload_client::Error> {
     let (shown, moved) = (progress.clone(), Arc::clone(alive));
@@ -195,14 +195,14 @@ async fn attempt(
         }
         show(&shown, event, &shared, is_among_others, &copies);
     };
-    if node.outlook.has_twin && !course.has_asked {
+    if node.outlook.has_same_size_file && !retry.has_asked {
         let known = upload_client::known(&node.connection, source, on_event.clone()).await?;
-        course.has_asked = true;
+        retry.has_asked = true;
         if let Some(finished) = known {
             return Ok(finished);
         }
     }
-    upload_client::upload(&node.connection, source, course.begin, on_event).await
+    upload_client::upload(&node.connection, source, retry.begin, on_event).await
 }
 
 fn show(

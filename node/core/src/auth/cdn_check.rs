@@ -15,8 +15,8 @@ use super::grant::{self, Key, Scheme};
 use super::rotation::{Announced, Options};
 
 /// Time between two checks; a check also follows soon after the keys or the address change.
-const ASK_EVERY: Duration = Duration::from_mins(10);
-const LOOK_EVERY: Duration = Duration::from_secs(20);
+const CHECK_INTERVAL: Duration = Duration::from_mins(10);
+const POLL_INTERVAL: Duration = Duration::from_secs(20);
 
 /// A response that takes longer says nothing about the keys.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
@@ -32,13 +32,13 @@ const NO_VIDEO: &str = "00000000-0000-0000-0000-000000000000";
 
 /// Warn when a quarter of the key's life is left before the next key signs. A CDN that reads its
 /// keys by script has had most of that life to do so.
-const TOLD_BEFORE: u64 = 4;
+const WARN_DIVISOR: u64 = 4;
 
 const HOW: &str = "`reelmesh delivery keys` prints them, and docs/delivery.md describes how to update a CDN automatically";
 
 /// How the CDN responded to a grant.
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Verdict {
+enum CdnResponse {
     /// The request reached a node.
     Passed,
     Refused,
@@ -65,10 +65,10 @@ pub async fn run(
             let about = (base.clone(), signs.map(|key| key.id));
             let is_new = last.as_ref().is_none_or(|(seen, _)| *seen != about);
             let is_old = (last.as_ref())
-                .is_none_or(|(_, at): &(_, tokio::time::Instant)| at.elapsed() >= ASK_EVERY);
+                .is_none_or(|(_, at): &(_, tokio::time::Instant)| at.elapsed() >= CHECK_INTERVAL);
             if is_new || is_old {
                 let sentence = match signs {
-                    Some(signs) => look(&base, options, signs, next, now()).await,
+                    Some(signs) => check_keys(&base, options, signs, next, now()).await,
                     None => None,
                 };
                 told.send_if_modified(|before| {
@@ -79,14 +79,14 @@ pub async fn run(
                 });
                 last = Some((about, tokio::time::Instant::now()));
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
     shutdown.run_until_cancelled(work).await;
 }
 
 /// The problem with the keys of the CDN at `base`, if there is one.
-async fn look(
+async fn check_keys(
     base: &str,
     options: Options,
     signs: SigningKey,
@@ -95,7 +95,7 @@ async fn look(
 ) -> Option<String> {
     if base.is_empty() {
         // Only nginx can check these signatures, and its address is not configured.
-        let unseen = Verdict::Unknown("delivery.base_url is not set".to_owned());
+        let unseen = CdnResponse::Unknown("delivery.base_url is not set".to_owned());
         let checks = options.scheme == Scheme::NginxMd5;
         return next.filter(|_| checks).and_then(|next| {
             sentence_before(
@@ -112,7 +112,7 @@ async fn look(
         id: signs.id,
         secret: &signs.secret.0,
     };
-    if ask(base, options.scheme, key, now).await == Verdict::Refused {
+    if ask(base, options.scheme, key, now).await == CdnResponse::Refused {
         return Some(format!(
             "Private videos do not play: {name} refuses the current signing key {}. Update its keys: {HOW}.",
             signs.id,
@@ -127,34 +127,34 @@ async fn look(
 fn sentence_before(
     name: &str,
     next: &Announced,
-    verdict: &Verdict,
+    verdict: &CdnResponse,
     key_life: Span,
     now: Timestamp,
 ) -> Option<String> {
     let left = next.signs_from.since(now).as_millis();
-    if left > key_life.as_millis() / TOLD_BEFORE {
+    if left > key_life.as_millis() / WARN_DIVISOR {
         return None;
     }
     let Announced { id, signs_from, .. } = next;
     match verdict {
-        Verdict::Passed => None,
-        Verdict::Refused => Some(format!(
+        CdnResponse::Passed => None,
+        CdnResponse::Refused => Some(format!(
             "Key {id} will sign private playback from {signs_from}, but {name} refuses it. Update its keys before then: {HOW}.",
         )),
-        Verdict::Unknown(why) => Some(format!(
+        CdnResponse::Unknown(why) => Some(format!(
             "Key {id} will sign private playback from {signs_from}. This node cannot check whether {name} has it ({why}). If it checks grants, update its keys before then: {HOW}.",
         )),
     }
 }
 
 /// Sends the CDN a request with a grant signed by `key`.
-async fn ask(base: &str, scheme: Scheme, key: Key<'_>, now: Timestamp) -> Verdict {
+async fn ask(base: &str, scheme: Scheme, key: Key<'_>, now: Timestamp) -> CdnResponse {
     let video: VideoId = NO_VIDEO.parse().expect("a constant");
     let grant = grant::sign(scheme, key, video, now + GRANT_LIFE);
     let url = format!("{base}/hls/s/{grant}/{NO_VIDEO}/{NO_VIDEO}/master.m3u8");
     match fetch(&url).await {
         Ok((status, body)) => judge(status, &body),
-        Err(error) => Verdict::Unknown(error.without_url().to_string()),
+        Err(error) => CdnResponse::Unknown(error.without_url().to_string()),
     }
 }
 
@@ -174,13 +174,13 @@ async fn fetch(url: &str) -> reqwest::Result<(u16, Vec<u8>)> {
     Ok((answer.status().as_u16(), body))
 }
 
-fn judge(status: u16, body: &[u8]) -> Verdict {
+fn judge(status: u16, body: &[u8]) -> CdnResponse {
     match status {
         // This includes a refusal by the node itself: a node that is not a voter does not know the
         // next key.
-        _ if serde_json::from_slice::<Problem>(body).is_ok() => Verdict::Passed,
-        401 | 403 | 410 => Verdict::Refused,
-        _ => Verdict::Unknown(format!("it answers HTTP {status}")),
+        _ if serde_json::from_slice::<Problem>(body).is_ok() => CdnResponse::Passed,
+        401 | 403 | 410 => CdnResponse::Refused,
+        _ => CdnResponse::Unknown(format!("it answers HTTP {status}")),
     }
 }
 
@@ -238,7 +238,7 @@ mod tests {
             scheme,
             ..Options::default()
         };
-        look(base, options, signs, Some(next), at(day)).await
+        check_keys(base, options, signs, Some(next), at(day)).await
     }
 
     #[tokio::test]

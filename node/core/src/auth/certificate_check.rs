@@ -11,7 +11,7 @@ use rustls::pki_types::{CertificateDer, ServerName};
 
 /// Warnings start this long before a certificate expires, or when a third of its lifetime is left,
 /// whichever is later. Automatic renewal has had several attempts by then.
-const TOLD_BEFORE: Span = Span::from_secs(21 * 86_400);
+const WARN_BEFORE: Span = Span::from_secs(21 * 86_400);
 
 /// The relevant fields of a certificate.
 #[derive(Debug, Clone)]
@@ -67,7 +67,7 @@ impl Validity {
                 seen: format!("expired at {until}, so browsers reject this node"),
                 mend: "renew it and check the automatic renewal; the node loads new files within a minute",
             })
-        } else if until.since(now) < self.told_before() {
+        } else if until.since(now) < self.warn_before() {
             Some(Complaint {
                 is_refused: false,
                 seen: format!("expires at {until} and has not been renewed"),
@@ -79,9 +79,9 @@ impl Validity {
         time.into_iter().chain(self.foreign(host)).collect()
     }
 
-    fn told_before(&self) -> Span {
+    fn warn_before(&self) -> Span {
         let third = self.until.since(self.from).as_millis() / 3;
-        TOLD_BEFORE.min(Span::from_millis(third))
+        WARN_BEFORE.min(Span::from_millis(third))
     }
 
     /// The problem that the certificate is not valid for `host`, if that is a name.

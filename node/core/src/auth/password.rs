@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use argon2::password_hash::phc::PasswordHash;
 use argon2::password_hash::{PasswordHasher as _, PasswordVerifier as _};
 use argon2::{Algorithm, Argon2, Params, Version};
-use protocol::cluster::node_status::{Vitals, WrongPasswords};
+use protocol::cluster::node_status::{StatusReport, WrongPasswords};
 use protocol::id::NodeId;
 use tokio::sync::{Semaphore, oneshot, watch};
 
@@ -44,19 +44,19 @@ pub enum Error {
 }
 
 /// Maximum number of failure counts reported to other nodes.
-const TOLD_MAX: usize = 64;
+const REPORTED_MAX: usize = 64;
 
 /// Number of wrong passwords and time of the last one, by the hash of name and address.
-type Wrong = BTreeMap<u64, (u32, Instant)>;
+type FailureCounts = BTreeMap<u64, (u32, Instant)>;
 
 /// The newest report of each node.
-type Reports = watch::Receiver<Arc<BTreeMap<NodeId, Vitals>>>;
+type Reports = watch::Receiver<Arc<BTreeMap<NodeId, StatusReport>>>;
 
 /// Checks passwords; cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Passwords {
     waiting: Arc<Semaphore>,
-    wrong: Arc<Mutex<Wrong>>,
+    wrong: Arc<Mutex<FailureCounts>>,
     /// This node's id, and the reports with the other nodes' failure counts.
     others: Option<(NodeId, Reports)>,
 }
@@ -90,7 +90,7 @@ impl Passwords {
         let counts = recent.map(|(&of, &(count, _))| WrongPasswords { of, count });
         let mut counts: Vec<_> = counts.collect();
         counts.sort_by_key(|one| Reverse(one.count));
-        counts.truncate(TOLD_MAX);
+        counts.truncate(REPORTED_MAX);
         counts
     }
 
@@ -256,7 +256,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_password_has_its_hash_and_nobody_has_none() {
+    async fn only_the_right_password_of_a_known_user_verifies() {
         let passwords = Passwords::default();
         let stored = passwords.hash("correct horse".to_owned()).await.unwrap();
         assert!(
@@ -299,9 +299,9 @@ mod tests {
     async fn tries_at_other_nodes_count_too() {
         let report = |node, count| {
             let of = hashed("ana", "10.0.0.1");
-            let vitals = Vitals {
+            let vitals = StatusReport {
                 wrong_passwords: Since(vec![WrongPasswords { of, count }]),
-                ..Vitals::empty(node, Timestamp::default())
+                ..StatusReport::empty(node, Timestamp::default())
             };
             (node, vitals)
         };

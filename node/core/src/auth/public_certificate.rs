@@ -24,7 +24,7 @@ use crate::telemetry::metrics;
 pub const HTTP3: &[u8] = b"h3";
 
 /// How often the files are checked for changes.
-const LOOK_EVERY: Duration = Duration::from_mins(1);
+const POLL_INTERVAL: Duration = Duration::from_mins(1);
 
 /// Why the certificate cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -119,7 +119,7 @@ impl Certificate {
                 if let Some(validity) = self.validity() {
                     metrics::certificate(validity.until);
                 }
-                tokio::time::sleep(LOOK_EVERY).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
                 let modified = self.inner.modified();
                 if modified == seen {
                     continue;

@@ -15,7 +15,7 @@ use protocol::id::BlobHash;
 use super::Fetcher;
 use super::file_hash::hash_file;
 use super::transfer::{self, io, resume};
-use crate::origin::{self, Origin, Reading};
+use crate::origin::{self, ObjectStream, Origin};
 
 /// Maximum consecutive attempts without progress.
 const TRIES: u32 = 4;
@@ -48,7 +48,7 @@ pub struct Object {
 }
 
 impl Object {
-    async fn open(&self, range: Range<u64>) -> Result<Reading, Error> {
+    async fn open(&self, range: Range<u64>) -> Result<ObjectStream, Error> {
         let reading = self.bucket.open_object(&self.key, Some(range)).await?;
         // Compare whole seconds: listings have milliseconds, but response headers do not.
         let listed_s = self.state.modified_ns.div_euclid(1_000_000_000);
@@ -76,7 +76,7 @@ impl Object {
         let (mut tries, mut pause) = (0, PAUSE);
         while offset < self.state.size_bytes {
             let before = offset;
-            match self.pour(path, &mut offset).await {
+            match self.append_response(path, &mut offset).await {
                 Ok(()) | Err(Error::Store(_) | Error::Broken(_)) if offset > before => tries = 0,
                 Err(error @ (Error::Store(_) | Error::Broken(_))) => {
                     tries += 1;
@@ -93,7 +93,7 @@ impl Object {
     }
 
     /// Appends the response of one request to the file, and advances `offset`.
-    async fn pour(&self, path: &Path, offset: &mut u64) -> Result<(), Error> {
+    async fn append_response(&self, path: &Path, offset: &mut u64) -> Result<(), Error> {
         let mut stream = self.open(*offset..self.state.size_bytes).await?.stream;
         let mut collected = BytesMut::new();
         loop {
@@ -125,7 +125,7 @@ impl Fetcher {
     /// # Errors
     ///
     /// The download fails, or this disk cannot store the object.
-    pub async fn take_in(&self, object: &Object) -> Result<BlobHash, transfer::Error> {
+    pub async fn import_object(&self, object: &Object) -> Result<BlobHash, transfer::Error> {
         self.check_space(object.state.size_bytes)?;
         let name = format!("{} {} {:?}", object.bucket.url(), object.key, object.state);
         let path = self.incoming(BlobHash::of(name.as_bytes()));

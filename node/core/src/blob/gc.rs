@@ -14,9 +14,9 @@ use super::{Error, Store};
 /// Status of a local original in the catalogue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LocalStatus {
-    Stays,
+    Keep,
     /// No longer needed on this node.
-    Goes,
+    Remove,
     /// No video in the catalogue has ever referred to it.
     Unknown,
 }
@@ -47,7 +47,7 @@ pub fn sweep(
             // Prevents the same content from being adopted and registered meanwhile.
             let _closed = store.entrance();
             let fate = fate(&hash);
-            if fate == LocalStatus::Stays || !is_older(store, &hash, now, grace) {
+            if fate == LocalStatus::Keep || !is_older(store, &hash, now, grace) {
                 continue;
             }
             let was_here = is_older(store, &hash, strangers.before, Duration::ZERO);
@@ -103,7 +103,7 @@ mod tests {
             if *hash == unknown {
                 LocalStatus::Unknown
             } else {
-                LocalStatus::Goes
+                LocalStatus::Remove
             }
         };
         let gone = sweep(&store, later, Duration::from_mins(1), &strangers, fate).unwrap();
@@ -172,7 +172,7 @@ mod tests {
         let now = SystemTime::now();
         let fate = |hash: &BlobHash| {
             if *hash == named {
-                LocalStatus::Stays
+                LocalStatus::Keep
             } else {
                 LocalStatus::Unknown
             }

@@ -20,12 +20,12 @@ type Recent = VecDeque<(BlobHash, Arc<ChunkHashes>)>;
 
 /// Handle to the lists. Cheap to clone.
 #[derive(Debug, Clone)]
-pub(super) struct HashLists {
+pub(super) struct ChunkHashStore {
     folder: PathBuf,
     recent: Arc<Mutex<Recent>>,
 }
 
-impl HashLists {
+impl ChunkHashStore {
     pub(super) fn new(folder: PathBuf) -> Self {
         Self {
             folder,

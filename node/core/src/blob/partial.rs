@@ -265,9 +265,9 @@ impl Parts {
         }
         let (offset, length) = (layout.offset(index), u64::from(layout.length(index)));
         self.fetcher.check_space(length)?;
-        let prove = move |bytes: &[u8]| hashes.prove(index, bytes).then_some(());
+        let verify_chunk = move |bytes: &[u8]| hashes.verify_chunk(index, bytes).then_some(());
         let (store, copying) = (self.fetcher.store().clone(), self.fetcher.incoming(hash));
-        let prove_local = prove.clone();
+        let prove_local = verify_chunk.clone();
         // The whole file may arrive meanwhile, because this node is to keep a copy.
         let local = blocking(move || {
             let path = store.readable(&hash).unwrap_or(copying);
@@ -280,7 +280,9 @@ impl Parts {
         let bytes = if let Some(bytes) = local.await {
             bytes
         } else {
-            let read = self.fetcher.read_proven(hash, offset, length, prove);
+            let read = self
+                .fetcher
+                .read_verified(hash, offset, length, verify_chunk);
             read.await?.0
         };
         let partial = Arc::clone(&self.partial);

@@ -144,13 +144,13 @@ impl Chunks {
     fn stream(
         self,
         range: Range<u64>,
-        is_proven: bool,
+        should_verify: bool,
     ) -> impl stream::Stream<Item = io::Result<Bytes>> {
         let size = u64::from(CHUNK_SIZE);
         let number = |offset: u64| u32::try_from(offset / size).unwrap_or(u32::MAX);
         let (first, last) = (number(range.start), number(range.end - 1));
         async_stream::try_stream! {
-            let mut unproven = (is_proven && self.hashes.is_none()).then(Vec::new);
+            let mut unverified = (should_verify && self.hashes.is_none()).then(Vec::new);
             let chunks = stream::iter(first..=last)
                 .map(|index| self.clone().chunk(index))
                 .buffered(AHEAD);
@@ -159,10 +159,10 @@ impl Chunks {
             while let Some(chunk) = chunks.next().await {
                 let (bytes, hash) = chunk?;
                 let end = offset + bytes.len() as u64;
-                if let Some(seen) = &mut unproven {
+                if let Some(seen) = &mut unverified {
                     seen.push(hash);
                     if end == range.end {
-                        self.prove_whole(std::mem::take(seen)).await?;
+                        self.verify_whole(std::mem::take(seen)).await?;
                     }
                 }
                 let within = |at: u64| usize::try_from(at - offset).unwrap_or(usize::MAX);
@@ -179,7 +179,7 @@ impl Chunks {
     /// Returns chunk `index` and its hash, from this disk if it is undamaged there.
     async fn chunk(self, index: u32) -> io::Result<(Bytes, ChunkHash)> {
         let (layout, hashes) = (self.layout, self.hashes.clone());
-        let prove = move |bytes: &[u8]| {
+        let verify_chunk = move |bytes: &[u8]| {
             let found = ChunkHash::of(layout, index, bytes);
             let is_right = hashes
                 .as_ref()
@@ -187,10 +187,10 @@ impl Chunks {
             is_right.then_some(found)
         };
         if let Some(file) = self.file {
-            let prove = prove.clone();
+            let verify_chunk = verify_chunk.clone();
             let read = blocking(move || {
                 let bytes = read_chunk(&file, layout, index)?;
-                let found = prove(&bytes);
+                let found = verify_chunk(&bytes);
                 Ok(found.map(|found| (Bytes::from(bytes), found)))
             });
             match read.await {
@@ -200,12 +200,14 @@ impl Chunks {
             }
         }
         let (offset, length) = (layout.offset(index), u64::from(layout.length(index)));
-        let read = self.fetcher.read_proven(self.hash, offset, length, prove);
+        let read = self
+            .fetcher
+            .read_verified(self.hash, offset, length, verify_chunk);
         read.await.map_err(io::Error::other)
     }
 
     /// Fails before the last chunk is sent if the whole file does not match its hash.
-    async fn prove_whole(&self, chunks: Vec<ChunkHash>) -> io::Result<()> {
+    async fn verify_whole(&self, chunks: Vec<ChunkHash>) -> io::Result<()> {
         let store = self.fetcher.store().clone();
         if self.layout.root(&chunks) == Some(self.hash) {
             let (hash, size_bytes) = (self.hash, self.layout.size_bytes());
@@ -241,7 +243,7 @@ pub(super) fn lost_chunks(
     let layout = hashes.layout();
     let is_lost = |index: &u32| {
         let bytes = read_chunk(&file, layout, *index);
-        !bytes.is_ok_and(|bytes| hashes.prove(*index, &bytes))
+        !bytes.is_ok_and(|bytes| hashes.verify_chunk(*index, &bytes))
     };
     Ok((0..layout.chunks()).filter(is_lost).collect())
 }
@@ -280,8 +282,8 @@ pub(super) fn part(
         let index = u32::try_from(index).ok()?;
         let read = read_chunk(&file, hashes.layout(), index);
         match read {
-            Ok(read) if hashes.prove(index, &read) && bytes.is_empty() => bytes = read,
-            Ok(read) if hashes.prove(index, &read) => bytes.extend(read),
+            Ok(read) if hashes.verify_chunk(index, &read) && bytes.is_empty() => bytes = read,
+            Ok(read) if hashes.verify_chunk(index, &read) => bytes.extend(read),
             Err(error) if !is_loss(&error) => return None,
             Ok(_) | Err(_) => {
                 store.report_damage(hash);

@@ -25,15 +25,15 @@ pub async fn run(catalog: Handle, store: Store, shutdown: CancellationToken) {
     let work = async {
         let mut damaged = BTreeSet::new();
         loop {
-            let all_told = look(&catalog, &store, &mut damaged).await;
-            tokio::time::sleep(if all_told { EVERY } else { SOON }).await;
+            let all_registered = register_once(&catalog, &store, &mut damaged).await;
+            tokio::time::sleep(if all_registered { EVERY } else { SOON }).await;
         }
     };
     shutdown.run_until_cancelled(work).await;
 }
 
 /// Checks once. Returns whether the catalogue accepted everything that was found.
-async fn look(catalog: &Handle, store: &Store, damaged: &mut BTreeSet<BlobHash>) -> bool {
+async fn register_once(catalog: &Handle, store: &Store, damaged: &mut BTreeSet<BlobHash>) -> bool {
     // A stale replica may not know yet that other nodes have them.
     if catalog.linearize().await.is_err() {
         return false;
@@ -47,7 +47,7 @@ async fn look(catalog: &Handle, store: &Store, damaged: &mut BTreeSet<BlobHash>)
         }
         Err(_) => return true,
     };
-    let mut all_told = true;
+    let mut all_registered = true;
     for hash in held {
         let videos: Vec<VideoId> = catalog.read(|catalog| {
             let videos = catalog.originals_of_blob(&hash);
@@ -85,10 +85,10 @@ async fn look(catalog: &Handle, store: &Store, damaged: &mut BTreeSet<BlobHash>)
                 Ok(_) => info!(%video, %blob, "registered an original found on this disk"),
                 Err(error) => {
                     warn!(%video, %blob, %error, "cannot register an original found on this disk yet");
-                    all_told = false;
+                    all_registered = false;
                 }
             }
         }
     }
-    all_told
+    all_registered
 }

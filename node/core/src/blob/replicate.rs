@@ -13,7 +13,7 @@ use catalog::cluster::node::Role;
 use catalog::library::video::Video;
 use catalog::{Catalog, Command, Effect};
 use coordinator::raft::Handle;
-use protocol::cluster::node_status::Vitals;
+use protocol::cluster::node_status::StatusReport;
 use protocol::id::{BlobHash, NodeId, ProjectId, VideoId};
 use protocol::time::{Span, Timestamp};
 use tokio::sync::broadcast::error::TryRecvError;
@@ -31,38 +31,38 @@ const GONE_FOR: Span = Span::from_secs(600);
 const AT_ONCE: usize = 4;
 /// Number of videos scanned per check, in addition to those that changed. It is limited because
 /// reading the catalogue blocks `apply`.
-const PER_LOOK: usize = 2_000;
+const SCAN_BATCH: usize = 2_000;
 /// Maximum number of videos tracked because they changed or their original is missing here. The
 /// next full scan finds the rest.
 const REMEMBERED_MAX: usize = 10_000;
 /// Interval between full scans of the library. They are needed because installing a snapshot from
 /// the leader emits no change events.
-const WALK_EVERY: Span = Span::from_secs(1800);
+const FULL_SCAN_EVERY: Span = Span::from_secs(1800);
 
 pub async fn run(
     catalog: Handle,
     fetcher: Fetcher,
-    fleet: tokio::sync::watch::Receiver<Table>,
+    statuses: tokio::sync::watch::Receiver<Table>,
     clock: impl Fn() -> Timestamp + Send,
     shutdown: CancellationToken,
 ) {
     let work = async {
         let began = clock();
         let mut effects = catalog.effects();
-        let mut lookout = MissingCopies::new(catalog.node());
+        let mut tracker = MissingCopies::new(catalog.node());
         loop {
             tokio::time::sleep(PAUSE).await;
             loop {
                 match effects.try_recv() {
-                    Ok(Effect::VideoChanged(video)) => lookout.changed(video),
+                    Ok(Effect::VideoChanged(video)) => tracker.changed(video),
                     Ok(_) => {}
-                    Err(TryRecvError::Lagged(_)) => lookout.walk_anew(),
+                    Err(TryRecvError::Lagged(_)) => tracker.restart_scan(),
                     Err(TryRecvError::Empty | TryRecvError::Closed) => break,
                 }
             }
-            let table = fleet.borrow().clone();
+            let table = statuses.borrow().clone();
             let now = clock();
-            let missing = catalog.read(|catalog| lookout.look(catalog, &table, now, began));
+            let missing = catalog.read(|catalog| tracker.poll(catalog, &table, now, began));
             for (video, blob) in missing {
                 if let Err(error) = fetcher.keep(blob).await {
                     debug!(%video, %blob, %error, "original not copied yet");
@@ -105,7 +105,7 @@ struct Rule {
     /// Projects that override the number of copies.
     of_projects: BTreeMap<ProjectId, usize>,
     /// The nodes that keep originals, with their sites.
-    keepers: BTreeMap<NodeId, String>,
+    storage_nodes: BTreeMap<NodeId, String>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -125,7 +125,7 @@ impl MissingCopies {
         }
     }
 
-    fn walk_anew(&mut self) {
+    fn restart_scan(&mut self) {
         self.walk = Scan::At(None);
     }
 
@@ -133,15 +133,15 @@ impl MissingCopies {
         if self.open.len() < REMEMBERED_MAX {
             self.open.insert(video);
         } else {
-            self.walk_anew();
+            self.restart_scan();
         }
     }
 
     /// Returns the next originals to copy.
-    fn look(
+    fn poll(
         &mut self,
         catalog: &Catalog,
-        fleet: &BTreeMap<NodeId, Vitals>,
+        statuses: &BTreeMap<NodeId, StatusReport>,
         now: Timestamp,
         began: Timestamp,
     ) -> Vec<(VideoId, BlobHash)> {
@@ -151,10 +151,12 @@ impl MissingCopies {
             .collect();
         // Measure silence from this node's start at the earliest: others need time to report to it.
         let is_there = |id: NodeId| {
-            let heard = fleet.get(&id).map_or(began, |report| report.at.max(began));
+            let heard = statuses
+                .get(&id)
+                .map_or(began, |report| report.at.max(began));
             id == self.me || now.since(heard) < GONE_FOR
         };
-        let keepers: BTreeMap<NodeId, String> = catalog
+        let storage_nodes: BTreeMap<NodeId, String> = catalog
             .members()
             .filter(|node| node.role != Role::Worker && !node.draining && is_there(node.id))
             .map(|node| (node.id, node.site.clone()))
@@ -162,18 +164,18 @@ impl MissingCopies {
         let rule = Rule {
             copies: count(catalog.settings().copies),
             of_projects,
-            keepers,
+            storage_nodes,
         };
         if rule != self.rule {
             self.rule = rule;
-            self.walk_anew();
+            self.restart_scan();
         }
         if let Scan::DoneAt(at) = self.walk
-            && now.since(at) >= WALK_EVERY
+            && now.since(at) >= FULL_SCAN_EVERY
         {
-            self.walk_anew();
+            self.restart_scan();
         }
-        if !self.rule.keepers.contains_key(&self.me) {
+        if !self.rule.storage_nodes.contains_key(&self.me) {
             return Vec::new();
         }
         self.step(catalog, now);
@@ -194,7 +196,7 @@ impl MissingCopies {
     fn step(&mut self, catalog: &Catalog, now: Timestamp) {
         let Scan::At(after) = self.walk else { return };
         let mut last = None;
-        for video in catalog.originals_after(after).take(PER_LOOK) {
+        for video in catalog.originals_after(after).take(SCAN_BATCH) {
             if self.open.len() >= REMEMBERED_MAX {
                 // Continue here once some of them are copied.
                 return;
@@ -222,25 +224,34 @@ impl MissingCopies {
         };
         let wanted = of_project.copied().unwrap_or(usual);
         let has = video.copies.contains(&self.me);
-        (!has && chosen(video, &self.rule.keepers, wanted).contains(&self.me)).then_some(blob)
+        (!has && chosen(video, &self.rule.storage_nodes, wanted).contains(&self.me)).then_some(blob)
     }
 }
 
 /// Returns the nodes that should hold a copy: first the current holders that are still eligible,
 /// then others, preferring sites without a copy. The order differs between videos.
-fn chosen(video: &Video, keepers: &BTreeMap<NodeId, String>, wanted: usize) -> BTreeSet<NodeId> {
+fn chosen(
+    video: &Video,
+    storage_nodes: &BTreeMap<NodeId, String>,
+    wanted: usize,
+) -> BTreeSet<NodeId> {
     let mut chosen: BTreeSet<NodeId> = video
         .copies
         .iter()
         .copied()
-        .filter(|holder| keepers.contains_key(holder))
+        .filter(|holder| storage_nodes.contains_key(holder))
         .collect();
     while chosen.len() < wanted {
-        let sites: BTreeSet<&str> = chosen.iter().map(|id| keepers[id].as_str()).collect();
-        let next = keepers
+        let sites: BTreeSet<&str> = chosen.iter().map(|id| storage_nodes[id].as_str()).collect();
+        let next = storage_nodes
             .iter()
             .filter(|(id, _)| !chosen.contains(id))
-            .min_by_key(|(id, site)| (sites.contains(site.as_str()), lot(video.id, **id)));
+            .min_by_key(|(id, site)| {
+                (
+                    sites.contains(site.as_str()),
+                    rendezvous_hash(video.id, **id),
+                )
+            });
         let Some((&next, _)) = next else { break };
         chosen.insert(next);
     }
@@ -248,7 +259,7 @@ fn chosen(video: &Video, keepers: &BTreeMap<NodeId, String>, wanted: usize) -> B
 }
 
 /// Rendezvous hash of a video and a node. It is the same on every node and spreads videos evenly.
-fn lot(video: VideoId, node: NodeId) -> [u8; 32] {
+fn rendezvous_hash(video: VideoId, node: NodeId) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new();
     hasher.update(video.as_uuid().as_bytes());
     hasher.update(&node.0.to_be_bytes());
@@ -291,12 +302,12 @@ mod tests {
 
     #[test]
     fn second_copies_go_to_another_site_and_are_spread_evenly() {
-        let keepers = [(1, "a"), (2, "a"), (3, "b"), (4, "b")]
+        let storage_nodes = [(1, "a"), (2, "a"), (3, "b"), (4, "b")]
             .map(|(id, site)| (NodeId(id), site.to_owned()))
             .into();
         let mut counts = BTreeMap::new();
         for number in 0..100 {
-            let chosen = chosen(&video(number, &[1]), &keepers, 2);
+            let chosen = chosen(&video(number, &[1]), &storage_nodes, 2);
             assert!(chosen.contains(&NodeId(1)) && chosen.len() == 2);
             for id in chosen {
                 *counts.entry(id.0).or_insert(0) += 1;
@@ -308,11 +319,11 @@ mod tests {
 
     #[test]
     fn copies_of_a_node_that_leaves_are_replaced() {
-        let keepers: BTreeMap<NodeId, String> = [(1, "a"), (3, "b")]
+        let storage_nodes: BTreeMap<NodeId, String> = [(1, "a"), (3, "b")]
             .map(|(id, site)| (NodeId(id), site.to_owned()))
             .into();
         let chosen = |copies: &[u64], wanted| {
-            let chosen = chosen(&video(1, copies), &keepers, wanted);
+            let chosen = chosen(&video(1, copies), &storage_nodes, wanted);
             chosen.into_iter().map(|id| id.0).collect::<Vec<_>>()
         };
         assert_eq!(chosen(&[1, 2], 2), [1, 3], "node 2 drains");
@@ -324,18 +335,18 @@ mod tests {
     fn a_large_library_is_walked_once_in_parts_then_only_changes_are_checked() {
         let at = Timestamp::from_millis;
         let catalog = library(5_000);
-        let mut lookout = MissingCopies::new(NodeId(2));
-        let mut look = |catalog: &Catalog, seconds: i64| {
+        let mut tracker = MissingCopies::new(NodeId(2));
+        let mut poll = |catalog: &Catalog, seconds: i64| {
             let reports = BTreeMap::new();
-            let found = lookout.look(catalog, &reports, at(seconds * 1000), at(0));
-            (found.len(), lookout.walk)
+            let found = tracker.poll(catalog, &reports, at(seconds * 1000), at(0));
+            (found.len(), tracker.walk)
         };
-        assert!(matches!(look(&catalog, 2), (AT_ONCE, Scan::At(Some(_)))));
-        look(&catalog, 4);
-        look(&catalog, 6);
-        assert_eq!(look(&catalog, 8), (AT_ONCE, Scan::DoneAt(at(8000))));
-        assert_eq!(look(&catalog, 10), (AT_ONCE, Scan::DoneAt(at(8000))));
-        assert!(matches!(look(&catalog, 500_000).1, Scan::At(_)), "at times");
+        assert!(matches!(poll(&catalog, 2), (AT_ONCE, Scan::At(Some(_)))));
+        poll(&catalog, 4);
+        poll(&catalog, 6);
+        assert_eq!(poll(&catalog, 8), (AT_ONCE, Scan::DoneAt(at(8000))));
+        assert_eq!(poll(&catalog, 10), (AT_ONCE, Scan::DoneAt(at(8000))));
+        assert!(matches!(poll(&catalog, 500_000).1, Scan::At(_)), "at times");
     }
 
     /// A library on two nodes, of which the first has all originals.

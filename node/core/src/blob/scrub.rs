@@ -19,15 +19,15 @@ use super::{Fetcher, Store};
 /// so restarts do not delay it.
 const ROUND: Duration = Duration::from_hours(28 * 24);
 /// Interval between checks for originals that are due.
-const LOOK_EVERY: Duration = Duration::from_mins(10);
+const POLL_EVERY: Duration = Duration::from_mins(10);
 /// Originals that were due up to this long before startup are still verified.
 const MISSED_UP_TO: Span = Span::from_secs(24 * 3600);
 
 /// Time between two attempts to repair an original.
-const MEND_EVERY: Duration = Duration::from_mins(1);
+const REPAIR_EVERY: Duration = Duration::from_mins(1);
 
 /// Time between two checks for new originals.
-const NEWS_EVERY: Duration = Duration::from_mins(10);
+const POLL_NEW_EVERY: Duration = Duration::from_mins(10);
 /// Age at which an original is first read from the disk: it has been rendered by then, so it no
 /// longer has to stay in the page cache.
 const NEW_FROM: Duration = Duration::from_hours(1);
@@ -44,7 +44,7 @@ pub async fn run(
     let rounds = async {
         let mut from = clock() - MISSED_UP_TO;
         loop {
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_EVERY).await;
             let until = clock();
             for hash in list(store).await {
                 if is_due(&hash, from, until) {
@@ -57,7 +57,7 @@ pub async fn run(
     let news = async {
         let mut seen = BTreeSet::new();
         loop {
-            tokio::time::sleep(NEWS_EVERY).await;
+            tokio::time::sleep(POLL_NEW_EVERY).await;
             let due = due(store, list(store).await, SystemTime::now()).await;
             for hash in due.difference(&seen) {
                 check(store, *hash).await;
@@ -67,7 +67,12 @@ pub async fn run(
     };
     shutdown
         .run_until_cancelled(async {
-            tokio::join!(rounds, news, catch_up(store), mend(&catalog, &originals))
+            tokio::join!(
+                rounds,
+                news,
+                backfill_chunk_hashes(store),
+                repair(&catalog, &originals)
+            )
         })
         .await;
 }
@@ -109,7 +114,7 @@ fn is_due(hash: &BlobHash, from: Timestamp, until: Timestamp) -> bool {
     waited < i128::from(until.as_millis()) - i128::from(from.as_millis())
 }
 
-/// Verifies one original. [`mend`] repairs it if it is damaged.
+/// Verifies one original. [`repair`] repairs it if it is damaged.
 async fn check(store: &Store, hash: BlobHash) {
     let verify = store.clone();
     match tokio::task::spawn_blocking(move || verify.verify(&hash)).await {
@@ -122,7 +127,7 @@ async fn check(store: &Store, hash: BlobHash) {
 
 /// Computes chunk hashes for originals that were stored before such hashes were kept. Pauses after
 /// each one for as long as it took, to leave the disk to other work.
-async fn catch_up(store: &Store) {
+async fn backfill_chunk_hashes(store: &Store) {
     for hash in list(store).await {
         let look = store.clone();
         let is_new = move || {
@@ -140,7 +145,7 @@ async fn catch_up(store: &Store) {
 
 /// Repairs damaged originals from another node as soon as the damage is known. An original without
 /// another copy is kept, because damaged data is better than none.
-async fn mend(catalog: &Handle, originals: &Fetcher) {
+async fn repair(catalog: &Handle, originals: &Fetcher) {
     let store = originals.store();
     let mut damaged = store.damaged();
     let mut told = BTreeSet::new();
@@ -161,7 +166,7 @@ async fn mend(catalog: &Handle, originals: &Fetcher) {
             }
         }
         // A node with another copy may come back.
-        let _changed = tokio::time::timeout(MEND_EVERY, damaged.changed()).await;
+        let _changed = tokio::time::timeout(REPAIR_EVERY, damaged.changed()).await;
     }
 }
 

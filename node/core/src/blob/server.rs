@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use node_base::runtime::blocking;
-use protocol::blob::{Have, MESSAGE_MAX, PART_BYTES, ReadRange};
+use protocol::blob::{MESSAGE_MAX, PART_BYTES, RangeResponse, ReadRange};
 use quinn::{Connection, RecvStream, SendStream};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -79,12 +79,12 @@ async fn send_range(
         found => found,
     };
     let Some((size_bytes, mut bytes)) = found else {
-        frames::write_frame(&mut send, &Have::Missing, FRAME_TIMEOUT).await?;
+        frames::write_frame(&mut send, &RangeResponse::Missing, FRAME_TIMEOUT).await?;
         drop(send.finish());
         return Ok(());
     };
     let length = bytes.len() as u64;
-    let have = Have::Found { size_bytes, length };
+    let have = RangeResponse::Found { size_bytes, length };
     frames::write_frame(&mut send, &have, FRAME_TIMEOUT).await?;
     while !bytes.is_empty() {
         let next = bytes.split_to(bytes.len().min(WRITE_BYTES));

@@ -22,7 +22,7 @@ const GRACE: Duration = Duration::from_mins(10);
 
 /// Decides whether to keep an original. It is kept if this node is a designated holder, is using
 /// it, or may have the only copy.
-fn fate(catalog: &Catalog, hash: &BlobHash, me: NodeId) -> LocalStatus {
+fn local_status(catalog: &Catalog, hash: &BlobHash, me: NodeId) -> LocalStatus {
     let mut videos = catalog.originals_of_blob(hash).peekable();
     if videos.peek().is_none() {
         return LocalStatus::Unknown;
@@ -36,16 +36,16 @@ fn fate(catalog: &Catalog, hash: &BlobHash, me: NodeId) -> LocalStatus {
                 .any(|job| matches!(job.state.phase(), Phase::Waiting | Phase::Running))
     });
     if is_needed {
-        LocalStatus::Stays
+        LocalStatus::Keep
     } else {
-        LocalStatus::Goes
+        LocalStatus::Remove
     }
 }
 
 pub async fn run(
     catalog: Handle,
     blobs: Store,
-    strangers: UnknownOriginals,
+    unknown_originals: UnknownOriginals,
     shutdown: CancellationToken,
 ) {
     while shutdown
@@ -55,15 +55,20 @@ pub async fn run(
     {
         // A stale replica may miss a video that refers to the blob, and with a clock that is ahead,
         // a new original would seem old.
-        if catalog.linearize().await.is_err() || !catalog.is_clock_right() {
+        if catalog.linearize().await.is_err() || !catalog.is_clock_confirmed() {
             continue;
         }
         let me = catalog.node();
-        let (catalog, blobs, strangers) = (catalog.clone(), blobs.clone(), strangers.clone());
+        let (catalog, blobs, unknown_originals) =
+            (catalog.clone(), blobs.clone(), unknown_originals.clone());
         let sweep = tokio::task::spawn_blocking(move || {
-            gc::sweep(&blobs, SystemTime::now(), GRACE, &strangers, |hash| {
-                catalog.read(|catalog| fate(catalog, hash, me))
-            })
+            gc::sweep(
+                &blobs,
+                SystemTime::now(),
+                GRACE,
+                &unknown_originals,
+                |hash| catalog.read(|catalog| local_status(catalog, hash, me)),
+            )
         });
         match sweep.await {
             Ok(Ok(_)) => {}

@@ -19,7 +19,7 @@ use coordinator::raft;
 use futures::future::{BoxFuture, FutureExt, Shared};
 use futures::stream::{self, StreamExt};
 use node_base::runtime::blocking;
-use protocol::blob::{Have, MESSAGE_MAX, PART_BYTES, ReadRange};
+use protocol::blob::{MESSAGE_MAX, PART_BYTES, RangeResponse, ReadRange};
 use protocol::cluster::alpn::peer_name;
 use protocol::id::{BlobHash, ClusterId, NodeId};
 use quinn::Connection;
@@ -280,9 +280,11 @@ impl Fetcher {
         let layout = hashes.layout();
         for &index in &lost {
             let hashes = Arc::clone(&hashes);
-            let prove = move |bytes: &[u8]| hashes.prove(index, bytes).then_some(());
+            let verify_chunk = move |bytes: &[u8]| hashes.verify_chunk(index, bytes).then_some(());
             let (offset, length) = (layout.offset(index), u64::from(layout.length(index)));
-            let (bytes, ()) = self.read_proven(hash, offset, length, prove).await?;
+            let (bytes, ()) = self
+                .read_verified(hash, offset, length, verify_chunk)
+                .await?;
             let store = self.inner.store.clone();
             blocking(move || store.overwrite_chunk(&hash, layout, index, &bytes)).await?;
         }
@@ -463,17 +465,17 @@ impl Fetcher {
     /// No node supplies it.
     pub async fn read(&self, hash: BlobHash, offset: u64, length: u64) -> Result<Bytes, Error> {
         let any = |_: &[u8]| Some(());
-        let (bytes, ()) = self.read_proven(hash, offset, length, any).await?;
+        let (bytes, ()) = self.read_verified(hash, offset, length, any).await?;
         Ok(bytes)
     }
 
-    /// Like [`Self::read`], but verifies the data. A node whose data fails `prove` is skipped.
-    pub(super) async fn read_proven<T: Send + 'static>(
+    /// Like [`Self::read`], but verifies the data. A node whose data fails `verify_chunk` is skipped.
+    pub(super) async fn read_verified<T: Send + 'static>(
         &self,
         hash: BlobHash,
         offset: u64,
         length: u64,
-        prove: impl Fn(&[u8]) -> Option<T> + Clone + Send + 'static,
+        verify_chunk: impl Fn(&[u8]) -> Option<T> + Clone + Send + 'static,
     ) -> Result<(Bytes, T), Error> {
         let (size_bytes, holders) = self.holders(hash)?;
         let object = self.inner.store.object(&hash);
@@ -489,8 +491,8 @@ impl Fetcher {
                 let bytes = read_part(&connection, hash, offset, end).await?;
                 let received = bytes.len() as u64;
                 self.inner.speeds.record(node, received, started.elapsed());
-                let (prove, read) = (prove.clone(), bytes.clone());
-                let proof = blocking(move || prove(&read)).await;
+                let (verify_chunk, read) = (verify_chunk.clone(), bytes.clone());
+                let proof = blocking(move || verify_chunk(&read)).await;
                 let Some(proof) = proof else {
                     self.distrust(node, hash);
                     return Err(PeerError::Wrong);
@@ -506,7 +508,7 @@ impl Fetcher {
             match object.read(offset..end).await {
                 Ok(bytes) => {
                     let read = bytes.clone();
-                    if let Some(proof) = blocking(move || prove(&read)).await {
+                    if let Some(proof) = blocking(move || verify_chunk(&read)).await {
                         return Ok((bytes, proof));
                     }
                     failed.push("the file in the bucket has another content".to_owned());
@@ -560,11 +562,14 @@ pub(super) async fn read_part(
         };
         frames::write_frame(&mut send, &want, FRAME_TIMEOUT).await?;
         drop(send.finish());
-        let have: Have = frames::read_frame(&mut receive, MESSAGE_MAX, FRAME_TIMEOUT).await?;
+        let have: RangeResponse =
+            frames::read_frame(&mut receive, MESSAGE_MAX, FRAME_TIMEOUT).await?;
         match have {
-            Have::Missing => return Err(PeerError::Missing),
-            Have::Found { length, .. } if length != wanted => return Err(PeerError::Wrong),
-            Have::Found { .. } => {}
+            RangeResponse::Missing => return Err(PeerError::Missing),
+            RangeResponse::Found { length, .. } if length != wanted => {
+                return Err(PeerError::Wrong);
+            }
+            RangeResponse::Found { .. } => {}
         }
         let limit = usize::try_from(wanted).expect("at most a part");
         match receive.read_to_end(limit).await {

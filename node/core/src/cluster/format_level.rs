@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use catalog::Catalog;
 use coordinator::raft::{Error, Handle, is_unused};
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::time::{Span, Timestamp};
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -21,7 +21,7 @@ const PAUSE: Duration = Duration::from_secs(2);
 /// it can only be raised manually.
 pub fn begins_at(catalog: &Catalog, after: Option<Span>) -> Option<Timestamp> {
     let next = catalog.level().next();
-    if next > Level::NEWEST {
+    if next > FormatLevel::NEWEST {
         return None;
     }
     let since = catalog.supports_since(next)?;
@@ -34,7 +34,8 @@ pub fn begins_at(catalog: &Catalog, after: Option<Span>) -> Option<Timestamp> {
 /// Waits for the next check. In an unused cluster every catalogue change triggers one, because only
 /// there does the format level rise without a delay.
 async fn pause(catalog: &Handle, changes: &mut watch::Receiver<u64>) {
-    let is_new = catalog.read(|catalog| catalog.level() < Level::NEWEST && is_unused(catalog));
+    let is_new =
+        catalog.read(|catalog| catalog.level() < FormatLevel::NEWEST && is_unused(catalog));
     if is_new && matches!(timeout(PAUSE, changes.changed()).await, Ok(Ok(())) | Err(_)) {
         return;
     }
@@ -46,7 +47,7 @@ async fn pause(catalog: &Handle, changes: &mut watch::Receiver<u64>) {
 async fn raise_fully(catalog: &Handle) -> Result<(), Error> {
     loop {
         catalog.raise_level(catalog.level().next()).await?;
-        if catalog.level() == Level::NEWEST || !catalog.obstacles().is_empty() {
+        if catalog.level() == FormatLevel::NEWEST || !catalog.obstacles().is_empty() {
             return Ok(());
         }
     }
@@ -92,7 +93,7 @@ pub async fn run(catalog: Handle, after: Option<Span>, shutdown: CancellationTok
 #[cfg(test)]
 mod tests {
     use catalog::Command;
-    use catalog::access::users::{CreatePerson, PeopleCommand};
+    use catalog::access::users::{CreateUser, UserCommand};
     use catalog::cluster::node::{Node, Role};
     use catalog::snapshot::Record;
     use protocol::cluster::format_level::{Only, Since};
@@ -121,10 +122,13 @@ mod tests {
             removed_at: None,
             no_replica: Since(false),
         };
-        let records = [Record::Level(Only(Level::SECOND)), Record::Node(node)];
+        let records = [
+            Record::FormatLevel(Only(FormatLevel::SECOND)),
+            Record::Node(node),
+        ];
         let mut catalog = Catalog::from_records(records);
         assert_eq!(begins_at(&catalog, Some(HOUR)), Some(announced));
-        let create = PeopleCommand::CreatePerson(CreatePerson {
+        let create = UserCommand::CreateUser(CreateUser {
             person: PersonId::derived(announced, 1, 0),
             name: "ana@studio.example".to_owned(),
             full_name: String::new(),

@@ -13,10 +13,8 @@ use coordinator::raft::{Error as RaftError, Handle};
 use futures::future::BoxFuture;
 use node_base::authority::{self, Identity};
 use protocol::cluster::alpn::{JOIN, SERVER_NAME};
-use protocol::cluster::format_level::{Level, Levels, Since};
-use protocol::cluster::join::{
-    Admission, Answer, CLOCKS_DIFFER_MAX_MS, MESSAGE_MAX, Request, Token,
-};
+use protocol::cluster::format_level::{FormatLevel, FormatLevels, Since};
+use protocol::cluster::join::{Admission, Answer, CLOCK_SKEW_MAX_MS, MESSAGE_MAX, Request, Token};
 use protocol::id::{BlobHash, NodeId};
 use protocol::time::Timestamp;
 use quinn::Connection;
@@ -85,10 +83,10 @@ impl Server {
             site: request.site,
             address: request.address,
             // The command lacks this field at format level 1, where every version can join.
-            levels: Since(if self.catalog.level() > Level::FIRST {
+            levels: Since(if self.catalog.level() > FormatLevel::FIRST {
                 request.levels.0
             } else {
-                Levels::default()
+                FormatLevels::default()
             }),
         }));
         let (node, role) = match self.catalog.propose(Caller::Node, admit).await {
@@ -131,7 +129,7 @@ impl Server {
 fn check_clocks(ours: Timestamp, theirs: Timestamp) -> Result<(), String> {
     let (ahead, behind) = (theirs.since(ours), ours.since(theirs));
     let differ = ahead.max(behind);
-    if differ.as_millis() <= CLOCKS_DIFFER_MAX_MS {
+    if differ.as_millis() <= CLOCK_SKEW_MAX_MS {
         return Ok(());
     }
     let way = if ahead > behind { "ahead of" } else { "behind" };
@@ -182,7 +180,7 @@ pub async fn join(
     token: &Token,
     machine: &Machine,
     now: Timestamp,
-) -> Result<(Identity, Level), Error> {
+) -> Result<(Identity, FormatLevel), Error> {
     if token.expires_at <= now {
         return Err(Error::Expired(token.expires_at));
     }
@@ -193,7 +191,7 @@ pub async fn join(
         address: machine.address.clone(),
         public_key: authority::candidate_key(tls)?,
         at: now,
-        levels: Since(Levels::OWN),
+        levels: Since(FormatLevels::OWN),
     };
     let mut silent = Vec::new();
     for address in &token.addresses {

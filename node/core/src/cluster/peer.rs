@@ -5,7 +5,7 @@ use node_base::authority::peers;
 use protocol::id::{ClusterId, NodeId};
 use quinn::Connection;
 use tracing::warn;
-use transport::pool::CLOSE_UNWANTED;
+use transport::pool::CLOSE_PEER_REFUSED;
 use transport::router::peer_certificates;
 
 /// Checks the cluster membership of peers. Cheap to clone.
@@ -20,13 +20,16 @@ impl Peers {
     /// returns `None`.
     pub fn admit(&self, connection: &Connection) -> Option<NodeId> {
         let judged = self.identify(connection);
-        turn_away(connection, judged.and_then(|node| self.judge(node)))
+        close_if_refused(
+            connection,
+            judged.and_then(|node| self.check_membership(node)),
+        )
     }
 
     /// Whether `node`, admitted earlier on this connection, is still a member. If not, closes the
     /// connection with the reason.
     pub fn keep(&self, connection: &Connection, node: NodeId) -> bool {
-        turn_away(connection, self.judge(node)).is_some()
+        close_if_refused(connection, self.check_membership(node)).is_some()
     }
 
     fn identify(&self, connection: &Connection) -> Result<NodeId, String> {
@@ -43,7 +46,7 @@ impl Peers {
         Ok(node)
     }
 
-    fn judge(&self, node: NodeId) -> Result<NodeId, String> {
+    fn check_membership(&self, node: NodeId) -> Result<NodeId, String> {
         // A new replica of the catalogue is still empty, so an unknown node is admitted; only one
         // that is listed as removed is refused.
         let removed = self.catalog.read(|catalog| {
@@ -59,11 +62,11 @@ impl Peers {
     }
 }
 
-fn turn_away(connection: &Connection, judged: Result<NodeId, String>) -> Option<NodeId> {
+fn close_if_refused(connection: &Connection, judged: Result<NodeId, String>) -> Option<NodeId> {
     judged
         .inspect_err(|why| {
             warn!(remote = %connection.remote_address(), "refused a peer: {why}");
-            connection.close(CLOSE_UNWANTED, why.as_bytes());
+            connection.close(CLOSE_PEER_REFUSED, why.as_bytes());
         })
         .ok()
 }

@@ -23,16 +23,16 @@ const PAUSE: Duration = Duration::from_secs(2);
 /// How long a node must have been up and healthy before the next one is restarted.
 const SETTLED_AFTER: Span = Span::from_secs(20);
 /// How long a restart waits for jobs that it would force to start over.
-const PATIENCE: Duration = Duration::from_mins(10);
+const BUSY_WAIT_MAX: Duration = Duration::from_mins(10);
 
 /// Runs until `shutdown`.
-pub async fn run(catalog: Handle, fleet: watch::Receiver<Table>, shutdown: CancellationToken) {
+pub async fn run(catalog: Handle, statuses: watch::Receiver<Table>, shutdown: CancellationToken) {
     let work = async {
         let mut waiting_since = BTreeMap::new();
         let mut said = None;
         loop {
             tokio::time::sleep(PAUSE).await;
-            let table = fleet.borrow().clone();
+            let table = statuses.borrow().clone();
             waiting_since.retain(|node, _| {
                 table
                     .get(node)
@@ -44,7 +44,7 @@ pub async fn run(catalog: Handle, fleet: watch::Receiver<Table>, shutdown: Cance
             let Some(node) = next(&table, catalog.node()) else {
                 continue;
             };
-            if let Some((_, why)) = catalog.unwell().into_iter().next() {
+            if let Some((_, why)) = catalog.unhealthy_members().into_iter().next() {
                 if said.as_ref() != Some(&why) {
                     warn!(%node, "the upgrade waits: {why}");
                     said = Some(why);
@@ -58,7 +58,7 @@ pub async fn run(catalog: Handle, fleet: watch::Receiver<Table>, shutdown: Cance
             };
             let since = *waiting_since.entry(node).or_insert_with(Instant::now);
             let is_busy =
-                since.elapsed() < PATIENCE && catalog.read(|catalog| is_busy(catalog, node));
+                since.elapsed() < BUSY_WAIT_MAX && catalog.read(|catalog| is_busy(catalog, node));
             if is_busy || !catalog.read(has_settled) {
                 continue;
             }
@@ -75,8 +75,10 @@ pub async fn run(catalog: Handle, fleet: watch::Receiver<Table>, shutdown: Cance
 }
 
 /// The node to restart next. The leader goes last, so that leadership moves only once.
-fn next(fleet: &Table, leader: NodeId) -> Option<NodeId> {
-    let waiting = fleet.values().filter(|report| report.installed.is_some());
+fn next(statuses: &Table, leader: NodeId) -> Option<NodeId> {
+    let waiting = statuses
+        .values()
+        .filter(|report| report.installed.is_some());
     let waiting = waiting.map(|report| report.node);
     waiting.min_by_key(|&node| (node == leader, node))
 }

@@ -191,12 +191,12 @@ impl Inner {
             drop(fs::remove_file(&beside));
         }
         written?;
-        self.list(name, bytes.len() as u64);
+        self.add_to_index(name, bytes.len() as u64);
         Ok(())
     }
 
     /// Adds a file to the index, and deletes the files that it evicts.
-    fn list(&self, name: Name, size_bytes: u64) {
+    fn add_to_index(&self, name: Name, size_bytes: u64) {
         for gone in self.index.insert_with_lifecycle(name, size_bytes) {
             // Inserting an entry twice reports the entry itself as evicted.
             if gone == name && self.index.contains_key(&name) {
@@ -229,7 +229,7 @@ impl Inner {
         found.sort_unstable();
         let count = found.len();
         for (_, name, size_bytes) in found {
-            self.list(name, size_bytes);
+            self.add_to_index(name, size_bytes);
         }
         if count > 0 {
             info!(

@@ -36,10 +36,10 @@ const READS_MAX: usize = 64;
 const READ_DEADLINE: Duration = Duration::from_secs(20);
 
 /// Maximum concurrent prefetches across all viewers.
-const AHEAD_MAX: usize = 4;
+const PREFETCHES_MAX: usize = 4;
 
 /// Memory for playlists, which give the order of the segments for prefetching.
-const ORDER_BYTES: u64 = 8 << 20;
+const PLAYLIST_CACHE_BYTES: u64 = 8 << 20;
 
 /// Size of one cache shard; each shard has its own lock. A shard must hold several large objects.
 const SHARD_BYTES: u64 = 128 << 20;
@@ -70,7 +70,7 @@ pub enum Error {
     #[error("the object has {size_bytes} bytes, which is too large for the cache")]
     TooLarge { size_bytes: u64 },
     #[error("the origin cannot be read: {0}")]
-    Away(Arc<str>),
+    Unavailable(Arc<str>),
 }
 
 impl From<origin::Error> for Error {
@@ -78,7 +78,7 @@ impl From<origin::Error> for Error {
         match error {
             origin::Error::NotFound { .. } | origin::Error::Key { .. } => Self::NotFound,
             origin::Error::TooLarge { size_bytes, .. } => Self::TooLarge { size_bytes },
-            error => Self::Away(error.to_string().into()),
+            error => Self::Unavailable(error.to_string().into()),
         }
     }
 }
@@ -98,25 +98,25 @@ struct Inner {
     /// S3-FIFO-like: objects that are requested once do not evict those that are requested
     /// repeatedly.
     memory: Cache<String, Arc<Entry>, Weight>,
-    shelf: Option<DiskCache>,
+    disk_tier: Option<DiskCache>,
     /// Reads in progress: concurrent requests for one object share a single read from the origin.
     reads: Mutex<BTreeMap<String, Read>>,
     /// Sizes of objects that are too large, so that range requests need not look them up each time.
     large: Cache<String, u64>,
     /// Media playlists by their folder.
-    orders: Cache<String, Bytes, Weight>,
+    playlists: Cache<String, Bytes, Weight>,
     origin_reads: Semaphore,
     /// Number of reads from the origin.
-    asked: AtomicU64,
-    ahead_reads: Arc<Semaphore>,
+    origin_read_count: AtomicU64,
+    prefetch_slots: Arc<Semaphore>,
 }
 
 impl std::fmt::Debug for Inner {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Edge")
             .field("memory_bytes", &self.memory.weight())
-            .field("shelf", &self.shelf)
-            .field("asked", &self.asked)
+            .field("shelf", &self.disk_tier)
+            .field("asked", &self.origin_read_count)
             .finish_non_exhaustive()
     }
 }
@@ -125,7 +125,7 @@ impl std::fmt::Debug for Inner {
 struct Entry {
     bytes: Bytes,
     /// Whether the following segments were prefetched since this object was loaded.
-    led: AtomicBool,
+    has_prefetched: AtomicBool,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -150,14 +150,14 @@ impl Edge {
     /// # Errors
     /// The cache folder cannot be created.
     pub fn open(origin: Origin, options: Options) -> std::io::Result<Self> {
-        let shelf = options.disk.map(DiskCache::open).transpose()?;
+        let disk_tier = options.disk.map(DiskCache::open).transpose()?;
         let memory = OptionsBuilder::new()
             .estimated_items_capacity(4096)
             .weight_capacity(options.memory_bytes)
             .shards(shards(options.memory_bytes))
             .build()
             .expect("both capacities are given");
-        let orders = Cache::with_weighter(256, ORDER_BYTES, Weight);
+        let playlists = Cache::with_weighter(256, PLAYLIST_CACHE_BYTES, Weight);
         Ok(Self {
             inner: Arc::new(Inner {
                 origin,
@@ -169,13 +169,13 @@ impl Edge {
                     RandomState::new(),
                     DefaultLifecycle::default(),
                 ),
-                shelf,
+                disk_tier,
                 reads: Mutex::default(),
                 large: Cache::new(1024),
-                orders,
+                playlists,
                 origin_reads: Semaphore::new(READS_MAX),
-                asked: AtomicU64::new(0),
-                ahead_reads: Arc::new(Semaphore::new(AHEAD_MAX)),
+                origin_read_count: AtomicU64::new(0),
+                prefetch_slots: Arc::new(Semaphore::new(PREFETCHES_MAX)),
             }),
         })
     }
@@ -218,9 +218,9 @@ impl Edge {
         let bytes = self.get(key).await?;
         if self.inner.ahead > 0
             && let Some(entry) = self.inner.memory.peek(key)
-            && !entry.led.swap(true, Ordering::Relaxed)
+            && !entry.has_prefetched.swap(true, Ordering::Relaxed)
         {
-            self.lead(key);
+            self.prefetch_after(key);
         }
         Ok(bytes)
     }
@@ -229,8 +229,8 @@ impl Edge {
     pub fn keep(&self, key: &str, bytes: &Bytes) {
         if bytes.len() as u64 <= self.inner.object_max_bytes {
             self.inner.remember(key, bytes.clone());
-            if let Some(shelf) = &self.inner.shelf {
-                shelf.put(key, bytes.clone());
+            if let Some(disk_tier) = &self.inner.disk_tier {
+                disk_tier.put(key, bytes.clone());
             }
         }
     }
@@ -239,14 +239,18 @@ impl Edge {
     pub fn learn(&self, folder: &str, playlist: &Bytes) {
         if self.inner.ahead > 0 {
             self.inner
-                .orders
+                .playlists
                 .insert(folder.to_owned(), playlist.clone());
         }
     }
 
     /// Bytes in memory and on disk.
     pub fn used_bytes(&self) -> (u64, u64) {
-        let disk = self.inner.shelf.as_ref().map_or(0, DiskCache::used_bytes);
+        let disk = self
+            .inner
+            .disk_tier
+            .as_ref()
+            .map_or(0, DiskCache::used_bytes);
         (self.inner.memory.weight(), disk)
     }
 
@@ -270,11 +274,11 @@ impl Edge {
     }
 
     /// Prefetches the segments that follow `key` in the playlist.
-    fn lead(&self, key: &str) {
+    fn prefetch_after(&self, key: &str) {
         let Some((folder, file)) = key.rsplit_once('/') else {
             return;
         };
-        let Some(order) = self.inner.orders.get(folder) else {
+        let Some(order) = self.inner.playlists.get(folder) else {
             return;
         };
         let order = String::from_utf8_lossy(&order);
@@ -284,7 +288,7 @@ impl Edge {
                 continue;
             }
             // Viewer requests have priority: stop prefetching when all prefetch slots are taken.
-            let Ok(permit) = Arc::clone(&self.inner.ahead_reads).try_acquire_owned() else {
+            let Ok(permit) = Arc::clone(&self.inner.prefetch_slots).try_acquire_owned() else {
                 return;
             };
             let edge = self.clone();
@@ -302,7 +306,8 @@ impl Edge {
 fn begin(inner: Arc<Inner>, key: String) -> Read {
     let task = tokio::spawn(async move {
         let read = tokio::time::timeout(READ_DEADLINE, inner.fill(&key)).await;
-        let read = read.unwrap_or_else(|_| Err(Error::Away("it did not respond in time".into())));
+        let read =
+            read.unwrap_or_else(|_| Err(Error::Unavailable("it did not respond in time".into())));
         // Remove the entry only after the object is cached, or a request in between would start a
         // second read.
         lock(&inner.reads).remove(&key);
@@ -310,7 +315,7 @@ fn begin(inner: Arc<Inner>, key: String) -> Read {
     });
     async move {
         task.await
-            .unwrap_or_else(|error| Err(Error::Away(error.to_string().into())))
+            .unwrap_or_else(|error| Err(Error::Unavailable(error.to_string().into())))
     }
     .boxed()
     .shared()
@@ -319,8 +324,8 @@ fn begin(inner: Arc<Inner>, key: String) -> Read {
 impl Inner {
     /// Loads an object into memory, from the disk cache or else from the origin.
     async fn fill(&self, key: &str) -> Result<Bytes, Error> {
-        if let Some(shelf) = &self.shelf
-            && let Some(bytes) = shelf.get(key).await
+        if let Some(disk_tier) = &self.disk_tier
+            && let Some(bytes) = disk_tier.get(key).await
         {
             metrics::edge_read(EdgeSource::Disk);
             self.remember(key, bytes.clone());
@@ -329,12 +334,12 @@ impl Inner {
         let permit = self.origin_reads.acquire().await;
         let _permit = permit.expect("the semaphore is never closed");
         metrics::edge_read(EdgeSource::Origin);
-        self.asked.fetch_add(1, Ordering::Relaxed);
+        self.origin_read_count.fetch_add(1, Ordering::Relaxed);
         match self.origin.get(key, self.object_max_bytes).await {
             Ok(bytes) => {
                 self.remember(key, bytes.clone());
-                if let Some(shelf) = &self.shelf {
-                    shelf.put(key, bytes.clone());
+                if let Some(disk_tier) = &self.disk_tier {
+                    disk_tier.put(key, bytes.clone());
                 }
                 Ok(bytes)
             }
@@ -349,7 +354,7 @@ impl Inner {
     fn remember(&self, key: &str, bytes: Bytes) {
         let entry = Entry {
             bytes,
-            led: AtomicBool::new(false),
+            has_prefetched: AtomicBool::new(false),
         };
         self.memory.insert(key.to_owned(), Arc::new(entry));
     }

@@ -42,7 +42,7 @@ mod tests {
         // Incomplete names do not match, and paths that leave the folder are ignored.
         assert_eq!(following("x\nba.m4s\n../up.m4s\n", "a.m4s", 5), [""; 0]);
         assert_eq!(following("x\na.m4s\n../up.m4s\n", "a.m4s", 5), [""; 0]);
-        let pictures = "x\na.m4s\n#B\na.m4s\n#B\nb.m4s\n#B\nb.m4s\n#B\nc.m4s\n";
-        assert_eq!(following(pictures, "a.m4s", 2), ["b.m4s", "c.m4s"]);
+        let iframes = "x\na.m4s\n#B\na.m4s\n#B\nb.m4s\n#B\nb.m4s\n#B\nc.m4s\n";
+        assert_eq!(following(iframes, "a.m4s", 2), ["b.m4s", "c.m4s"]);
     }
 }

@@ -81,7 +81,7 @@ async fn concurrent_requests_read_the_origin_once() {
             .iter()
             .all(|got| got.as_deref().unwrap() == b"segment")
     );
-    assert_eq!(edge.inner.asked.load(Ordering::Relaxed), 1);
+    assert_eq!(edge.inner.origin_read_count.load(Ordering::Relaxed), 1);
     assert!(lock(&edge.inner.reads).is_empty());
 }
 
@@ -108,7 +108,7 @@ async fn cached_objects_are_served_during_an_outage() {
     let edge = Edge::open(origin.clone(), options(Some(&cache), 100_000)).unwrap();
     for (done, key) in (1..).zip(&objects) {
         edge.get(key).await.unwrap();
-        until(|| edge.inner.shelf.as_ref().unwrap().used_bytes() >= done * 10_000).await;
+        until(|| edge.inner.disk_tier.as_ref().unwrap().used_bytes() >= done * 10_000).await;
     }
     std::fs::remove_dir_all(data.path().join("origin")).unwrap();
     std::fs::write(data.path().join("origin"), "no folder any more").unwrap();
@@ -116,7 +116,7 @@ async fn cached_objects_are_served_during_an_outage() {
         assert_eq!(edge.get(key).await.unwrap().len(), 10_000);
     }
     let missing = edge.get("hls/v/g/720p/99.m4s").await;
-    assert!(matches!(missing, Err(Error::Away(_))), "{missing:?}");
+    assert!(matches!(missing, Err(Error::Unavailable(_))), "{missing:?}");
     // A new process finds the files again.
     drop(edge);
     let edge = Edge::open(origin, options(Some(&cache), 100_000)).unwrap();
@@ -130,8 +130,8 @@ async fn cached_objects_are_served_during_an_outage() {
 async fn a_damaged_file_is_fetched_again() {
     let data = tempfile::tempdir().unwrap();
     let origin = origin_with(&[(KEY, b"a segment of some length".to_vec())]).await;
-    let shelf = || options(Some(data.path()), 1 << 20);
-    let edge = Edge::open(origin.clone(), shelf()).unwrap();
+    let disk_tier = || options(Some(data.path()), 1 << 20);
+    let edge = Edge::open(origin.clone(), disk_tier()).unwrap();
     edge.get(KEY).await.unwrap();
     until(|| edge.used_bytes().1 > 0).await;
     let file = std::fs::read_dir(data.path()).unwrap().next().unwrap();
@@ -140,7 +140,7 @@ async fn a_damaged_file_is_fetched_again() {
         let mut bytes = std::fs::read(&path).unwrap();
         bytes[change] ^= 1;
         std::fs::write(&path, &bytes).unwrap();
-        let edge = Edge::open(origin.clone(), shelf()).unwrap();
+        let edge = Edge::open(origin.clone(), disk_tier()).unwrap();
         until(|| edge.used_bytes().1 > 0).await;
         assert_eq!(
             &edge.get(KEY).await.unwrap()[..],
@@ -156,10 +156,10 @@ async fn a_file_found_while_it_is_written_is_kept() {
     let edge = Edge::open(Origin::in_memory(), options(Some(data.path()), 1 << 20)).unwrap();
     edge.keep(KEY, &Bytes::from_static(b"made here"));
     until(|| edge.used_bytes().1 > 0).await;
-    let shelf = edge.inner.shelf.as_ref().unwrap();
+    let disk_tier = edge.inner.disk_tier.as_ref().unwrap();
     for _ in 0..3 {
-        shelf.scan_again();
-        assert!(shelf.get(KEY).await.is_some());
+        disk_tier.scan_again();
+        assert!(disk_tier.get(KEY).await.is_some());
     }
 }
 
@@ -175,7 +175,7 @@ async fn the_disk_stays_within_its_budget_and_incomplete_files_are_removed() {
     until(|| std::fs::read_dir(data.path()).unwrap().count() == 0).await;
     for number in 0..30 {
         edge.keep(&format!("hls/{number}"), &Bytes::from(vec![number; 20_000]));
-        until(|| edge.inner.shelf.as_ref().unwrap().used_bytes() <= 200_000).await;
+        until(|| edge.inner.disk_tier.as_ref().unwrap().used_bytes() <= 200_000).await;
     }
     let on_disk = || -> u64 {
         let files = std::fs::read_dir(data.path()).unwrap();

@@ -50,7 +50,7 @@ impl IdleTime {
 
     /// Returns why the node should not accept jobs now, if there is a reason. `others` is the use
     /// of the machine by other programs since the last call.
-    pub(super) fn look(&mut self, now: Timestamp, others: MachineUse) -> Option<PauseReason> {
+    pub(super) fn check(&mut self, now: Timestamp, others: MachineUse) -> Option<PauseReason> {
         match self.work {
             Work::Always => None,
             Work::Idle => {
@@ -91,7 +91,7 @@ mod tests {
                 processors_permille,
                 ..MachineUse::default()
             };
-            resting.look(at(secs), others).is_some()
+            resting.check(at(secs), others).is_some()
         });
         assert_eq!(rests, [false, true, true, true, false, true]);
     }
@@ -108,13 +108,13 @@ mod tests {
         };
         for others in [touched, encodes] {
             let mut resting = IdleTime::new(Work::Idle);
-            assert_eq!(resting.look(at(0), others), Some(PauseReason::InUse));
+            assert_eq!(resting.check(at(0), others), Some(PauseReason::InUse));
             assert_eq!(
-                resting.look(at(59), MachineUse::default()),
+                resting.check(at(59), MachineUse::default()),
                 Some(PauseReason::InUse)
             );
-            assert_eq!(resting.look(at(60), MachineUse::default()), None);
-            assert_eq!(IdleTime::new(Work::Always).look(at(0), others), None);
+            assert_eq!(resting.check(at(60), MachineUse::default()), None);
+            assert_eq!(IdleTime::new(Work::Always).check(at(0), others), None);
         }
     }
 
@@ -123,7 +123,7 @@ mod tests {
         let open = |from, to, minute: i64| {
             let mut resting = IdleTime::new(Work::Hours { from, to });
             resting
-                .look(at(minute * 60), MachineUse::default())
+                .check(at(minute * 60), MachineUse::default())
                 .is_none()
         };
         let night = [21 * 60 + 59, 22 * 60, 23 * 60, 0, 5 * 60 + 59, 6 * 60];

@@ -151,8 +151,8 @@ fn others_percent(uses: &[(Owner, u32)], node_encodes: bool) -> u32 {
 }
 
 /// Whether a child of `own` has an NVIDIA GPU open.
-fn has_card_open(processes: &Path, own: u32) -> bool {
-    let is_card = |file: &fs::DirEntry| {
+fn has_gpu_open(processes: &Path, own: u32) -> bool {
+    let is_gpu = |file: &fs::DirEntry| {
         fs::read_link(file.path())
             .is_ok_and(|target| target.to_string_lossy().starts_with("/dev/nvidia"))
     };
@@ -160,7 +160,7 @@ fn has_card_open(processes: &Path, own: u32) -> bool {
     processes
         .filter(|process| parent(&process.path()) == Some(own))
         .filter_map(|process| fs::read_dir(process.path().join("fd")).ok())
-        .any(|files| files.flatten().any(|file| is_card(&file)))
+        .any(|files| files.flatten().any(|file| is_gpu(&file)))
 }
 
 /// NVIDIA GPUs, whose driver reports the usage of each process.
@@ -187,11 +187,11 @@ impl Nvidia {
     fn others_permille(&mut self) -> u16 {
         let (processes, own) = (Path::new("/proc"), std::process::id());
         let mut most = 0;
-        for card in 0..self.library.device_count().unwrap_or(0) {
-            let Ok(device) = self.library.device_by_index(card) else {
+        for gpu in 0..self.library.device_count().unwrap_or(0) {
+            let Ok(device) = self.library.device_by_index(gpu) else {
                 continue;
             };
-            let seen = self.seen.entry(card).or_default();
+            let seen = self.seen.entry(gpu).or_default();
             let samples = device.process_utilization_stats(*seen).unwrap_or_default();
             // The newest sample of each process, in percent.
             let mut newest = BTreeMap::new();
@@ -203,7 +203,7 @@ impl Nvidia {
                 .map(|(id, percent)| (owner(processes, own, id), percent))
                 .collect();
             let is_unknown = uses.iter().any(|(owner, _)| *owner == Owner::Unknown);
-            let node_encodes = is_unknown && has_card_open(processes, own);
+            let node_encodes = is_unknown && has_gpu_open(processes, own);
             most = most.max(others_percent(&uses, node_encodes));
         }
         u16::try_from(most.min(100) * 10).unwrap_or(1000)
@@ -258,15 +258,15 @@ mod tests {
         let uses = [7, 101, 81_234].map(|id| (owner(folder.path(), 100, id), 40));
         let owners = uses.map(|(owner, _)| owner);
         assert_eq!(owners, [Owner::Other, Owner::Node, Owner::Unknown]);
-        assert!(!has_card_open(folder.path(), 100));
+        assert!(!has_gpu_open(folder.path(), 100));
         assert_eq!(others_percent(&uses, false), 80);
         symlink("/dev/nvidia0", folder.path().join("101/fd/6")).unwrap();
-        assert!(has_card_open(folder.path(), 100));
+        assert!(has_gpu_open(folder.path(), 100));
         assert_eq!(others_percent(&uses, true), 40);
     }
 
     #[test]
-    fn a_machine_without_a_card_has_no_busy_encoder() {
+    fn a_machine_without_a_gpu_has_no_busy_encoder() {
         let mut encoders = Encoders {
             processes: None,
             before: None,

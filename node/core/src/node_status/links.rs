@@ -10,7 +10,7 @@ use catalog::cluster::node::Role;
 use coordinator::raft;
 use futures::future::join_all;
 use node_base::runtime::now;
-use protocol::cluster::node_status::{Link, Vitals};
+use protocol::cluster::node_status::{Link, StatusReport};
 use protocol::id::{ClusterId, NodeId};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
@@ -91,8 +91,8 @@ impl Links {
             let others = neighbours::measured(me, others);
             let looks = others.iter().map(|Peer { id, address, .. }| {
                 let vitals = &vitals;
-                let look = look(catalog, cluster, pool, handle, *id, address, vitals);
-                async move { (*id, look.await) }
+                let measure_rtt = measure_rtt(catalog, cluster, pool, handle, *id, address, vitals);
+                async move { (*id, measure_rtt.await) }
             });
             let Some(trips) = shutdown.run_until_cancelled(join_all(looks)).await else {
                 return;
@@ -100,7 +100,7 @@ impl Links {
             pause = PERIOD;
             let now: BTreeMap<_, _> = trips.into_iter().collect();
             let mut known = self.trips.lock().expect("no holder panics");
-            for (node, answers) in turned(&known, &now) {
+            for (node, answers) in reachability_changes(&known, &now) {
                 let name = catalog.read(|catalog| catalog.node(node).map(|node| node.name.clone()));
                 let name = name.unwrap_or_else(|| node.to_string());
                 if answers {
@@ -115,7 +115,7 @@ impl Links {
 }
 
 /// Nodes that have started or stopped responding since the last measurement.
-fn turned(
+fn reachability_changes(
     known: &BTreeMap<NodeId, Option<u32>>,
     now: &BTreeMap<NodeId, Option<u32>>,
 ) -> Vec<(NodeId, bool)> {
@@ -128,19 +128,19 @@ fn turned(
 }
 
 /// Round-trip time to one node; `None` if it does not respond.
-async fn look(
+async fn measure_rtt(
     catalog: &raft::Handle,
     cluster: ClusterId,
     pool: &Pool,
     handle: &Handle,
     to: NodeId,
     address: &str,
-    vitals: &Vitals,
+    vitals: &StatusReport,
 ) -> Option<u32> {
     let exchange = report::exchange(catalog, cluster, pool, to, address, vitals);
     match tokio::time::timeout(WITHIN, exchange).await {
-        Ok(Ok((fleet, trip))) => {
-            handle.merge(vitals.node, fleet, now());
+        Ok(Ok((statuses, trip))) => {
+            handle.merge(vitals.node, statuses, now());
             Some(u32::try_from(trip.as_micros()).unwrap_or(u32::MAX))
         }
         Ok(Err(error)) => {
@@ -160,9 +160,9 @@ mod tests {
         let trips =
             |trips: [Option<u32>; 2]| -> BTreeMap<_, _> { (1..).map(NodeId).zip(trips).collect() };
         let (both, one) = (trips([Some(90), Some(80)]), trips([Some(90), None]));
-        assert_eq!(turned(&BTreeMap::new(), &both), []);
-        assert_eq!(turned(&both, &one), [(NodeId(2), false)]);
-        assert_eq!(turned(&one, &one), []);
-        assert_eq!(turned(&one, &both), [(NodeId(2), true)]);
+        assert_eq!(reachability_changes(&BTreeMap::new(), &both), []);
+        assert_eq!(reachability_changes(&both, &one), [(NodeId(2), false)]);
+        assert_eq!(reachability_changes(&one, &one), []);
+        assert_eq!(reachability_changes(&one, &both), [(NodeId(2), true)]);
     }
 }

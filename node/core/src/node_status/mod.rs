@@ -25,7 +25,7 @@ pub use links::Speeds;
 use node_base::config::Work;
 use node_base::runtime::{Reading, now};
 use protocol::cluster::format_level::Since;
-use protocol::cluster::node_status::{PauseReason, Vitals, VitalsReply, WrongPasswords};
+use protocol::cluster::node_status::{PauseReason, StatusReport, VitalsReply, WrongPasswords};
 use protocol::id::{ClusterId, NodeId};
 use protocol::time::Timestamp;
 pub use report::Server;
@@ -40,7 +40,7 @@ use transport::Pool;
 const PERIOD: Duration = Duration::from_secs(2);
 
 /// Latest report of each node.
-pub type Table = Arc<BTreeMap<NodeId, Vitals>>;
+pub type Table = Arc<BTreeMap<NodeId, StatusReport>>;
 
 /// Inputs of the status reports.
 #[derive(Debug, Clone)]
@@ -92,19 +92,19 @@ impl Handle {
     }
 
     /// Stores a report with a timestamp of this node's clock.
-    fn take(&self, mut vitals: Vitals, now: Timestamp) {
+    fn take(&self, mut vitals: StatusReport, now: Timestamp) {
         vitals.at = now;
         self.table.send_modify(|table| {
             Arc::make_mut(table).insert(vitals.node, vitals);
         });
     }
 
-    fn of(&self, node: NodeId) -> Option<Vitals> {
+    fn of(&self, node: NodeId) -> Option<StatusReport> {
         self.table.borrow().get(&node).cloned()
     }
 
     /// All reports that this node has.
-    fn fleet(&self, now: Timestamp) -> VitalsReply {
+    fn statuses(&self, now: Timestamp) -> VitalsReply {
         VitalsReply {
             now,
             reports: self.table.borrow().values().cloned().collect(),
@@ -115,8 +115,8 @@ impl Handle {
     fn answer(&self, catalog: &raft::Handle, asker: NodeId, now: Timestamp) -> VitalsReply {
         let is_member = || catalog.members().iter().any(|member| member.node == asker);
         let reports = self.table.borrow().len();
-        if neighbours::passes_all_on(reports, || catalog.is_leader() && is_member()) {
-            return self.fleet(now);
+        if neighbours::forwards_all_reports(reports, || catalog.is_leader() && is_member()) {
+            return self.statuses(now);
         }
         let reports = self.of(catalog.node()).into_iter().collect();
         VitalsReply { now, reports }
@@ -124,14 +124,14 @@ impl Handle {
 
     /// Merges the reports of another node, converted to this node's clock. Reports about this node
     /// are ignored.
-    fn merge(&self, me: NodeId, fleet: VitalsReply, now: Timestamp) {
+    fn merge(&self, me: NodeId, statuses: VitalsReply, now: Timestamp) {
         self.table.send_modify(|table| {
             let table = Arc::make_mut(table);
-            for mut report in fleet.reports {
+            for mut report in statuses.reports {
                 if report.node == me {
                     continue;
                 }
-                let age = fleet.now.since(report.at);
+                let age = statuses.now.since(report.at);
                 report.at = now - age;
                 // Timestamps in the future date from before this machine's clock was set back.
                 let newer = table
@@ -211,7 +211,7 @@ impl Service {
             vitals.cache_bytes = cache.read();
             vitals.installed = Since(installed.borrow().clone());
             vitals.wrong_passwords = Since(wrong_passwords.read());
-            let rest = resting.look(vitals.at, others);
+            let rest = resting.check(vitals.at, others);
             vitals.rest = rest;
             self.handle.take(vitals.clone(), vitals.at);
             let told = report::report(&catalog, cluster, &pool, &vitals);
@@ -221,7 +221,7 @@ impl Service {
             };
             match told {
                 None => return,
-                Some(Ok(Some(fleet))) => self.handle.merge(me, fleet, now()),
+                Some(Ok(Some(statuses))) => self.handle.merge(me, statuses, now()),
                 Some(Ok(None)) => {}
                 Some(Err(error)) => debug!(%error, "cannot report to the leader"),
             }
@@ -237,10 +237,10 @@ impl Service {
 mod tests {
     use super::*;
 
-    fn vitals(node: u64, at: i64) -> Vitals {
-        Vitals {
+    fn vitals(node: u64, at: i64) -> StatusReport {
+        StatusReport {
             applied: 7,
-            ..Vitals::empty(NodeId(node), Timestamp::from_millis(at))
+            ..StatusReport::empty(NodeId(node), Timestamp::from_millis(at))
         }
     }
 
@@ -268,11 +268,11 @@ mod tests {
         let at = Timestamp::from_millis;
         handle.take(vitals(1, 100), at(5_000));
         // The leader's clock is an hour ahead.
-        let fleet = VitalsReply {
+        let statuses = VitalsReply {
             now: at(3_600_000),
             reports: vec![vitals(1, 0), vitals(2, 3_599_000)],
         };
-        handle.merge(NodeId(1), fleet, at(6_000));
+        handle.merge(NodeId(1), statuses, at(6_000));
         let table = handle.watch().borrow().clone();
         assert_eq!(
             table[&NodeId(1)].at,
@@ -280,13 +280,13 @@ mod tests {
             "a node's own report takes precedence"
         );
         assert_eq!(table[&NodeId(2)].at, at(5_000));
-        assert_eq!(handle.fleet(at(9_000)).reports.len(), 2);
+        assert_eq!(handle.statuses(at(9_000)).reports.len(), 2);
         // The clock was an hour ahead and has been corrected.
-        let fleet = VitalsReply {
+        let statuses = VitalsReply {
             now: at(1_000),
             reports: vec![vitals(2, 900)],
         };
-        handle.merge(NodeId(1), fleet, at(3_000));
+        handle.merge(NodeId(1), statuses, at(3_000));
         assert_eq!(handle.watch().borrow()[&NodeId(2)].at, at(2_900));
     }
 }

@@ -43,7 +43,7 @@ pub(super) fn measured(me: NodeId, others: Vec<Peer>) -> Vec<Peer> {
 
 /// Whether a node that holds `reports` reports replies with all of them or only with its own. Nodes
 /// without a replica of the catalogue do not need the others.
-pub(super) fn passes_all_on(reports: usize, leads_the_asker: impl FnOnce() -> bool) -> bool {
+pub(super) fn forwards_all_reports(reports: usize, leads_the_asker: impl FnOnce() -> bool) -> bool {
     reports <= SMALL_MAX || leads_the_asker()
 }
 

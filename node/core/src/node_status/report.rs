@@ -6,7 +6,7 @@ use coordinator::raft;
 use futures::future::BoxFuture;
 use node_base::runtime::now;
 use protocol::cluster::alpn::peer_name;
-use protocol::cluster::node_status::{Vitals, VitalsReply};
+use protocol::cluster::node_status::{StatusReport, VitalsReply};
 use protocol::id::{ClusterId, NodeId};
 use quinn::Connection;
 use tokio_util::sync::CancellationToken;
@@ -37,7 +37,7 @@ pub(super) async fn report(
     catalog: &raft::Handle,
     cluster: ClusterId,
     pool: &Pool,
-    vitals: &Vitals,
+    vitals: &StatusReport,
 ) -> Result<Option<VitalsReply>, Error> {
     let leader = catalog.leader().filter(|&leader| leader != catalog.node());
     let members = catalog.members();
@@ -55,7 +55,7 @@ pub(super) async fn exchange(
     pool: &Pool,
     to: NodeId,
     address: &str,
-    vitals: &Vitals,
+    vitals: &StatusReport,
 ) -> Result<(VitalsReply, Duration), Error> {
     let name = peer_name(to, cluster);
     let connection = pool.connection(address, &name).await?;
@@ -63,9 +63,9 @@ pub(super) async fn exchange(
     let level = transport::level(&connection);
     stream::write_frame_at(level, &mut send, vitals, FRAME_WITHIN).await?;
     drop(send.finish());
-    let fleet: VitalsReply = stream::read_frame(&mut receive, FLEET_MAX, FRAME_WITHIN).await?;
-    catalog.hear_clock(to, fleet.now);
-    Ok((fleet, connection.rtt()))
+    let statuses: VitalsReply = stream::read_frame(&mut receive, FLEET_MAX, FRAME_WITHIN).await?;
+    catalog.record_clock(to, statuses.now);
+    Ok((statuses, connection.rtt()))
 }
 
 /// Receives the reports of other nodes.
@@ -89,15 +89,15 @@ impl Server {
         let level = transport::level(&connection);
         while let Ok((mut send, mut receive)) = connection.accept_bi().await {
             let exchange = async {
-                let vitals: Vitals =
+                let vitals: StatusReport =
                     stream::read_frame(&mut receive, REPORT_MAX, FRAME_WITHIN).await?;
                 let now = now();
                 // A node can only report about itself.
                 if vitals.node == node {
                     self.handle.take(vitals, now);
                 }
-                let fleet = self.handle.answer(&self.catalog, node, now);
-                stream::write_frame_at(level, &mut send, &fleet, FRAME_WITHIN).await?;
+                let statuses = self.handle.answer(&self.catalog, node, now);
+                stream::write_frame_at(level, &mut send, &statuses, FRAME_WITHIN).await?;
                 drop(send.finish());
                 Ok::<_, stream::Error>(())
             };

@@ -18,7 +18,7 @@ pub(super) struct UserActivity {
     terminals: PathBuf,
     /// Folder of keyboards and mice, as named by udev.
     devices: PathBuf,
-    looked_at: SystemTime,
+    checked_at: SystemTime,
     /// Devices opened by the previous check, so that they report input since then.
     open: Vec<File>,
 }
@@ -33,20 +33,20 @@ impl UserActivity {
             open: open_all(&devices),
             terminals,
             devices,
-            looked_at: SystemTime::now(),
+            checked_at: SystemTime::now(),
         }
     }
 
     /// Whether there was any input since the last call.
     pub(super) fn moved(&mut self) -> bool {
-        let since = std::mem::replace(&mut self.looked_at, SystemTime::now());
+        let since = std::mem::replace(&mut self.checked_at, SystemTime::now());
         let typed = fs::read_dir(&self.terminals).is_ok_and(|mut terminals| {
             terminals.any(|terminal| {
                 let of = terminal.and_then(|terminal| terminal.metadata());
                 of.is_ok_and(|of| accessed_after(&of, since))
             })
         });
-        let moved = self.open.iter().any(has_something);
+        let moved = self.open.iter().any(has_input);
         // The files are never read, so they stay readable after the first event. Reopen them to
         // clear that.
         self.open = open_all(&self.devices);
@@ -78,7 +78,7 @@ fn open_all(devices: &Path) -> Vec<File> {
     wanted.filter_map(|entry| open(entry.path())).collect()
 }
 
-fn has_something(device: &File) -> bool {
+fn has_input(device: &File) -> bool {
     let mut asked = [PollFd::new(device, PollFlags::IN)];
     let at_once = Timespec::default();
     poll(&mut asked, Some(&at_once)).is_ok_and(|count| count > 0)
@@ -102,7 +102,7 @@ mod tests {
         let times = fs::FileTimes::new().set_accessed(later);
         terminal.set_times(times).unwrap();
         assert!(hands.moved());
-        hands.looked_at = later;
+        hands.checked_at = later;
         assert!(!hands.moved());
     }
 

@@ -24,7 +24,7 @@ use object_store::{ClientConfigKey, ClientOptions};
 use tokio::time::Sleep;
 
 use super::Error;
-use super::flow::{CountedBody, Flow, SentCounter};
+use super::flow::{ConcurrencyLimit, CountedBody, SentCounter};
 
 /// Time limit for establishing a connection.
 pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -43,8 +43,8 @@ const DEAD_AFTER: Duration = Duration::from_secs(30);
 pub(super) struct Connector {
     certificates: Vec<reqwest::Certificate>,
     /// Maximum time without progress.
-    still: Duration,
-    flow: Arc<Flow>,
+    stall_timeout: Duration,
+    flow: Arc<ConcurrencyLimit>,
 }
 
 impl Connector {
@@ -55,8 +55,8 @@ impl Connector {
         drop(rustls::crypto::ring::default_provider().install_default());
         Ok(Self {
             certificates: certificates(&section.ca_file)?,
-            still: section.request_timeout.into(),
-            flow: Arc::new(Flow::new(section.requests_at_once)),
+            stall_timeout: section.request_timeout.into(),
+            flow: Arc::new(ConcurrencyLimit::new(section.requests_at_once)),
         })
     }
 
@@ -78,7 +78,7 @@ impl Connector {
             .http1_only()
             .https_only(!allow_http)
             .connect_timeout(connect)
-            .tcp_user_timeout(self.still.max(DEAD_AFTER))
+            .tcp_user_timeout(self.stall_timeout.max(DEAD_AFTER))
             .tls_certs_merge(self.certificates.iter().cloned())
             .build()
     }
@@ -98,7 +98,7 @@ impl HttpConnector for Connector {
         })?;
         Ok(HttpClient::new(Client {
             http: client,
-            still: self.still,
+            stall_timeout: self.stall_timeout,
             flow: Arc::clone(&self.flow),
         }))
     }
@@ -123,8 +123,8 @@ fn certificates(path: &str) -> Result<Vec<reqwest::Certificate>, Error> {
 #[derive(Debug)]
 struct Client {
     http: reqwest::Client,
-    still: Duration,
-    flow: Arc<Flow>,
+    stall_timeout: Duration,
+    flow: Arc<ConcurrencyLimit>,
 }
 
 impl HttpService for Client {
@@ -156,22 +156,22 @@ impl Client {
             reqwest::Body::wrap(CountedBody::new(chunks, moved.clone()))
         };
         *request.body_mut() = Some(body);
-        let place = if size >= LARGE_BYTES {
+        let permit = if size >= LARGE_BYTES {
             Some(self.flow.enter().await)
         } else {
             None
         };
         let began = Instant::now();
         let answer = self.answer(request, size, &moved).await;
-        if let Some(place) = place {
-            self.flow.leave(place, began.elapsed());
+        if let Some(permit) = permit {
+            self.flow.leave(permit, began.elapsed());
         }
-        let answer = answer.ok_or_else(|| Stalled::error(self.still))?;
-        let answer: axum::http::Response<reqwest::Body> = answer.map_err(told)?.into();
+        let answer = answer.ok_or_else(|| Stalled::error(self.stall_timeout))?;
+        let answer: axum::http::Response<reqwest::Body> = answer.map_err(classify_error)?.into();
         Ok(answer.map(|body| {
             HttpResponseBody::new(TimedBody {
                 body,
-                still: self.still,
+                stall_timeout: self.stall_timeout,
                 waits: None,
             })
         }))
@@ -195,7 +195,10 @@ impl Client {
         let (mut seen, mut waited) = (0, Duration::ZERO);
         let mut call = pin!(self.http.execute(request));
         loop {
-            if let Some(answer) = moved.unless_still(self.still, call.as_mut()).await {
+            if let Some(answer) = moved
+                .unless_stalled(self.stall_timeout, call.as_mut())
+                .await
+            {
                 return Some(answer);
             }
             let count = moved.count();
@@ -203,13 +206,17 @@ impl Client {
                 waited
             } else {
                 Duration::ZERO
-            } + self.still;
+            } + self.stall_timeout;
             seen = count;
             if size < LARGE_BYTES || waited > patience {
                 return None;
             }
             // Probe without credentials: even a rejection shows that the store is responding.
-            let asked = self.http.head(url.clone()).timeout(self.still).send();
+            let asked = self
+                .http
+                .head(url.clone())
+                .timeout(self.stall_timeout)
+                .send();
             tokio::select! {
                 answer = call.as_mut() => return Some(answer),
                 asked = asked => if asked.is_err() {
@@ -234,7 +241,7 @@ impl Stalled {
 /// A response body with a time limit for each read.
 struct TimedBody {
     body: reqwest::Body,
-    still: Duration,
+    stall_timeout: Duration,
     waits: Option<Pin<Box<Sleep>>>,
 }
 
@@ -248,14 +255,14 @@ impl Body for TimedBody {
     ) -> Poll<Option<Result<Frame<Bytes>, HttpError>>> {
         if let Poll::Ready(frame) = Pin::new(&mut self.body).poll_frame(context) {
             self.waits = None;
-            return Poll::Ready(frame.map(|frame| frame.map_err(told)));
+            return Poll::Ready(frame.map(|frame| frame.map_err(classify_error)));
         }
-        let still = self.still;
+        let stall_timeout = self.stall_timeout;
         let waits = self
             .waits
-            .get_or_insert_with(|| Box::pin(tokio::time::sleep(still)));
+            .get_or_insert_with(|| Box::pin(tokio::time::sleep(stall_timeout)));
         ready!(waits.as_mut().poll(context));
-        Poll::Ready(Some(Err(Stalled::error(still))))
+        Poll::Ready(Some(Err(Stalled::error(stall_timeout))))
     }
 
     fn is_end_stream(&self) -> bool {
@@ -268,7 +275,7 @@ impl Body for TimedBody {
 }
 
 /// Classifies the error, because `object_store` decides by its kind whether to retry.
-fn told(error: reqwest::Error) -> HttpError {
+fn classify_error(error: reqwest::Error) -> HttpError {
     // The URL may contain a signature.
     let error = error.without_url();
     let kind = if error.is_timeout() {

@@ -99,18 +99,18 @@ impl Error {
                 chain.push(inner.to_string());
                 source = inner.source();
             }
-            let told = explain::explain(&chain);
+            let explained = explain::explain(&chain);
             // Stores also answer "not found" if the bucket does not exist.
             let missing = matches!(error, object_store::Error::NotFound { .. });
-            if missing && told.class != Class::NoBucket {
+            if missing && explained.class != Class::NoBucket {
                 return Self::NotFound { key };
             }
             Self::Store {
                 action,
                 key,
-                said: told.said,
-                mend: told.mend,
-                class: told.class,
+                said: explained.said,
+                mend: explained.mend,
+                class: explained.class,
             }
         }
     }

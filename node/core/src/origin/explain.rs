@@ -255,7 +255,7 @@ fn tidy(text: &str) -> String {
 mod tests {
     use super::*;
 
-    fn told(text: &str) -> Explanation {
+    fn explained(text: &str) -> Explanation {
         explain(&["Generic S3 error".to_owned(), text.to_owned()])
     }
 
@@ -305,23 +305,24 @@ mod tests {
                 Class::Away,
             ),
         ] {
-            let told = told(text);
-            assert_eq!(told.said, said);
-            assert!(told.mend.unwrap().contains(mend), "{told:?}");
-            assert_eq!(told.class, class, "{text}");
+            let explained = explained(text);
+            assert_eq!(explained.said, said);
+            assert!(explained.mend.unwrap().contains(mend), "{explained:?}");
+            assert_eq!(explained.class, class, "{text}");
         }
-        let page = told("status code: 502 Bad Gateway: <html>sorry</html>");
+        let page = explained("status code: 502 Bad Gateway: <html>sorry</html>");
         assert!(page.said.contains("proxy") && page.class == Class::Away);
-        let none = told("Error performing PUT http://169.254.169.254/latest/api/token");
+        let none = explained("Error performing PUT http://169.254.169.254/latest/api/token");
         assert!(none.mend.unwrap().contains("no credentials"), "{none:?}");
     }
 
     #[test]
     fn signatures_are_removed() {
-        let seen = told("cannot read https://s3.example/b/k?X-Amz-Signature=abc&X=1 at all");
+        let seen = explained("cannot read https://s3.example/b/k?X-Amz-Signature=abc&X=1 at all");
         assert_eq!(seen.said, "cannot read https://s3.example/b/k at all");
-        let seen = told("proxy http://ann:S3CRET@proxy:3128 refuses /b/k?sig=S3CRET&se=1 again");
+        let seen =
+            explained("proxy http://ann:S3CRET@proxy:3128 refuses /b/k?sig=S3CRET&se=1 again");
         assert_eq!(seen.said, "proxy http://proxy:3128 refuses /b/k again");
-        assert!(told("x".repeat(5000).as_str()).said.len() <= SAID_MAX);
+        assert!(explained("x".repeat(5000).as_str()).said.len() <= SAID_MAX);
     }
 }

@@ -46,19 +46,19 @@ struct Contents {
 #[derive(Debug, Clone)]
 pub struct FakeStore {
     pub address: SocketAddr,
-    manners: Arc<Behaviour>,
-    shelf: Arc<Mutex<Contents>>,
+    behaviour: Arc<Behaviour>,
+    contents: Arc<Mutex<Contents>>,
 }
 
 impl FakeStore {
-    pub fn start(manners: Behaviour) -> Self {
+    pub fn start(behaviour: Behaviour) -> Self {
         let listener = std::net::TcpListener::bind(("127.0.0.1", 0)).unwrap();
         listener.set_nonblocking(true).unwrap();
         let listener = tokio::net::TcpListener::from_std(listener).unwrap();
         let store = Self {
             address: listener.local_addr().unwrap(),
-            manners: Arc::new(manners),
-            shelf: Arc::default(),
+            behaviour: Arc::new(behaviour),
+            contents: Arc::default(),
         };
         let routes = Router::new().fallback(answer).with_state(store.clone());
         tokio::spawn(async move { axum::serve(listener, routes).await });
@@ -78,8 +78,8 @@ impl FakeStore {
         listener.set_nonblocking(true).unwrap();
         let store = Self {
             address: listener.local_addr().unwrap(),
-            manners: Arc::default(),
-            shelf: Arc::default(),
+            behaviour: Arc::default(),
+            contents: Arc::default(),
         };
         let listener = Encrypted {
             tcp: tokio::net::TcpListener::from_std(listener).unwrap(),
@@ -107,12 +107,12 @@ impl FakeStore {
 
     /// All requests so far, as `METHOD /path?query`.
     pub fn asked(&self) -> Vec<String> {
-        self.shelf.lock().unwrap().asked.clone()
+        self.contents.lock().unwrap().asked.clone()
     }
 
     pub fn keys(&self) -> Vec<String> {
-        let shelf = self.shelf.lock().unwrap();
-        shelf.objects.keys().cloned().collect()
+        let contents = self.contents.lock().unwrap();
+        contents.objects.keys().cloned().collect()
     }
 }
 
@@ -149,7 +149,7 @@ pub fn keys(name: &str) -> Option<String> {
 async fn answer(State(store): State<FakeStore>, request: Request) -> Response {
     let (parts, body) = request.into_parts();
     store
-        .shelf
+        .contents
         .lock()
         .unwrap()
         .asked
@@ -157,7 +157,7 @@ async fn answer(State(store): State<FakeStore>, request: Request) -> Response {
     let Some(bytes) = store.receive(body).await else {
         return StatusCode::BAD_REQUEST.into_response();
     };
-    if store.manners.silent {
+    if store.behaviour.silent {
         std::future::pending::<()>().await;
     }
     let path = parts.uri.path().trim_start_matches("/films");
@@ -173,7 +173,7 @@ impl FakeStore {
         while let Some(chunk) = chunks.next().await {
             let chunk = chunk.ok()?;
             bytes.extend_from_slice(&chunk);
-            if let Some(pace) = self.manners.bytes_a_second {
+            if let Some(pace) = self.behaviour.bytes_a_second {
                 let took = Duration::from_micros(chunk.len() as u64 * 1_000_000 / pace);
                 tokio::time::sleep(took).await;
             }
@@ -186,20 +186,20 @@ impl FakeStore {
             let mut pairs = query.split('&');
             pairs.any(|pair| pair.split('=').next() == Some(name))
         };
-        let mut shelf = self.shelf.lock().unwrap();
+        let mut contents = self.contents.lock().unwrap();
         match method.as_str() {
             "PUT" => {
-                shelf.objects.insert(key, bytes);
+                contents.objects.insert(key, bytes);
                 ([(header::ETAG, "\"tag\"")], "").into_response()
             }
             "DELETE" => {
-                if shelf.objects.remove(&key).is_some() && self.manners.keeps_versions {
-                    shelf.versions.push(key);
+                if contents.objects.remove(&key).is_some() && self.behaviour.keeps_versions {
+                    contents.versions.push(key);
                 }
                 StatusCode::NO_CONTENT.into_response()
             }
             "POST" if asks("delete") => {
-                if self.manners.deletes_singly {
+                if self.behaviour.deletes_singly {
                     let text = "<Error><Code>NotImplemented</Code><Message>A header you provided implies functionality that is not implemented.</Message></Error>";
                     return (StatusCode::NOT_IMPLEMENTED, text).into_response();
                 }
@@ -208,17 +208,17 @@ impl FakeStore {
                 for part in text.split("<Key>").skip(1) {
                     let key = part.split("</Key>").next().unwrap_or_default().to_owned();
                     write!(answer, "<Deleted><Key>{key}</Key></Deleted>").unwrap();
-                    if shelf.objects.remove(&key).is_some() && self.manners.keeps_versions {
-                        shelf.versions.push(key);
+                    if contents.objects.remove(&key).is_some() && self.behaviour.keeps_versions {
+                        contents.versions.push(key);
                     }
                 }
                 (answer + "</DeleteResult>").into_response()
             }
             "GET" if asks("uploads") => self.uploads(query).into_response(),
-            "GET" if asks("versions") => versions(&shelf).into_response(),
-            "GET" if asks("list-type") => list(&shelf, query).into_response(),
+            "GET" if asks("versions") => versions(&contents).into_response(),
+            "GET" if asks("list-type") => list(&contents, query).into_response(),
             _ => {
-                let Some(bytes) = shelf.objects.get(&key) else {
+                let Some(bytes) = contents.objects.get(&key) else {
                     let text = "<Error><Code>NoSuchKey</Code></Error>";
                     return (StatusCode::NOT_FOUND, text).into_response();
                 };
@@ -245,7 +245,7 @@ impl FakeStore {
         let max = value("max-uploads").and_then(|max| max.parse().ok());
         let max: usize = max.unwrap_or(1000).min(1000);
         let after = value("key-marker").unwrap_or_default();
-        let left: Vec<_> = (self.manners.unfinished.iter())
+        let left: Vec<_> = (self.behaviour.unfinished.iter())
             .filter(|key| **key > after)
             .collect();
         let page = &left[..left.len().min(max)];
@@ -262,22 +262,22 @@ impl FakeStore {
     }
 }
 
-fn versions(shelf: &Contents) -> String {
+fn versions(contents: &Contents) -> String {
     let mut text = String::from("<ListVersionsResult>");
-    for key in &shelf.versions {
+    for key in &contents.versions {
         write!(text, "<Version><Key>{key}</Key><VersionId>1</VersionId><IsLatest>false</IsLatest></Version><DeleteMarker><Key>{key}</Key><VersionId>2</VersionId><IsLatest>true</IsLatest></DeleteMarker>").unwrap();
     }
     text + "</ListVersionsResult>"
 }
 
-fn list(shelf: &Contents, query: &str) -> String {
+fn list(contents: &Contents, query: &str) -> String {
     let prefix = query
         .split('&')
         .find_map(|pair| pair.strip_prefix("prefix="));
     let prefix = percent_encoding::percent_decode_str(prefix.unwrap_or_default());
     let prefix = prefix.decode_utf8_lossy().into_owned();
     let mut text = String::from("<ListBucketResult><IsTruncated>false</IsTruncated>");
-    for (key, bytes) in shelf
+    for (key, bytes) in contents
         .objects
         .iter()
         .filter(|(key, _)| key.starts_with(&prefix))

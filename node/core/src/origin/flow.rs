@@ -20,7 +20,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 const CHUNK_BYTES: usize = 16 << 10;
 
 /// Number of progress checks within the time limit for a stalled body.
-const LOOKS: u32 = 4;
+const PROGRESS_CHECKS: u32 = 4;
 
 /// Concurrent uploads before the speed of the connection is known.
 const FIRST: u32 = 4;
@@ -36,29 +36,29 @@ const QUICK: Duration = Duration::from_secs(2);
 
 /// Limits concurrent uploads.
 #[derive(Debug)]
-pub(super) struct Flow {
-    places: Semaphore,
+pub(super) struct ConcurrencyLimit {
+    permits: Semaphore,
     count: AtomicUsize,
     most: usize,
 }
 
-impl Flow {
+impl ConcurrencyLimit {
     pub(super) fn new(most: u32) -> Self {
         let first = most.min(FIRST) as usize;
         Self {
-            places: Semaphore::new(first),
+            permits: Semaphore::new(first),
             count: AtomicUsize::new(first),
             most: most as usize,
         }
     }
 
     pub(super) async fn enter(&self) -> SemaphorePermit<'_> {
-        let place = self.places.acquire().await;
-        place.expect("it is never closed")
+        let permit = self.permits.acquire().await;
+        permit.expect("it is never closed")
     }
 
     /// Releases the permit after an upload that took `took`, and adjusts the limit.
-    pub(super) fn leave(&self, place: SemaphorePermit<'_>, took: Duration) {
+    pub(super) fn leave(&self, permit: SemaphorePermit<'_>, took: Duration) {
         let change = |to: fn(usize) -> usize, holds: &dyn Fn(usize) -> bool| {
             let next = |count| holds(count).then(|| to(count));
             self.count
@@ -66,12 +66,12 @@ impl Flow {
                 .is_ok()
         };
         if took > SLOW && change(|count| count - 1, &|count| count > LEAST) {
-            place.forget();
+            permit.forget();
             return;
         }
-        drop(place);
+        drop(permit);
         if took < QUICK && change(|count| count + 1, &|count| count < self.most) {
-            self.places.add_permits(1);
+            self.permits.add_permits(1);
         }
     }
 }
@@ -86,19 +86,19 @@ impl SentCounter {
     }
 
     /// Waits for `answer`; `None` if the body made no progress for `limit`.
-    pub(super) async fn unless_still<T>(
+    pub(super) async fn unless_stalled<T>(
         &self,
         limit: Duration,
         answer: impl Future<Output = T>,
     ) -> Option<T> {
         tokio::pin!(answer);
-        let (mut seen, mut looks) = (self.count(), 0);
-        while looks < LOOKS {
-            if let Ok(answer) = tokio::time::timeout(limit / LOOKS, &mut answer).await {
+        let (mut seen, mut checks) = (self.count(), 0);
+        while checks < PROGRESS_CHECKS {
+            if let Ok(answer) = tokio::time::timeout(limit / PROGRESS_CHECKS, &mut answer).await {
                 return Some(answer);
             }
             let moved = self.count();
-            looks = if moved == seen { looks + 1 } else { 0 };
+            checks = if moved == seen { checks + 1 } else { 0 };
             seen = moved;
         }
         None
@@ -181,19 +181,19 @@ mod tests {
 
     #[tokio::test]
     async fn concurrency_falls_when_slow_and_rises_when_fast() {
-        let flow = Flow::new(16);
+        let flow = ConcurrencyLimit::new(16);
         let send = async |took| flow.leave(flow.enter().await, took);
         for _ in 0..40 {
             send(Duration::from_millis(300)).await;
         }
-        assert_eq!(flow.places.available_permits(), 16);
+        assert_eq!(flow.permits.available_permits(), 16);
         for _ in 0..40 {
             send(Duration::from_mins(1)).await;
         }
-        assert_eq!(flow.places.available_permits(), LEAST);
+        assert_eq!(flow.permits.available_permits(), LEAST);
         send(Duration::from_secs(5)).await;
-        assert_eq!(flow.places.available_permits(), LEAST);
-        assert_eq!(Flow::new(1).places.available_permits(), 1);
+        assert_eq!(flow.permits.available_permits(), LEAST);
+        assert_eq!(ConcurrencyLimit::new(1).permits.available_permits(), 1);
     }
 
     #[tokio::test(start_paused = true)]
@@ -203,7 +203,7 @@ mod tests {
         let began = tokio::time::Instant::now();
         assert_eq!(
             moved
-                .unless_still(limit, std::future::pending::<()>())
+                .unless_stalled(limit, std::future::pending::<()>())
                 .await,
             None
         );
@@ -214,6 +214,6 @@ mod tests {
                 moved.0.fetch_add(1, Ordering::Relaxed);
             }
         };
-        assert_eq!(moved.unless_still(limit, slow).await, Some(()));
+        assert_eq!(moved.unless_stalled(limit, slow).await, Some(()));
     }
 }

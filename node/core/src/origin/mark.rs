@@ -30,7 +30,7 @@ const HEADERS: Headers = Headers {
 
 /// The last mark that this node has seen.
 #[derive(Debug, Default)]
-pub(super) struct Memory {
+pub(super) struct MarkCache {
     /// File that keeps it across restarts; `None` in tests.
     file: Option<PathBuf>,
     seen: Mutex<Option<Seen>>,
@@ -44,7 +44,7 @@ struct Seen {
     mark: Uuid,
 }
 
-impl Memory {
+impl MarkCache {
     /// Loads the last mark from `file`. An unreadable file counts as missing, and the origin is
     /// then judged by its other objects.
     pub(super) fn open(file: PathBuf) -> Self {
@@ -120,7 +120,7 @@ impl Origin {
     ///
     /// # Errors
     /// The store fails.
-    pub async fn leave_mark(&self, cluster: ClusterId) -> Result<(), Error> {
+    pub async fn write_mark(&self, cluster: ClusterId) -> Result<(), Error> {
         let mark = self.newer_mark(cluster);
         self.put_mark(cluster, mark, "").await?;
         self.remember(cluster, mark);

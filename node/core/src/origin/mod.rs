@@ -31,10 +31,10 @@ use object_store::path::Path;
 use object_store::signer::Signer;
 pub use open::Environment;
 use open::Opened;
-pub use read::{Found, Reading, Stored};
+pub use read::{Found, ObjectInfo, ObjectStream};
 use tokio::sync::{Semaphore, watch};
 pub use unfinished::{Unfinished, UnfinishedList};
-pub use write::{Headers, Written};
+pub use write::{Headers, PutReceipt};
 
 use crate::telemetry::metrics;
 
@@ -74,7 +74,7 @@ struct Inner {
     reads: Semaphore,
     /// Why the store is currently unavailable.
     trouble: watch::Sender<Option<String>>,
-    memory: mark::Memory,
+    memory: mark::MarkCache,
 }
 
 impl std::fmt::Debug for Inner {
@@ -116,7 +116,7 @@ impl Origin {
             url,
             part_bytes,
             section.requests_at_once as usize,
-            mark::Memory::open(data_dir.join("origin.json")),
+            mark::MarkCache::open(data_dir.join("origin.json")),
         ))
     }
 
@@ -140,7 +140,7 @@ impl Origin {
             provider: None,
             unused_credentials: None,
         };
-        let memory = mark::Memory::default();
+        let memory = mark::MarkCache::default();
         Self::new(opened, "memory".to_owned(), 8 << 20, 16, memory)
     }
 
@@ -149,7 +149,7 @@ impl Origin {
         url: String,
         part_bytes: u64,
         requests_at_once: usize,
-        memory: mark::Memory,
+        memory: mark::MarkCache,
     ) -> Self {
         Self {
             inner: Arc::new(Inner {

@@ -7,10 +7,10 @@ use bytes::Bytes;
 use futures::stream::{BoxStream, StreamExt as _, TryStreamExt as _};
 use object_store::{GetOptions, GetRange, ObjectStore as _, ObjectStoreExt as _, UpdateVersion};
 
-use super::{Error, Origin, Written};
+use super::{Error, Origin, PutReceipt};
 
 /// An object that is being read.
-pub struct Reading {
+pub struct ObjectStream {
     /// Size of the whole object.
     pub size_bytes: u64,
     /// The range that is returned.
@@ -20,7 +20,7 @@ pub struct Reading {
     pub stream: BoxStream<'static, Result<Bytes, object_store::Error>>,
 }
 
-impl std::fmt::Debug for Reading {
+impl std::fmt::Debug for ObjectStream {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Reading")
             .field("size_bytes", &self.size_bytes)
@@ -31,14 +31,14 @@ impl std::fmt::Debug for Reading {
 
 /// Metadata of an object in the store.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Stored {
+pub struct ObjectInfo {
     pub size_bytes: u64,
     pub(super) version: UpdateVersion,
 }
 
-impl Stored {
+impl ObjectInfo {
     /// Whether this is the object that a put wrote, judging by its entity tag.
-    pub fn is(&self, written: &Written) -> bool {
+    pub fn is(&self, written: &PutReceipt) -> bool {
         match (&self.version.e_tag, &written.version.e_tag) {
             (Some(found), Some(put)) => opaque_tag(found) == opaque_tag(put),
             _ => true,
@@ -69,7 +69,7 @@ impl Origin {
         &self,
         key: &str,
         range: Option<Range<u64>>,
-    ) -> Result<Reading, Error> {
+    ) -> Result<ObjectStream, Error> {
         let path = self.path(key)?;
         let options = GetOptions {
             range: range.map(GetRange::Bounded),
@@ -78,7 +78,7 @@ impl Origin {
         // The permit only covers the request: a viewer may take long to read the body.
         let found = self.read_request("read", key, || self.inner.store.get_opts(&path, options));
         let found = found.await?;
-        Ok(Reading {
+        Ok(ObjectStream {
             size_bytes: found.meta.size,
             range: found.range.clone(),
             modified_ms: found.meta.last_modified.timestamp_millis(),
@@ -118,11 +118,11 @@ impl Origin {
     ///
     /// # Errors
     /// The store fails.
-    pub async fn head(&self, key: &str) -> Result<Option<Stored>, Error> {
+    pub async fn head(&self, key: &str) -> Result<Option<ObjectInfo>, Error> {
         let path = self.path(key)?;
         let looked = self.read_request("look at", key, || self.inner.store.head(&path));
         match looked.await {
-            Ok(meta) => Ok(Some(Stored {
+            Ok(meta) => Ok(Some(ObjectInfo {
                 size_bytes: meta.size,
                 version: UpdateVersion {
                     e_tag: meta.e_tag,

@@ -49,7 +49,7 @@ impl Origin {
     pub async fn unfinished(&self) -> Result<UnfinishedList, Error> {
         let inner = &self.inner;
         if let Some(folder) = inner.folder.clone() {
-            let found = tokio::task::spawn_blocking(move || beside(&folder));
+            let found = tokio::task::spawn_blocking(move || temporary_files(&folder));
             let found = found.await.expect("walking a folder does not panic");
             return Ok(UnfinishedList::Found(found));
         }
@@ -62,7 +62,7 @@ impl Origin {
         let prefix = inner.prefix.to_string();
         let (mut found, mut after) = (Vec::new(), None);
         for _ in 0..PAGES_MAX {
-            let asked = self.ask_bucket(query(&prefix, after)).await;
+            let asked = self.bucket_request(query(&prefix, after)).await;
             let body = asked.map_err(|said| Error::Store {
                 action: "list unfinished uploads in",
                 key: inner.url.clone(),
@@ -141,7 +141,10 @@ fn query(prefix: &str, after: Option<(String, String)>) -> Vec<(String, String)>
 impl Origin {
     /// Sends a bucket request that `object_store` does not support. Errors omit the URL, which
     /// contains a signature.
-    pub(super) async fn ask_bucket(&self, query: Vec<(String, String)>) -> Result<String, String> {
+    pub(super) async fn bucket_request(
+        &self,
+        query: Vec<(String, String)>,
+    ) -> Result<String, String> {
         let reach = self.inner.signer.as_ref().zip(self.inner.client.as_ref());
         let (signer, client) = reach.ok_or("this store has no URL")?;
         let options = SignedUrlOptions::new().with_query(query);
@@ -208,7 +211,7 @@ fn parse(xml: &str) -> (Vec<Unfinished>, Option<(String, String)>) {
 }
 
 /// Finds the temporary files, named `NAME#NUMBER`, that interrupted puts leave in a folder.
-fn beside(folder: &std::path::Path) -> Vec<Unfinished> {
+fn temporary_files(folder: &std::path::Path) -> Vec<Unfinished> {
     let mut found = Vec::new();
     let mut folders = vec![folder.to_owned()];
     while let Some(next) = folders.pop() {

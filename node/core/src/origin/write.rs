@@ -21,7 +21,7 @@ use object_store::{
 use tokio::io::AsyncReadExt as _;
 use tracing::info;
 
-use super::{Error, Origin, Stored, adopt};
+use super::{Error, ObjectInfo, Origin, adopt};
 
 /// Number of parts of one object that are uploaded concurrently.
 const PARTS_AT_ONCE: usize = 4;
@@ -38,7 +38,7 @@ pub struct Headers {
 
 /// The store's response to a put.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Written {
+pub struct PutReceipt {
     pub(super) version: UpdateVersion,
 }
 
@@ -62,7 +62,7 @@ impl Origin {
         key: &str,
         bytes: Bytes,
         headers: Headers,
-    ) -> Result<Written, Error> {
+    ) -> Result<PutReceipt, Error> {
         self.put_mode(key, bytes, Some(headers), PutMode::Overwrite)
             .await
     }
@@ -78,7 +78,7 @@ impl Origin {
         key: &str,
         bytes: Bytes,
         headers: Headers,
-        standing: Option<Stored>,
+        standing: Option<ObjectInfo>,
     ) -> Result<bool, Error> {
         let mode = match (self.inner.conditional_put, standing) {
             (false, _) => PutMode::Overwrite,
@@ -107,14 +107,14 @@ impl Origin {
         bytes: Bytes,
         headers: Option<Headers>,
         mode: PutMode,
-    ) -> Result<Written, Error> {
+    ) -> Result<PutReceipt, Error> {
         let path = self.path(key)?;
         let options = self.put_options(headers, mode);
         let put = self.write_request("write", key, || async {
             let payload = PutPayload::from_bytes(bytes);
             self.inner.store.put_opts(&path, payload, options).await
         });
-        put.await.map(|put| Written {
+        put.await.map(|put| PutReceipt {
             version: put.into(),
         })
     }
@@ -147,7 +147,7 @@ impl Origin {
         key: &str,
         source: &FilePath,
         headers: Headers,
-    ) -> Result<Written, Error> {
+    ) -> Result<PutReceipt, Error> {
         let path = self.path(key)?;
         let unreadable = |error| Error::File {
             path: source.to_owned(),
@@ -197,7 +197,7 @@ impl Origin {
         let finished = writer.finish().await;
         let finished = finished.map_err(Error::of("put together", key));
         let finished = self.record("write", began, finished)?;
-        Ok(Written {
+        Ok(PutReceipt {
             version: finished.into(),
         })
     }
@@ -208,7 +208,7 @@ impl Origin {
     ///
     /// # Errors
     /// The key is invalid.
-    pub async fn adopt(&self, key: &str, source: &FilePath) -> Result<Option<Written>, Error> {
+    pub async fn adopt(&self, key: &str, source: &FilePath) -> Result<Option<PutReceipt>, Error> {
         let path = self.path(key)?;
         let Some(folder) = self.inner.folder.clone() else {
             return Ok(None);
@@ -223,7 +223,7 @@ impl Origin {
         match linked.await {
             Ok(Ok(())) => self.record("write", began, Ok(())).map(|()| {
                 // The store derives the tag from size and time, which are those of the file.
-                Some(Written {
+                Some(PutReceipt {
                     version: UpdateVersion {
                         e_tag: None,
                         version: None,

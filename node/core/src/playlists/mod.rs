@@ -13,7 +13,9 @@ use std::collections::BTreeMap;
 
 use catalog::Catalog;
 use catalog::render::generation::{Generation, Stage, UnitState};
-use media::hls::playlist::{self, Awaited, Captions, Ending, Lists, Planned, Rendition, Variants};
+use media::hls::playlist::{
+    self, Captions, Ending, Lists, PendingRendition, Planned, Rendition, Variants,
+};
 use media::hls::{names, scrub, subtitles};
 use protocol::job::Unit;
 use protocol::media::manifest::Manifest;
@@ -21,7 +23,7 @@ use protocol::media::{FrameRate, Rendition as Rung, SHORTEST_SEGMENT_MS, SUBTITL
 
 /// Audio is cut at the AAC frame nearest to a video cut, so an audio segment may be one AAC frame
 /// longer than the video segment: 1024 samples at 48 kHz.
-const SOUND_LONGER_NS: u64 = 21_333_334;
+const AUDIO_OVERHANG_NS: u64 = 21_333_334;
 
 /// The units that are playable now; none until the first piece and its audio are published.
 pub fn playable(generation: &Generation) -> Vec<Unit> {
@@ -29,7 +31,7 @@ pub fn playable(generation: &Generation) -> Vec<Unit> {
     if generation.stage == Stage::Retired || generation.is_file() {
         return Vec::new();
     }
-    let (audio, heard) = sound_so_far(generation);
+    let (audio, heard) = published_audio(generation);
     let pieces: Vec<Unit> = (0..)
         .zip(&generation.pieces)
         .take_while(|(_, range)| range.end <= heard)
@@ -46,7 +48,7 @@ pub fn playable(generation: &Generation) -> Vec<Unit> {
 
 /// The audio units that are published without a gap from the first frame, and the frame at which
 /// they end.
-pub fn sound_so_far(generation: &Generation) -> (Vec<Unit>, u64) {
+pub fn published_audio(generation: &Generation) -> (Vec<Unit>, u64) {
     let pieces = (0..).zip(&generation.sound);
     let pieces = pieces.map(|(number, range)| (Unit::Audio(number), range.end));
     let pieces = pieces.take_while(|(unit, _)| is_published(generation, *unit));
@@ -67,7 +69,7 @@ pub fn is_published(generation: &Generation, unit: Unit) -> bool {
 }
 
 /// Whether the waveform is available; it is published with the last audio piece.
-pub fn has_outline(generation: &Generation) -> bool {
+pub fn has_waveform(generation: &Generation) -> bool {
     let last = generation.sound.len().checked_sub(1);
     let last = last.and_then(|last| u32::try_from(last).ok());
     let state = last.and_then(|last| generation.units.get(&Unit::Audio(last)));
@@ -115,7 +117,7 @@ impl Building {
             _ => (rung.name.clone(), u64::from(rung.video_kbps) * 1000),
         };
         let is_awaited = |rung: &&Rung| begun.iter().all(|video| video.name() != rung.name);
-        let awaited = |rung: &Rung| Awaited {
+        let awaited = |rung: &Rung| PendingRendition {
             name: rung.name.clone(),
             resolution: rung.resolution,
             frame_rate: rung.frame_rate(rate),
@@ -160,7 +162,7 @@ fn target_duration(generation: &Generation, rate: FrameRate) -> u64 {
     };
     let mut longest_ns = rate.frame_to_ns(longest);
     if !generation.sound.is_empty() {
-        longest_ns += SOUND_LONGER_NS;
+        longest_ns += AUDIO_OVERHANG_NS;
     }
     if generation.has_subtitles {
         let all_ns = rate.frame_to_ns(frames);

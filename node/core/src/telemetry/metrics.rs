@@ -9,8 +9,8 @@ use metrics::{
     Counter, Unit, counter, describe_counter, describe_gauge, describe_histogram, gauge, histogram,
 };
 use metrics_exporter_prometheus::{BuildError, Matcher, PrometheusBuilder, PrometheusHandle};
-use protocol::cluster::format_level::Level;
-use protocol::cluster::node_status::Vitals;
+use protocol::cluster::format_level::FormatLevel;
+use protocol::cluster::node_status::StatusReport;
 use protocol::time::Timestamp;
 
 pub const BACKUP_TIME: &str = "reelmesh_backup_timestamp_seconds";
@@ -365,7 +365,7 @@ pub fn originals_damaged(count: usize) {
 }
 
 /// Records the cluster's format level, and the newest one that this binary supports.
-pub fn levels(cluster: Level, program: Level) {
+pub fn levels(cluster: FormatLevel, program: FormatLevel) {
     gauge!(CLUSTER_LEVEL).set(cluster.number());
     gauge!(PROGRAM_LEVEL).set(program.number());
 }
@@ -391,7 +391,7 @@ pub fn slots(slots: u16, busy: u16) {
     gauge!(WORKER_SLOTS_BUSY).set(busy);
 }
 
-pub fn vitals(vitals: &Vitals) {
+pub fn vitals(vitals: &StatusReport) {
     gauge!(NODE_CPU).set(f64::from(vitals.cpu_permille) / 1000.0);
     gauge!(NODE_DISK_FREE).set(float(vitals.disk_free_bytes));
     gauge!(NODE_DISK_TOTAL).set(float(vitals.disk_total_bytes));

@@ -11,7 +11,7 @@ use node_core::origin::{Error, Origin};
 use protocol::id::VideoId;
 use protocol::upload::card::Clips;
 
-use super::compare::{Found, Known, Listing};
+use super::compare::{KnownFile, ListedFile, Listing};
 use super::{FILES_MAX, is_entry};
 
 /// Objects per list request.
@@ -38,7 +38,7 @@ impl Bucket {
         // An object only becomes visible once it is complete.
         let found = |(path, state)| {
             let is_steady = true;
-            (path, Found { state, is_steady })
+            (path, ListedFile { state, is_steady })
         };
         Ok(Listing {
             files: files.into_iter().map(found).collect(),
@@ -84,12 +84,12 @@ pub(super) struct File {
 
 /// A number of files and their total size.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Amount {
+pub struct FileTotals {
     pub files: u64,
     pub size_bytes: u64,
 }
 
-impl Amount {
+impl FileTotals {
     pub fn add(&mut self, size_bytes: u64) {
         self.files += 1;
         self.size_bytes += size_bytes;
@@ -114,13 +114,13 @@ fn whole(size_bytes: u64) -> ByteSize {
 
 /// Selects the files to read, newest first, and totals those that exceed the budget. Files that
 /// were already read count towards the budget.
-pub(super) fn choose(files: &[File], read_at_most_bytes: u64) -> (Vec<File>, Amount) {
+pub(super) fn choose(files: &[File], read_at_most_bytes: u64) -> (Vec<File>, FileTotals) {
     let read = files.iter().filter(|file| file.is_read);
     let read: u64 = read.map(|file| file.state.size_bytes).sum();
     let mut left_bytes = read_at_most_bytes.saturating_sub(read);
     let mut unread: Vec<File> = files.iter().filter(|file| !file.is_read).copied().collect();
     unread.sort_by_key(|file| (std::cmp::Reverse(file.state.modified_ns), file.video));
-    let mut left_out = Amount::default();
+    let mut left_out = FileTotals::default();
     unread.retain(|file| {
         let size_bytes = file.state.size_bytes;
         let fits = size_bytes <= left_bytes;
@@ -135,7 +135,7 @@ pub(super) fn choose(files: &[File], read_at_most_bytes: u64) -> (Vec<File>, Amo
 }
 
 /// A message that asks the administrator to raise the read budget, if any files exceed it.
-pub(super) fn question(bucket: &Bucket, known: &BTreeMap<String, Known>) -> Option<String> {
+pub(super) fn question(bucket: &Bucket, known: &BTreeMap<String, KnownFile>) -> Option<String> {
     let there = known.values().filter(|one| !one.is_missing);
     let files = there.map(|one| File {
         video: one.video,

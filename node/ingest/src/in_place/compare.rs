@@ -16,7 +16,7 @@ use protocol::id::{BlobHash, VideoId};
 
 /// A file as recorded in the catalogue.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Known {
+pub(super) struct KnownFile {
     pub(super) video: VideoId,
     pub(super) state: FileState,
     /// The content hash, if the file has been hashed.
@@ -26,7 +26,7 @@ pub(super) struct Known {
 
 /// A file as listed on the storage.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Found {
+pub(super) struct ListedFile {
     pub(super) state: FileState,
     /// Whether it has stopped changing.
     pub(super) is_steady: bool,
@@ -35,7 +35,7 @@ pub(super) struct Found {
 /// The current files of the folder, by path.
 #[derive(Debug, Default)]
 pub(super) struct Listing {
-    pub(super) files: BTreeMap<String, Found>,
+    pub(super) files: BTreeMap<String, ListedFile>,
     /// Subfolders that could not be read, so the state of their files is unknown.
     pub(super) unreadable: Vec<String>,
     /// Hashes of the files that an earlier comparison could not identify.
@@ -54,10 +54,10 @@ pub(super) struct Changes {
 }
 
 /// Finds the changes since the catalogue was last updated.
-pub(super) fn compare(known: &BTreeMap<String, Known>, listing: &Listing) -> Changes {
+pub(super) fn compare(known: &BTreeMap<String, KnownFile>, listing: &Listing) -> Changes {
     let mut changes = Changes::default();
     // Videos whose file is gone or was replaced, by file size.
-    let mut free: BTreeMap<u64, Vec<(&str, &Known)>> = BTreeMap::new();
+    let mut free: BTreeMap<u64, Vec<(&str, &KnownFile)>> = BTreeMap::new();
     for (path, one) in known {
         match listing.files.get(path) {
             Some(file) if file.state == one.state => {
@@ -73,7 +73,7 @@ pub(super) fn compare(known: &BTreeMap<String, Known>, listing: &Listing) -> Cha
         }
     }
     let mut taken: BTreeSet<VideoId> = BTreeSet::new();
-    let is_known = |path: &String, file: &Found| {
+    let is_known = |path: &String, file: &ListedFile| {
         let known = known.get(path);
         known.is_some_and(|known| known.state == file.state)
     };
@@ -82,7 +82,7 @@ pub(super) fn compare(known: &BTreeMap<String, Known>, listing: &Listing) -> Cha
             continue;
         }
         let alike = free.get(&file.state.size_bytes).into_iter().flatten();
-        let alike: Vec<(&str, &Known)> = (alike.copied())
+        let alike: Vec<(&str, &KnownFile)> = (alike.copied())
             .filter(|(_, one)| !taken.contains(&one.video))
             .collect();
         let read = listing.read.get(path).filter(|read| read.0 == file.state);
@@ -118,7 +118,7 @@ fn choose(
     path: &str,
     state: FileState,
     read: Option<BlobHash>,
-    alike: &[(&str, &Known)],
+    alike: &[(&str, &KnownFile)],
 ) -> Choice {
     if let Some(hash) = read {
         let same = alike.iter().find(|(_, one)| one.hash == Some(hash));
@@ -163,9 +163,9 @@ mod tests {
     }
 
     /// Builds hashed files from path, size and time. Each file's index determines its video id.
-    fn known(files: &[(&str, u64, i64)]) -> BTreeMap<String, Known> {
+    fn known(files: &[(&str, u64, i64)]) -> BTreeMap<String, KnownFile> {
         let known = |(number, (path, size, time)): (u64, &(&str, u64, i64))| {
-            let one = Known {
+            let one = KnownFile {
                 video: video(number),
                 state: state(*size, *time),
                 hash: Some(BlobHash::of(&number.to_be_bytes())),
@@ -178,7 +178,7 @@ mod tests {
 
     fn listing(files: &[(&str, u64, i64)]) -> Listing {
         let found = |(path, size, time): &(&str, u64, i64)| {
-            let found = Found {
+            let found = ListedFile {
                 state: state(*size, *time),
                 is_steady: true,
             };
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn what_did_not_change_is_not_told_again() {
+    fn unchanged_files_are_not_reported() {
         let files = [("a.mov", 7, 1), ("b.mov", 8, 2)];
         assert_eq!(
             compare(&known(&files), &listing(&files)),

@@ -7,13 +7,13 @@ use std::path::PathBuf;
 use catalog::library::in_place::FileState;
 use node_base::listing;
 use node_base::listing::deliveries::Deliveries;
-use node_base::listing::stable_files::{self, Steady};
+use node_base::listing::stable_files::{self, StabilityTracker};
 use node_base::runtime::blocking;
 use node_core::blob::in_place::clamped;
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::Clips;
 
-use super::compare::{Found, Listing};
+use super::compare::{ListedFile, Listing};
 use super::{FILES_MAX, is_entry};
 
 /// A new file is added once it has been unchanged for this long.
@@ -25,7 +25,7 @@ pub struct Folder {
     pub(super) root: PathBuf,
     /// Maximum read rate for hashing, in bytes per second.
     pub(super) speed_bytes: u64,
-    steady: Steady,
+    steady: StabilityTracker,
     deliveries: Deliveries,
 }
 
@@ -34,7 +34,7 @@ impl Folder {
         Self {
             root,
             speed_bytes,
-            steady: Steady::default(),
+            steady: StabilityTracker::default(),
             deliveries: Deliveries::default(),
         }
     }
@@ -68,18 +68,18 @@ impl Folder {
     }
 }
 
-fn listing_of(found: listing::Listing, steady: &mut Steady, now: Timestamp) -> Listing {
+fn listing_of(found: listing::Listing, steady: &mut StabilityTracker, now: Timestamp) -> Listing {
     let listing::Listing {
         files, unreadable, ..
     } = found;
-    let state = |look: &stable_files::Look| FileState {
+    let state = |look: &stable_files::FileStamp| FileState {
         size_bytes: look.size_bytes,
         modified_ns: clamped(look.modified_ns),
     };
     let text = |path: PathBuf| path.into_os_string().into_string().ok();
-    let mut found: BTreeMap<String, Found> = BTreeMap::new();
+    let mut found: BTreeMap<String, ListedFile> = BTreeMap::new();
     for (path, look) in &files {
-        let one = Found {
+        let one = ListedFile {
             state: state(look),
             is_steady: false,
         };

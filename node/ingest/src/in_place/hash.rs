@@ -28,25 +28,25 @@ use rustix::fs::Advice;
 use tokio::time::Instant;
 use tracing::debug;
 
-use super::work_sharing::Turn;
+use super::work_sharing::Sharding;
 
 /// Bytes to read between two pauses.
 const SLICE_BYTES: usize = 8 << 20;
 /// Hashes of small files are recorded in batches, at least this often.
-const TELL_EVERY: Duration = Duration::from_secs(5);
+const REPORT_INTERVAL: Duration = Duration::from_secs(5);
 /// Pause when there is nothing to read.
 const IDLE: Duration = Duration::from_secs(20);
 /// Videos to inspect per read of the catalogue, which blocks `apply`.
-const PER_LOOK: usize = 2_000;
+const VIDEOS_PER_READ: usize = 2_000;
 
 /// Files that must be hashed to identify them, and the hashes computed so far.
 #[derive(Debug, Default)]
-pub(super) struct Questions {
+pub(super) struct HashRequests {
     pub(super) open: BTreeMap<String, FileState>,
     pub(super) answers: BTreeMap<String, (FileState, BlobHash)>,
 }
 
-impl Questions {
+impl HashRequests {
     /// The next file to hash.
     pub(super) fn next(&self) -> Option<(String, FileState)> {
         let first = self.open.first_key_value();
@@ -69,8 +69,8 @@ pub(super) struct Hasher {
     pub(super) speed_bytes: u64,
     pub(super) catalog: Handle,
     pub(super) blobs: Store,
-    pub(super) turn: Turn,
-    pub(super) questions: Arc<Mutex<Questions>>,
+    pub(super) turn: Sharding,
+    pub(super) questions: Arc<Mutex<HashRequests>>,
 }
 
 /// The hashes of a whole file and of its chunks.
@@ -85,7 +85,7 @@ impl Hasher {
     pub(super) async fn run(self) {
         let mut after = None;
         let mut read = Vec::new();
-        let mut told_at = Instant::now();
+        let mut reported_at = Instant::now();
         loop {
             let question = self.questions.lock().expect("no holder panics").next();
             if let Some((path, state)) = question {
@@ -100,10 +100,11 @@ impl Hasher {
                 let content = self.read(&path, state).await;
                 read.extend(content.map(|content| (video, state, content)));
             }
-            let is_due = is_last || read.len() >= AT_ONCE || told_at.elapsed() > TELL_EVERY;
+            let is_due =
+                is_last || read.len() >= AT_ONCE || reported_at.elapsed() > REPORT_INTERVAL;
             if is_due && !read.is_empty() {
-                self.tell(std::mem::take(&mut read)).await;
-                told_at = Instant::now();
+                self.propose_change(std::mem::take(&mut read)).await;
+                reported_at = Instant::now();
             }
             if is_last {
                 tokio::time::sleep(IDLE).await;
@@ -118,7 +119,7 @@ impl Hasher {
         self.catalog.read(|catalog| {
             let videos = catalog.videos_in_folder(&self.folder, after.as_deref());
             let mut last = None;
-            let found = videos.take(PER_LOOK).find_map(|video| {
+            let found = videos.take(VIDEOS_PER_READ).find_map(|video| {
                 let path = &video.in_place.as_deref()?.path;
                 last = Some(path.clone());
                 let is_busy = |video: &Video| {
@@ -137,7 +138,7 @@ impl Hasher {
         })
     }
 
-    pub(super) async fn tell(&self, read: Vec<(VideoId, FileState, Content)>) {
+    pub(super) async fn propose_change(&self, read: Vec<(VideoId, FileState, Content)>) {
         let hashed = |(video, state, content): &(VideoId, FileState, Content)| HashedFile {
             video: *video,
             state: *state,

@@ -16,7 +16,7 @@ use std::io;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-pub use bucket::{Amount, Bucket, videos};
+pub use bucket::{Bucket, FileTotals, videos};
 use catalog::access::caller::Caller;
 use catalog::access::users::LIBRARY_NAME;
 use catalog::library::in_place::{
@@ -24,16 +24,16 @@ use catalog::library::in_place::{
 };
 use catalog::render::job::Phase;
 use catalog::{Catalog, Command};
-use compare::{Changes, Known, Listing, compare};
+use compare::{Changes, KnownFile, Listing, compare};
 use coordinator::raft::{self, Handle};
 pub use folder::Folder;
 use futures::future::BoxFuture;
-use hash::{Hasher, Questions};
+use hash::{HashRequests, Hasher};
 use node_base::runtime::{blocking, now};
 use node_core::blob::Store;
 use node_core::node_status::Table;
 use node_core::origin;
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{ProjectId, VideoId};
 use protocol::name::is_same;
 use protocol::time::Timestamp;
@@ -44,7 +44,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
-use work_sharing::Turn;
+use work_sharing::Sharding;
 
 /// Maximum number of files in one folder.
 const FILES_MAX: usize = 2_000_000;
@@ -100,8 +100,8 @@ pub struct Service {
     options: Options,
     catalog: Handle,
     blobs: Store,
-    turn: Turn,
-    questions: Arc<Mutex<Questions>>,
+    turn: Sharding,
+    questions: Arc<Mutex<HashRequests>>,
     began: Instant,
     /// The error from the last listing, if any.
     problem: Option<String>,
@@ -122,13 +122,13 @@ impl Service {
         options: Options,
         catalog: Handle,
         blobs: Store,
-        fleet: watch::Receiver<Table>,
+        statuses: watch::Receiver<Table>,
     ) -> (Self, watch::Receiver<Vec<String>>) {
         let (told, receiver) = watch::channel(Vec::new());
-        let turn = Turn {
+        let turn = Sharding {
             folder: options.name.clone(),
             catalog: catalog.clone(),
-            fleet,
+            statuses,
         };
         let service = Self {
             options,
@@ -219,7 +219,7 @@ impl Service {
 
     async fn try_step(&mut self, now: Timestamp) -> Result<(), Error> {
         // A new cluster reaches the required format level within seconds.
-        let is_old = self.catalog.read(Catalog::level) < Level::new(2);
+        let is_old = self.catalog.read(Catalog::level) < FormatLevel::new(2);
         if is_old && self.began.elapsed() < SETTLED_WITHIN {
             return Ok(());
         }
@@ -256,7 +256,7 @@ impl Service {
         if self
             .turn
             .share(now)
-            .is_some_and(work_sharing::Share::is_first)
+            .is_some_and(work_sharing::Shard::is_first)
         {
             self.compare(now).await
         } else {
@@ -274,7 +274,7 @@ impl Service {
         });
         if is_known != is_mounted {
             let folder = folder.clone();
-            self.tell(InPlaceCommand::Mount(Mount {
+            self.propose_change(InPlaceCommand::Mount(Mount {
                 folder,
                 node,
                 is_mounted,
@@ -284,7 +284,7 @@ impl Service {
         Ok(())
     }
 
-    async fn tell(&self, command: InPlaceCommand) -> Result<(), raft::Error> {
+    async fn propose_change(&self, command: InPlaceCommand) -> Result<(), raft::Error> {
         let told = self
             .catalog
             .propose(Caller::Node, Command::InPlace(Only(command)));
@@ -296,7 +296,7 @@ impl Service {
         // again.
         self.catalog.linearize().await?;
         let known = self.known().await;
-        let listing = self.look(now).await?;
+        let listing = self.list_files(now).await?;
         let compared = blocking(move || (compare(&known, &listing), known, listing));
         let (changes, mut known, listing) = compared.await;
         {
@@ -308,7 +308,7 @@ impl Service {
             });
         }
         let has_new = !changes.new.is_empty();
-        self.tell_changes(changes).await?;
+        self.report_changes(changes).await?;
         if has_new {
             // Also refreshes the list of videos to probe.
             known = self.known().await;
@@ -320,7 +320,7 @@ impl Service {
     }
 
     /// Reads the folder's videos from the catalogue, and refreshes the list of videos to probe.
-    async fn known(&mut self) -> BTreeMap<String, Known> {
+    async fn known(&mut self) -> BTreeMap<String, KnownFile> {
         let mut known = BTreeMap::new();
         let mut waiting: Vec<(i64, VideoId)> = Vec::new();
         let mut after: Option<String> = None;
@@ -340,7 +340,7 @@ impl Service {
                     if video.probe.is_none() && video.failure.is_none() && !is_missing {
                         waiting.push((place.modified_ns, video.id));
                     }
-                    let one = Known {
+                    let one = KnownFile {
                         video: video.id,
                         state,
                         hash: video.blob.filter(|_| place.is_hashed),
@@ -361,14 +361,14 @@ impl Service {
     }
 
     /// Lists the current files, with the hashes computed to identify them.
-    async fn look(&mut self, now: Timestamp) -> Result<Listing, Error> {
+    async fn list_files(&mut self, now: Timestamp) -> Result<Listing, Error> {
         let mut listing = self.options.source.list(now).await?;
         let questions = self.questions.lock().expect("no holder panics");
         listing.read.clone_from(&questions.answers);
         Ok(listing)
     }
 
-    async fn tell_changes(&mut self, changes: Changes) -> Result<(), Error> {
+    async fn report_changes(&mut self, changes: Changes) -> Result<(), Error> {
         let Changes {
             moved, new, lost, ..
         } = changes;
@@ -381,7 +381,8 @@ impl Service {
         self.found(Caller::Node, moved.collect()).await?;
         for videos in lost.chunks(AT_ONCE) {
             let (folder, videos) = (folder.clone(), videos.to_vec());
-            self.tell(InPlaceCommand::Lost { folder, videos }).await?;
+            self.propose_change(InPlaceCommand::Lost { folder, videos })
+                .await?;
         }
         let new = new.into_iter().map(|(path, state)| FoundFile {
             video: VideoId::from_uuid(uuid::Uuid::now_v7()),
@@ -480,21 +481,25 @@ impl Service {
         let rest = self.waiting.len().saturating_sub(AT_ONCE / 2);
         let mut videos = self.waiting.split_off(rest);
         videos.reverse();
-        self.tell(InPlaceCommand::Render { videos }).await?;
+        self.propose_change(InPlaceCommand::Render { videos })
+            .await?;
         Ok(())
     }
 }
 
 /// Whether the file at `path` becomes a video. `clips` are the camera clips of the whole storage.
 fn is_entry(clips: &Clips, path: &str) -> bool {
-    (is_video(path) || clips.is_own_sound(path)) && check_path(path).is_ok()
+    (is_video(path) || clips.is_standalone_audio(path)) && check_path(path).is_ok()
 }
 
 /// Unregisters this node from the folders that are no longer in its configuration.
 ///
 /// # Errors
 /// The cluster has no leader.
-pub async fn forget_others(catalog: &Handle, names: &BTreeSet<String>) -> Result<(), raft::Error> {
+pub async fn unregister_other_folders(
+    catalog: &Handle,
+    names: &BTreeSet<String>,
+) -> Result<(), raft::Error> {
     let node = catalog.node();
     let others: Vec<String> = catalog.read(|all| {
         let folders = all.folders().filter(|one| one.nodes.contains(&node));

@@ -21,8 +21,8 @@ use protocol::id::{BlobHash, NodeId, VideoId};
 use tracing::{debug, info, warn};
 
 use super::bucket::{Bucket, File, choose};
-use super::hash::Questions;
-use super::work_sharing::Turn;
+use super::hash::HashRequests;
+use super::work_sharing::Sharding;
 use super::{PER_READ, WAITING_MAX};
 
 /// Pause when there is nothing to read, or after an error.
@@ -35,8 +35,8 @@ pub(super) struct Reader {
     folder: String,
     bucket: Bucket,
     catalog: Handle,
-    turn: Turn,
-    questions: Arc<Mutex<Questions>>,
+    turn: Sharding,
+    questions: Arc<Mutex<HashRequests>>,
     /// Files that could not be read; others are tried first.
     failed: BTreeSet<VideoId>,
 }
@@ -58,8 +58,8 @@ impl Reader {
         folder: String,
         bucket: Bucket,
         catalog: Handle,
-        turn: Turn,
-        questions: Arc<Mutex<Questions>>,
+        turn: Sharding,
+        questions: Arc<Mutex<HashRequests>>,
     ) -> Self {
         Self {
             folder,
@@ -98,12 +98,12 @@ impl Reader {
         let node = self.catalog.node();
         for (video, blob) in work.to_drop {
             let copy = DropCopy { video, blob, node };
-            self.tell(Command::Cluster(ClusterCommand::DropCopy(copy)))
+            self.propose_change(Command::Cluster(ClusterCommand::DropCopy(copy)))
                 .await?;
         }
         for videos in work.to_render.chunks(AT_ONCE) {
             let videos = videos.to_vec();
-            self.tell(in_place(InPlaceCommand::Render { videos }))
+            self.propose_change(in_place(InPlaceCommand::Render { videos }))
                 .await?;
         }
         let waiting = self.catalog.read(|all| all.count_of_jobs(Phase::Waiting));
@@ -130,22 +130,22 @@ impl Reader {
             return Ok(false);
         };
         let files = vec![HashedFile { video, state, hash }];
-        self.tell(in_place(InPlaceCommand::Hashed { files }))
+        self.propose_change(in_place(InPlaceCommand::Hashed { files }))
             .await?;
         let copy = AddCopy {
             video,
             blob: hash,
             node,
         };
-        self.tell(Command::Cluster(ClusterCommand::AddCopy(copy)))
+        self.propose_change(Command::Cluster(ClusterCommand::AddCopy(copy)))
             .await?;
         let videos = vec![video];
-        self.tell(in_place(InPlaceCommand::Render { videos }))
+        self.propose_change(in_place(InPlaceCommand::Render { videos }))
             .await?;
         Ok(true)
     }
 
-    async fn tell(&self, command: Command) -> Result<(), raft::Error> {
+    async fn propose_change(&self, command: Command) -> Result<(), raft::Error> {
         match self.catalog.propose(Caller::Node, command).await {
             // The video was deleted or replaced in the meantime.
             Err(error @ raft::Error::Rejected(_)) => {
@@ -163,7 +163,7 @@ impl Reader {
             key: path.to_owned(),
             state,
         };
-        match self.bucket.originals.take_in(&object).await {
+        match self.bucket.originals.import_object(&object).await {
             Ok(hash) => {
                 info!(
                     path,

@@ -43,8 +43,8 @@ impl Studio {
             project: None,
             is_expected: true,
         };
-        let (_, fleet) = watch::channel(Table::default());
-        let (service, told) = Service::new(options, catalog.clone(), blobs.clone(), fleet);
+        let (_, statuses) = watch::channel(Table::default());
+        let (service, told) = Service::new(options, catalog.clone(), blobs.clone(), statuses);
         Self {
             dir,
             catalog,
@@ -138,7 +138,7 @@ async fn files_are_videos_and_keep_them_when_they_move() {
 }
 
 #[tokio::test]
-async fn a_folder_that_is_away_loses_nothing() {
+async fn an_unmounted_folder_loses_no_videos() {
     let mut studio = Studio::new().await;
     studio.write("a.mov", "one");
     studio.settle().await;
@@ -172,7 +172,7 @@ async fn a_folder_that_is_away_loses_nothing() {
 }
 
 #[tokio::test]
-async fn originals_are_read_where_they_lie_and_hashed_later() {
+async fn originals_are_read_in_place_and_hashed_later() {
     let mut studio = Studio::new().await;
     studio.write("a.mov", "one");
     studio.settle().await;
@@ -196,7 +196,7 @@ async fn originals_are_read_where_they_lie_and_hashed_later() {
     assert_eq!((id, found.as_str()), (video.id, "a.mov"));
     let content = hasher.read(&found, state).await.unwrap();
     let read = vec![(id, state, content)];
-    hasher.tell(read).await;
+    hasher.propose_change(read).await;
     let video = studio.video("a.mov");
     assert_eq!(video.blob, Some(BlobHash::of(b"one")));
     assert_eq!(studio.blobs.readable(&BlobHash::of(b"one")), Some(path));
@@ -219,7 +219,7 @@ async fn a_copy_with_another_time_is_recognised_by_its_content() {
     let files = vec![hashed];
     studio
         .service
-        .tell(InPlaceCommand::Hashed { files })
+        .propose_change(InPlaceCommand::Hashed { files })
         .await
         .unwrap();
     fs::remove_file(studio.dir.path().join("san/a.mov")).unwrap();
@@ -277,7 +277,7 @@ async fn a_bucket_is_read_once_and_only_as_far_as_it_may_be() {
         catalog: catalog.clone(),
     });
     let originals = Fetcher::alone(blobs.clone(), catalog.clone());
-    let (_, fleet) = watch::channel(Table::default());
+    let (_, statuses) = watch::channel(Table::default());
     let start = |read_at_most_bytes| {
         let bucket = Bucket {
             origin: origin.clone(),
@@ -290,7 +290,8 @@ async fn a_bucket_is_read_once_and_only_as_far_as_it_may_be() {
             project: None,
             is_expected: true,
         };
-        let (service, told) = Service::new(options, catalog.clone(), blobs.clone(), fleet.clone());
+        let (service, told) =
+            Service::new(options, catalog.clone(), blobs.clone(), statuses.clone());
         let (turn, questions) = (service.turn.clone(), Arc::clone(&service.questions));
         let folder = "footage".to_owned();
         let reader = Reader::new(folder, bucket, catalog.clone(), turn, questions);

@@ -11,20 +11,20 @@ use tokio::sync::watch;
 const FRESH_FOR: Span = Span::from_secs(30);
 
 #[derive(Debug, Clone)]
-pub(super) struct Turn {
+pub(super) struct Sharding {
     pub(super) folder: String,
     pub(super) catalog: Handle,
-    pub(super) fleet: watch::Receiver<Table>,
+    pub(super) statuses: watch::Receiver<Table>,
 }
 
 /// The shard of the videos that this node works on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Share {
+pub(super) struct Shard {
     position: u128,
     nodes: u128,
 }
 
-impl Share {
+impl Shard {
     pub(super) fn has(self, video: VideoId) -> bool {
         video.as_uuid().as_u128() % self.nodes == self.position
     }
@@ -35,11 +35,11 @@ impl Share {
     }
 }
 
-impl Turn {
+impl Sharding {
     /// This node's shard. `None` if it cannot read the folder or is a worker node.
-    pub(super) fn share(&self, now: Timestamp) -> Option<Share> {
+    pub(super) fn share(&self, now: Timestamp) -> Option<Shard> {
         let me = self.catalog.node();
-        let table = self.fleet.borrow().clone();
+        let table = self.statuses.borrow().clone();
         let is_fresh = |id: &NodeId| {
             let report = table.get(id);
             *id == me || report.is_some_and(|report| now.since(report.at) < FRESH_FOR)
@@ -54,7 +54,7 @@ impl Turn {
             nodes.filter(is_able).collect()
         });
         let position = nodes.iter().position(|id| *id == me)?;
-        Some(Share {
+        Some(Shard {
             position: position as u128,
             nodes: nodes.len() as u128,
         })

@@ -104,7 +104,7 @@ impl Handle {
             } else if self.is_stale(&live).await? {
                 self.remove(&live).await?;
             } else {
-                return self.go_on(live, begin.is_here).await;
+                return self.resume_local(live, begin.is_here).await;
             }
         }
         if let Some(open) = begin.key.and_then(|key| self.begun(&key)) {
@@ -113,7 +113,7 @@ impl Handle {
                 self.propose(Caller::Node, Command::AbortUpload { upload })
                     .await?;
             } else {
-                return self.bring(&open, begin.is_here).await;
+                return self.resume_remote(&open, begin.is_here).await;
             }
         }
         if !begin.is_fresh
@@ -142,13 +142,15 @@ impl Handle {
             {
                 Err(Error::NotFound(upload))
             }
-            Ok(live) => self.go_on(live, true).await,
+            Ok(live) => self.resume_local(live, true).await,
             Err(error) => {
                 let _one_at_a_time = self.inner().opening.lock().await;
                 let catalogue = &self.inner().catalogue;
                 let open = catalogue.read(|catalogue| catalogue.upload(upload).cloned());
                 match open {
-                    Some(open) if open.node != catalogue.node() => self.bring(&open, true).await,
+                    Some(open) if open.node != catalogue.node() => {
+                        self.resume_remote(&open, true).await
+                    }
                     _ => Err(error),
                 }
             }
@@ -156,7 +158,7 @@ impl Handle {
     }
 
     /// Resumes an upload that has data on this node, unless another node should continue it.
-    async fn go_on(&self, live: Arc<ActiveUpload>, is_here: bool) -> Result<Opened, Error> {
+    async fn resume_local(&self, live: Arc<ActiveUpload>, is_here: bool) -> Result<Opened, Error> {
         let catalogue = &self.inner().catalogue;
         let open = catalogue.read(|catalogue| catalogue.upload(live.upload()).cloned());
         if let Some(open) = open
@@ -175,7 +177,7 @@ impl Handle {
 
     /// Moves an upload that has no local data to this node. Unless `is_here` is set, redirects the
     /// client instead if a node that holds its chunks is up.
-    async fn bring(&self, open: &Upload, is_here: bool) -> Result<Opened, Error> {
+    async fn resume_remote(&self, open: &Upload, is_here: bool) -> Result<Opened, Error> {
         if !is_here && let Some(elsewhere) = self.holder(open) {
             return Err(elsewhere);
         }
@@ -198,7 +200,7 @@ impl Handle {
             None
         } else {
             if !live.is_private() {
-                self.note_progress(&live);
+                self.track_progress(&live);
             }
             Some(live.take_over().await?)
         };
@@ -320,7 +322,7 @@ impl Handle {
         let Some(live) = found else { return Ok(None) };
         let shared = Arc::clone(&live);
         blocking(move || shared.change_meta(|meta| meta.key = Some(key))).await?;
-        self.know_by(key, live.upload());
+        self.index_by_key(key, live.upload());
         info!(upload = %live.upload(), "resuming over QUIC an upload that was begun over HTTP");
         Ok(Some(live))
     }

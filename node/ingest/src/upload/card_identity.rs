@@ -51,7 +51,7 @@ fn successor(card: CardId) -> CardId {
 
 /// Extra information about a card from a watched folder's journal.
 #[derive(Debug, Default)]
-pub struct History {
+pub struct CardHistory {
     /// Cards that are candidates regardless of their name, because the folder may have been
     /// renamed.
     pub renamed: BTreeSet<CardId>,
@@ -82,7 +82,7 @@ pub struct Matcher<'a> {
 
 impl Matcher<'_> {
     /// Finds the card of a folder, or chooses the id for a new one. Changes nothing.
-    pub async fn identify(&self, manifest: &CardManifest, history: &History) -> CardMatch {
+    pub async fn identify(&self, manifest: &CardManifest, history: &CardHistory) -> CardMatch {
         let files = manifest.identifying();
         let mut best: Option<(usize, CardId, Vec<String>)> = None;
         for card in self.candidates(&manifest.name, history) {
@@ -142,7 +142,7 @@ impl Matcher<'_> {
     }
 
     /// The cards of the project that may match, newest first.
-    fn candidates(&self, name: &str, history: &History) -> Vec<CardId> {
+    fn candidates(&self, name: &str, history: &CardHistory) -> Vec<CardId> {
         self.catalog.read(|all| {
             let renamed = history.renamed.iter();
             let renamed: BTreeSet<_> = renamed
@@ -163,7 +163,7 @@ impl Matcher<'_> {
         &self,
         card: CardId,
         files: &[&ManifestFile],
-        history: &History,
+        history: &CardHistory,
     ) -> Option<(usize, Vec<String>)> {
         let pairs: Vec<(&ManifestFile, Arc<Video>)> = self.catalog.read(|all| {
             let stored: BTreeMap<_, _> =

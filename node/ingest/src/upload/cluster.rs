@@ -7,7 +7,7 @@ use node_core::blob::Fetcher;
 use node_core::node_status;
 use protocol::id::{BlobHash, ClusterId, NodeId, UploadId, VideoId};
 use protocol::time::{Span, Timestamp};
-use protocol::upload::{FileKey, Layout, NodeOutlook, PEERS_MAX, PeerAddress};
+use protocol::upload::{FileKey, Layout, NodeUploadStatus, PEERS_MAX, PeerAddress};
 use tokio::sync::watch;
 use transport::Pool;
 
@@ -27,7 +27,7 @@ pub struct Peers {
     /// Connections for chunk replicas.
     pub pool: Pool,
     /// Latest status report of every node.
-    pub fleet: watch::Receiver<node_status::Table>,
+    pub statuses: watch::Receiver<node_status::Table>,
     pub originals: Fetcher,
     /// HTTP port of this node's web UI.
     pub http_port: u16,
@@ -52,16 +52,16 @@ impl Handle {
     ///
     /// # Errors
     /// The free space on disk cannot be read.
-    pub fn outlook(&self, size_bytes: u64) -> Result<NodeOutlook, Error> {
+    pub fn outlook(&self, size_bytes: u64) -> Result<NodeUploadStatus, Error> {
         let inner = self.inner();
         let me = inner.catalogue.node();
         let space = inner.blobs.space()?;
         let uploads = self.progress().borrow().len();
-        let fleet = inner
+        let statuses = inner
             .peers
             .as_ref()
-            .map(|peers| peers.fleet.borrow().clone());
-        let load = fleet.and_then(|fleet| Some(fleet.get(&me)?.cpu_permille));
+            .map(|peers| peers.statuses.borrow().clone());
+        let load = statuses.and_then(|statuses| Some(statuses.get(&me)?.cpu_permille));
         let outlook = inner.catalogue.read(|catalogue| {
             let node = catalogue.node(me);
             let peers = catalogue
@@ -74,7 +74,7 @@ impl Handle {
                     address: node.address.clone(),
                 })
                 .collect();
-            NodeOutlook {
+            NodeUploadStatus {
                 node: node.map(|node| node.name.clone()).unwrap_or_default(),
                 site: node.map(|node| node.site.clone()).unwrap_or_default(),
                 free_bytes: space.free_bytes.saturating_sub(inner.options.reserve_bytes),
@@ -84,7 +84,8 @@ impl Handle {
                 http_port: inner.peers.as_ref().map_or(0, |peers| peers.http_port),
                 // The client has not authenticated yet, so do not disclose the contents of the
                 // library if accounts are required.
-                has_twin: !self.requires_account() && catalogue.has_original_of_size(size_bytes),
+                has_same_size_file: !self.requires_account()
+                    && catalogue.has_original_of_size(size_bytes),
                 peers,
             }
         });
@@ -102,7 +103,7 @@ impl Handle {
 
     /// Whether this node, rather than another one, is responsible for an upload that has local
     /// data.
-    pub fn is_at_home(&self, upload: UploadId) -> bool {
+    pub fn is_held_locally(&self, upload: UploadId) -> bool {
         let catalogue = &self.inner().catalogue;
         catalogue.read(|all| {
             let open = all.upload(upload);
@@ -111,7 +112,7 @@ impl Handle {
     }
 
     /// Uploads that are held by other nodes, including nodes that are down.
-    pub fn elsewhere_uploads(&self) -> Vec<RemoteUpload> {
+    pub fn remote_uploads(&self) -> Vec<RemoteUpload> {
         let catalogue = &self.inner().catalogue;
         let mut all: Vec<RemoteUpload> = catalogue.read(|all| {
             let away = all.uploads().filter(|open| open.node != catalogue.node());
@@ -150,8 +151,8 @@ impl Handle {
         let Some(peers) = &inner.peers else {
             return false;
         };
-        let fleet = peers.fleet.borrow();
-        let heard = fleet.get(&node);
+        let statuses = peers.statuses.borrow();
+        let heard = statuses.get(&node);
         heard.is_some_and(|vitals| now().since(vitals.at) < AWAY)
     }
 

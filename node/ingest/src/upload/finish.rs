@@ -24,7 +24,7 @@ pub(super) async fn finish(
 ) -> Result<BlobHash, Error> {
     let _once = live.finishing.lock().await;
     let hash = match live.meta().stage {
-        Stage::Finished(hash) => return agree(hash, expected),
+        Stage::Finished(hash) => return check_hash(hash, expected),
         Stage::Adopting(hash) => hash,
         Stage::Receiving => {
             live.gathered().await;
@@ -34,7 +34,7 @@ pub(super) async fn finish(
             hash
         }
     };
-    agree(hash, expected)?;
+    check_hash(hash, expected)?;
     adopt(handle, live, hash).await?;
     announce(handle, live, hash).await?;
     let shared = Arc::clone(live);
@@ -50,7 +50,7 @@ pub(super) async fn finish(
     Ok(hash)
 }
 
-fn agree(hash: BlobHash, expected: Option<BlobHash>) -> Result<BlobHash, Error> {
+fn check_hash(hash: BlobHash, expected: Option<BlobHash>) -> Result<BlobHash, Error> {
     match expected {
         Some(expected) if expected != hash => Err(Error::FileMismatch),
         _ => Ok(hash),
@@ -74,7 +74,7 @@ async fn verify(
     let Some(hash) = root else {
         return Err(Error::Incomplete { missing });
     };
-    agree(hash, expected)?;
+    check_hash(hash, expected)?;
     // Stops all writers; all chunks are present, so a new one has nothing to write.
     live.take_over().await?;
     let _turn = handle.inner().verifying.acquire().await;

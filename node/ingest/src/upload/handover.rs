@@ -41,7 +41,7 @@ const ATTEMPTS: u32 = 5;
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// Cooldown before a donor that failed is tried again.
-const SPARED_FOR: Duration = Duration::from_secs(30);
+const FAILURE_COOLDOWN: Duration = Duration::from_secs(30);
 
 /// Progress of the transfer for one upload.
 #[derive(Debug, Default, Clone, Copy)]
@@ -59,7 +59,7 @@ struct Donor {
 
 /// Why chunks could not be fetched from a donor.
 #[derive(Debug, thiserror::Error)]
-enum Failed {
+enum FetchError {
     #[error(transparent)]
     Dial(#[from] DialError),
     #[error(transparent)]
@@ -108,9 +108,11 @@ impl Handle {
     }
 
     /// Resumes a transfer that was interrupted by a crash of this node or of the donor.
-    pub(super) async fn gather_on(&self, live: &Arc<ActiveUpload>, donor: NodeId) {
+    pub(super) async fn resume_handover(&self, live: &Arc<ActiveUpload>, donor: NodeId) {
         let state = *live.gathering.borrow();
-        let is_spared = state.failed_at.is_some_and(|at| at.elapsed() < SPARED_FOR);
+        let is_spared = state
+            .failed_at
+            .is_some_and(|at| at.elapsed() < FAILURE_COOLDOWN);
         if state.is_running || is_spared {
             return;
         }
@@ -144,7 +146,7 @@ impl Handle {
         donor: Donor,
     ) -> Option<(Donor, Vec<(u32, ChunkHash)>)> {
         let list = tokio::time::timeout(LIST_WITHIN, self.list(live, &donor)).await;
-        match list.unwrap_or(Err(Failed::Silent)) {
+        match list.unwrap_or(Err(FetchError::Silent)) {
             Ok(chunks) => Some((donor, chunks)),
             Err(error) => {
                 debug!(upload = %live.upload(), node = %donor.node, %error, "cannot list the chunks of a donor");
@@ -157,14 +159,14 @@ impl Handle {
         &self,
         live: &ActiveUpload,
         donor: &Donor,
-    ) -> Result<Vec<(u32, ChunkHash)>, Failed> {
+    ) -> Result<Vec<(u32, ChunkHash)>, FetchError> {
         let mut chunks: Vec<(u32, ChunkHash)> = Vec::new();
         loop {
             let from = chunks.last().map_or(0, |&(index, _)| index + 1);
             let upload = live.upload();
             let (answer, _) = self.ask(donor, Request::List { upload, from }).await?;
             let Answer::Listed(some) = answer else {
-                return Err(Failed::Wrong);
+                return Err(FetchError::Wrong);
             };
             let is_last = some.len() < LISTED_MAX;
             for (index, hash) in some {
@@ -172,7 +174,7 @@ impl Handle {
                 // ends.
                 let is_next = chunks.last().is_none_or(|&(last, _)| index > last);
                 if !is_next || index >= live.layout().chunks() {
-                    return Err(Failed::Wrong);
+                    return Err(FetchError::Wrong);
                 }
                 chunks.push((index, hash));
             }
@@ -227,7 +229,7 @@ impl Handle {
         live: &Arc<ActiveUpload>,
         donor: &Donor,
         wanted: Vec<(u32, ChunkHash)>,
-    ) -> Result<(), Failed> {
+    ) -> Result<(), FetchError> {
         let mut fetches = stream::iter(wanted)
             .map(|(index, hash)| self.fetch(live, donor, index, hash))
             .buffer_unordered(AT_ONCE);
@@ -243,16 +245,16 @@ impl Handle {
         donor: &Donor,
         index: u32,
         hash: ChunkHash,
-    ) -> Result<(), Failed> {
+    ) -> Result<(), FetchError> {
         let mut attempt = 1;
         loop {
             // Fails if the upload was aborted, finished or moved to another node in the meantime.
             self.find(live.upload())?;
             let once =
                 tokio::time::timeout(FETCH_WITHIN, self.fetch_once(live, donor, index, hash));
-            match once.await.unwrap_or(Err(Failed::Silent)) {
+            match once.await.unwrap_or(Err(FetchError::Silent)) {
                 Ok(()) => return Ok(()),
-                Err(Failed::Refused(refused)) => return Err(refused.into()),
+                Err(FetchError::Refused(refused)) => return Err(refused.into()),
                 Err(error) if attempt == ATTEMPTS => return Err(error),
                 Err(error) => {
                     debug!(upload = %live.upload(), index, %error, "cannot fetch a chunk");
@@ -269,7 +271,7 @@ impl Handle {
         donor: &Donor,
         index: u32,
         hash: ChunkHash,
-    ) -> Result<(), Failed> {
+    ) -> Result<(), FetchError> {
         if live.session().has(index) {
             return Ok(());
         }
@@ -280,14 +282,14 @@ impl Handle {
                 place(live, index, hash, bytes).await?;
                 Ok(())
             }
-            _ => Err(Failed::Wrong),
+            _ => Err(FetchError::Wrong),
         }
     }
 
     /// Sends one request. Returns the response and the data that follows it.
-    async fn ask(&self, donor: &Donor, request: Request) -> Result<(Answer, Vec<u8>), Failed> {
+    async fn ask(&self, donor: &Donor, request: Request) -> Result<(Answer, Vec<u8>), FetchError> {
         let Some(peers) = &self.inner().peers else {
-            return Err(Failed::Wrong);
+            return Err(FetchError::Wrong);
         };
         let name = peer_name(donor.node, peers.cluster);
         let connection = peers.pool.connection(&donor.address, &name).await?;

@@ -45,7 +45,9 @@ impl Handle {
         if let Some(place) = &known.place {
             Self::check_place(place)?;
         }
-        if !self.has_original(&known.hash, known.size_bytes) || !self.proves(known, secret).await {
+        if !self.has_original(&known.hash, known.size_bytes)
+            || !self.verify_proof(known, secret).await
+        {
             return Ok(None);
         }
         let Known {
@@ -135,7 +137,7 @@ impl Handle {
         Ok(Some((made, made != video)))
     }
 
-    async fn proves(&self, known: &Known, secret: &[u8; 32]) -> bool {
+    async fn verify_proof(&self, known: &Known, secret: &[u8; 32]) -> bool {
         if known.size_bytes == 0 {
             return false;
         }

@@ -2,8 +2,8 @@
 
 use catalog::Catalog;
 use catalog::access::api_token::ApiToken;
-use catalog::access::caller::{By, Caller, Who};
-use catalog::access::users::Rights;
+use catalog::access::caller::{Actor, Caller, Principal};
+use catalog::access::users::Permissions;
 use catalog::cluster::node::{Node, Role};
 use node_base::runtime::now;
 use node_core::node_status;
@@ -95,11 +95,11 @@ impl Handle {
 
     /// The node with the most free space that accepts uploads and has at least `size_bytes` free.
     fn elsewhere(&self, size_bytes: u64) -> Option<Node> {
-        let fleet = self.inner().fleet.get()?.borrow().clone();
+        let statuses = self.inner().statuses.get()?.borrow().clone();
         let reserve_bytes = self.inner().options.reserve_bytes;
         let me = self.inner().catalogue.node();
         let recent = now() - REPORT_AGE_MAX;
-        let mut others: Vec<_> = fleet
+        let mut others: Vec<_> = statuses
             .values()
             .filter(|vitals| vitals.node != me && vitals.at >= recent)
             .filter(|vitals| vitals.disk_free_bytes.saturating_sub(reserve_bytes) >= size_bytes)
@@ -115,8 +115,8 @@ impl Handle {
     }
 
     /// Sets the source of node reports, from which a full node recommends another one.
-    pub fn watch_fleet(&self, fleet: watch::Receiver<node_status::Table>) {
-        drop(self.inner().fleet.set(fleet));
+    pub fn watch_statuses(&self, statuses: watch::Receiver<node_status::Table>) {
+        drop(self.inner().statuses.set(statuses));
     }
 
     /// The hash that identifies a client's token. For an invalid secret, returns a hash that
@@ -152,10 +152,10 @@ impl Handle {
         project: Option<ProjectId>,
     ) -> Result<Caller, Error> {
         let catalogue = &self.inner().catalogue;
-        let machine = Who::Machine(catalogue.node());
+        let machine = Principal::Machine(catalogue.node());
         catalogue.read(|catalogue| {
             let owner = owner.filter(|_| catalogue.has_people());
-            let rights = owner.map_or(Rights::ALL, |owner| catalogue.rights(&owner));
+            let rights = owner.map_or(Permissions::ALL, |owner| catalogue.rights(&owner));
             if let Some(project) = project
                 && !(catalogue.project(project).is_some() && rights.sees(project))
             {
@@ -165,8 +165,8 @@ impl Handle {
             if owner.is_none() && project.is_none() {
                 return Ok(Caller::Node);
             }
-            Ok(Caller::Client(By {
-                who: owner.map_or(machine, Who::Account),
+            Ok(Caller::Client(Actor {
+                who: owner.map_or(machine, Principal::Account),
                 project: project.unwrap_or_else(home),
             }))
         })

@@ -268,7 +268,7 @@ impl Handle {
     }
 
     /// Like [`Self::join`], but in the background, and only if no join of this file is running.
-    pub fn join_behind(&self, live: &Arc<ActiveUpload>) {
+    pub fn join_in_background(&self, live: &Arc<ActiveUpload>) {
         if live.joining.try_lock().is_err() {
             return;
         }
@@ -402,14 +402,14 @@ fn contents(
             while at < end {
                 let length = READ_BYTES.min(usize::try_from(end - at).unwrap_or(READ_BYTES));
                 let durable = whole.session().offset().clamp(start, end) - start;
-                let give_back = durable >= given_back + u64::from(CHUNK_SIZE);
-                if give_back {
+                let punch_hole = durable >= given_back + u64::from(CHUNK_SIZE);
+                if punch_hole {
                     given_back = durable;
                 }
                 let (shared, from) = (Arc::clone(&part), at - start);
                 let bytes = blocking(move || {
-                    if give_back {
-                        shared.folder().give_back(durable);
+                    if punch_hole {
+                        shared.folder().punch_hole(durable);
                     }
                     shared.folder().read_at(from, length)
                 })

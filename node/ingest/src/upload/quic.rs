@@ -108,7 +108,9 @@ impl Peer {
             Ok(Request::Open(open)) => self.open(open).await,
             Ok(Request::Put(put)) => self.put(put, &mut recv).await,
             Ok(Request::Finish(finish)) => self.finish(finish, &mut send).await,
-            Ok(Request::Look(look)) => self.handle.outlook(look.size_bytes).map(Answer::Seen),
+            Ok(Request::QueryStatus(look)) => {
+                self.handle.outlook(look.size_bytes).map(Answer::Seen)
+            }
             Ok(Request::Known(known)) => self.known(&known).await,
             Ok(Request::Empty(empty)) => {
                 let owner = empty.secret.map(|secret| self.handle.token_of(&secret));
@@ -176,7 +178,7 @@ impl Peer {
             have,
             finished: opened.finished,
             expires_at: opened.expires_at,
-            copies: self.handle.copies_ahead(&live),
+            copies: self.handle.expected_copies(&live),
         }))
     }
 

@@ -32,7 +32,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 
 /// Interval between scans for idle uploads. An upload's files are closed after it has been idle for
 /// one to two intervals.
-const REST: Duration = Duration::from_secs(5);
+const IDLE_SCAN_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Background task that reconciles uploads while the node runs.
 #[derive(Debug)]
@@ -53,7 +53,7 @@ impl Service {
     /// Closes the files of idle uploads.
     async fn close_idle(&self, shutdown: &CancellationToken) {
         while shutdown
-            .run_until_cancelled(tokio::time::sleep(REST))
+            .run_until_cancelled(tokio::time::sleep(IDLE_SCAN_INTERVAL))
             .await
             .is_some()
         {
@@ -120,11 +120,11 @@ impl Service {
         });
         for (upload, donor) in donors {
             if let Ok(live) = self.handle.find(upload) {
-                self.handle.gather_on(&live, donor).await;
+                self.handle.resume_handover(&live, donor).await;
             }
         }
         for live in self.handle.private() {
-            if self.has_lapsed(live.session().expires_at(self.handle.options().expiry)) {
+            if self.has_expired(live.session().expires_at(self.handle.options().expiry)) {
                 info!(upload = %live.upload(), "upload lapsed");
                 self.handle.remove(&live).await?;
             }
@@ -160,8 +160,8 @@ impl Service {
     }
 
     /// Whether `expires_at` has passed. A clock that jumps ahead must not expire uploads.
-    fn has_lapsed(&self, expires_at: Timestamp) -> bool {
-        expires_at <= now() && self.handle.inner().catalogue.is_clock_right()
+    fn has_expired(&self, expires_at: Timestamp) -> bool {
+        expires_at <= now() && self.handle.inner().catalogue.is_clock_confirmed()
     }
 
     async fn settle(&self, live: &Arc<ActiveUpload>, is_in_catalogue: bool) -> Result<(), Error> {
@@ -177,7 +177,7 @@ impl Service {
                 }
                 Err(error) => Err(error),
             },
-            Stage::Finished(_) if self.has_lapsed(expires_at) => self.handle.remove(live).await,
+            Stage::Finished(_) if self.has_expired(expires_at) => self.handle.remove(live).await,
             Stage::Receiving if !is_in_catalogue => {
                 if let Err(error) = self.keep_copy(live).await {
                     info!(upload = %live.upload(), %error, "cannot keep the copy of an original");
@@ -185,12 +185,12 @@ impl Service {
                 self.drop_upload(live, "it is given up, complete or at another node")
                     .await
             }
-            Stage::Receiving if self.has_lapsed(expires_at) => {
+            Stage::Receiving if self.has_expired(expires_at) => {
                 info!(upload = %live.upload(), "upload lapsed");
                 self.handle.abort(live.upload()).await
             }
             Stage::Receiving if matches!(live.meta().shape, Shape::Joined { .. }) => {
-                self.handle.join_behind(live);
+                self.handle.join_in_background(live);
                 Ok(())
             }
             // A tus client that sends in order takes the last byte as the end of the upload and

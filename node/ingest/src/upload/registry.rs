@@ -47,7 +47,7 @@ pub struct Inner {
     /// `None` on a standalone node.
     pub(super) peers: Option<Peers>,
     /// Latest disk reports of the nodes.
-    pub(super) fleet: OnceLock<watch::Receiver<node_status::Table>>,
+    pub(super) statuses: OnceLock<watch::Receiver<node_status::Table>>,
     uploads: Mutex<Uploads>,
     buffers: Arc<Buffers>,
     /// Held while a file is read back: each file takes two threads, and more files at once would
@@ -85,14 +85,14 @@ impl Handle {
         blobs: blob::Store,
         catalogue: coordinator::raft::Handle,
     ) -> Result<Self, Error> {
-        Self::open_among(None, options, spool, blobs, catalogue)
+        Self::open_with_peers(None, options, spool, blobs, catalogue)
     }
 
     /// Like [`Self::open`], for a node with peers.
     ///
     /// # Errors
     /// The spool cannot be read.
-    pub fn open_among(
+    pub fn open_with_peers(
         peers: Option<Peers>,
         options: Options,
         spool: Spool,
@@ -107,7 +107,7 @@ impl Handle {
                 blobs,
                 catalogue,
                 peers,
-                fleet: OnceLock::new(),
+                statuses: OnceLock::new(),
                 uploads: Mutex::default(),
                 buffers: Arc::default(),
                 verifying: Semaphore::new(VERIFIED_AT_ONCE),
@@ -326,7 +326,7 @@ impl Handle {
         let replicator = Arc::new(Replicator::new(Arc::downgrade(&self.inner)));
         let live = ActiveUpload::new(meta, session, folder, changed, buffers, replicator);
         if is_shown {
-            self.note_progress(&live);
+            self.track_progress(&live);
         }
         let mut uploads = self.uploads();
         let entry = Entry {
@@ -341,7 +341,7 @@ impl Handle {
     }
 
     /// Adds an upload to the progress list.
-    pub(super) fn note_progress(&self, live: &ActiveUpload) {
+    pub(super) fn track_progress(&self, live: &ActiveUpload) {
         let progress = Progress {
             video: live.video(),
             received_bytes: live.session().received_bytes(),
@@ -354,7 +354,7 @@ impl Handle {
     }
 
     /// Indexes an upload that had no key under `key`.
-    pub(super) fn know_by(&self, key: FileKey, upload: UploadId) {
+    pub(super) fn index_by_key(&self, key: FileKey, upload: UploadId) {
         self.uploads().by_key.insert(key, upload);
     }
 

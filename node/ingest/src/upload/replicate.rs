@@ -35,7 +35,7 @@ const COPY_WITHIN: Duration = Duration::from_secs(10);
 const FRAME_WITHIN: Duration = Duration::from_secs(10);
 
 /// Cooldown before a node that failed can be chosen as the second node again.
-const SPARED_FOR: Duration = Duration::from_secs(30);
+const FAILURE_COOLDOWN: Duration = Duration::from_secs(30);
 
 /// Number of earlier chunks that are backfilled concurrently after a second node is chosen.
 const BACKFILL_AT_ONCE: usize = 2;
@@ -72,7 +72,7 @@ struct SecondNode {
 
 /// Why a chunk could not be replicated.
 #[derive(Debug, thiserror::Error)]
-enum Failed {
+enum ReplicationError {
     #[error(transparent)]
     Dial(#[from] DialError),
     #[error(transparent)]
@@ -109,7 +109,10 @@ impl Replicator {
         if state.at.is_some() {
             return state.at.clone();
         }
-        if state.none_at.is_some_and(|at| at.elapsed() < SPARED_FOR) {
+        if state
+            .none_at
+            .is_some_and(|at| at.elapsed() < FAILURE_COOLDOWN)
+        {
             return None;
         }
         let handle = Handle::of(inner);
@@ -122,14 +125,15 @@ impl Replicator {
         if !is_mine {
             return None;
         }
-        state.failed.retain(|_, at| at.elapsed() < SPARED_FOR);
+        state.failed.retain(|_, at| at.elapsed() < FAILURE_COOLDOWN);
         let Some(chosen) = choose(&handle, live, &state.failed) else {
             info!(upload = %live.upload(), "no node available to replicate an upload");
             state.none_at = Some(Instant::now());
             return None;
         };
         let before: Vec<(u32, ChunkHash)> = live.session().chunks().collect();
-        if let Err(error) = note(inner, live, Some((chosen.node, before.is_empty()))).await {
+        if let Err(error) = record_mirror(inner, live, Some((chosen.node, before.is_empty()))).await
+        {
             debug!(upload = %live.upload(), %error, "cannot record the second node");
             return None;
         }
@@ -152,7 +156,7 @@ impl Replicator {
         warn!(upload = %live.upload(), node = %second.node, "lost the second node of an upload");
         state.at = None;
         state.failed.insert(second.node, Instant::now());
-        if let Err(error) = note(inner, live, None).await {
+        if let Err(error) = record_mirror(inner, live, None).await {
             debug!(upload = %live.upload(), %error, "cannot record the loss of the second node");
         }
     }
@@ -175,7 +179,7 @@ impl Replicator {
                 return self.give_up(inner, live, second).await;
             }
         }
-        if let Err(error) = note(inner, live, Some((second.node, true))).await {
+        if let Err(error) = record_mirror(inner, live, Some((second.node, true))).await {
             debug!(upload = %live.upload(), %error, "cannot record that the replica is complete");
         }
     }
@@ -215,7 +219,7 @@ impl ChunkListener for Replicator {
 
 impl Handle {
     /// Expected number of nodes that will store a chunk before it is acknowledged.
-    pub fn copies_ahead(&self, live: &ActiveUpload) -> u8 {
+    pub fn expected_copies(&self, live: &ActiveUpload) -> u8 {
         let inner = self.inner();
         let is_possible = inner.options.copies > 1
             && inner.peers.is_some()
@@ -233,7 +237,7 @@ fn choose(
 ) -> Option<SecondNode> {
     let inner = handle.inner();
     let me = inner.catalogue.node();
-    let fleet = inner.peers.as_ref()?.fleet.borrow().clone();
+    let statuses = inner.peers.as_ref()?.statuses.borrow().clone();
     let needed = live.layout().size_bytes() + inner.options.reserve_bytes;
     inner.catalogue.read(|catalogue| {
         let site = catalogue.node(me).map(|node| node.site.clone());
@@ -243,13 +247,13 @@ fn choose(
             .filter(|node| !node.address.is_empty() && !failed.contains_key(&node.id))
             .filter(|node| handle.is_up(node.id))
             .filter(|node| {
-                let free = fleet.get(&node.id).map(|vitals| vitals.disk_free_bytes);
+                let free = statuses.get(&node.id).map(|vitals| vitals.disk_free_bytes);
                 free.is_some_and(|free| free >= needed)
             })
             .min_by_key(|node| {
                 (
                     Some(&node.site) != site.as_ref(),
-                    lot(live.upload(), node.id),
+                    rendezvous_hash(live.upload(), node.id),
                 )
             })
             .map(|node| SecondNode {
@@ -259,14 +263,14 @@ fn choose(
     })
 }
 
-fn lot(upload: UploadId, node: NodeId) -> [u8; 32] {
+fn rendezvous_hash(upload: UploadId, node: NodeId) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new();
     hasher.update(upload.as_uuid().as_bytes());
     hasher.update(&node.0.to_be_bytes());
     *hasher.finalize().as_bytes()
 }
 
-async fn note(
+async fn record_mirror(
     inner: &Inner,
     live: &ActiveUpload,
     mirror: Option<(NodeId, bool)>,
@@ -289,9 +293,9 @@ async fn push(
     second: &SecondNode,
     index: u32,
     hash: ChunkHash,
-) -> Result<(), Failed> {
+) -> Result<(), ReplicationError> {
     let Some(peers) = &inner.peers else {
-        return Err(Failed::Wrong);
+        return Err(ReplicationError::Wrong);
     };
     let shared = Arc::clone(live);
     let mut bytes = Bytes::from(
@@ -324,11 +328,11 @@ async fn push(
         match read_frame(&mut receive, ANSWER_MAX, FRAME_WITHIN).await? {
             Answer::Stored { .. } => Ok(()),
             Answer::Refused(refused) => Err(refused.into()),
-            _ => Err(Failed::Wrong),
+            _ => Err(ReplicationError::Wrong),
         }
     };
     match tokio::time::timeout(COPY_WITHIN, exchange).await {
         Ok(result) => result,
-        Err(_) => Err(Failed::Silent),
+        Err(_) => Err(ReplicationError::Silent),
     }
 }

@@ -302,7 +302,7 @@ where
             given: offset,
         });
     }
-    let mut notes = RecordQueue::new(live, check.is_some());
+    let mut records = RecordQueue::new(live, check.is_some());
     let mut bytes = std::pin::pin!(bytes);
     let mut writer: Option<ChunkWriter> = None;
     let mut at = offset;
@@ -334,7 +334,7 @@ where
                 current.push(&mut taken).await?;
                 at += (before - taken.len()) as u64;
                 if current.missing() == 0 {
-                    notes.chunk(current).await?;
+                    records.chunk(current).await?;
                 } else {
                     writer = Some(current);
                 }
@@ -349,9 +349,9 @@ where
     }
     // Keep the received bytes, whatever ended the transfer.
     if let Some(writer) = writer {
-        notes.tail(writer).await?;
+        records.tail(writer).await?;
     }
-    notes.wait().await?;
+    records.wait().await?;
     result.map(|()| live.session().offset())
 }
 
@@ -397,7 +397,7 @@ impl<'a> RecordQueue<'a> {
         match writer.known {
             Some(known) if known == hash => Ok(()),
             Some(_) => Err(Error::FileMismatch),
-            None => self.note(Record::Chunk { index, hash }).await,
+            None => self.enqueue(Record::Chunk { index, hash }).await,
         }
     }
 
@@ -411,10 +411,10 @@ impl<'a> RecordQueue<'a> {
             length: writer.written,
             hash,
         };
-        self.note(record).await
+        self.enqueue(record).await
     }
 
-    async fn note(&mut self, record: Record) -> Result<(), Error> {
+    async fn enqueue(&mut self, record: Record) -> Result<(), Error> {
         if let Some(held) = &mut self.held {
             held.push(record);
             return Ok(());

@@ -6,15 +6,15 @@ use std::path::{Path, PathBuf};
 
 use node_base::card_manifest::id_of_key;
 use node_base::card_manifest::{CardManifest, ManifestFile, is_recording};
-use node_base::listing::stable_files::Look;
+use node_base::listing::stable_files::FileStamp;
 use node_base::runtime::blocking;
 use protocol::id::{CardId, ProjectId};
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::check_path;
 
-use super::known::Known;
+use super::known::ImportedFiles;
 use super::{Service, folder};
-use crate::upload::card_identity::History;
+use crate::upload::card_identity::CardHistory;
 
 /// After a card's files are moved away, new files within this time count as part of the same copy.
 const CONTINUED_WITHIN: Span = Span::from_secs(3600);
@@ -23,7 +23,7 @@ const CONTINUED_WITHIN: Span = Span::from_secs(3600);
 #[derive(Debug)]
 pub(super) struct Identified {
     pub(super) card: CardId,
-    files: BTreeMap<PathBuf, Look>,
+    files: BTreeMap<PathBuf, FileStamp>,
 }
 
 impl Service {
@@ -32,11 +32,11 @@ impl Service {
         &mut self,
         folder: &Path,
         project: ProjectId,
-        known: &Known,
-        all: &BTreeMap<PathBuf, Look>,
+        known: &ImportedFiles,
+        all: &BTreeMap<PathBuf, FileStamp>,
         now: Timestamp,
     ) {
-        let files: BTreeMap<PathBuf, Look> = (all.range(folder.to_owned()..))
+        let files: BTreeMap<PathBuf, FileStamp> = (all.range(folder.to_owned()..))
             .take_while(|(path, _)| path.starts_with(folder))
             .filter(|(_, look)| look.size_bytes > 0)
             .map(|(path, look)| (path.clone(), *look))
@@ -92,11 +92,11 @@ impl Service {
 /// Collects the journal's information about the card in `folder`, which now contains `files`.
 fn history(
     folder: &Path,
-    files: &BTreeMap<PathBuf, Look>,
-    known: &Known,
-    all: &BTreeMap<PathBuf, Look>,
+    files: &BTreeMap<PathBuf, FileStamp>,
+    known: &ImportedFiles,
+    all: &BTreeMap<PathBuf, FileStamp>,
     now: Timestamp,
-) -> History {
+) -> CardHistory {
     let recordings = files
         .iter()
         .filter(|(path, _)| path.to_str().is_some_and(is_recording));
@@ -116,9 +116,9 @@ fn history(
         let mut earlier = files.keys().filter_map(|path| known.get(path));
         !earlier.any(|file| file.card == Some(*card) && file.aside.is_some())
     });
-    History {
+    CardHistory {
         renamed: renamed.collect(),
         continued,
-        ..History::default()
+        ..CardHistory::default()
     }
 }

@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn half_a_copy_is_told_from_another_file() {
+    fn an_unfinished_copy_is_distinguished_from_another_file() {
         let dir = tempfile::tempdir().unwrap();
         let open = |name: &str, content: &[u8]| {
             let path = dir.path().join(name);

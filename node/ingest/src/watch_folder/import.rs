@@ -15,9 +15,9 @@ use catalog::library::tags::SetLabels;
 use catalog::review::ReviewCommand;
 use futures::Stream;
 use node_base::card_manifest::is_recording;
-use node_base::checksum_files::{self, Wanted};
+use node_base::checksum_files::{self, ChecksumEntry};
 use node_base::listing;
-use node_base::listing::stable_files::Look;
+use node_base::listing::stable_files::FileStamp;
 use node_base::runtime::blocking;
 use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::name::folded;
@@ -27,7 +27,7 @@ use protocol::upload::{ChunkHash, FileKey, Layout};
 use tokio::time::Instant;
 use tracing::{info, warn};
 
-use super::known::{self, Known};
+use super::known::{self, ImportedFiles};
 use super::{Service, folder};
 use crate::upload::begin::Begin;
 use crate::upload::{Error, writer};
@@ -40,14 +40,14 @@ const HASHED_BYTES: u64 = 64 << 20;
 
 /// A file that is ready to be imported.
 #[derive(Debug)]
-pub(super) struct Ready {
+pub(super) struct ReadyFile {
     /// Path relative to the watched folder.
     pub(super) path: PathBuf,
     /// Full path.
     pub(super) whole: PathBuf,
-    pub(super) look: Look,
+    pub(super) look: FileStamp,
     /// The file's entry in a checksum file (MHL).
-    pub(super) wanted: Option<Wanted>,
+    pub(super) wanted: Option<ChecksumEntry>,
     pub(super) place: Option<Place>,
     /// Whether a file of this size was imported before or is in the library, so that this one may
     /// be a duplicate.
@@ -68,7 +68,7 @@ pub(super) struct Taken {
 
 impl Service {
     /// Whether the library or the watched folder had a file of this size.
-    pub(super) fn may_be_known(&self, known: &Known, look: &Look) -> bool {
+    pub(super) fn may_be_known(&self, known: &ImportedFiles, look: &FileStamp) -> bool {
         let catalogue = self.handle.catalogue();
         known.of_size(look.size_bytes).next().is_some()
             || catalogue.read(|all| all.has_original_of_size(look.size_bytes))
@@ -78,11 +78,11 @@ impl Service {
     /// advance.
     async fn take(
         &self,
-        known: &Known,
-        all: &BTreeMap<PathBuf, Look>,
-        file: &Ready,
+        known: &ImportedFiles,
+        all: &BTreeMap<PathBuf, FileStamp>,
+        file: &ReadyFile,
     ) -> Result<Taken, Error> {
-        let Ready {
+        let ReadyFile {
             path, look, place, ..
         } = file;
         let card = place.as_ref().map(|place| place.card);
@@ -152,11 +152,11 @@ impl Service {
 
     /// Imports a file and applies the folder's tags to its video if the file is new. The file
     /// counts as imported only once both have succeeded.
-    pub(super) async fn take_and_tag(
+    pub(super) async fn import_and_tag(
         &self,
-        known: &Known,
-        all: &BTreeMap<PathBuf, Look>,
-        file: &Ready,
+        known: &ImportedFiles,
+        all: &BTreeMap<PathBuf, FileStamp>,
+        file: &ReadyFile,
     ) -> Result<Taken, Error> {
         let taken = self.take(known, all, file).await?;
         let tags = &self.options.tags;
@@ -186,7 +186,7 @@ impl Service {
     async fn import(
         &self,
         path: &Path,
-        look: Look,
+        look: FileStamp,
         place: Option<Place>,
     ) -> Result<(VideoId, BlobHash), Error> {
         let layout = Layout::new(look.size_bytes).ok_or(Error::Empty)?;
@@ -236,7 +236,12 @@ impl Service {
 
     /// Moves the video imported from the unfinished copy `half` to the trash, now that the complete
     /// file has been imported. Warns instead if that video is in use.
-    pub(super) async fn replace_half(&self, path: &Path, half: &known::File, whole: BlobHash) {
+    pub(super) async fn replace_unfinished_copy(
+        &self,
+        path: &Path,
+        half: &known::File,
+        whole: BlobHash,
+    ) {
         let (Some(video), Some(content)) = (half.video, half.content) else {
             return;
         };
@@ -277,7 +282,7 @@ impl Service {
         });
         let path = path.display();
         if is_in_use {
-            self.complain(format!(
+            self.report_problem(format!(
                 "{path} was first imported before its copy was complete. The whole file is a video now; delete the unfinished one, {video}, when you have moved its subclips, markers and labels."
             ));
             return;
@@ -298,7 +303,7 @@ fn gone(error: &io::Error) -> Error {
     Error::Gone(error.to_string())
 }
 
-async fn check_unchanged(file: Arc<File>, look: Look) -> Result<(), Error> {
+async fn check_unchanged(file: Arc<File>, look: FileStamp) -> Result<(), Error> {
     let metadata = blocking(move || file.metadata())
         .await
         .map_err(|error| gone(&error))?;
@@ -309,7 +314,7 @@ async fn check_unchanged(file: Arc<File>, look: Look) -> Result<(), Error> {
 }
 
 /// Hashes a file. `is_paced` throttles it to half speed, to leave disk bandwidth for other work.
-async fn hash(path: &Path, look: Look, is_paced: bool) -> Result<BlobHash, Error> {
+async fn hash(path: &Path, look: FileStamp, is_paced: bool) -> Result<BlobHash, Error> {
     let path = path.to_owned();
     let file = blocking(move || File::open(path))
         .await

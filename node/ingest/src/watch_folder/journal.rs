@@ -11,11 +11,11 @@ use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::{Path, PathBuf};
 
 use bincode::{Decode, Encode};
-use node_base::listing::stable_files::Look;
+use node_base::listing::stable_files::FileStamp;
 use protocol::codec;
 use serde::{Deserialize, Serialize};
 
-use super::known::{Change, File, Known};
+use super::known::{Change, File, ImportedFiles};
 
 /// Largest journal that is read.
 const BYTES_MAX: u64 = 1 << 30;
@@ -30,7 +30,7 @@ const OLD_BYTES_MAX: usize = codec::RECORD_MAX - 1024;
 #[derive(Debug)]
 pub struct Journal {
     log: Disk,
-    known: Known,
+    known: ImportedFiles,
     /// Path of the legacy list for format level 1; `None` once it is removed.
     old: Option<PathBuf>,
     is_old_outdated: bool,
@@ -54,7 +54,7 @@ enum Name {
 #[derive(Encode, Decode)]
 struct OldEntry {
     path: String,
-    look: Look,
+    look: FileStamp,
 }
 
 impl Journal {
@@ -64,7 +64,7 @@ impl Journal {
     /// The journal exists but cannot be read: stopping is better than importing files again.
     pub fn open(old: PathBuf) -> io::Result<Self> {
         let path = old.with_extension("jsonl");
-        let mut known = Known::default();
+        let mut known = ImportedFiles::default();
         let text = read(&path)?;
         let text = std::str::from_utf8(&text).map_err(io::Error::other)?;
         // The last line is incomplete if the power failed while it was written.
@@ -109,7 +109,7 @@ impl Journal {
         })
     }
 
-    pub fn known(&self) -> &Known {
+    pub fn known(&self) -> &ImportedFiles {
         &self.known
     }
 
@@ -243,7 +243,7 @@ mod tests {
 
     fn file(size_bytes: u64) -> File {
         File {
-            look: Look {
+            look: FileStamp {
                 size_bytes,
                 modified_ns: -7,
                 inode: u64::MAX,
@@ -300,7 +300,7 @@ mod tests {
         let old = [1, 1, 1, b'a', 5, 13, 3];
         fs::write(&path, old).unwrap();
         let mut journal = Journal::open(path.clone()).unwrap();
-        let look = Look {
+        let look = FileStamp {
             size_bytes: 5,
             modified_ns: -7,
             inode: 3,

@@ -13,7 +13,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use node_base::listing::stable_files::Look;
+use node_base::listing::stable_files::FileStamp;
 use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::time::{Span, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -26,7 +26,7 @@ const GONE_MAX: usize = 20_000;
 /// An imported file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct File {
-    pub look: Look,
+    pub look: FileStamp,
     /// Content hash. This and `video` are `None` if an older version imported the file.
     pub content: Option<BlobHash>,
     pub video: Option<VideoId>,
@@ -48,12 +48,12 @@ pub struct Change {
 
 /// The imported files, by path.
 #[derive(Debug, Default)]
-pub struct Known {
+pub struct ImportedFiles {
     files: BTreeMap<PathBuf, File>,
     by_size: BTreeSet<(u64, PathBuf)>,
 }
 
-impl Known {
+impl ImportedFiles {
     pub fn apply(&mut self, Change { path, file }: Change) {
         if let Some(old) = self.files.remove(&path) {
             self.by_size.remove(&(old.look.size_bytes, path.clone()));
@@ -73,7 +73,7 @@ impl Known {
     }
 
     /// Whether this file was imported and is unchanged.
-    pub fn has(&self, path: &Path, look: &Look) -> bool {
+    pub fn has(&self, path: &Path, look: &FileStamp) -> bool {
         let file = self.files.get(path);
         file.is_some_and(|file| file.look == *look && file.gone_since.is_none())
     }
@@ -94,13 +94,13 @@ impl Known {
     /// removed.
     pub fn listed(
         &self,
-        all: &BTreeMap<PathBuf, Look>,
+        all: &BTreeMap<PathBuf, FileStamp>,
         now: Timestamp,
         exists: impl Fn(VideoId) -> bool,
     ) -> Vec<Change> {
         let mut changes = BTreeMap::new();
         let is_valid = |file: &File| file.gone_since.is_none() || file.video.is_some_and(&exists);
-        let displaced: BTreeMap<&Look, (&PathBuf, &File)> = (self.files.iter())
+        let displaced: BTreeMap<&FileStamp, (&PathBuf, &File)> = (self.files.iter())
             .filter(|(path, file)| all.get(*path) != Some(&file.look) && is_valid(file))
             .map(|(path, file)| (&file.look, (path, file)))
             .collect();
@@ -165,9 +165,9 @@ impl Known {
     pub fn moved_to<'a>(
         &'a self,
         path: &Path,
-        look: &Look,
+        look: &FileStamp,
         content: BlobHash,
-        all: &BTreeMap<PathBuf, Look>,
+        all: &BTreeMap<PathBuf, FileStamp>,
     ) -> Option<(&'a Path, &'a File)> {
         self.of_size(look.size_bytes).find(|(from, file)| {
             let is_away = file.aside.is_none() && !all.contains_key(*from);
@@ -180,8 +180,8 @@ impl Known {
 mod tests {
     use super::*;
 
-    fn look(size_bytes: u64, modified_ns: i128, inode: u64) -> Look {
-        Look {
+    fn look(size_bytes: u64, modified_ns: i128, inode: u64) -> FileStamp {
+        FileStamp {
             size_bytes,
             modified_ns,
             inode,
@@ -193,8 +193,8 @@ mod tests {
     }
 
     /// Files `a`, `b` and `card/c`, which use 1, 2 and 3 as their size, inode and video number.
-    fn known() -> (Known, BTreeMap<PathBuf, Look>) {
-        let (mut known, mut all) = (Known::default(), BTreeMap::new());
+    fn known() -> (ImportedFiles, BTreeMap<PathBuf, FileStamp>) {
+        let (mut known, mut all) = (ImportedFiles::default(), BTreeMap::new());
         for (number, path) in (1..).zip(["a", "b", "card/c"]) {
             let look = look(number, 0, number);
             all.insert(PathBuf::from(path), look);
@@ -214,7 +214,11 @@ mod tests {
     }
 
     /// Lists the folder, and returns the paths that are not known afterwards.
-    fn list(known: &mut Known, secs: i64, all: &BTreeMap<PathBuf, Look>) -> Vec<String> {
+    fn list(
+        known: &mut ImportedFiles,
+        secs: i64,
+        all: &BTreeMap<PathBuf, FileStamp>,
+    ) -> Vec<String> {
         let now = Timestamp::from_millis(secs * 1000);
         // Video 2 was deleted.
         for change in known.listed(all, now, |id| id != video(2)) {
@@ -229,9 +233,9 @@ mod tests {
     }
 
     fn map(
-        all: &BTreeMap<PathBuf, Look>,
-        change: impl Fn(&Path, Look) -> Option<(PathBuf, Look)>,
-    ) -> BTreeMap<PathBuf, Look> {
+        all: &BTreeMap<PathBuf, FileStamp>,
+        change: impl Fn(&Path, FileStamp) -> Option<(PathBuf, FileStamp)>,
+    ) -> BTreeMap<PathBuf, FileStamp> {
         (all.iter())
             .filter_map(|(path, look)| change(path, *look))
             .collect()
@@ -306,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn other_times_or_sizes_need_a_look_at_the_content() {
+    fn changed_times_or_sizes_need_a_content_check() {
         let (mut known, all) = known();
         let touched = map(&all, |path, old| {
             Some((path.to_owned(), look(old.size_bytes, 7, old.inode)))

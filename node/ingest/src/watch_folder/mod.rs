@@ -18,16 +18,16 @@ use cards::Identified;
 use catalog::access::caller::Caller;
 use catalog::access::users::LIBRARY_NAME;
 use globset::GlobMatcher;
-use import::{Ready, Taken};
+use import::{ReadyFile, Taken};
 use journal::Journal;
 use known::{Change, File};
-use node_base::checksum_files::Lists;
+use node_base::checksum_files::ChecksumFiles;
 use node_base::listing;
 use node_base::listing::deliveries::Deliveries;
 use node_base::listing::skipped::Reason;
-use node_base::listing::stable_files::{self, Look, Steady};
+use node_base::listing::stable_files::{self, FileStamp, StabilityTracker};
 use node_base::runtime::{blocking, now};
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::id::ProjectId;
 use protocol::name::is_same;
 use protocol::time::{Span, Timestamp};
@@ -89,8 +89,8 @@ pub struct Service {
     options: Options,
     handle: Handle,
     status: watch::Sender<Status>,
-    steady: Steady,
-    lists: Lists,
+    steady: StabilityTracker,
+    lists: ChecksumFiles,
     deliveries: Deliveries,
     /// The folders that are cards; `None` until the first of their files is ready.
     cards: BTreeMap<PathBuf, Option<Identified>>,
@@ -98,7 +98,7 @@ pub struct Service {
     skipped: BTreeMap<PathBuf, Reason>,
     /// Files whose import failed: their attributes at that time, the number of attempts, and the
     /// time of the next retry.
-    failed: BTreeMap<PathBuf, (Look, u32, Timestamp)>,
+    failed: BTreeMap<PathBuf, (FileStamp, u32, Timestamp)>,
     /// This node, acting in the folder's project. Set before each poll.
     caller: Caller,
 }
@@ -113,8 +113,8 @@ impl Service {
             options,
             handle,
             status,
-            steady: Steady::default(),
-            lists: Lists::default(),
+            steady: StabilityTracker::default(),
+            lists: ChecksumFiles::default(),
             deliveries: Deliveries::default(),
             caller: Caller::Node,
             cards: BTreeMap::new(),
@@ -135,7 +135,7 @@ impl Service {
                     "The journal {path} cannot be read ({error}), so no files are imported. Repair or remove it; without it, files still in the folder may be imported again."
                 );
                 warn!("{sentence}");
-                self.complain(sentence);
+                self.report_problem(sentence);
                 shutdown.cancelled().await;
                 return;
             }
@@ -165,7 +165,7 @@ impl Service {
         let Some(project) = project else {
             let path = self.options.path.display();
             let name = self.options.project.as_deref().unwrap_or_default();
-            self.complain(format!(
+            self.report_problem(format!(
                 "The files of {path} wait, because there is no project {name:?}. Create it, or correct `project` of this [[watch]] in cluster.toml."
             ));
             return;
@@ -176,7 +176,7 @@ impl Service {
     }
 
     /// Lists the folder and reports newly skipped files. Returns `None` if it cannot be read.
-    async fn list(&mut self) -> Option<BTreeMap<PathBuf, Look>> {
+    async fn list(&mut self) -> Option<BTreeMap<PathBuf, FileStamp>> {
         let root = self.options.path.clone();
         let cards: Vec<PathBuf> = self.cards.keys().cloned().collect();
         let mut deliveries = std::mem::take(&mut self.deliveries);
@@ -199,7 +199,7 @@ impl Service {
                 let sentence = format!(
                     "The watched folder {path} cannot be read: {error}. Check that it is mounted and that this node has permission to read it."
                 );
-                self.complain(sentence);
+                self.report_problem(sentence);
                 None
             }
         }
@@ -233,18 +233,18 @@ impl Service {
             ready = stable_files::whole_cards(&all, ready);
         }
         self.failed.retain(|path, _| all.contains_key(path));
-        self.look_at_cards(&all);
+        self.detect_cards(&all);
         // All files of a card are imported, whatever the pattern.
         let is_on_card = |path: &Path| {
             stable_files::card(path).is_some_and(|card| self.cards.contains_key(card))
         };
-        let wanted = |path: &Path, look: &Look| {
+        let wanted = |path: &Path, look: &FileStamp| {
             (self.options.pattern.is_match(path) || is_on_card(path))
                 && look.size_bytes > 0
                 && !journal.known().has(path, look)
         };
         let waiting = all.iter().filter(|(path, look)| wanted(path, look)).count();
-        ready.retain(|(path, look)| wanted(path, look) && !self.is_put_off(path, look, now));
+        ready.retain(|(path, look)| wanted(path, look) && !self.is_backing_off(path, look, now));
         self.status.send_modify(|status| {
             status.waiting = u64::try_from(waiting).unwrap_or(u64::MAX);
         });
@@ -270,10 +270,10 @@ impl Service {
         self.lists = lists;
         for sentence in sentences {
             warn!(folder = %self.options.path.display(), "{sentence}");
-            self.complain(sentence);
+            self.report_problem(sentence);
         }
-        let mut ready: Vec<Ready> = (ready.into_iter())
-            .map(|(path, look)| Ready {
+        let mut ready: Vec<ReadyFile> = (ready.into_iter())
+            .map(|(path, look)| ReadyFile {
                 whole: root.join(&path),
                 wanted: self.lists.wanted(&path),
                 place: self.place(&path),
@@ -292,27 +292,32 @@ impl Service {
             {
                 break;
             }
-            match self.take_and_tag(journal.known(), &all, &file).await {
+            match self.import_and_tag(journal.known(), &all, &file).await {
                 Ok(taken) => {
                     touched.extend(stable_files::card(&file.path).map(Path::to_owned));
                     self.taken(journal, file, taken, now).await;
                 }
-                Err(error) => self.put_off(file.path, file.look, &error, now),
+                Err(error) => self.schedule_retry(file.path, file.look, &error, now),
             }
         }
-        self.note_empty(&all, &touched).await;
+        self.register_empty_files(&all, &touched).await;
         self.write_old(journal);
     }
 
     /// Tracks files that were moved within the folder, and moves imported files back into it if
     /// they were still being written.
-    async fn follow(&self, journal: &mut Journal, all: &BTreeMap<PathBuf, Look>, now: Timestamp) {
+    async fn follow(
+        &self,
+        journal: &mut Journal,
+        all: &BTreeMap<PathBuf, FileStamp>,
+        now: Timestamp,
+    ) {
         // If imported files are moved away, a file that reappears was put there deliberately and is
         // imported again.
         let exists = |video| !self.options.put_away && self.exists(video);
         let changes = journal.known().listed(all, now, exists);
         self.record(journal, changes);
-        let aside: Vec<(PathBuf, PathBuf, Look)> = (journal.known().files())
+        let aside: Vec<(PathBuf, PathBuf, FileStamp)> = (journal.known().files())
             .filter(|(_, file)| {
                 let since = file.gone_since;
                 since.is_some_and(|since| since + ASIDE_WATCHED > now)
@@ -342,7 +347,7 @@ impl Service {
         // Continue even if this fails: the content of the files is recognised after a restart.
         if let Err(error) = journal.record(changes) {
             warn!(%error, "cannot write the journal of a watched folder");
-            self.complain(format!(
+            self.report_problem(format!(
                 "The journal of imported files cannot be written: {error}."
             ));
         }
@@ -350,13 +355,17 @@ impl Service {
 
     fn write_old(&self, journal: &mut Journal) {
         let level = self.handle.catalogue().read(catalog::Catalog::level);
-        if let Err(error) = journal.write_old(level == Level::FIRST) {
+        if let Err(error) = journal.write_old(level == FormatLevel::FIRST) {
             warn!(%error, "cannot write the journal of a watched folder for older versions");
         }
     }
 
     /// Registers the empty files of cards, which are not uploaded.
-    async fn note_empty(&self, all: &BTreeMap<PathBuf, Look>, cards: &BTreeSet<PathBuf>) {
+    async fn register_empty_files(
+        &self,
+        all: &BTreeMap<PathBuf, FileStamp>,
+        cards: &BTreeSet<PathBuf>,
+    ) {
         let empty = all.iter().filter(|(path, look)| {
             look.size_bytes == 0
                 && stable_files::card(path).is_some_and(|card| cards.contains(card))
@@ -369,7 +378,7 @@ impl Service {
     }
 
     /// Records which folders are cards: those with at least one matching file.
-    fn look_at_cards(&mut self, all: &BTreeMap<PathBuf, Look>) {
+    fn detect_cards(&mut self, all: &BTreeMap<PathBuf, FileStamp>) {
         if !self.options.cards {
             return;
         }
@@ -393,15 +402,15 @@ impl Service {
         })
     }
 
-    fn is_put_off(&self, path: &Path, look: &Look, now: Timestamp) -> bool {
+    fn is_backing_off(&self, path: &Path, look: &FileStamp, now: Timestamp) -> bool {
         let failed = self.failed.get(path);
         failed.is_some_and(|(before, _, until)| before == look && now < *until)
     }
 
-    fn put_off(&mut self, path: PathBuf, look: Look, error: &Error, now: Timestamp) {
+    fn schedule_retry(&mut self, path: PathBuf, look: FileStamp, error: &Error, now: Timestamp) {
         let sentence = format!("{} was not imported: {}", path.display(), error.sentence());
         warn!(folder = %self.options.path.display(), "{sentence}");
-        self.complain(sentence);
+        self.report_problem(sentence);
         let times = match self.failed.get(&path) {
             Some((before, times, _)) if *before == look => times + 1,
             _ => 1,
@@ -411,7 +420,7 @@ impl Service {
         self.failed.insert(path, (look, times, now + wait));
     }
 
-    fn complain(&self, sentence: String) {
+    fn report_problem(&self, sentence: String) {
         self.status.send_modify(|status| {
             status.problems.retain(|known| *known != sentence);
             status.problems.push(sentence);
@@ -420,8 +429,14 @@ impl Service {
         });
     }
 
-    async fn taken(&mut self, journal: &mut Journal, file: Ready, taken: Taken, now: Timestamp) {
-        let Ready {
+    async fn taken(
+        &mut self,
+        journal: &mut Journal,
+        file: ReadyFile,
+        taken: Taken,
+        now: Timestamp,
+    ) {
+        let ReadyFile {
             path, whole, look, ..
         } = file;
         let video = taken.video.map(tracing::field::display);
@@ -456,7 +471,8 @@ impl Service {
         };
         self.record(journal, moved.into_iter().chain([change]).collect());
         if let Some(before) = before.filter(|_| taken.is_new) {
-            self.replace_half(&path, &before, taken.content).await;
+            self.replace_unfinished_copy(&path, &before, taken.content)
+                .await;
         }
         if !self.options.put_away {
             return;
@@ -468,7 +484,7 @@ impl Service {
                 let file = Some(known);
                 self.record(journal, vec![Change { path, file }]);
             }
-            Err(error) => self.complain(format!(
+            Err(error) => self.report_problem(format!(
                 "{name} was imported, but cannot be moved to the folder {:?}: {error}.",
                 listing::TAKEN
             )),

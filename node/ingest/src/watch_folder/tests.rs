@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::access::users::{CreatePerson, CreateProject, PeopleCommand};
+use catalog::access::users::{CreateProject, CreateUser, UserCommand};
 use catalog::library::tags::SetLabels;
 use catalog::review::ReviewCommand;
 use coordinator::raft;
@@ -146,11 +146,11 @@ impl World {
 impl Node {
     /// Polls until a file that appeared at `second` is stable.
     async fn settle(&mut self, second: i64) {
-        self.look(second).await;
-        self.look(second + 10).await;
+        self.poll(second).await;
+        self.poll(second + 10).await;
     }
 
-    async fn look(&mut self, second: i64) {
+    async fn poll(&mut self, second: i64) {
         let now = Timestamp::from_millis(second * 1000);
         self.service.step(&mut self.journal, now).await;
     }
@@ -162,27 +162,27 @@ async fn an_unchanged_file_is_imported_once() {
     let mut node = world.start(|_| {});
     world.write("A001/Reel.MOV", "reel");
     world.write("A001/Reel.xml", "sidecar");
-    node.look(0).await;
-    node.look(9).await;
+    node.poll(0).await;
+    node.poll(9).await;
     assert!(world.videos().is_empty());
     assert_eq!(node.status.borrow().waiting, 1);
-    node.look(10).await;
+    node.poll(10).await;
     assert_eq!(world.videos(), ["Reel.MOV"]);
     assert!(node.blobs.contains(&BlobHash::of(b"reel")));
     assert_eq!(
         (node.status.borrow().waiting, node.status.borrow().taken),
         (0, 1)
     );
-    node.look(30).await;
+    node.poll(30).await;
     drop(node);
     let mut node = world.start(|_| {});
-    node.look(100).await;
-    node.look(120).await;
+    node.poll(100).await;
+    node.poll(120).await;
     assert_eq!(world.videos().len(), 1, "a restart imports nothing twice");
     // A new file under the same name is a separate video.
     world.write("A001/Reel.MOV", "another");
-    node.look(130).await;
-    node.look(150).await;
+    node.poll(130).await;
+    node.poll(150).await;
     assert_eq!(world.videos().len(), 2);
     assert!(
         world.path("A001/Reel.MOV").exists(),
@@ -239,14 +239,14 @@ async fn a_folder_waits_for_its_project_and_imports_into_it() {
     assert!(node.status.borrow().problems[0].contains("there is no project \"coast\""));
     let project = ProjectId::from_uuid(uuid::Uuid::from_u128(7));
     for create in [
-        PeopleCommand::CreatePerson(CreatePerson {
+        UserCommand::CreateUser(CreateUser {
             person: PersonId::from_uuid(uuid::Uuid::from_u128(8)),
             name: "ana".to_owned(),
             full_name: String::new(),
             is_admin: true,
             invitation: None,
         }),
-        PeopleCommand::CreateProject(CreateProject {
+        UserCommand::CreateProject(CreateProject {
             project,
             name: "Coast".to_owned(),
         }),
@@ -271,11 +271,11 @@ async fn a_file_open_for_writing_is_not_imported() {
         .append(true)
         .open(world.path("a.mov"))
         .unwrap();
-    node.look(0).await;
-    node.look(20).await;
+    node.poll(0).await;
+    node.poll(20).await;
     assert!(world.videos().is_empty(), "unchanged, but open for writing");
     drop(writer);
-    node.look(25).await;
+    node.poll(25).await;
     assert_eq!(world.videos(), ["a.mov"]);
 }
 
@@ -287,15 +287,15 @@ async fn imported_files_can_be_moved_and_a_card_waits_for_its_last_file() {
         options.cards = true;
     });
     world.write("A001/1.mov", "one");
-    node.look(0).await;
+    node.poll(0).await;
     world.write("A001/2.mov", "two");
-    node.look(11).await;
+    node.poll(11).await;
     assert!(world.videos().is_empty(), "the card is still being copied");
-    node.look(22).await;
+    node.poll(22).await;
     assert_eq!(world.videos(), ["1.mov", "2.mov"]);
     let put_away = world.path("A001/taken/1.mov");
     assert!(put_away.exists() && !world.path("A001/1.mov").exists());
-    node.look(40).await;
+    node.poll(40).await;
     assert_eq!(world.videos().len(), 2);
 }
 
@@ -310,12 +310,12 @@ async fn a_card_includes_sidecars_and_keeps_its_id_while_files_are_removed() {
     world.write("A001/CLIP/C1M01.XML", "<one/>");
     world.write("A001/LAST.TXT", "");
     world.write("notes/readme.txt", "no video, no card");
-    node.look(0).await;
-    node.look(10).await;
+    node.poll(0).await;
+    node.poll(10).await;
     // This file was copied later.
     world.write("A001/CLIP/C2.MOV", "two");
-    node.look(20).await;
-    node.look(30).await;
+    node.poll(20).await;
+    node.poll(30).await;
     world.catalogue.read(|catalogue| {
         let cards: Vec<_> = catalogue.cards().collect();
         assert_eq!(cards.len(), 1);
@@ -337,8 +337,8 @@ async fn failed_files_are_reported_and_tried_again_later() {
     let mut node = world.start(|_| {});
     let large = "x".repeat((1 << 20) + 1);
     world.write("large.mov", &large);
-    node.look(0).await;
-    node.look(10).await;
+    node.poll(0).await;
+    node.poll(10).await;
     let problems = node.status.borrow().problems.clone();
     assert_eq!(problems.len(), 1);
     assert!(
@@ -348,27 +348,27 @@ async fn failed_files_are_reported_and_tried_again_later() {
     assert!(problems[0].ends_with('.'), "{problems:?}");
     // The retry is scheduled once, not again at every poll.
     let put_off = |node: &Node| node.service.failed[Path::new("large.mov")].1;
-    node.look(15).await;
+    node.poll(15).await;
     assert_eq!(put_off(&node), 1);
-    node.look(71).await;
+    node.poll(71).await;
     assert_eq!(put_off(&node), 2);
-    node.look(72).await;
+    node.poll(72).await;
     assert_eq!(put_off(&node), 2);
     assert_eq!(node.status.borrow().problems.len(), 1, "said once");
     world.write("large.mov", "small now");
-    node.look(80).await;
-    node.look(90).await;
+    node.poll(80).await;
+    node.poll(90).await;
     assert_eq!(world.videos(), ["large.mov"]);
     assert!(node.status.borrow().problems.is_empty());
     std::fs::remove_dir_all(world.path("")).unwrap();
-    node.look(100).await;
+    node.poll(100).await;
     let problems = node.status.borrow().problems.clone();
     assert!(problems[0].contains("cannot be read"), "{problems:?}");
     std::fs::create_dir(world.path("")).unwrap();
 }
 
 #[tokio::test]
-async fn a_file_that_fails_its_hash_list_is_reported() {
+async fn a_file_that_fails_its_checksum_is_reported() {
     let world = World::new();
     let mut node = world.start(|options| options.cards = true);
     world.write("A001/clips/good.mov", "abc");
@@ -385,8 +385,8 @@ async fn a_file_that_fails_its_hash_list_is_reported() {
     world.write("A001/ascmhl/0001_A001.mhl", &list);
     world.write("A002/one.mov", "one");
     world.write("A002/A002.mhl", "<broken");
-    node.look(0).await;
-    node.look(10).await;
+    node.poll(0).await;
+    node.poll(10).await;
     assert_eq!(world.videos(), ["good.mov", "one.mov", "unlisted.mov"]);
     let problems = node.status.borrow().problems.clone();
     let said = |words: &str| {
@@ -403,8 +403,8 @@ async fn a_file_that_fails_its_hash_list_is_reported() {
     assert_eq!(problems.len(), 4);
     // The file was copied again.
     world.write("A001/clips/bad.mov", "abc");
-    node.look(20).await;
-    node.look(30).await;
+    node.poll(20).await;
+    node.poll(30).await;
     assert!(world.videos().contains(&"bad.mov".to_owned()));
 }
 
@@ -470,14 +470,14 @@ async fn a_copy_is_the_same_video_unless_it_has_another_name() {
     // A file that is copied in again after it and its video were deleted is imported again.
     std::fs::remove_file(world.path("again.mov")).unwrap();
     world.delete("again.mov").await;
-    node.look(200).await;
+    node.poll(200).await;
     world.write("again.mov", "film");
     node.settle(300).await;
     assert_eq!(world.videos(), ["a.mov", "again.mov"]);
 }
 
 #[tokio::test]
-async fn a_whole_copy_replaces_its_half() {
+async fn a_complete_copy_replaces_an_unfinished_one() {
     let world = World::new();
     let mut node = world.start(|_| {});
     world.write("slow.mov", "half of\0\0\0");
@@ -494,7 +494,7 @@ async fn a_whole_copy_replaces_its_half() {
     world.write("slow.mov", "half");
     node.settle(0).await;
     std::fs::write(world.path("taken/slow.mov"), "half and half").unwrap();
-    node.look(100).await;
+    node.poll(100).await;
     node.settle(110).await;
     assert_eq!(world.videos(), ["slow.mov"]);
     let hash = BlobHash::of(b"half and half");

@@ -9,20 +9,20 @@ use protocol::id::{CardId, VideoId};
 use tokio::sync::broadcast;
 use tokio::sync::broadcast::error::TryRecvError;
 
-use super::desired::{Rules, Wanted};
+use super::desired::{DesiredFiles, Rules};
 
 /// Videos read per batch. It is limited because reading blocks changes to the catalogue.
 const VIDEOS_AT_ONCE: usize = 500;
 
 /// Tracks changes to the catalogue since the last update.
 #[derive(Debug)]
-pub(super) struct News {
+pub(super) struct ChangeTracker {
     effects: broadcast::Receiver<Effect>,
     /// Whether the next update must scan the whole catalogue.
     is_unknown: bool,
 }
 
-impl News {
+impl ChangeTracker {
     pub(super) fn new(catalog: &Handle) -> Self {
         Self {
             effects: catalog.effects(),
@@ -40,7 +40,7 @@ impl News {
         &mut self,
         catalog: &Handle,
         rules: &Rules,
-        wanted: &mut Wanted,
+        wanted: &mut DesiredFiles,
     ) -> bool {
         let mut videos = BTreeSet::new();
         let (mut proxies, mut clips) = (BTreeSet::new(), BTreeSet::new());
@@ -65,7 +65,7 @@ impl News {
             }
         }
         if self.is_unknown {
-            *wanted = Wanted::default();
+            *wanted = DesiredFiles::default();
             self.is_unknown = false;
             let mut after = None;
             loop {
@@ -108,7 +108,12 @@ impl News {
     }
 }
 
-fn update_videos(catalog: &Handle, rules: &Rules, wanted: &mut Wanted, ids: &[VideoId]) -> bool {
+fn update_videos(
+    catalog: &Handle,
+    rules: &Rules,
+    wanted: &mut DesiredFiles,
+    ids: &[VideoId],
+) -> bool {
     let mut is_changed = false;
     for ids in ids.chunks(VIDEOS_AT_ONCE) {
         catalog.read(|all| {
@@ -124,7 +129,7 @@ fn update_videos(catalog: &Handle, rules: &Rules, wanted: &mut Wanted, ids: &[Vi
 fn update_lists(
     catalog: &Handle,
     rules: &Rules,
-    wanted: &mut Wanted,
+    wanted: &mut DesiredFiles,
     cards: Option<BTreeSet<CardId>>,
 ) -> bool {
     if !rules.files.contains(&FileKind::HashLists) {

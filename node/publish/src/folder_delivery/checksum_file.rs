@@ -6,7 +6,7 @@
     clippy::iter_over_hash_type
 )]
 
-use media::checksum::mhl::{self, Written, WrittenFile};
+use media::checksum::mhl::{self, NewChecksumFile, NewMhlEntry};
 use media::checksum::{Algorithm, Hasher};
 use node_base::delivery_journal::record::Delivered;
 use protocol::id::BlobHash;
@@ -42,13 +42,13 @@ pub(super) fn next(
         } else {
             Hasher::new(Algorithm::Xxh128).text()
         };
-        files.push(WrittenFile {
+        files.push(NewMhlEntry {
             path: original.path.clone(),
             size_bytes: original.size_bytes,
             hashes: vec![(Algorithm::Xxh128, hash)],
         });
     }
-    Next::List(mhl::write(&Written {
+    Next::List(mhl::write(&NewChecksumFile {
         files: &files,
         known: &[],
         hashed_at: &now.to_string(),

@@ -17,26 +17,26 @@ const STALLED_AND_SILENT: Span = Span::from_secs(20);
 
 /// The claims of other nodes.
 #[derive(Debug, Default)]
-pub(super) struct Others {
-    seen: BTreeMap<String, Seen>,
+pub(super) struct PeerClaims {
+    seen: BTreeMap<String, ObservedClaim>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
-struct Seen {
+struct ObservedClaim {
     claim: Claim,
     size_bytes: u64,
     since: Timestamp,
     is_settled: bool,
 }
 
-impl Others {
+impl PeerClaims {
     /// Returns the files that other nodes are currently writing. Also cleans up claims left by a
     /// crash of this node, or by stalled nodes. `stopped` are the nodes that no longer report to
     /// the cluster.
     ///
     /// # Errors
     /// The disk fails or is full.
-    pub(super) fn look(
+    pub(super) fn inspect(
         &mut self,
         folder: &Folder,
         journals: &mut Journals,
@@ -53,7 +53,7 @@ impl Others {
             let size_bytes = size(folder, &claim)?;
             let known = before.remove(&node);
             let known = known.filter(|seen| seen.claim == claim && seen.size_bytes == size_bytes);
-            let mut seen = known.unwrap_or(Seen {
+            let mut seen = known.unwrap_or(ObservedClaim {
                 claim,
                 size_bytes,
                 since: now,
@@ -81,7 +81,7 @@ fn size(folder: &Folder, claim: &Claim) -> io::Result<u64> {
     let above = claim.path.rsplit_once('/').map_or("", |(above, _)| above);
     match folder.root.below(above) {
         Ok(parent) => {
-            let found = parent.look(&claim.temporary)?;
+            let found = parent.inspect(&claim.temporary)?;
             Ok(found.map_or(0, |found| found.len()))
         }
         Err(_) => Ok(0),

@@ -12,19 +12,19 @@ use protocol::job::Unit;
 use protocol::media::manifest::Object;
 
 use super::Error;
-use super::write::Writing;
+use super::write::PartialFile;
 
 /// Bytes buffered before each write.
 const WRITTEN_BYTES: usize = 4 << 20;
 
 /// A rendered file in the origin.
 #[derive(Debug, Clone)]
-pub(super) struct Made {
+pub(super) struct RenderedFile {
     pub(super) key: String,
     pub(super) object: Object,
 }
 
-impl Made {
+impl RenderedFile {
     /// Finds the edit proxy or subclip of `generation`.
     ///
     /// # Errors
@@ -59,12 +59,12 @@ impl Made {
     pub(super) async fn copy(
         &self,
         origin: &Origin,
-        mut writing: Writing,
-    ) -> (Writing, Result<(), Error>) {
+        mut writing: PartialFile,
+    ) -> (PartialFile, Result<(), Error>) {
         let end = self.object.size_bytes;
         while writing.length() < end {
             let from = writing.length();
-            let (back, copied) = pour(origin, &self.key, from..end, writing).await;
+            let (back, copied) = copy_range(origin, &self.key, from..end, writing).await;
             writing = back;
             match copied {
                 Err(Error::Origin(_)) | Ok(()) if writing.length() > from => {}
@@ -76,12 +76,12 @@ impl Made {
     }
 }
 
-async fn pour(
+async fn copy_range(
     origin: &Origin,
     key: &str,
     range: Range<u64>,
-    mut writing: Writing,
-) -> (Writing, Result<(), Error>) {
+    mut writing: PartialFile,
+) -> (PartialFile, Result<(), Error>) {
     let mut stream = match origin.open_object(key, Some(range)).await {
         Ok(reading) => reading.stream,
         Err(error) => return (writing, Err(error.into())),

@@ -38,7 +38,7 @@ pub struct Rules {
 
 /// A file that belongs in the delivery folder.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Want {
+pub struct DesiredFile {
     pub source: Source,
     /// Relative to the folder of its card, or to the delivery folder; may be empty.
     pub folder: String,
@@ -57,9 +57,9 @@ pub struct Card {
 
 /// The desired state: all files that belong in the delivery folder.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Wanted {
-    pub(super) videos: BTreeMap<VideoId, Vec<(Subject, Want)>>,
-    pub(super) lists: BTreeMap<CardId, Want>,
+pub struct DesiredFiles {
+    pub(super) videos: BTreeMap<VideoId, Vec<(Subject, DesiredFile)>>,
+    pub(super) lists: BTreeMap<CardId, DesiredFile>,
     /// Includes cards that no longer have any files.
     pub(super) cards: BTreeMap<CardId, Card>,
 }
@@ -73,8 +73,8 @@ pub struct Original {
     pub blake3: Option<BlobHash>,
 }
 
-impl Wanted {
-    pub fn files(&self) -> impl Iterator<Item = (Subject, &Want)> {
+impl DesiredFiles {
+    pub fn files(&self) -> impl Iterator<Item = (Subject, &DesiredFile)> {
         let videos = self.videos.values().flatten();
         let lists = self.lists.iter();
         let lists = lists.map(|(card, want)| (Subject::HashList { card: *card }, want));
@@ -106,7 +106,7 @@ impl Wanted {
         let card = catalog.card(id);
         let card = card.filter(|_| rules.files.contains(&FileKind::HashLists));
         let originals = card.and_then(|_| originals(catalog, rules, id));
-        let want = card.zip(originals).map(|(card, originals)| Want {
+        let want = card.zip(originals).map(|(card, originals)| DesiredFile {
             source: source(&originals),
             folder: String::new(),
             stem: names::stem(&card.name),
@@ -139,7 +139,7 @@ impl Rules {
     }
 }
 
-fn of_video(catalog: &Catalog, rules: &Rules, video: &Video) -> Vec<(Subject, Want)> {
+fn of_video(catalog: &Catalog, rules: &Rules, video: &Video) -> Vec<(Subject, DesiredFile)> {
     if video.is_kept {
         return Vec::new();
     }
@@ -172,7 +172,7 @@ fn of_video(catalog: &Catalog, rules: &Rules, video: &Video) -> Vec<(Subject, Wa
             path.rsplit_once('/').unwrap_or(("", path))
         });
         if let Some(source) = newest {
-            let want = Want {
+            let want = DesiredFile {
                 source,
                 folder: path(folder, PROXIES),
                 stem: names::stem_of_file(name),
@@ -194,7 +194,7 @@ fn of_video(catalog: &Catalog, rules: &Rules, video: &Video) -> Vec<(Subject, Wa
             let Some(generation) = clip.rendered else {
                 continue;
             };
-            let want = Want {
+            let want = DesiredFile {
                 source: Source::Subclip { generation },
                 folder: path(folder, SUBCLIPS),
                 stem: names::stem(&clip.name),

@@ -79,7 +79,7 @@ impl Location {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Err(Error::Away),
             root => root?,
         };
-        if root.look(FOLDER)?.is_none() {
+        if root.inspect(FOLDER)?.is_none() {
             // An empty mount point looks like a new folder, so only the marker tells them apart.
             if self.seen.exists() {
                 return Err(Error::Unmarked);

@@ -24,12 +24,12 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use catalog::access::users::LIBRARY_NAME;
-use changes::News;
+use changes::ChangeTracker;
 use checksum_file::Next;
-use claims::Others;
+use claims::PeerClaims;
 use coordinator::raft::Handle;
-use copy::Made;
-use desired::{Rules, Wanted};
+use copy::RenderedFile;
+use desired::{DesiredFiles, Rules};
 use folder::{Folder, Location, is_full};
 use media::checksum::Algorithm;
 use node_base::config::FileKind;
@@ -48,11 +48,11 @@ use queue::{Queue, Step, turn};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info};
-use warnings::{Cause, Troubles};
-use write::Writing;
+use warnings::{Cause, Problems};
+use write::PartialFile;
 
 /// Maximum interval between two checks of the folder.
-const LOOK_EVERY: Span = Span::from_secs(60);
+const POLL_EVERY: Span = Span::from_secs(60);
 
 /// A node that has not reported for this long counts as stopped, and the others take over its
 /// files.
@@ -74,7 +74,7 @@ pub struct Options {
     /// Names of all nodes that deliver into the folder.
     pub nodes: Vec<String>,
     /// Status reports of all nodes. If `None`, all nodes are assumed to be running.
-    pub fleet: Option<watch::Receiver<Table>>,
+    pub statuses: Option<watch::Receiver<Table>>,
     /// Names of nodes that may use the same storage for a separate delivery. Their journals are
     /// ignored.
     pub others: BTreeSet<String>,
@@ -122,26 +122,26 @@ pub struct Service {
     catalog: Handle,
     origin: Origin,
     originals: blob::Fetcher,
-    news: News,
+    news: ChangeTracker,
     rules: Option<Rules>,
-    wanted: Wanted,
+    wanted: DesiredFiles,
     state: Arc<Mutex<State>>,
     queue: Queue,
     /// Names of the nodes that deliver into the folder and have stopped.
     stopped: BTreeSet<String>,
     began_at: Option<Timestamp>,
     /// When the folder was last checked, and when the newest plan was made.
-    looked_at: Option<Timestamp>,
+    polled_at: Option<Timestamp>,
     planned_at: Option<Timestamp>,
     is_outdated: bool,
-    troubles: Troubles,
+    troubles: Problems,
 }
 
 /// The known state of the folder.
 #[derive(Debug, Default)]
 struct State {
     journals: Journals,
-    others: Others,
+    others: PeerClaims,
     /// Files that other nodes are writing.
     busy: BTreeSet<Subject>,
     is_opened: bool,
@@ -155,13 +155,13 @@ impl Service {
         origin: Origin,
         originals: blob::Fetcher,
     ) -> (Self, watch::Receiver<Vec<String>>) {
-        let (troubles, told) = Troubles::new(&options.location.path);
+        let (troubles, told) = Problems::new(&options.location.path);
         let state = State {
             journals: Journals::without(options.others.clone()),
             ..State::default()
         };
         let service = Self {
-            news: News::new(&catalog),
+            news: ChangeTracker::new(&catalog),
             stopped: BTreeSet::new(),
             began_at: None,
             options,
@@ -169,10 +169,10 @@ impl Service {
             origin,
             originals,
             rules: None,
-            wanted: Wanted::default(),
+            wanted: DesiredFiles::default(),
             state: Arc::new(Mutex::new(state)),
             queue: Queue::default(),
-            looked_at: None,
+            polled_at: None,
             planned_at: None,
             is_outdated: true,
             troubles,
@@ -204,16 +204,16 @@ impl Service {
     /// Time until the next step or check is due, if nothing changes.
     fn pause(&self, now: Timestamp) -> Duration {
         let due = self.queue.due().map(|due| due.since(now).min(NODES_EVERY));
-        due.unwrap_or(LOOK_EVERY).into()
+        due.unwrap_or(POLL_EVERY).into()
     }
 
     /// Updates the set of nodes that have stopped.
     fn watch_nodes(&mut self, now: Timestamp) {
         let began = *self.began_at.get_or_insert(now);
-        let Some(fleet) = &self.options.fleet else {
+        let Some(statuses) = &self.options.statuses else {
             return;
         };
-        let reports = fleet.borrow().clone();
+        let reports = statuses.borrow().clone();
         let me = &self.options.location.node;
         let stopped = self.catalog.read(|all| {
             let has_stopped = |name: &&String| {
@@ -240,11 +240,11 @@ impl Service {
             |every: Span, at: Option<Timestamp>| at.is_some_and(|at| now.since(at) < every);
         let may_plan = !is_due || !is_seen(PLAN_EVERY, self.planned_at);
         if self.rules.is_none()
-            || !is_due && !self.is_outdated && is_seen(LOOK_EVERY, self.looked_at)
+            || !is_due && !self.is_outdated && is_seen(POLL_EVERY, self.polled_at)
         {
             return false;
         }
-        self.looked_at = Some(now);
+        self.polled_at = Some(now);
         let Some(folder) = self.open(now).await else {
             return false;
         };
@@ -254,12 +254,12 @@ impl Service {
         let Some(step) = self.queue.next(now) else {
             return false;
         };
-        match self.carry_out(folder, &step, now).await {
+        match self.execute(folder, &step, now).await {
             Ok(true) => {
                 self.queue.done(&step, now);
                 self.troubles.done(step.place());
             }
-            Ok(false) => self.queue.go_on(step, now),
+            Ok(false) => self.queue.requeue(step, now),
             Err(Error::Busy) => self.queue.wait(step, now),
             Err(error) => {
                 if let Some(cause) = Cause::of(&error) {
@@ -320,7 +320,7 @@ impl Service {
         let stopped = self.stopped.clone();
         let opened = blocking(move || {
             let folder = location.open()?;
-            let is_changed = lock(&state).look(&folder, &stopped, now)?;
+            let is_changed = lock(&state).inspect(&folder, &stopped, now)?;
             Ok::<_, folder::Error>((folder, is_changed))
         });
         match opened.await {
@@ -380,7 +380,7 @@ impl Service {
     }
 
     /// Runs a step and returns whether it is finished. A checksum file takes several calls.
-    async fn carry_out(
+    async fn execute(
         &mut self,
         folder: Folder,
         step: &Step,
@@ -422,7 +422,7 @@ impl Service {
         if is_excluded {
             return Ok(true);
         }
-        let made = Made::find(&self.origin, video, generation, unit).await?;
+        let made = RenderedFile::find(&self.origin, video, generation, unit).await?;
         let path = format!("{}.{}", write.place, made.ending());
         let (size_bytes, blake3) = (made.object.size_bytes, made.object.blake3);
         let begun = self.begin(folder, write, &path, size_bytes, blake3).await?;
@@ -498,7 +498,7 @@ impl Service {
         path: &str,
         size_bytes: u64,
         blake3: BlobHash,
-    ) -> Result<Option<Writing>, Error> {
+    ) -> Result<Option<PartialFile>, Error> {
         let file = File {
             subject: write.subject.clone(),
             source: write.source,
@@ -508,10 +508,10 @@ impl Service {
             was_there: false,
         };
         let (path, state) = (path.to_owned(), Arc::clone(&self.state));
-        blocking(move || Writing::begin(folder, &mut lock(&state).journals, &path, file)).await
+        blocking(move || PartialFile::begin(folder, &mut lock(&state).journals, &path, file)).await
     }
 
-    async fn finish(&self, writing: Writing, written: Result<(), Error>) -> Result<(), Error> {
+    async fn finish(&self, writing: PartialFile, written: Result<(), Error>) -> Result<(), Error> {
         let state = Arc::clone(&self.state);
         blocking(move || {
             let journals = &mut lock(&state).journals;
@@ -529,7 +529,7 @@ impl Service {
 
 impl State {
     /// Reads the journals and the claims of other nodes. Returns whether the journals have changed.
-    fn look(
+    fn inspect(
         &mut self,
         folder: &Folder,
         stopped: &BTreeSet<String>,
@@ -537,11 +537,13 @@ impl State {
     ) -> io::Result<bool> {
         let mut is_changed = self.journals.refresh(&folder.own)?;
         if !self.is_opened {
-            self.journals.shorten(&folder.own, &folder.node)?;
+            self.journals.compact(&folder.own, &folder.node)?;
             is_changed |= self.journals.refresh(&folder.own)?;
             self.is_opened = true;
         }
-        self.busy = self.others.look(folder, &mut self.journals, stopped, now)?;
+        self.busy = self
+            .others
+            .inspect(folder, &mut self.journals, stopped, now)?;
         Ok(is_changed)
     }
 }

@@ -14,7 +14,7 @@ use node_base::delivery_journal::record::{Delivered, File, Source, Subject};
 use protocol::id::CardId;
 use protocol::name::folded;
 
-use super::desired::{Want, Wanted};
+use super::desired::{DesiredFile, DesiredFiles};
 use super::names;
 
 /// A file to write.
@@ -41,14 +41,17 @@ pub struct Plan {
 ///
 /// A delivered file keeps its name when other files are added or deleted, because NLE projects
 /// refer to it.
-pub fn plan(wanted: &Wanted, delivered: &Delivered) -> Plan {
-    let mut lying: BTreeMap<&Subject, Vec<(&str, &File)>> = BTreeMap::new();
+pub fn plan(wanted: &DesiredFiles, delivered: &Delivered) -> Plan {
+    let mut existing_files: BTreeMap<&Subject, Vec<(&str, &File)>> = BTreeMap::new();
     let mut taken: BTreeMap<String, Subject> = BTreeMap::new();
     for (path, file) in delivered.files() {
-        lying.entry(&file.subject).or_default().push((path, file));
+        existing_files
+            .entry(&file.subject)
+            .or_default()
+            .push((path, file));
         taken.insert(folded(place(path)), file.subject.clone());
     }
-    let mut files: Vec<(Subject, &Want)> = wanted.files().collect();
+    let mut files: Vec<(Subject, &DesiredFile)> = wanted.files().collect();
     files.sort_by(|(one, a), (other, b)| (a.since, one).cmp(&(b.since, other)));
     let cards = files.iter().filter_map(|(subject, _)| subject.card());
     let cards = card_folders(cards.collect(), wanted, delivered);
@@ -65,8 +68,8 @@ pub fn plan(wanted: &Wanted, delivered: &Delivered) -> Plan {
         let folders = folders.into_iter().filter(|folder| !folder.is_empty());
         let base: String = folders.flat_map(|folder| [folder, "/"]).collect();
         let own = format!("{base}{}", want.stem);
-        let lies = lying.get(&subject).map_or(&[][..], Vec::as_slice);
-        let is_at = |wanted: &String| lies.iter().any(|(path, _)| place(path) == wanted);
+        let copies = existing_files.get(&subject).map_or(&[][..], Vec::as_slice);
+        let is_at = |wanted: &String| copies.iter().any(|(path, _)| place(path) == wanted);
         let place_of = if is_at(&own) {
             own
         } else {
@@ -82,7 +85,7 @@ pub fn plan(wanted: &Wanted, delivered: &Delivered) -> Plan {
                 }
             }
         };
-        let mut there = lies.iter().filter(|(path, _)| place(path) == place_of);
+        let mut there = copies.iter().filter(|(path, _)| place(path) == place_of);
         somewhere.insert(subject.anywhere());
         if let Some((path, _)) = there.find(|(_, file)| file.source == want.source) {
             current.insert(subject, path);
@@ -128,7 +131,7 @@ const fn kind(subject: &Subject) -> u8 {
 /// Assigns a folder to each card. Cards with the same name get different folders.
 fn card_folders(
     cards: BTreeSet<CardId>,
-    wanted: &Wanted,
+    wanted: &DesiredFiles,
     delivered: &Delivered,
 ) -> BTreeMap<CardId, String> {
     let other = |id: CardId, name: &str| names::distinct(name, &id.to_string());
@@ -195,14 +198,14 @@ mod tests {
 
     /// Test state: desired and delivered proxies. Videos and cards are identified by number.
     struct World {
-        wanted: Wanted,
+        wanted: DesiredFiles,
         delivered: Delivered,
     }
 
     impl World {
         fn new() -> Self {
             Self {
-                wanted: Wanted::default(),
+                wanted: DesiredFiles::default(),
                 delivered: Delivered::default(),
             }
         }
@@ -224,7 +227,7 @@ mod tests {
                 card: CardId::from_uuid(uuid(card)),
                 path: format!("CLIP/{number}"),
             });
-            let want = Want {
+            let want = DesiredFile {
                 source: Source::Proxy {
                     proxy: ProxyId::from_uuid(uuid(version)),
                     generation: GenerationId::from_uuid(uuid(version)),
@@ -294,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn proxies_lie_beside_their_originals_and_are_written_once() {
+    fn proxies_are_written_once_beside_their_originals() {
         let mut world = World::new();
         world.card(1, "A001");
         world.want(10, Some(1), "C0001", 100);

@@ -111,7 +111,7 @@ impl Queue {
     }
 
     /// Requeues a step that is only partly done.
-    pub(super) fn go_on(&mut self, step: Step, now: Timestamp) {
+    pub(super) fn requeue(&mut self, step: Step, now: Timestamp) {
         self.insert(now, step);
     }
 

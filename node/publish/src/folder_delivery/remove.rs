@@ -27,7 +27,7 @@ pub(super) fn remove(folder: &Folder, journals: &mut Journals, path: &str) -> io
         Err(error) => return Err(error),
     };
     if let Some(parent) = parent.filter(|_| !file.was_there)
-        && parent.look(name)?.is_some()
+        && parent.inspect(name)?.is_some()
     {
         if is_unchanged(&parent, name, &file)? {
             parent.remove_file(name)?;

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use catalog::Command;
-use catalog::access::users::{ChangeProject, CreateProject, MoveVideos, PeopleCommand};
+use catalog::access::users::{ChangeProject, CreateProject, MoveVideos, UserCommand};
 use catalog::editing::proxy::ProxyCommand;
 use catalog::library::trash::TrashCommand;
 use node_base::config::FileKind;
@@ -62,7 +62,7 @@ impl World {
                 seen: self.dir.path().join(name).join("seen"),
             },
             nodes: nodes.iter().map(|name| (*name).to_owned()).collect(),
-            fleet: None,
+            statuses: None,
             others: [].into(),
             project: None,
             preset: None,
@@ -476,8 +476,8 @@ async fn a_sealed_project_is_delivered_only_by_name_and_keeps_its_files() {
     let world = World::new().await;
     let people = async |command| world.cluster.propose(Command::People(Only(command))).await;
     let project = ProjectId::from_uuid(uuid::Uuid::from_u128(7));
-    people(PeopleCommand::CreatePerson(
-        catalog::access::users::CreatePerson {
+    people(UserCommand::CreateUser(
+        catalog::access::users::CreateUser {
             person: protocol::id::PersonId::from_uuid(uuid::Uuid::from_u128(8)),
             name: "admin".to_owned(),
             full_name: String::new(),
@@ -487,17 +487,13 @@ async fn a_sealed_project_is_delivered_only_by_name_and_keeps_its_files() {
     ))
     .await;
     let name = "Secret".to_owned();
-    people(PeopleCommand::CreateProject(CreateProject {
-        project,
-        name,
-    }))
-    .await;
+    people(UserCommand::CreateProject(CreateProject { project, name })).await;
     let a = world.cluster.video(None, "a.mov").await;
     let b = world.cluster.video(None, "b.mov").await;
     let (videos, to) = (vec![a, b], project);
-    people(PeopleCommand::MoveVideos(MoveVideos { videos, to })).await;
+    people(UserCommand::MoveVideos(MoveVideos { videos, to })).await;
     let seal = |is_sealed| {
-        PeopleCommand::ChangeProject(ChangeProject {
+        UserCommand::ChangeProject(ChangeProject {
             project,
             is_sealed: Some(is_sealed),
             ..ChangeProject::default()

@@ -21,7 +21,7 @@ pub(super) enum Cause {
 }
 
 #[derive(Debug)]
-struct Trouble {
+struct Problem {
     why: String,
     /// Paths of the affected files, without extension. Empty if the whole folder is affected.
     files: BTreeSet<String>,
@@ -29,9 +29,9 @@ struct Trouble {
 
 /// The current problems of one delivery folder.
 #[derive(Debug)]
-pub(super) struct Troubles {
+pub(super) struct Problems {
     folder: String,
-    standing: BTreeMap<Cause, Trouble>,
+    standing: BTreeMap<Cause, Problem>,
     told: watch::Sender<Vec<String>>,
 }
 
@@ -54,7 +54,7 @@ impl Cause {
     }
 }
 
-impl Troubles {
+impl Problems {
     pub(super) fn new(folder: &Path) -> (Self, watch::Receiver<Vec<String>>) {
         let (told, receiver) = watch::channel(Vec::new());
         let troubles = Self {
@@ -68,7 +68,7 @@ impl Troubles {
     /// Reports a problem with the file at `place`, or with the whole folder if `place` is `None`.
     pub(super) fn report(&mut self, cause: Cause, why: String, place: Option<&str>) {
         let is_new = !self.standing.contains_key(&cause);
-        let trouble = self.standing.entry(cause).or_insert_with(|| Trouble {
+        let trouble = self.standing.entry(cause).or_insert_with(|| Problem {
             why: String::new(),
             files: BTreeSet::new(),
         });
@@ -84,14 +84,14 @@ impl Troubles {
                 "cannot deliver another file"
             );
         }
-        self.tell();
+        self.publish();
     }
 
     /// Clears a problem that affected the whole folder.
     pub(super) fn end(&mut self, cause: Cause) {
         if self.standing.remove(&cause).is_some() {
             info!(folder = self.folder, "files are delivered again");
-            self.tell();
+            self.publish();
         }
     }
 
@@ -116,10 +116,10 @@ impl Troubles {
                 "all files of an earlier warning are done"
             );
         }
-        self.tell();
+        self.publish();
     }
 
-    fn tell(&self) {
+    fn publish(&self) {
         let standing = self.standing.values();
         let sentences: Vec<String> = standing
             .map(|trouble| sentence(&self.folder, trouble))
@@ -132,7 +132,7 @@ impl Troubles {
     }
 }
 
-fn sentence(folder: &str, Trouble { why, files }: &Trouble) -> String {
+fn sentence(folder: &str, Problem { why, files }: &Problem) -> String {
     match (files.first(), files.len()) {
         (None, _) => format!("Nothing is delivered into {folder}: {why}."),
         (Some(file), 1) => format!("{file} is not delivered into {folder}: {why}."),

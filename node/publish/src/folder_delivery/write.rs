@@ -22,7 +22,7 @@ const FREE_BYTES: u64 = 64 << 20;
 
 /// The state of a file's target path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Standing {
+enum TargetState {
     Nothing,
     /// An older delivered file, which can be replaced.
     Ours,
@@ -36,7 +36,7 @@ enum Standing {
 
 /// A file that is being written. Dropping it before it is finished removes the temporary file.
 #[derive(Debug)]
-pub(super) struct Writing {
+pub(super) struct PartialFile {
     folder: Folder,
     /// The folder of the file.
     parent: Dir,
@@ -47,7 +47,7 @@ pub(super) struct Writing {
     is_finished: bool,
 }
 
-impl Writing {
+impl PartialFile {
     /// Starts writing `file` at `path`. Returns `None` if the same content is already there.
     ///
     /// # Errors
@@ -61,14 +61,14 @@ impl Writing {
         let (above, name) = path.rsplit_once('/').unwrap_or(("", path));
         let standing = match folder.root.below(above) {
             Ok(parent) => standing(&folder, &parent, journals, path, &file)?,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Standing::Nothing,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => TargetState::Nothing,
             Err(error) => return Err(error.into()),
         };
         match standing {
-            Standing::Foreign => return Err(Error::InTheWay),
-            Standing::Same { is_ours } => {
+            TargetState::Foreign => return Err(Error::InTheWay),
+            TargetState::Same { is_ours } => {
                 let parent = folder.root.below(above)?;
-                let found = parent.look(name)?.ok_or(Error::Busy)?;
+                let found = parent.inspect(name)?.ok_or(Error::Busy)?;
                 let file = File {
                     modified_ns: modified_ns(&found),
                     was_there: !is_ours,
@@ -78,7 +78,7 @@ impl Writing {
                 journals.record(&folder.own, &folder.node, vec![(path.to_owned(), entry)])?;
                 return Ok(None);
             }
-            Standing::Nothing | Standing::Ours => {}
+            TargetState::Nothing | TargetState::Ours => {}
         }
         if folder.root.free_bytes()? < file.size_bytes.saturating_add(FREE_BYTES) {
             return Err(Error::Full);
@@ -159,11 +159,11 @@ impl Writing {
         let path = &claim.path;
         let name = path.rsplit_once('/').map_or(&**path, |(_, name)| name);
         match standing(folder, &self.parent, journals, path, &claim.file)? {
-            Standing::Ours => self.parent.rename(&claim.temporary, name)?,
-            Standing::Nothing => self.parent.rename_new(&claim.temporary, name)?,
+            TargetState::Ours => self.parent.rename(&claim.temporary, name)?,
+            TargetState::Nothing => self.parent.rename_new(&claim.temporary, name)?,
             // Another node finished first, and is about to record the file in its journal.
-            Standing::Same { .. } => return Err(Error::Busy),
-            Standing::Foreign => return Err(Error::InTheWay),
+            TargetState::Same { .. } => return Err(Error::Busy),
+            TargetState::Foreign => return Err(Error::InTheWay),
         }
         self.is_finished = true;
         self.parent.sync()?;
@@ -177,7 +177,7 @@ impl Writing {
     }
 }
 
-impl Drop for Writing {
+impl Drop for PartialFile {
     fn drop(&mut self) {
         if !self.is_finished {
             drop(self.parent.remove_file(&self.claim.temporary));
@@ -231,7 +231,7 @@ pub(super) fn settle(folder: &Folder, journals: &mut Journals, claim: &Claim) ->
         // If the temporary file still exists, the rename never happened, and the file at the path
         // is a different one.
         let was_renamed = parent.remove_file(&claim.temporary).is_err();
-        let found = parent.look(name)?;
+        let found = parent.inspect(name)?;
         let known = journals.delivered().file(&claim.path);
         let is_known = known.is_some_and(|known| known.source == claim.file.source);
         if let Some(found) = found.filter(|_| was_renamed && !is_known)
@@ -261,10 +261,10 @@ fn standing(
     journals: &Journals,
     path: &str,
     wanted: &File,
-) -> io::Result<Standing> {
+) -> io::Result<TargetState> {
     let name = path.rsplit_once('/').map_or(path, |(_, name)| name);
-    let Some(found) = parent.look(name)? else {
-        return Ok(Standing::Nothing);
+    let Some(found) = parent.inspect(name)? else {
+        return Ok(TargetState::Nothing);
     };
     // Another node may have finished the file without having recorded it in its journal yet.
     let claims = delivery_journal::claims(&folder.own)?;
@@ -280,18 +280,18 @@ fn standing(
         }
     }
     if ours.is_some_and(|ours| ours.blake3 == wanted.blake3) {
-        return Ok(Standing::Same { is_ours: true });
+        return Ok(TargetState::Same { is_ours: true });
     }
     if ours.is_some() {
-        return Ok(Standing::Ours);
+        return Ok(TargetState::Ours);
     }
     let is_same = found.is_file()
         && found.len() == wanted.size_bytes
         && hash(&mut parent.read(name)?)? == wanted.blake3;
     Ok(if is_same {
-        Standing::Same { is_ours: false }
+        TargetState::Same { is_ours: false }
     } else {
-        Standing::Foreign
+        TargetState::Foreign
     })
 }
 
@@ -301,7 +301,7 @@ fn standing(
 /// # Errors
 /// The disk fails.
 pub(super) fn is_unchanged(parent: &Dir, name: &str, file: &File) -> io::Result<bool> {
-    let Some(found) = parent.look(name)? else {
+    let Some(found) = parent.inspect(name)? else {
         return Ok(false);
     };
     if !found.is_file() || found.len() != file.size_bytes {

@@ -28,7 +28,7 @@ use tracing::{debug, info, warn};
 use super::growing::Growing;
 use super::pending::Pending;
 use super::presence::Presence;
-use super::retention::{self, Waiting};
+use super::retention::{self, GracePeriods};
 use super::uploader::{self, OnWritten};
 use super::{missing, mounted};
 
@@ -92,7 +92,7 @@ pub struct Service {
     pub(super) options: Options,
     catalog: Handle,
     origin: Origin,
-    waiting: Waiting,
+    waiting: GracePeriods,
     growing: Growing,
     /// When this process wrote the playlists of complete videos.
     written_at: BTreeMap<GenerationId, Instant>,
@@ -124,7 +124,7 @@ impl Service {
             options,
             catalog,
             origin,
-            waiting: Waiting::default(),
+            waiting: GracePeriods::default(),
             growing: Growing::default(),
             written_at: BTreeMap::new(),
             probed_at: None,
@@ -266,7 +266,7 @@ impl Service {
         if !mounted::is_mounted(&self.catalog, &self.origin).await? {
             let since = *self.unmounted_since.get_or_insert_with(Instant::now);
             if since.elapsed() > EARLY && self.origin.doubt().is_none() {
-                let doubt = mounted::nobody_begins(self.origin.url());
+                let doubt = mounted::leader_elsewhere_warning(self.origin.url());
                 self.origin.set_doubt(Some(doubt));
             }
             return Ok(false);
@@ -279,7 +279,7 @@ impl Service {
         if let Err(error) = missing::render_missing(&self.catalog, &self.origin).await {
             warn!(%error, "cannot check for files missing from the origin");
         }
-        match self.presence.look(&self.catalog, &self.origin).await {
+        match self.presence.check(&self.catalog, &self.origin).await {
             Err(error) if error.is_outage() => Err(error),
             Err(error) => {
                 warn!(%error, "cannot read the markers of other nodes in the origin");

@@ -16,10 +16,10 @@ use media::hls::names;
 use node_core::origin::{self, Found, Origin, UnfinishedList};
 use protocol::id::{BlobHash, GenerationId};
 
-pub use self::sweeper::{Ended, State, Sweeper, regularly};
+pub use self::sweeper::{State, SweepOutcome, Sweeper, regularly};
 use super::mounted;
 use super::orphans;
-use super::orphans::{Reason, Verdict};
+use super::orphans::{Classification, Reason};
 use super::{growing, service};
 
 /// Number of objects checked with one read of the catalogue.
@@ -146,20 +146,20 @@ impl Sweep<'_> {
         for found in batch {
             let verdict = self
                 .catalog
-                .read(|catalog| orphans::judge(catalog, &found.key, check));
+                .read(|catalog| orphans::classify(catalog, &found.key, check));
             let reason = match verdict {
-                Verdict::Orphan(reason) => Some(reason),
-                Verdict::Foreign => {
+                Classification::Orphan(reason) => Some(reason),
+                Classification::Foreign => {
                     self.report.foreign.add(found.size_bytes);
                     continue;
                 }
-                Verdict::Ask(id)
+                Classification::Ask(id)
                     if self.is_due(id, found.modified_ms)
                         && !self.is_needed(id, &found.key).await? =>
                 {
                     Some(Reason::NotNamed)
                 }
-                Verdict::Keep | Verdict::Ask(_) => None,
+                Classification::Keep | Classification::Ask(_) => None,
             };
             match reason {
                 None => self.report.needed.add(found.size_bytes),

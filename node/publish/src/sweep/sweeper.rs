@@ -15,7 +15,7 @@ use super::{Error, Options, Report, run};
 const FIRST_AFTER: Duration = Duration::from_mins(15);
 
 /// Interval between checks for a due sweep.
-const LOOK_EVERY: Duration = Duration::from_mins(1);
+const POLL_INTERVAL: Duration = Duration::from_mins(1);
 
 /// Runs one sweep at a time on this node, and keeps the last result.
 #[derive(Debug, Clone, Default)]
@@ -28,12 +28,12 @@ pub struct Sweeper {
 pub struct State {
     /// Set while a sweep is running; true for a dry run.
     pub running: Option<bool>,
-    pub last: Option<Ended>,
+    pub last: Option<SweepOutcome>,
 }
 
 /// Result of a finished sweep.
 #[derive(Debug, Clone)]
-pub struct Ended {
+pub struct SweepOutcome {
     pub at_ms: i64,
     pub result: Result<Arc<Report>, String>,
 }
@@ -58,7 +58,7 @@ impl Sweeper {
             let _running = Running(&sweeper);
             let result = run(&origin, &catalog, options).await;
             log(&result);
-            sweeper.lock().last = Some(Ended {
+            sweeper.lock().last = Some(SweepOutcome {
                 at_ms: now().as_millis(),
                 result: result.map(Arc::new).map_err(|error| error.to_string()),
             });
@@ -111,7 +111,7 @@ pub async fn regularly(
     }
     let mut due_in = FIRST_AFTER.min(every);
     while shutdown
-        .run_until_cancelled(tokio::time::sleep(LOOK_EVERY))
+        .run_until_cancelled(tokio::time::sleep(POLL_INTERVAL))
         .await
         .is_some()
     {
@@ -119,7 +119,7 @@ pub async fn regularly(
             due_in = FIRST_AFTER.min(every);
             continue;
         }
-        due_in = due_in.saturating_sub(LOOK_EVERY);
+        due_in = due_in.saturating_sub(POLL_INTERVAL);
         if due_in.is_zero() {
             due_in = every;
             let options = Options {

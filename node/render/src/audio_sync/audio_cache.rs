@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context as _, bail};
-use audio_sync::{Bands, Listener};
+use audio_sync::{BandAnalyser, Bands};
 use catalog::render::generation::Generation;
 use media::hls::{manifest, names, playlist};
 use node_base::runtime::blocking;
@@ -18,10 +18,10 @@ use node_core::origin::Origin;
 use protocol::id::GenerationId;
 use protocol::job::Unit;
 use protocol::media::manifest::Manifest;
-use protocol::worker::{Output, Request, SOUND_FILE, Task};
+use protocol::worker::{Output, PCM_FILE, Request, Task};
 use tokio_util::sync::CancellationToken;
 
-use crate::process::{self, Clocks, End, Launcher};
+use crate::process::{self, End, Launcher, TimeLimits};
 
 /// Bytes of encoded audio per worker run: about ten minutes.
 const PART_BYTES: usize = 10 << 20;
@@ -34,11 +34,11 @@ const BYTES_PER_SECOND: u64 = audio_sync::RATE as u64 * SAMPLE as u64;
 const SAMPLE: usize = 2;
 
 // The worker must decode at the sample rate that the comparison expects.
-const _: () = assert!(protocol::worker::SOUND_RATE == audio_sync::RATE);
+const _: () = assert!(protocol::worker::PCM_SAMPLE_RATE == audio_sync::RATE);
 
 /// Decodes audio, with an LRU cache of the results.
 #[derive(Debug)]
-pub(super) struct Sounds {
+pub(super) struct AudioCache {
     origin: Origin,
     launcher: Launcher,
     folder: PathBuf,
@@ -72,7 +72,7 @@ impl Drop for Sound {
     }
 }
 
-impl Sounds {
+impl AudioCache {
     pub(super) fn new(options: &crate::Options, origin: Origin) -> Result<Self, process::Error> {
         let folder = options.data_dir.join("scratch").join("sound");
         Ok(Self {
@@ -179,11 +179,11 @@ impl Sounds {
             .await
             .context("cannot write a part of the sound")?;
         let stop = CancellationToken::new();
-        let clocks = Clocks::of(&request.task);
+        let clocks = TimeLimits::of(&request.task);
         let end = self.launcher.run(&request, clocks, |_| {}, &stop).await;
         let decoded = blocking(move || {
             drop(fs::remove_file(input));
-            read_up_to(&output.join(SOUND_FILE), LONGEST_BYTES)
+            read_up_to(&output.join(PCM_FILE), LONGEST_BYTES)
         });
         match (end, decoded.await) {
             (End::Done(Output::Sound), Ok(decoded)) => Ok(decoded),
@@ -200,7 +200,7 @@ impl Sounds {
 struct Decoded {
     path: PathBuf,
     file: File,
-    listener: Listener,
+    listener: BandAnalyser,
     size_bytes: u64,
 }
 
@@ -209,7 +209,7 @@ impl Decoded {
         Ok(Self {
             file: File::create(&path)?,
             path,
-            listener: Listener::new(),
+            listener: BandAnalyser::new(),
             size_bytes: 0,
         })
     }

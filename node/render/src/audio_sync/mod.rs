@@ -8,17 +8,17 @@ mod audio_cache;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use audio_sync::{Heard, Place};
+use audio_sync::{Alignment, ExcerptSamples};
 use catalog::access::caller::Caller;
 use catalog::editing::audio_sync::search::Search;
 use catalog::editing::audio_sync::{
-    AT_ONCE, FoundBy, FoundSound, SoundPlace, SyncedSoundCommand, timecode,
+    AT_ONCE, AudioMatch, AudioMatches, AudioSyncCommand, FoundBy, timecode,
 };
 use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
 use node_base::runtime::blocking;
 use node_core::origin::Origin;
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::cluster::node_status::PauseReason;
 use protocol::id::VideoId;
 use protocol::media::probe::Probe;
@@ -27,7 +27,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use self::audio_cache::{Sound, Sounds};
+use self::audio_cache::{AudioCache, Sound};
 use super::process;
 
 /// Maximum and minimum interval between polls of the catalogue.
@@ -43,7 +43,7 @@ const CLOCKS_APART_NS: u64 = 5_000_000_000;
 #[derive(Debug)]
 pub struct Service {
     catalog: Handle,
-    sounds: Sounds,
+    sounds: AudioCache,
     /// Why rendering is paused on this node, if it is.
     rest: watch::Receiver<Option<PauseReason>>,
     /// For each recording, the video id up to which all comparisons are done.
@@ -56,7 +56,7 @@ pub struct Service {
 
 /// The data about a recording or a video that the comparison needs.
 #[derive(Debug, Clone)]
-struct Film {
+struct Asset {
     id: VideoId,
     probe: Box<Probe>,
     generation: std::sync::Arc<catalog::render::generation::Generation>,
@@ -72,7 +72,7 @@ impl Service {
     ) -> Result<Self, process::Error> {
         Ok(Self {
             catalog,
-            sounds: Sounds::new(options, origin)?,
+            sounds: AudioCache::new(options, origin)?,
             rest: options.rest.clone(),
             seen: BTreeMap::new(),
             compared: BTreeSet::new(),
@@ -99,7 +99,7 @@ impl Service {
 
     /// Whether this node should run searches now.
     fn is_on(&self) -> bool {
-        let is_stored = self.catalog.read(Catalog::level) > Level::FIRST;
+        let is_stored = self.catalog.read(Catalog::level) > FormatLevel::FIRST;
         is_stored && self.catalog.is_leader() && self.rest.borrow().is_none()
     }
 
@@ -109,7 +109,7 @@ impl Service {
         }
         let searches: Vec<Search> = self
             .catalog
-            .read(|catalog| catalog.sound_searches(&self.seen).collect());
+            .read(|catalog| catalog.audio_searches(&self.seen).collect());
         for search in searches {
             let recording = search.recording;
             if self
@@ -138,22 +138,22 @@ impl Service {
         } = search;
         let is_new = |video: &VideoId| !self.compared.contains(&(recording, *video));
         let videos: Vec<VideoId> = videos.into_iter().filter(is_new).collect();
-        let Some(sound) = self.film(recording) else {
+        let Some(sound) = self.asset(recording) else {
             return Ok(());
         };
         let mut places = Vec::new();
         for video in &videos {
-            let Some(pictures) = self.film(*video) else {
+            let Some(video_side) = self.asset(*video) else {
                 continue;
             };
-            places.extend(self.compare(&sound, &pictures).await?);
+            places.extend(self.compare(&sound, &video_side).await?);
         }
         if !videos.is_empty() {
             let (found, sure) = (
                 places.len(),
                 places.iter().filter(|place| place.is_sure).count(),
             );
-            self.tell(recording, until, places).await?;
+            self.report_matches(recording, until, places).await?;
             info!(%recording, compared = videos.len(), found, sure, "looked for the videos of a recording");
         }
         self.compared
@@ -164,17 +164,17 @@ impl Service {
         Ok(())
     }
 
-    async fn tell(
+    async fn report_matches(
         &self,
         recording: VideoId,
         until: VideoId,
-        places: Vec<SoundPlace>,
+        places: Vec<AudioMatch>,
     ) -> anyhow::Result<()> {
         let mut parts = places.chunks(AT_ONCE).peekable();
         loop {
             let places = parts.next().unwrap_or_default().to_vec();
             let is_last = parts.peek().is_none();
-            let found = SyncedSoundCommand::Found(FoundSound {
+            let found = AudioSyncCommand::Found(AudioMatches {
                 recording,
                 // Only the last batch advances the cursor, so if this leader fails partway, the
                 // next one resumes the search.
@@ -190,10 +190,10 @@ impl Service {
         }
     }
 
-    fn film(&self, id: VideoId) -> Option<Film> {
+    fn asset(&self, id: VideoId) -> Option<Asset> {
         self.catalog.read(|catalog| {
             let video = catalog.video(id)?;
-            Some(Film {
+            Some(Asset {
                 id,
                 probe: video.probe.clone()?,
                 generation: std::sync::Arc::clone(catalog.generation(video.published?)?),
@@ -203,19 +203,19 @@ impl Service {
 
     async fn compare(
         &mut self,
-        recording: &Film,
-        video: &Film,
-    ) -> anyhow::Result<Option<SoundPlace>> {
+        recording: &Asset,
+        video: &Asset,
+    ) -> anyhow::Result<Option<AudioMatch>> {
         let by_timecode = timecode::start(&recording.probe, &video.probe);
         let heard = match self.sounds.of(&recording.generation).await? {
             Some(sound) => match self.sounds.of(&video.generation).await? {
-                Some(pictures) => listen(sound, pictures).await?,
+                Some(video_side) => match_waveforms(sound, video_side).await?,
                 None => None,
             },
             None => None,
         };
-        let found = answer(by_timecode, heard.as_ref());
-        Ok(found.map(|(start_ns, found_by, is_sure)| SoundPlace {
+        let found = combine_matches(by_timecode, heard.as_ref());
+        Ok(found.map(|(start_ns, found_by, is_sure)| AudioMatch {
             video: video.id,
             start_ns,
             found_by,
@@ -225,22 +225,22 @@ impl Service {
 }
 
 /// Finds the offset between a recording and a video by comparing their waveforms.
-async fn listen(
+async fn match_waveforms(
     recording: std::sync::Arc<Sound>,
     video: std::sync::Arc<Sound>,
-) -> std::io::Result<Option<Place>> {
+) -> std::io::Result<Option<Alignment>> {
     let compare = move || {
-        let mut best: Option<Place> = None;
+        let mut best: Option<Alignment> = None;
         for candidate in audio_sync::places(&recording.bands, &video.bands) {
             let excerpts = audio_sync::excerpts(&recording.bands, &video.bands, &candidate);
             let heard = excerpts.into_iter().map(|excerpt| {
-                Ok(Heard {
+                Ok(ExcerptSamples {
                     recording: recording.read(excerpt.recording.clone())?,
                     video: video.read(excerpt.video.clone())?,
                     excerpt,
                 })
             });
-            let heard: Vec<Heard> = heard.collect::<std::io::Result<_>>()?;
+            let heard: Vec<ExcerptSamples> = heard.collect::<std::io::Result<_>>()?;
             let place = audio_sync::check(&candidate, &heard);
             if place.as_ref().is_some_and(|place| place.is_sure) {
                 return Ok(place);
@@ -255,7 +255,10 @@ async fn listen(
 /// Combines the timecode match with the waveform match. A confident waveform match is
 /// sample-accurate, so it determines the offset. If the timecode contradicts it, the result is
 /// marked as uncertain.
-fn answer(by_timecode: Option<i64>, heard: Option<&Place>) -> Option<(i64, FoundBy, bool)> {
+fn combine_matches(
+    by_timecode: Option<i64>,
+    heard: Option<&Alignment>,
+) -> Option<(i64, FoundBy, bool)> {
     let heard = heard.map(|place| (start_ns(place), place.is_sure));
     match (by_timecode, heard) {
         (Some(clock), Some((start, true))) => {
@@ -270,7 +273,7 @@ fn answer(by_timecode: Option<i64>, heard: Option<&Place>) -> Option<(i64, Found
 }
 
 /// Where the recording begins on the timeline of the video.
-fn start_ns(place: &Place) -> i64 {
+fn start_ns(place: &Alignment) -> i64 {
     let ns = -i128::from(place.start) * 1_000_000_000 / i128::from(audio_sync::RATE);
     i64::try_from(ns).unwrap_or(0)
 }

@@ -4,8 +4,8 @@ use super::*;
 
 const SECOND: i64 = 1_000_000_000;
 
-fn heard(start: i64, is_sure: bool) -> Place {
-    Place {
+fn heard(start: i64, is_sure: bool) -> Alignment {
+    Alignment {
         start: start * i64::from(audio_sync::RATE),
         is_sure,
         drift_ppm: 0,
@@ -14,9 +14,9 @@ fn heard(start: i64, is_sure: bool) -> Place {
 }
 
 #[test]
-fn what_was_heard_decides_about_the_place() {
-    let check = |clock: Option<i64>, heard: Option<Place>, wanted| {
-        let found = answer(clock.map(|clock| clock * SECOND), heard.as_ref());
+fn a_confident_waveform_match_determines_the_offset() {
+    let check = |clock: Option<i64>, heard: Option<Alignment>, wanted| {
+        let found = combine_matches(clock.map(|clock| clock * SECOND), heard.as_ref());
         let found = found.map(|(start, by, is_sure)| (start / SECOND, by, is_sure));
         assert_eq!(found, wanted);
     };

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use media::hls::names;
 use protocol::id::GenerationId;
 use protocol::media::manifest::{Manifest, Track};
-use protocol::worker::SO_FAR;
+use protocol::worker::PROGRESS_FILE_SUFFIX;
 use tokio::sync::watch;
 
 /// Maximum size of a track's segment list. Enough for more than a day of segments.
@@ -119,7 +119,10 @@ pub fn tracks(folder: &Path) -> io::Result<Vec<Track>> {
     };
     for file in files {
         let path = file?.path();
-        if !path.to_str().is_some_and(|path| path.ends_with(SO_FAR)) {
+        if !path
+            .to_str()
+            .is_some_and(|path| path.ends_with(PROGRESS_FILE_SUFFIX))
+        {
             continue;
         }
         let list = match File::open(path) {
@@ -205,7 +208,9 @@ mod tests {
     fn all_renditions_are_listed_up_to_the_same_segment() {
         let dir = tempfile::tempdir().unwrap();
         let list = |track: &Track| {
-            let path = dir.path().join(format!("{}{SO_FAR}", track.name));
+            let path = dir
+                .path()
+                .join(format!("{}{PROGRESS_FILE_SUFFIX}", track.name));
             fs::write(path, serde_json::to_vec(track).unwrap()).unwrap();
         };
         assert!(!has_begun(dir.path()));

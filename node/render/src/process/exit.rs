@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn a_worker_without_a_cage_is_no_fault_of_the_file() {
+    fn a_missing_sandbox_is_not_blamed_on_the_file() {
         let exit = Exit {
             code: Some(i32::from(crate::sandbox::EXIT_UNCONFINED)),
             signal: None,
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_worker_says_is_cleaned() {
+    fn a_reported_failure_is_sanitised() {
         let failure = reported(Failure {
             class: FailureClass::Cancelled,
             code: "Rm -rf".to_owned(),

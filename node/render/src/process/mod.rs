@@ -35,10 +35,10 @@ use self::exit::Exit;
 use self::group::{Ended, Group, Spawner};
 use self::pipes::{Events, StderrTail};
 use self::spares::Spares;
-use super::sandbox::{self, Enforcement, Level, Limits, Policy, Purpose};
+use super::sandbox::{self, Confinement, Enforcement, Limits, Policy, Purpose};
 
 pub use self::parts::Parts;
-pub use self::task_profile::Clocks;
+pub use self::task_profile::TimeLimits;
 
 /// The hidden subcommand that a worker is started with.
 pub const SUBCOMMAND: &str = "__worker";
@@ -161,7 +161,7 @@ impl Launcher {
     ///
     /// # Errors
     /// The worker could not be started, or could not sandbox itself.
-    pub async fn level(&self) -> Result<Level, Error> {
+    pub async fn level(&self) -> Result<Confinement, Error> {
         let mut policy = self.policy();
         policy.purpose = Purpose::Check;
         let answer = self.output_of(self.command_with(&policy)?).await?;
@@ -176,7 +176,7 @@ impl Launcher {
     pub async fn run(
         &self,
         request: &Request,
-        clocks: Clocks,
+        clocks: TimeLimits,
         on_progress: impl FnMut(Progress),
         stop: &CancellationToken,
     ) -> End {
@@ -190,7 +190,7 @@ impl Launcher {
         &self,
         request: &Request,
         parts: Option<&dyn Parts>,
-        clocks: Clocks,
+        clocks: TimeLimits,
         on_progress: impl FnMut(Progress),
         on_stderr: impl FnMut(&str) + Send + 'static,
         stop: &CancellationToken,
@@ -211,7 +211,7 @@ impl Launcher {
         &self,
         request: &Request,
         parts: Option<&dyn Parts>,
-        clocks: Clocks,
+        clocks: TimeLimits,
         mut on_progress: impl FnMut(Progress),
         on_stderr: impl FnMut(&str) + Send + 'static,
         stop: &CancellationToken,
@@ -254,16 +254,16 @@ impl Launcher {
         tokio::pin!(wall);
         let stall = tokio::time::sleep(clocks.stall);
         tokio::pin!(stall);
-        let mut waiting = parts::Waiting::new();
+        let mut waiting = parts::InputWait::new();
         let mut done_most = 0;
         let mut paused = self.paused.subscribe();
         paused.mark_changed();
         let mut paused_since = None;
 
-        let verdict = loop {
+        let exit_reason = loop {
             let event = tokio::select! {
                 biased;
-                () = stop.cancelled() => break Verdict::Stopped,
+                () = stop.cancelled() => break ExitReason::Stopped,
                 Ok(()) = paused.changed() => {
                     let pause = *paused.borrow_and_update();
                     if pause != paused_since.is_some() {
@@ -278,10 +278,10 @@ impl Launcher {
                     }
                     continue;
                 }
-                () = &mut wall, if paused_since.is_none() => break Verdict::TimedOut,
-                () = &mut stall, if paused_since.is_none() => break Verdict::Stalled,
+                () = &mut wall, if paused_since.is_none() => break ExitReason::TimedOut,
+                () = &mut stall, if paused_since.is_none() => break ExitReason::Stalled,
                 // A chunk of the original could not be fetched.
-                () = &mut send => break Verdict::Stopped,
+                () = &mut send => break ExitReason::Stopped,
                 () = arrived.notified() => {
                     waiting.ends(wall.as_mut(), stall.as_mut(), clocks.stall);
                     continue;
@@ -297,18 +297,18 @@ impl Launcher {
                 }
                 Ok(Some(Event::Progress(_))) => {}
                 Ok(Some(Event::Wanted(chunks))) => drop(wanted.send(chunks)),
-                Ok(Some(Event::Done(output))) => break Verdict::Done(output),
-                Ok(Some(Event::Failed(failure))) => break Verdict::Failed(failure),
-                Ok(None) => break Verdict::Silent,
-                Err(reason) => break Verdict::Invalid(reason),
+                Ok(Some(Event::Done(output))) => break ExitReason::Done(output),
+                Ok(Some(Event::Failed(failure))) => break ExitReason::Failed(failure),
+                Ok(None) => break ExitReason::Silent,
+                Err(reason) => break ExitReason::Invalid(reason),
             }
         };
-        let grace = match verdict {
-            Verdict::Done(_) | Verdict::Failed(_) | Verdict::Silent => GRACE,
+        let grace = match exit_reason {
+            ExitReason::Done(_) | ExitReason::Failed(_) | ExitReason::Silent => GRACE,
             _ => Duration::ZERO,
         };
         let ended = group.end(grace).await;
-        Ok(verdict.end(ended, clocks, stderr.text().await))
+        Ok(exit_reason.end(ended, clocks, stderr.text().await))
     }
 
     /// Runs a worker without a request, and returns what it writes to standard output.
@@ -391,7 +391,7 @@ impl Launcher {
 
 /// Why no further events are expected from a worker.
 #[derive(Debug)]
-enum Verdict {
+enum ExitReason {
     Done(Output),
     Failed(Failure),
     /// Standard output ended without a result or a failure.
@@ -403,8 +403,8 @@ enum Verdict {
     Stopped,
 }
 
-impl Verdict {
-    fn end(self, ended: io::Result<Ended>, clocks: Clocks, stderr: String) -> End {
+impl ExitReason {
+    fn end(self, ended: io::Result<Ended>, clocks: TimeLimits, stderr: String) -> End {
         let crashed = |code, message: String| {
             End::Failed(Failure::new(
                 FailureClass::Crashed,

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use futures::stream::{self, StreamExt as _};
-use protocol::worker::{self, Here};
+use protocol::worker::{self, AvailableChunks};
 use tokio::io::{AsyncWrite, AsyncWriteExt as _};
 use tokio::sync::{Notify, mpsc};
 use tokio::time::{Instant, Sleep};
@@ -14,12 +14,12 @@ use tokio::time::{Instant, Sleep};
 /// Number of chunks that are fetched concurrently.
 const AT_ONCE: usize = 4;
 /// If a fetch takes longer than this, the worker counts as waiting for input rather than stalled.
-const PATIENCE: Duration = Duration::from_secs(1);
+const SLOW_FETCH: Duration = Duration::from_secs(1);
 
 /// An original that may have missing chunks on this node.
 pub trait Parts: Debug + Send + Sync {
     /// The chunks that are on disk and stay there while the worker runs.
-    fn here(&self) -> Here;
+    fn here(&self) -> AvailableChunks;
 
     /// Resolves to true once chunk `index` is on disk, or to false if it cannot be fetched.
     fn bring(&self, index: u32) -> BoxFuture<'_, bool>;
@@ -47,7 +47,7 @@ pub(super) async fn serve(
     let brought = wanted.map(bring).buffer_unordered(AT_ONCE);
     tokio::pin!(brought);
     loop {
-        let chunk = match tokio::time::timeout(PATIENCE, brought.next()).await {
+        let chunk = match tokio::time::timeout(SLOW_FETCH, brought.next()).await {
             Ok(Some(chunk)) => chunk,
             Ok(None) => return,
             Err(_) => {
@@ -68,11 +68,11 @@ pub(super) async fn serve(
 }
 
 /// Excludes the time spent waiting for chunks from a worker's time limits.
-pub(super) struct Waiting {
+pub(super) struct InputWait {
     since: Instant,
 }
 
-impl Waiting {
+impl InputWait {
     pub(super) fn new() -> Self {
         Self {
             since: Instant::now(),

@@ -12,14 +12,14 @@ use protocol::worker::{Encoder, Task};
 
 /// Time limits of an attempt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Clocks {
+pub struct TimeLimits {
     /// Maximum time from start to result.
     pub wall: Duration,
     /// Maximum time without progress.
     pub stall: Duration,
 }
 
-impl Clocks {
+impl TimeLimits {
     /// For most tasks, allows twenty times the source's duration, and at least two minutes.
     pub fn of(task: &Task) -> Self {
         let source_ns = match task {
@@ -96,6 +96,6 @@ mod tests {
 
     #[test]
     fn clocks_follow_the_length_of_the_work() {
-        assert_eq!(Clocks::of(&Task::Probe).wall, Duration::from_secs(30));
+        assert_eq!(TimeLimits::of(&Task::Probe).wall, Duration::from_secs(30));
     }
 }

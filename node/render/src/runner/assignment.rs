@@ -58,7 +58,7 @@ impl Assignment {
             (Err(failed), Ok(task)) => {
                 let outcome = self.context.run(&task, on_progress, &self.stop).await;
                 if let (Outcome::Finished(_), Some(failed)) = (&outcome, failed) {
-                    failed.was_the_device();
+                    failed.blame_device();
                 }
                 outcome
             }
@@ -115,7 +115,7 @@ impl Assignment {
     ) -> Result<Outcome, Option<DeviceFailure>> {
         let element = lease.device().element.clone();
         let job = self.job;
-        self.context.say(job, &format!("{element} encodes."));
+        self.context.log_line(job, &format!("{element} encodes."));
         let outcome = self.context.run(task, on_progress, &self.stop).await;
         let Outcome::Failed(failure) = &outcome else {
             if matches!(outcome, Outcome::Finished(_)) {
@@ -124,7 +124,7 @@ impl Assignment {
             return Ok(outcome);
         };
         warn!(%job, element, code = %failure.code, detail = %failure.detail, "a device failed, software does it again");
-        self.context.say(
+        self.context.log_line(
             job,
             &format!("{element} failed; it is done again in software."),
         );

@@ -15,7 +15,7 @@ use protocol::job::{Progress, Unit};
 use protocol::media::FrameRange;
 use protocol::media::manifest::Manifest;
 use protocol::media::probe::Recording;
-use protocol::worker::{Here, Output, Request, Task};
+use protocol::worker::{AvailableChunks, Output, Request, Task};
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
@@ -23,7 +23,7 @@ use crate::job_log::Logs;
 use crate::outbox::{self, Outbox};
 use crate::preview::rendering;
 use crate::preview::uploading;
-use crate::process::{self, Clocks, End, Launcher};
+use crate::process::{self, End, Launcher, TimeLimits};
 use crate::task::AttemptTask;
 
 /// State shared by all attempts on a node.
@@ -70,8 +70,8 @@ const DISK_CHECK: Duration = Duration::from_secs(5);
 
 impl AttemptContext {
     /// Adds a line to the log of `job`.
-    pub(super) fn say(&self, job: JobId, line: &str) {
-        self.logs.say(job, line);
+    pub(super) fn log_line(&self, job: JobId, line: &str) {
+        self.logs.log_line(job, line);
     }
 
     /// Runs `attempt`. Removes its scratch folder in any case.
@@ -82,18 +82,18 @@ impl AttemptContext {
         stop: &CancellationToken,
     ) -> Outcome {
         let (logs, job) = (self.logs.clone(), attempt.job);
-        logs.say(job, &format!("Attempt {} begins.", attempt.epoch));
+        logs.log_line(job, &format!("Attempt {} begins.", attempt.epoch));
         let mut tenths = 0;
         let on_progress = |progress: Progress| {
             let now = progress.permille() / 100;
             if now > tenths {
                 tenths = now;
-                logs.say(job, &format!("{} % done.", now * 10));
+                logs.log_line(job, &format!("{} % done.", now * 10));
             }
             report(progress);
         };
         let result = self.try_run(attempt, on_progress, stop).await;
-        self.logs.say(
+        self.logs.log_line(
             job,
             &match &result {
                 Ok(_) => "Done, and proven.".to_owned(),
@@ -121,7 +121,7 @@ impl AttemptContext {
         let folder = blocking(move || begin.begin(job, epoch)).await?;
         let taken = self.early.take(attempt.video, &attempt.task, &folder);
         let result = if stop.run_until_cancelled(taken).await == Some(true) {
-            self.say(job, "This part was rendered while the video was uploaded.");
+            self.log_line(job, "This part was rendered while the video was uploaded.");
             self.hand_over(attempt, &folder, stop).await
         } else {
             let playing = attempt.unit.filter(|_| attempt.is_opening());
@@ -181,7 +181,7 @@ impl AttemptContext {
             None => "The original is here.",
             Some(_) => "The parts of the original that are needed are fetched meanwhile.",
         };
-        self.say(attempt.job, here);
+        self.log_line(attempt.job, here);
         self.check_space(attempt.needed_bytes)?;
         let produced = self.produce(attempt, parts.as_ref(), folder, on_progress, stop);
         produced.await
@@ -253,7 +253,7 @@ impl AttemptContext {
         let Some((generation, unit)) = attempt.unit else {
             return Err(Failure::from(verify::Error::WrongOutput).into());
         };
-        self.say(
+        self.log_line(
             attempt.job,
             "The worker is done; its files are held against what was asked for.",
         );
@@ -288,14 +288,14 @@ impl AttemptContext {
             output: process::path_text(folder).map_err(|error| not_started(&error))?,
             task,
         };
-        let mut clocks = Clocks::of(&attempt.task);
+        let mut clocks = TimeLimits::of(&attempt.task);
         if !matches!(attempt.task, Task::Probe) {
             clocks.stall = self.stall;
         }
         let stop_worker = stop.child_token();
         let (logs, job) = (self.logs.clone(), attempt.job);
-        let on_stderr = move |text: &str| logs.say(job, text);
-        self.logs.say(job, "A worker begins.");
+        let on_stderr = move |text: &str| logs.log_line(job, text);
+        self.logs.log_line(job, "A worker begins.");
         let supply = parts.map(|parts| parts as &dyn process::Parts);
         let run = self.launcher.run_with_parts(
             &request,
@@ -428,8 +428,8 @@ impl FetchedParts {
 
 impl process::Parts for FetchedParts {
     /// Reports no chunks, because those that no render has requested can be evicted at any time.
-    fn here(&self) -> Here {
-        Here::new()
+    fn here(&self) -> AvailableChunks {
+        AvailableChunks::new()
     }
 
     fn bring(&self, index: u32) -> BoxFuture<'_, bool> {

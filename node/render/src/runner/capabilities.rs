@@ -4,18 +4,18 @@ use protocol::worker::{Device, Encoder, Output, Request, Task};
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
-use crate::process::{Clocks, End, Error, Launcher};
+use crate::process::{End, Error, Launcher, TimeLimits};
 
 /// This node's rendering capabilities.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Abilities {
+pub struct Capabilities {
     /// The working encoders, best first. If there are none, this node does not render.
     pub devices: Vec<Device>,
     /// The sandbox status: `full`, or a list of missing features.
     pub sandbox: String,
 }
 
-impl Abilities {
+impl Capabilities {
     /// Runs workers to test the sandbox and the encoders.
     pub(super) async fn detect(launcher: &Launcher, hardware: bool) -> Result<Self, Error> {
         let level = launcher.level().await?;
@@ -30,7 +30,7 @@ impl Abilities {
             task: Task::Hardware(encoders(hardware)),
         };
         let stop = CancellationToken::new();
-        let clocks = Clocks::of(&request.task);
+        let clocks = TimeLimits::of(&request.task);
         let devices = match launcher.run(&request, clocks, |_| {}, &stop).await {
             End::Done(Output::Hardware { devices }) => devices,
             End::Failed(failure) => {

@@ -33,7 +33,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn time_goes_on_from_the_latest_look() {
+    fn time_is_extrapolated_from_the_latest_read() {
         let ms = Timestamp::from_millis;
         let mut clock = LeaderClock::default();
         clock.saw(ms(1_000), 10);

@@ -54,14 +54,14 @@ impl EncoderLease {
     /// Records that the hardware encode succeeded.
     pub(super) fn succeeded(&self) {
         if let Some(grant) = &self.grant {
-            self.pool.lock().note_success(grant);
+            self.pool.lock().record_success(grant);
         }
     }
 
     /// Releases the lease after the hardware encode failed. The caller falls back to software.
     pub(super) fn failed(mut self) -> Option<DeviceFailure> {
         let grant = self.grant.take()?;
-        let failed = self.pool.lock().give_back(&grant);
+        let failed = self.pool.lock().release(&grant);
         let pool = self.pool.clone();
         Some(DeviceFailure { pool, failed })
     }
@@ -69,15 +69,15 @@ impl EncoderLease {
 
 impl DeviceFailure {
     /// Blames the device, because the software retry succeeded on the same file.
-    pub(super) fn was_the_device(self) {
-        self.pool.lock().note_failure(self.failed);
+    pub(super) fn blame_device(self) {
+        self.pool.lock().record_failure(self.failed);
     }
 }
 
 impl Drop for EncoderLease {
     fn drop(&mut self) {
         if let Some(grant) = self.grant.take() {
-            self.pool.lock().give_back(&grant);
+            self.pool.lock().release(&grant);
         }
     }
 }

@@ -39,10 +39,10 @@ use tracing::{error, info, warn};
 
 use self::assignment::Assignment;
 use self::attempt::AttemptContext;
-pub use self::capabilities::{Abilities, encoders};
+pub use self::capabilities::{Capabilities, encoders};
 use self::clock::LeaderClock;
 use self::encoder_lease::Pool;
-use self::reconcile::{Action, Assigned, Attempt, Rules, Why};
+use self::reconcile::{Action, Assigned, Attempt, Rules, StopCause};
 use super::gpu_devices::Devices;
 use super::job_log::Logs;
 use super::outbox::Outbox;
@@ -84,7 +84,7 @@ pub type Running = Arc<BTreeMap<JobId, Progress>>;
 #[derive(Debug, Clone)]
 pub struct Handle {
     progress: watch::Receiver<Running>,
-    abilities: watch::Receiver<Option<Abilities>>,
+    abilities: watch::Receiver<Option<Capabilities>>,
     logs: Logs,
 }
 
@@ -100,7 +100,7 @@ impl Handle {
     }
 
     /// This node's capabilities. `None` until they are detected, a few seconds after startup.
-    pub fn abilities(&self) -> watch::Receiver<Option<Abilities>> {
+    pub fn abilities(&self) -> watch::Receiver<Option<Capabilities>> {
         self.abilities.clone()
     }
 }
@@ -123,7 +123,7 @@ pub struct Service {
     catalogue: raft::Handle,
     context: Arc<AttemptContext>,
     progress: watch::Sender<Running>,
-    abilities: watch::Sender<Option<Abilities>>,
+    abilities: watch::Sender<Option<Capabilities>>,
 
     resources: Resources,
     pool: Pool,
@@ -259,7 +259,7 @@ impl Service {
         let mut trials_left = ENCODER_TRIALS;
         loop {
             trials_left = trials_left.saturating_sub(1);
-            match Abilities::detect(&self.context.launcher, self.options.hardware).await {
+            match Capabilities::detect(&self.context.launcher, self.options.hardware).await {
                 Ok(abilities) => {
                     let mut kinds = abilities.devices.iter().map(|device| device.encoder);
                     self.resources.encoder = kinds.find(|kind| *kind == Encoder::X264);
@@ -289,7 +289,7 @@ impl Service {
                     let sandbox = error.to_string().chars().take(120).collect();
                     let devices = Vec::new();
                     self.abilities
-                        .send_replace(Some(Abilities { devices, sandbox }));
+                        .send_replace(Some(Capabilities { devices, sandbox }));
                     tokio::time::sleep(SETUP_RETRY).await;
                 }
             }
@@ -422,7 +422,7 @@ impl Service {
         }
     }
 
-    fn stop(&mut self, job: JobId, why: Why) {
+    fn stop(&mut self, job: JobId, why: StopCause) {
         if let Some(entry) = self.running.get_mut(&job) {
             if !entry.has_ended.load(Ordering::Relaxed) {
                 info!(%job, epoch = entry.attempt.epoch, ?why, "attempt is stopped");

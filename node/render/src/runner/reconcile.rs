@@ -40,12 +40,12 @@ pub(super) struct Attempt {
 pub(super) enum Action {
     Start { job: JobId, epoch: u32 },
     Renew { job: JobId, epoch: u32 },
-    Stop { job: JobId, why: Why },
+    Stop { job: JobId, why: StopCause },
 }
 
 /// Why an attempt is stopped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Why {
+pub(super) enum StopCause {
     /// The job was reassigned or is no longer needed.
     Revoked,
     /// Two thirds of the lease have passed without a renewal, so the job may soon be reassigned.
@@ -89,10 +89,10 @@ pub(super) fn decide(
         let silent_ms = now_ms.saturating_sub(attempt.renewed_ms);
         let waited_ms = now_ms.saturating_sub(attempt.tried_ms);
         if !is_ours {
-            let why = Why::Revoked;
+            let why = StopCause::Revoked;
             actions.push(Action::Stop { job, why });
         } else if silent_ms >= rules.lease_ms * 2 / 3 {
-            let why = Why::LeaseLost;
+            let why = StopCause::LeaseLost;
             actions.push(Action::Stop { job, why });
         } else if !attempt.renewing
             && silent_ms >= rules.lease_ms / 3
@@ -215,7 +215,7 @@ mod tests {
                 ours,
                 Some(renewing),
                 None,
-                stop(Why::LeaseLost),
+                stop(StopCause::LeaseLost),
             ),
             (
                 "taken away",
@@ -223,7 +223,7 @@ mod tests {
                 &[],
                 Some(attempt(7, 0)),
                 None,
-                stop(Why::Revoked),
+                stop(StopCause::Revoked),
             ),
             (
                 "newer epoch",
@@ -231,7 +231,7 @@ mod tests {
                 newer,
                 Some(attempt(7, 0)),
                 None,
-                stop(Why::Revoked),
+                stop(StopCause::Revoked),
             ),
             (
                 "on its way out",

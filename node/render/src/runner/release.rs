@@ -51,7 +51,7 @@ impl Service {
     /// Adds a line to the log of each running job.
     fn log_to_all(&self, text: &str) {
         for job in self.running.keys() {
-            self.context.logs.say(*job, text);
+            self.context.logs.log_line(*job, text);
         }
     }
 

@@ -47,7 +47,10 @@ pub(super) fn restrict(policy: &Policy) -> Result<Vec<String>, Error> {
     let enforced = status.ruleset != RulesetStatus::NotEnforced;
     if !enforced && policy.enforcement == Enforcement::Required {
         let release = std::fs::read_to_string("/proc/sys/kernel/osrelease").unwrap_or_default();
-        return Err(Error::Landlock(lack(&status.landlock, release.trim())));
+        return Err(Error::Landlock(unavailable_reason(
+            &status.landlock,
+            release.trim(),
+        )));
     }
     let abi = match status.landlock {
         LandlockStatus::Available { effective_abi, .. } if enforced => effective_abi,
@@ -61,7 +64,7 @@ const SINCE: (u32, u32) = (5, 13);
 
 /// Explains why Landlock is unavailable. A container runtime that blocks it returns the same errors
 /// as a kernel without it, so the kernel version decides.
-fn lack(status: &LandlockStatus, release: &str) -> String {
+fn unavailable_reason(status: &LandlockStatus, release: &str) -> String {
     if *status == LandlockStatus::NotEnabled {
         return "it is switched off on this machine: add landlock to lsm= on the kernel's command line"
             .to_owned();
@@ -137,7 +140,7 @@ mod tests {
     /// Regression test: the message blamed the kernel, so users tried to upgrade it.
     #[test]
     fn a_container_that_refuses_landlock_is_named() {
-        let said = |status, release| lack(&status, release);
+        let said = |status, release| unavailable_reason(&status, release);
         let refused = said(LandlockStatus::NotImplemented, "6.1.0-13-amd64");
         assert!(refused.contains("container runtime"), "{refused}");
         let old = said(LandlockStatus::NotImplemented, "5.10.0-8-amd64");

@@ -64,18 +64,18 @@ pub enum Enforcement {
 
 /// The sandbox status of a process.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Level {
+pub struct Confinement {
     /// Names of the features that this kernel lacks. Empty if the sandbox is complete.
     pub missing: Vec<String>,
 }
 
-impl Level {
+impl Confinement {
     pub fn is_full(&self) -> bool {
         self.missing.is_empty()
     }
 }
 
-impl std::fmt::Display for Level {
+impl std::fmt::Display for Confinement {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         if self.is_full() {
             f.write_str("full")
@@ -208,15 +208,15 @@ impl Policy {
 ///
 /// # Errors
 /// Any part of the policy could not be applied. The caller must exit.
-pub fn enter() -> Result<Level, Error> {
-    enter_by(&std::env::var(POLICY_VAR).map_err(|_| Error::NoPolicy)?)
+pub fn enter() -> Result<Confinement, Error> {
+    enter_with_policy(&std::env::var(POLICY_VAR).map_err(|_| Error::NoPolicy)?)
 }
 
 /// Like [`enter`], with the policy passed as JSON.
 ///
 /// # Errors
 /// See [`enter`].
-pub fn enter_by(text: &str) -> Result<Level, Error> {
+pub fn enter_with_policy(text: &str) -> Result<Confinement, Error> {
     let policy: Policy = serde_json::from_str(text)?;
     let level = confine(&policy)?;
     if policy.purpose == Purpose::Check {
@@ -231,7 +231,7 @@ pub fn enter_by(text: &str) -> Result<Level, Error> {
 ///
 /// # Errors
 /// See [`enter`].
-pub fn confine(policy: &Policy) -> Result<Level, Error> {
+pub fn confine(policy: &Policy) -> Result<Confinement, Error> {
     let threads = count_threads()?;
     if threads != 1 {
         return Err(Error::Threads(threads));
@@ -248,7 +248,7 @@ pub fn confine(policy: &Policy) -> Result<Level, Error> {
         }
         Err(error) => return Err(error),
     }
-    Ok(Level { missing })
+    Ok(Confinement { missing })
 }
 
 fn count_threads() -> Result<usize, Error> {
@@ -287,7 +287,7 @@ mod tests {
     #[test]
     fn levels_say_what_is_missing() {
         let missing = vec!["tcp rules".to_owned()];
-        assert_eq!(Level { missing }.to_string(), "without tcp rules");
-        assert_eq!(Level::default().to_string(), "full");
+        assert_eq!(Confinement { missing }.to_string(), "without tcp rules");
+        assert_eq!(Confinement::default().to_string(), "full");
     }
 }

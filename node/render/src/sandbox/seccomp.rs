@@ -16,7 +16,7 @@ use seccompiler::{
 use super::Error;
 
 /// Calls that are denied regardless of their arguments.
-const REFUSED: &[c_long] = &[
+const DENIED: &[c_long] = &[
     // Access to the network or to other processes.
     libc::SYS_socket,
     libc::SYS_ptrace,
@@ -99,7 +99,7 @@ const REFUSED: &[c_long] = &[
 
 /// Legacy calls that exist only on this architecture.
 #[cfg(target_arch = "x86_64")]
-const REFUSED_HERE: &[c_long] = &[
+const DENIED_ON_THIS_ARCH: &[c_long] = &[
     libc::SYS_fork,
     libc::SYS_vfork,
     libc::SYS_chmod,
@@ -115,7 +115,7 @@ const REFUSED_HERE: &[c_long] = &[
     libc::SYS_kexec_file_load,
 ];
 #[cfg(not(target_arch = "x86_64"))]
-const REFUSED_HERE: &[c_long] = &[];
+const DENIED_ON_THIS_ARCH: &[c_long] = &[];
 
 /// Added in Linux 6.6. It has the same number on every architecture, but not every libc defines it
 /// yet.
@@ -133,11 +133,12 @@ pub(super) fn restrict() -> Result<(), Error> {
 }
 
 fn refusals() -> Result<BTreeMap<c_long, Vec<SeccompRule>>, BackendError> {
-    let mut rules: BTreeMap<c_long, Vec<SeccompRule>> = [REFUSED, REFUSED_HERE, &[SYS_FCHMODAT2]]
-        .concat()
-        .into_iter()
-        .map(|call| (call, Vec::new()))
-        .collect();
+    let mut rules: BTreeMap<c_long, Vec<SeccompRule>> =
+        [DENIED, DENIED_ON_THIS_ARCH, &[SYS_FCHMODAT2]]
+            .concat()
+            .into_iter()
+            .map(|call| (call, Vec::new()))
+            .collect();
     let own = u64::from(std::process::id());
     let thread = value(libc::CLONE_THREAD);
     // Deny creating a process, but allow threads.

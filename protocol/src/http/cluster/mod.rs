@@ -9,7 +9,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::cluster::format_level::Level;
+use crate::cluster::format_level::FormatLevel;
 use crate::time::Timestamp;
 
 /// The join token to create.
@@ -90,9 +90,9 @@ pub struct Drain {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ClusterLevel {
-    pub level: Level,
+    pub level: FormatLevel,
     /// The next format level; `null` if the responding node doesn't support it.
-    pub next: Option<Level>,
+    pub next: Option<FormatLevel>,
     /// The time since which all nodes have supported the next format level; `null` if some don't.
     pub possible_since: Option<Timestamp>,
     /// When the format level will be raised automatically; `null` if that isn't scheduled.

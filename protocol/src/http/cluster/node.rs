@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::format_level::Levels;
+use crate::cluster::format_level::FormatLevels;
 use crate::id::NodeId;
 use crate::time::Timestamp;
 
@@ -36,7 +36,7 @@ pub struct Node {
     pub installed_version: Option<String>,
     /// The format levels that the node supports.
     #[serde(default)]
-    pub levels: Levels,
+    pub levels: FormatLevels,
     /// `up`, or `away` if it has not reported for several seconds.
     pub state: String,
     /// Time of its last report; `null` if there is none. CPU, memory and disk are then `null` as

@@ -8,7 +8,7 @@ use super::{Boxes, Reader, handler, timescale};
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     #[error("a box is truncated")]
-    CutOff,
+    Truncated,
     #[error("there is no {0} box")]
     Missing(&'static str),
     #[error("there is more than one {0} box")]
@@ -75,18 +75,18 @@ impl Init {
         let trak = only(moov, "trak")?;
         let mdia = only(trak, "mdia")?;
 
-        let timescale = timescale(only(mdia, "mdhd")?).ok_or(Error::CutOff)?;
+        let timescale = timescale(only(mdia, "mdhd")?).ok_or(Error::Truncated)?;
         if timescale == 0 {
             return Err(Error::Timescale);
         }
-        let handler = handler(only(mdia, "hdlr")?).ok_or(Error::CutOff)?;
+        let handler = handler(only(mdia, "hdlr")?).ok_or(Error::Truncated)?;
 
         // Width and height are the last fields, as 16.16 fixed-point numbers (8.3.2).
         let sides = only(trak, "tkhd")?.last_chunk::<8>();
-        let [w1, w0, _, _, h1, h0, _, _] = *sides.ok_or(Error::CutOff)?;
+        let [w1, w0, _, _, h1, h0, _, _] = *sides.ok_or(Error::Truncated)?;
 
         let mvex = only(moov, "mvex")?;
-        let defaults = Defaults::parse(only(mvex, "trex")?).ok_or(Error::CutOff)?;
+        let defaults = Defaults::parse(only(mvex, "trex")?).ok_or(Error::Truncated)?;
         Ok(Self {
             timescale,
             handler,
@@ -130,8 +130,8 @@ impl Fragment {
     pub fn parse(moof: &[u8], track: Defaults) -> Result<Self, Error> {
         let traf = only(moof, "traf")?;
         let tfhd = only(traf, "tfhd")?;
-        let defaults = track.with_fragment(tfhd).ok_or(Error::CutOff)?;
-        let start = decode_time(only(traf, "tfdt")?).ok_or(Error::CutOff)?;
+        let defaults = track.with_fragment(tfhd).ok_or(Error::Truncated)?;
+        let start = decode_time(only(traf, "tfdt")?).ok_or(Error::Truncated)?;
         let (data_offset, samples) = run(only(traf, "trun")?, defaults)?;
         Ok(Self {
             start,
@@ -170,13 +170,13 @@ fn decode_time(tfdt: &[u8]) -> Option<u64> {
 fn run(trun: &[u8], defaults: Defaults) -> Result<(i64, Vec<Sample>), Error> {
     let mut fields = Reader::new(trun);
     let header = fields.version_flags().zip(fields.u32());
-    let ((version, flags), count) = header.ok_or(Error::CutOff)?;
+    let ((version, flags), count) = header.ok_or(Error::Truncated)?;
     if u64::from(count) > SAMPLES_MAX {
         return Err(Error::TooManySamples(u64::from(count)));
     }
-    let data_offset = fields.u32_if(flags & 0x1 != 0, 0).ok_or(Error::CutOff)?;
+    let data_offset = fields.u32_if(flags & 0x1 != 0, 0).ok_or(Error::Truncated)?;
     let first_flags = fields.u32_if(flags & 0x4 != 0, defaults.flags);
-    let first_flags = first_flags.ok_or(Error::CutOff)?;
+    let first_flags = first_flags.ok_or(Error::Truncated)?;
     let samples = (0..count)
         .map(|index| {
             let duration = fields.u32_if(flags & 0x100 != 0, defaults.duration)?;
@@ -201,7 +201,7 @@ fn run(trun: &[u8], defaults: Defaults) -> Result<(i64, Vec<Sample>), Error> {
             })
         })
         .collect::<Option<_>>()
-        .ok_or(Error::CutOff)?;
+        .ok_or(Error::Truncated)?;
     Ok((i64::from(data_offset.cast_signed()), samples))
 }
 
@@ -215,7 +215,7 @@ fn only<'a>(bytes: &'a [u8], kind: &'static str) -> Result<&'a [u8], Error> {
         }
     }
     if !boxes.rest().is_empty() {
-        return Err(Error::CutOff);
+        return Err(Error::Truncated);
     }
     found.ok_or(Error::Missing(kind))
 }
@@ -241,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fragment_with_reordered_pictures_is_read() {
+    fn a_fragment_with_reordered_frames_is_read() {
         let trun = [
             0x0100_0f01, // version 1; offset, durations, sizes, flags, composition
             3,

@@ -7,7 +7,7 @@
 pub mod fragment;
 mod locate_index;
 
-pub use locate_index::{IndexPlace, find_index};
+pub use locate_index::{IndexLocation, find_index};
 
 /// Reads consecutive big-endian fields. Each method returns `None` if too few bytes remain.
 ///

@@ -12,13 +12,13 @@ use protocol::review_link::Download;
 
 use super::api_token::AccessCommand;
 use super::audit_action::Action;
-use super::audit_log::Note;
-use super::caller::{By, Who, Writer};
-use super::users::{Act, Rights};
+use super::audit_log::AuditCommand;
+use super::caller::{Actor, Principal, Writer};
+use super::users::{Permission, Permissions};
 use crate::Catalog;
 use crate::command::Command;
-use crate::editing::audio_sync::{Choice, SettleSound, SyncedSoundCommand};
-use crate::editing::colour_transform::{LookOf, SetLook};
+use crate::editing::audio_sync::{AudioSyncCommand, Choice, DecideAudioMatch};
+use crate::editing::colour_transform::{SetLook, TransformScope};
 use crate::editing::proxy::ProxyCommand;
 use crate::editing::proxy_rule::RuleCommand;
 use crate::library::tags::SetLabels;
@@ -32,12 +32,12 @@ use crate::review::ReviewCommand;
 use crate::review::review_link::ShareCommand;
 use crate::upload::card::{AddFile, CardCommand, Slot};
 use crate::upload::resume::IngestCommand;
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 
 /// The permission that a command needs, and its audit log entry.
 #[derive(Debug)]
-pub(crate) struct Deed {
-    needs: Needs,
+pub(crate) struct Authorization {
+    needs: Requirement,
     /// `None` if the command isn't logged.
     pub(crate) action: Option<Action>,
     pub(crate) subject: String,
@@ -50,7 +50,7 @@ pub(crate) struct Deed {
 }
 
 #[derive(Debug)]
-enum Needs {
+enum Requirement {
     /// No permission. Nodes propose such commands while serving a request, and check permissions
     /// themselves.
     Nothing,
@@ -61,9 +61,9 @@ enum Needs {
     Parts,
     /// The caller must be this user or an administrator.
     Own(PersonId),
-    In(Act, BTreeSet<ProjectId>),
+    In(Permission, BTreeSet<ProjectId>),
     /// Two permissions in one project.
-    InEach([Act; 2], ProjectId),
+    InEach([Permission; 2], ProjectId),
     /// The caller must be the author of the comment or reply, or have permission to moderate.
     Author(ProjectId, Option<Writer>),
     /// The caller must be a manager of the project, which can be closed.
@@ -71,10 +71,10 @@ enum Needs {
     Admin,
 }
 
-impl Deed {
+impl Authorization {
     const fn nothing() -> Self {
         Self {
-            needs: Needs::Nothing,
+            needs: Requirement::Nothing,
             action: None,
             subject: String::new(),
             project: ProjectId::LIBRARY,
@@ -84,16 +84,16 @@ impl Deed {
         }
     }
 
-    fn needing(needs: Needs) -> Self {
+    fn needing(needs: Requirement) -> Self {
         Self {
             needs,
             ..Self::nothing()
         }
     }
 
-    pub(crate) fn on(video: &Video, act: Act, action: Action) -> Self {
+    pub(crate) fn on(video: &Video, act: Permission, action: Action) -> Self {
         Self {
-            needs: Needs::In(act, [*video.project].into()),
+            needs: Requirement::In(act, [*video.project].into()),
             action: Some(action),
             subject: video.filename.clone(),
             project: *video.project,
@@ -104,7 +104,7 @@ impl Deed {
 
     fn admin(action: Action, subject: impl Into<String>) -> Self {
         Self {
-            needs: Needs::Admin,
+            needs: Requirement::Admin,
             action: Some(action),
             subject: subject.into(),
             ..Self::nothing()
@@ -124,51 +124,62 @@ impl Catalog {
     /// Returns the command's audit log entry, unless the caller is the node.
     pub(crate) fn authorize(
         &self,
-        by: Option<By>,
+        by: Option<Actor>,
         command: &Command,
-        rules: Level,
-    ) -> Result<Option<Deed>, Rejection> {
-        let deed = by.map(|by| self.deed(&by, command));
-        if let Some((by, deed)) = by.zip(deed.as_ref()) {
-            self.check_rights(&by, deed, rules)?;
+        rules: FormatLevel,
+    ) -> Result<Option<Authorization>, Rejection> {
+        let authorization = by.map(|by| self.authorization(&by, command));
+        if let Some((by, authorization)) = by.zip(authorization.as_ref()) {
+            self.check_permissions(&by, authorization, rules)?;
         }
-        if rules >= Level::THIRD {
+        if rules >= FormatLevel::THIRD {
             self.check_safeguards(by, command)?;
         }
-        Ok(deed)
+        Ok(authorization)
     }
 
     /// Rejects a command that the caller has no permission for. This uses the current permissions,
     /// even if the node that received the request had stale ones.
-    fn check_rights(&self, by: &By, deed: &Deed, rules: Level) -> Result<(), Rejection> {
+    fn check_permissions(
+        &self,
+        by: &Actor,
+        authorization: &Authorization,
+        rules: FormatLevel,
+    ) -> Result<(), Rejection> {
         let account = match by.who {
-            Who::Account(account) => account,
-            Who::Machine(_) => return Ok(()),
-            Who::Guest { .. } if matches!(deed.needs, Needs::Parts) => return Ok(()),
-            Who::Guest { share, guest } => return self.check_deed_of_guest(share, guest, deed),
+            Principal::Account(account) => account,
+            Principal::Machine(_) => return Ok(()),
+            Principal::Guest { .. } if matches!(authorization.needs, Requirement::Parts) => {
+                return Ok(());
+            }
+            Principal::Guest { share, guest } => {
+                return self.check_guest_permissions(share, guest, authorization);
+            }
         };
         if !self.has_people() {
             return Ok(());
         }
         let rights = self.rights(&account);
-        let may = match &deed.needs {
-            Needs::Nothing | Needs::Parts => true,
-            Needs::Node => rules < Level::THIRD,
-            Needs::Own(person) => rights.is_admin || rights.person == Some(*person),
-            Needs::In(act, projects) => {
+        let may = match &authorization.needs {
+            Requirement::Nothing | Requirement::Parts => true,
+            Requirement::Node => rules < FormatLevel::THIRD,
+            Requirement::Own(person) => rights.is_admin || rights.person == Some(*person),
+            Requirement::In(act, projects) => {
                 (projects.iter()).all(|project| self.permits(&rights, *act, *project))
             }
-            Needs::InEach(acts, project) => {
+            Requirement::InEach(acts, project) => {
                 (acts.iter()).all(|act| self.permits(&rights, *act, *project))
             }
-            Needs::Author(project, author) => self.may_edit_note(&rights, *project, *author),
-            Needs::ManagerOf(project) => {
+            Requirement::Author(project, author) => {
+                self.can_edit_comment(&rights, *project, *author)
+            }
+            Requirement::ManagerOf(project) => {
                 // Below format level 3, closing a sealed project gave administrators access to it.
                 let is_closed = self.project(*project).is_some_and(|found| found.is_closed);
                 self.manages(&rights, *project)
-                    || (rules < Level::THIRD && is_closed && rights.is_admin)
+                    || (rules < FormatLevel::THIRD && is_closed && rights.is_admin)
             }
-            Needs::Admin => rights.is_admin,
+            Requirement::Admin => rights.is_admin,
         };
         if may {
             return Ok(());
@@ -180,38 +191,47 @@ impl Catalog {
 
     /// Checks a guest's command. Guests can comment and approve if their review link allows it, and
     /// edit their own comments, but can change nothing else.
-    fn check_deed_of_guest(
+    fn check_guest_permissions(
         &self,
         share: ShareId,
         guest: GuestId,
-        deed: &Deed,
+        authorization: &Authorization,
     ) -> Result<(), Rejection> {
-        self.check_guest(self.at, share, deed.video, |share| match &deed.needs {
-            Needs::In(Act::Comment, _) => {
-                if deed.action == Some(Action::VerdictSet) {
-                    share.verdicts
-                } else {
-                    share.comments
+        self.check_guest(
+            self.at,
+            share,
+            authorization.video,
+            |share| match &authorization.needs {
+                Requirement::In(Permission::Comment, _) => {
+                    if authorization.action == Some(Action::VerdictSet) {
+                        share.verdicts
+                    } else {
+                        share.comments
+                    }
                 }
-            }
-            // This command only records the download in the audit log.
-            Needs::In(Act::DownloadOriginal, _) => share.downloads.contains(&Download::Original),
-            Needs::Author(_, author) => share.comments && *author == Some(Writer::Guest(guest)),
-            Needs::Nothing
-            | Needs::Node
-            | Needs::Parts
-            | Needs::Own(_)
-            | Needs::In(..)
-            | Needs::InEach(..)
-            | Needs::ManagerOf(_)
-            | Needs::Admin => false,
-        })
+                // This command only records the download in the audit log.
+                Requirement::In(Permission::DownloadOriginal, _) => {
+                    share.downloads.contains(&Download::Original)
+                }
+                Requirement::Author(_, author) => {
+                    share.comments && *author == Some(Writer::Guest(guest))
+                }
+                Requirement::Nothing
+                | Requirement::Node
+                | Requirement::Parts
+                | Requirement::Own(_)
+                | Requirement::In(..)
+                | Requirement::InEach(..)
+                | Requirement::ManagerOf(_)
+                | Requirement::Admin => false,
+            },
+        )
     }
 
     /// Whether an account can edit a comment or reply that `author` wrote.
-    pub fn may_edit_note(
+    pub fn can_edit_comment(
         &self,
-        rights: &Rights,
+        rights: &Permissions,
         project: ProjectId,
         author: Option<Writer>,
     ) -> bool {
@@ -219,12 +239,16 @@ impl Catalog {
             .account
             .and_then(|account| self.writer_with(&account));
         let is_own = author.is_some() && author == own;
-        let act = if is_own { Act::Comment } else { Act::Moderate };
+        let act = if is_own {
+            Permission::Comment
+        } else {
+            Permission::Moderate
+        };
         self.permits(rights, act, project)
     }
 
     /// The required permission and the audit log entry when `by` issues `command`.
-    fn deed(&self, by: &By, command: &Command) -> Deed {
+    fn authorization(&self, by: &Actor, command: &Command) -> Authorization {
         match command {
             Command::RetryJob { job } => self.on_job(*job, Action::JobRetry),
             Command::CancelJob { job } => self.on_job(*job, Action::JobCancel),
@@ -235,26 +259,26 @@ impl Catalog {
             Command::Access(AccessCommand::OpenUpload(open)) => new_video(by, &open.open.filename),
             Command::Ingest(IngestCommand::Open(open)) => new_video(by, &open.open.filename),
             Command::Ingest(IngestCommand::Adopt(adopt)) => new_video(by, &adopt.filename),
-            Command::RenameVideo(rename) => Deed {
+            Command::RenameVideo(rename) => Authorization {
                 subject: format!("{} → {}", self.name_of(rename.video), rename.filename),
-                ..self.on_video(rename.video, Act::Edit, Action::VideoRename)
+                ..self.on_video(rename.video, Permission::Edit, Action::VideoRename)
             },
             Command::DeleteVideo { video } => {
-                let deed = self.on_video(*video, Act::Edit, Action::VideoDelete);
+                let authorization = self.on_video(*video, Permission::Edit, Action::VideoDelete);
                 let is_stored = self.video(*video).is_some_and(|video| video.blob.is_some());
                 // `purge` writes the entry.
-                if is_stored && self.level >= Level::THIRD {
-                    deed.silent()
+                if is_stored && self.level >= FormatLevel::THIRD {
+                    authorization.silent()
                 } else {
-                    deed
+                    authorization
                 }
             }
-            Command::Add(_) => Deed::needing(Needs::Parts),
+            Command::Add(_) => Authorization::needing(Requirement::Parts),
             Command::Card(CardCommand::File(file)) => self.on_card_file(by, file),
             Command::Trash(Only(command)) => self.on_trash(*command),
-            Command::CreateClip(clip) => Deed {
+            Command::CreateClip(clip) => Authorization {
                 subject: format!("{} ({})", clip.name, self.name_of(clip.video)),
-                ..self.on_video(clip.video, Act::Edit, Action::ClipCreate)
+                ..self.on_video(clip.video, Permission::Edit, Action::ClipCreate)
             },
             Command::ChangeClip(clip) => self.on_clip(clip.clip, Action::ClipChange),
             Command::DeleteClip { clip } => self.on_clip(*clip, Action::ClipDelete),
@@ -264,25 +288,27 @@ impl Catalog {
             Command::Card(CardCommand::Delete { card }) => self.on_card(*card),
             Command::Delivery(DeliveryCommand::LoseGeneration { generation }) => {
                 let video = self.generation(*generation).map(|found| found.video);
-                video.map_or_else(Deed::nothing, |video| {
-                    self.on_video(video, Act::Edit, Action::VideoRender)
+                video.map_or_else(Authorization::nothing, |video| {
+                    self.on_video(video, Permission::Edit, Action::VideoRender)
                 })
             }
             Command::Delivery(DeliveryCommand::AddKey(_)) => {
-                Deed::admin(Action::KeysRotate, String::new())
+                Authorization::admin(Action::KeysRotate, String::new())
             }
             Command::Access(command) => self.on_access(command),
-            Command::People(Only(command)) => self.on_people(command),
-            Command::Note(Only(note)) => self.on_note(*note),
+            Command::People(Only(command)) => self.on_users(command),
+            Command::AuditCommand(Only(note)) => self.on_audit_command(*note),
             Command::Share(Only(command)) => self.on_share(by, command),
             Command::Notify(Only(command)) => self.on_notify(command),
             Command::Rule(Only(command)) => self.on_rule(command),
-            Command::SetLook(Only(set)) => self.on_look(set),
-            Command::SyncedSound(Only(SyncedSoundCommand::Settle(settle))) => {
-                self.on_settled_sound(settle)
+            Command::SetLook(Only(set)) => self.on_colour_transform(set),
+            Command::SyncedSound(Only(AudioSyncCommand::Settle(settle))) => {
+                self.on_audio_sync_choice(settle)
             }
-            Command::SetSettings { .. } => Deed::admin(Action::SettingsChange, String::new()),
-            Command::Cluster(_) => Deed::admin(Action::NodesChange, String::new()),
+            Command::SetSettings { .. } => {
+                Authorization::admin(Action::SettingsChange, String::new())
+            }
+            Command::Cluster(_) => Authorization::admin(Action::NodesChange, String::new()),
             Command::AnnounceNode { .. }
             | Command::CompleteUpload(_)
             | Command::AbortUpload { .. }
@@ -298,8 +324,8 @@ impl Catalog {
             | Command::Ingest(_)
             | Command::Delivery(DeliveryCommand::WantUnit(_))
             | Command::InPlace(_)
-            | Command::SyncedSound(Only(SyncedSoundCommand::Found(_)))
-            | Command::RaiseLevel(_) => Deed::needing(Needs::Node),
+            | Command::SyncedSound(Only(AudioSyncCommand::Found(_)))
+            | Command::RaiseLevel(_) => Authorization::needing(Requirement::Node),
         }
     }
 
@@ -309,88 +335,95 @@ impl Catalog {
 
     /// Describes a command on a video. If the video doesn't exist, no permission is needed, because
     /// the command fails anyway.
-    fn on_video(&self, id: VideoId, act: Act, action: Action) -> Deed {
-        self.video(id)
-            .map_or_else(Deed::nothing, |video| Deed::on(video, act, action))
+    fn on_video(&self, id: VideoId, act: Permission, action: Action) -> Authorization {
+        self.video(id).map_or_else(Authorization::nothing, |video| {
+            Authorization::on(video, act, action)
+        })
     }
 
-    fn on_look(&self, set: &SetLook) -> Deed {
+    fn on_colour_transform(&self, set: &SetLook) -> Authorization {
         const ACTION: Action = Action::LookSet;
         let (project, subject) = match &set.of {
-            LookOf::Video(video) => return self.on_video(*video, Act::Edit, ACTION),
-            LookOf::Camera(camera) => (camera.project, camera.name.clone()),
-            LookOf::Project(project) => {
+            TransformScope::Video(video) => return self.on_video(*video, Permission::Edit, ACTION),
+            TransformScope::Camera(camera) => (camera.project, camera.name.clone()),
+            TransformScope::Project(project) => {
                 let found = self.project(*project);
                 let name = found.map_or_else(String::new, |found| found.name.clone());
                 (*project, name)
             }
         };
-        Deed {
-            needs: Needs::In(Act::Edit, [project].into()),
+        Authorization {
+            needs: Requirement::In(Permission::Edit, [project].into()),
             action: Some(ACTION),
             subject,
             project,
-            ..Deed::nothing()
+            ..Authorization::nothing()
         }
     }
 
     /// All viewers of the video will hear the recording, so the caller also needs permission in the
     /// recording's project.
-    fn on_settled_sound(&self, settle: &SettleSound) -> Deed {
+    fn on_audio_sync_choice(&self, settle: &DecideAudioMatch) -> Authorization {
         let action = match settle.choice {
             Choice::Use => Action::SoundUse,
             Choice::Keep | Choice::Wrong => Action::SoundLeave,
         };
-        let deed = self.on_video(settle.video, Act::Edit, action);
+        let authorization = self.on_video(settle.video, Permission::Edit, action);
         let recording = self.video(settle.recording);
         let projects = recording.map(|recording| *recording.project);
-        Deed {
+        Authorization {
             subject: format!(
                 "{} ({})",
                 self.name_of(settle.video),
                 self.name_of(settle.recording)
             ),
-            needs: match deed.needs {
-                Needs::In(act, mut all) => {
+            needs: match authorization.needs {
+                Requirement::In(act, mut all) => {
                     all.extend(projects);
-                    Needs::In(act, all)
+                    Requirement::In(act, all)
                 }
                 needs => needs,
             },
-            ..deed
+            ..authorization
         }
     }
 
-    fn on_job(&self, id: JobId, action: Action) -> Deed {
+    fn on_job(&self, id: JobId, action: Action) -> Authorization {
         let job = self.job(id);
-        job.map_or_else(Deed::nothing, |job| {
-            self.on_video(job.video, Act::Edit, action)
+        job.map_or_else(Authorization::nothing, |job| {
+            self.on_video(job.video, Permission::Edit, action)
         })
     }
 
-    fn on_clip(&self, id: ClipId, action: Action) -> Deed {
+    fn on_clip(&self, id: ClipId, action: Action) -> Authorization {
         let Some(clip) = self.clip(id) else {
-            return Deed::nothing();
+            return Authorization::nothing();
         };
-        Deed {
+        Authorization {
             subject: format!("{} ({})", clip.name, self.name_of(clip.video)),
-            ..self.on_video(clip.video, Act::Edit, action)
+            ..self.on_video(clip.video, Permission::Edit, action)
         }
     }
 
-    fn on_trash(&self, command: TrashCommand) -> Deed {
+    fn on_trash(&self, command: TrashCommand) -> Authorization {
         let of_trashed = |id, act, action| {
             let trashed = self.trashed(id);
-            trashed.map_or_else(Deed::nothing, |one| Deed::on(&one.video, act, action))
+            trashed.map_or_else(Authorization::nothing, |one| {
+                Authorization::on(&one.video, act, action)
+            })
         };
         match command {
-            TrashCommand::Put { video } => self.on_video(video, Act::Edit, Action::VideoDelete),
-            TrashCommand::Restore { video } => of_trashed(video, Act::Edit, Action::VideoRestore),
+            TrashCommand::Put { video } => {
+                self.on_video(video, Permission::Edit, Action::VideoDelete)
+            }
+            TrashCommand::Restore { video } => {
+                of_trashed(video, Permission::Edit, Action::VideoRestore)
+            }
             // `purge` writes the entries.
             TrashCommand::Delete { video } => {
-                of_trashed(video, Act::Manage, Action::VideoPurge).silent()
+                of_trashed(video, Permission::Manage, Action::VideoPurge).silent()
             }
-            TrashCommand::DeleteThread(_) => Deed::nothing(),
+            TrashCommand::DeleteThread(_) => Authorization::nothing(),
             TrashCommand::RestoreThread(Only((video, marker))) => {
                 let author = self
                     .trashed_thread(video, marker)
@@ -400,25 +433,25 @@ impl Catalog {
         }
     }
 
-    fn on_card(&self, id: CardId) -> Deed {
+    fn on_card(&self, id: CardId) -> Authorization {
         let Some(card) = self.card(id) else {
-            return Deed::nothing();
+            return Authorization::nothing();
         };
         let files = self.files_of_card(id);
         let projects: BTreeSet<ProjectId> = files.map(|(_, video)| *video.project).collect();
-        Deed {
+        Authorization {
             also: others(&projects, Action::CardDelete),
             project: projects.first().copied().unwrap_or_default(),
-            needs: Needs::In(Act::Edit, projects),
+            needs: Requirement::In(Permission::Edit, projects),
             action: Some(Action::CardDelete),
             subject: card.name.clone(),
-            ..Deed::nothing()
+            ..Authorization::nothing()
         }
     }
 
     /// The safeguard checks handle the permission. A file that is still uploading gets no entry
     /// here, because its upload has one.
-    fn on_card_file(&self, by: &By, file: &AddFile) -> Deed {
+    fn on_card_file(&self, by: &Actor, file: &AddFile) -> Authorization {
         let video = file.video.and_then(|id| self.video(id));
         let replaced = self
             .file_at(&Slot::of(&file.place))
@@ -436,7 +469,7 @@ impl Catalog {
         let other = video
             .map(|video| *video.project)
             .filter(|own| *own != project);
-        Deed {
+        Authorization {
             action,
             also: other
                 .map(|own| (own, Action::CardFile))
@@ -445,46 +478,48 @@ impl Catalog {
             subject: format!("{}/{}", file.place.name, file.place.path),
             project,
             video: replaced.or(video).map(|video| video.id),
-            ..Deed::nothing()
+            ..Authorization::nothing()
         }
     }
 
-    fn on_proxy(&self, command: &ProxyCommand) -> Deed {
+    fn on_proxy(&self, command: &ProxyCommand) -> Authorization {
         match command {
             ProxyCommand::Create(create) => {
-                self.on_video(create.video, Act::Edit, Action::ProxyCreate)
+                self.on_video(create.video, Permission::Edit, Action::ProxyCreate)
             }
             ProxyCommand::Delete { proxy } => {
                 let proxy = self.proxy(*proxy);
-                proxy.map_or_else(Deed::nothing, |proxy| {
-                    self.on_video(proxy.video, Act::Edit, Action::ProxyDelete)
+                proxy.map_or_else(Authorization::nothing, |proxy| {
+                    self.on_video(proxy.video, Permission::Edit, Action::ProxyDelete)
                 })
             }
-            ProxyCommand::SavePreset { preset } => Deed::admin(Action::PresetSave, &preset.name),
-            ProxyCommand::DeletePreset { name } => Deed::admin(Action::PresetDelete, name),
-            ProxyCommand::SaveLut { lut } => Deed::admin(Action::LutSave, &lut.name),
+            ProxyCommand::SavePreset { preset } => {
+                Authorization::admin(Action::PresetSave, &preset.name)
+            }
+            ProxyCommand::DeletePreset { name } => Authorization::admin(Action::PresetDelete, name),
+            ProxyCommand::SaveLut { lut } => Authorization::admin(Action::LutSave, &lut.name),
             ProxyCommand::SaveLutPart(Only(part)) => {
-                let deed = Deed::admin(Action::LutSave, &part.name);
-                if self.level >= Level::THIRD && self.completes_lut(part) {
-                    deed
+                let authorization = Authorization::admin(Action::LutSave, &part.name);
+                if self.level >= FormatLevel::THIRD && self.completes_lut(part) {
+                    authorization
                 } else {
-                    deed.silent()
+                    authorization.silent()
                 }
             }
-            ProxyCommand::DeleteLut { .. } => Deed::admin(Action::LutDelete, ""),
+            ProxyCommand::DeleteLut { .. } => Authorization::admin(Action::LutDelete, ""),
         }
     }
 
-    fn on_review(&self, by: &By, command: &ReviewCommand) -> Deed {
-        let in_project = |project: ProjectId, action, subject: &str| Deed {
-            needs: Needs::In(Act::Edit, [project].into()),
+    fn on_review(&self, by: &Actor, command: &ReviewCommand) -> Authorization {
+        let in_project = |project: ProjectId, action, subject: &str| Authorization {
+            needs: Requirement::In(Permission::Edit, [project].into()),
             action: Some(action),
             subject: subject.to_owned(),
             project,
-            ..Deed::nothing()
+            ..Authorization::nothing()
         };
         let of_bin = |bin, action| {
-            self.bin(bin).map_or_else(Deed::nothing, |bin| {
+            self.bin(bin).map_or_else(Authorization::nothing, |bin| {
                 in_project(*bin.project, action, &bin.name)
             })
         };
@@ -499,14 +534,16 @@ impl Catalog {
             }
             ReviewCommand::DeleteSearch {
                 search: Only(search),
-            } => self.search(*search).map_or_else(Deed::nothing, |search| {
-                in_project(search.project, Action::SearchDelete, &search.name)
-            }),
+            } => self
+                .search(*search)
+                .map_or_else(Authorization::nothing, |search| {
+                    in_project(search.project, Action::SearchDelete, &search.name)
+                }),
             ReviewCommand::OrderClips(order) => {
-                self.on_video(order.video, Act::Edit, Action::ClipOrder)
+                self.on_video(order.video, Permission::Edit, Action::ClipOrder)
             }
             ReviewCommand::CreateMarker(marker) => {
-                self.on_video(marker.video, Act::Comment, Action::CommentCreate)
+                self.on_video(marker.video, Permission::Comment, Action::CommentCreate)
             }
             ReviewCommand::ChangeMarker(change) => {
                 let only_resolves = change.frames.is_none()
@@ -515,8 +552,8 @@ impl Catalog {
                     && change.is_shared.is_none();
                 if only_resolves {
                     let video = self.marker(change.marker).map(|marker| marker.video);
-                    return video.map_or_else(Deed::nothing, |video| {
-                        self.on_video(video, Act::Comment, Action::CommentResolve)
+                    return video.map_or_else(Authorization::nothing, |video| {
+                        self.on_video(video, Permission::Comment, Action::CommentResolve)
                     });
                 }
                 self.on_marker(change.marker, Action::CommentChange)
@@ -526,8 +563,8 @@ impl Catalog {
             }
             ReviewCommand::CreateComment(comment) => {
                 let video = self.marker(comment.marker).map(|marker| marker.video);
-                video.map_or_else(Deed::nothing, |video| {
-                    self.on_video(video, Act::Comment, Action::CommentReply)
+                video.map_or_else(Authorization::nothing, |video| {
+                    self.on_video(video, Permission::Comment, Action::CommentReply)
                 })
             }
             ReviewCommand::ChangeComment(change) => {
@@ -538,8 +575,8 @@ impl Catalog {
             }
             ReviewCommand::Draw(Only(draw)) => {
                 let marker = self.marker(draw.marker);
-                marker.map_or_else(Deed::nothing, |marker| {
-                    self.on_video(marker.video, Act::Comment, Action::CommentDraw)
+                marker.map_or_else(Authorization::nothing, |marker| {
+                    self.on_video(marker.video, Permission::Comment, Action::CommentDraw)
                 })
             }
             ReviewCommand::DeleteStroke {
@@ -547,37 +584,38 @@ impl Catalog {
             } => {
                 let stroke = self.stroke(*marker, *stroke);
                 let author = stroke.and_then(|stroke| stroke.by);
-                self.marker(*marker).map_or_else(Deed::nothing, |marker| {
-                    self.by_author(marker.video, author, Action::CommentDraw)
-                })
+                self.marker(*marker)
+                    .map_or_else(Authorization::nothing, |marker| {
+                        self.by_author(marker.video, author, Action::CommentDraw)
+                    })
             }
             ReviewCommand::AddVersion(Only(add)) => {
-                self.on_video(add.video, Act::Edit, Action::VideoVersion)
+                self.on_video(add.video, Permission::Edit, Action::VideoVersion)
             }
             ReviewCommand::RemoveVersion { video: Only(video) } => {
-                self.on_video(*video, Act::Edit, Action::VideoVersion)
+                self.on_video(*video, Permission::Edit, Action::VideoVersion)
             }
-            ReviewCommand::SetVerdict(Only(set)) => {
-                self.on_video(set.video, Act::Comment, Action::VerdictSet)
+            ReviewCommand::SetApproval(Only(set)) => {
+                self.on_video(set.video, Permission::Comment, Action::VerdictSet)
             }
-            ReviewCommand::AskForVerdict(Only(ask)) => {
-                self.on_video(ask.video, Act::Edit, Action::VerdictAsk)
+            ReviewCommand::RequestApproval(Only(ask)) => {
+                self.on_video(ask.video, Permission::Edit, Action::VerdictAsk)
             }
-            ReviewCommand::CarryNotes(_) => Deed::needing(Needs::Node),
+            ReviewCommand::CarryComments(_) => Authorization::needing(Requirement::Node),
         }
     }
 
-    fn on_labels(&self, labels: &SetLabels) -> Deed {
+    fn on_labels(&self, labels: &SetLabels) -> Authorization {
         let videos = labels.videos.iter().filter_map(|id| self.video(*id));
         let projects: BTreeSet<ProjectId> = videos.map(|video| *video.project).collect();
         let subject = match &labels.videos[..] {
             [one] => self.name_of(*one).to_owned(),
             many => format!("{} videos", many.len()),
         };
-        Deed {
+        Authorization {
             also: others(&projects, Action::VideoLabel),
             project: projects.first().copied().unwrap_or_default(),
-            needs: Needs::In(Act::Edit, projects),
+            needs: Requirement::In(Permission::Edit, projects),
             action: Some(Action::VideoLabel),
             subject,
             video: labels
@@ -585,24 +623,24 @@ impl Catalog {
                 .first()
                 .copied()
                 .filter(|_| labels.videos.len() == 1),
-            ..Deed::nothing()
+            ..Authorization::nothing()
         }
     }
 
-    fn on_share(&self, by: &By, command: &ShareCommand) -> Deed {
-        let of = |project: ProjectId, originals: bool, action, subject: &str| Deed {
+    fn on_share(&self, by: &Actor, command: &ShareCommand) -> Authorization {
+        let of = |project: ProjectId, originals: bool, action, subject: &str| Authorization {
             needs: if originals {
-                Needs::InEach([Act::Share, Act::DownloadOriginal], project)
+                Requirement::InEach([Permission::Share, Permission::DownloadOriginal], project)
             } else {
-                Needs::In(Act::Share, [project].into())
+                Requirement::In(Permission::Share, [project].into())
             },
             action: Some(action),
             subject: subject.to_owned(),
             project,
-            ..Deed::nothing()
+            ..Authorization::nothing()
         };
         let of_share = |id: ShareId, originals, action| {
-            self.share(id).map_or_else(Deed::nothing, |share| {
+            self.share(id).map_or_else(Authorization::nothing, |share| {
                 of(share.project, originals, action, &share.title)
             })
         };
@@ -624,23 +662,26 @@ impl Catalog {
                 of_share(change.share, originals, action)
             }
             ShareCommand::Delete { share } => of_share(*share, false, Action::ShareDelete),
-            ShareCommand::Visited { .. } | ShareCommand::Lead(_) => Deed::needing(Needs::Node),
+            ShareCommand::Visited { .. } | ShareCommand::Lead(_) => {
+                Authorization::needing(Requirement::Node)
+            }
         }
     }
 
-    fn on_notify(&self, command: &NotifyCommand) -> Deed {
-        let of = |project: Option<ProjectId>, action, host: &str| Deed {
-            needs: project.map_or(Needs::Admin, Needs::ManagerOf),
+    fn on_notify(&self, command: &NotifyCommand) -> Authorization {
+        let of = |project: Option<ProjectId>, action, host: &str| Authorization {
+            needs: project.map_or(Requirement::Admin, Requirement::ManagerOf),
             action: Some(action),
             subject: host.to_owned(),
             project: project.unwrap_or_default(),
             is_of_project: project.is_some(),
-            ..Deed::nothing()
+            ..Authorization::nothing()
         };
         let of_webhook = |id, action| {
-            self.webhook(id).map_or_else(Deed::nothing, |webhook| {
-                of(webhook.project, action, webhook.url.host())
-            })
+            self.webhook(id)
+                .map_or_else(Authorization::nothing, |webhook| {
+                    of(webhook.project, action, webhook.url.host())
+                })
         };
         match command {
             NotifyCommand::CreateWebhook(new) => {
@@ -660,21 +701,23 @@ impl Catalog {
             NotifyCommand::Answered(_)
             | NotifyCommand::SetMail { .. }
             | NotifyCommand::ChooseMail { .. }
-            | NotifyCommand::Mailed { .. } => Deed::needing(Needs::Admin),
+            | NotifyCommand::Mailed { .. } => Authorization::needing(Requirement::Admin),
         }
     }
 
-    fn on_rule(&self, command: &RuleCommand) -> Deed {
+    fn on_rule(&self, command: &RuleCommand) -> Authorization {
         let of = |projects: &[Option<ProjectId>], action, name: &str| {
             let named: Option<BTreeSet<ProjectId>> = projects.iter().copied().collect();
-            Deed {
+            Authorization {
                 project: projects.first().copied().flatten().unwrap_or_default(),
                 is_of_project: named.is_some(),
                 // A rule without a project applies to all projects, so it needs an administrator.
-                needs: named.map_or(Needs::Admin, |named| Needs::In(Act::Edit, named)),
+                needs: named.map_or(Requirement::Admin, |named| {
+                    Requirement::In(Permission::Edit, named)
+                }),
                 action: Some(action),
                 subject: name.to_owned(),
-                ..Deed::nothing()
+                ..Authorization::nothing()
             }
         };
         match command {
@@ -682,55 +725,59 @@ impl Catalog {
                 Some(known) => of(&[put.project, known.project], Action::RuleChange, &put.name),
                 None => of(&[put.project], Action::RuleCreate, &put.name),
             },
-            RuleCommand::Delete { rule } => self.rule(*rule).map_or_else(Deed::nothing, |known| {
-                of(&[known.project], Action::RuleDelete, &known.name)
-            }),
+            RuleCommand::Delete { rule } => self
+                .rule(*rule)
+                .map_or_else(Authorization::nothing, |known| {
+                    of(&[known.project], Action::RuleDelete, &known.name)
+                }),
             // Only the leader proposes it.
-            RuleCommand::Apply(_) => Deed::needing(Needs::Admin),
+            RuleCommand::Apply(_) => Authorization::needing(Requirement::Admin),
         }
     }
 
-    fn on_marker(&self, id: MarkerId, action: Action) -> Deed {
+    fn on_marker(&self, id: MarkerId, action: Action) -> Authorization {
         let Some(marker) = self.marker(id) else {
-            return Deed::nothing();
+            return Authorization::nothing();
         };
         self.by_author(marker.video, *marker.by, action)
     }
 
-    fn on_comment(&self, id: protocol::id::CommentId, action: Action) -> Deed {
+    fn on_comment(&self, id: protocol::id::CommentId, action: Action) -> Authorization {
         let Some(comment) = self.comment(id) else {
-            return Deed::nothing();
+            return Authorization::nothing();
         };
         self.by_author(comment.video, *comment.by, action)
     }
 
-    fn by_author(&self, video: VideoId, author: Option<Writer>, action: Action) -> Deed {
-        let deed = self.on_video(video, Act::Comment, action);
-        Deed {
-            needs: Needs::Author(deed.project, author),
-            ..deed
+    fn by_author(&self, video: VideoId, author: Option<Writer>, action: Action) -> Authorization {
+        let authorization = self.on_video(video, Permission::Comment, action);
+        Authorization {
+            needs: Requirement::Author(authorization.project, author),
+            ..authorization
         }
     }
 
-    fn on_note(&self, note: Note) -> Deed {
+    fn on_audit_command(&self, note: AuditCommand) -> Authorization {
         match note {
-            Note::Original { video } => {
-                self.on_video(video, Act::DownloadOriginal, Action::OriginalDownload)
-            }
-            Note::Backup => Deed::admin(Action::BackupDownload, ""),
-            Note::Keys => Deed::admin(Action::KeysShow, ""),
-            Note::Archived { .. } => Deed::needing(Needs::Node),
+            AuditCommand::Original { video } => self.on_video(
+                video,
+                Permission::DownloadOriginal,
+                Action::OriginalDownload,
+            ),
+            AuditCommand::Backup => Authorization::admin(Action::BackupDownload, ""),
+            AuditCommand::Keys => Authorization::admin(Action::KeysShow, ""),
+            AuditCommand::Archived { .. } => Authorization::needing(Requirement::Node),
         }
     }
 }
 
-fn new_video(by: &By, filename: &str) -> Deed {
-    Deed {
-        needs: Needs::In(Act::Edit, [by.project].into()),
+fn new_video(by: &Actor, filename: &str) -> Authorization {
+    Authorization {
+        needs: Requirement::In(Permission::Edit, [by.project].into()),
         action: Some(Action::VideoUpload),
         subject: filename.to_owned(),
         project: by.project,
-        ..Deed::nothing()
+        ..Authorization::nothing()
     }
 }
 
@@ -740,9 +787,9 @@ fn others(projects: &BTreeSet<ProjectId>, action: Action) -> Vec<(ProjectId, Act
 }
 
 /// The caller's account, if the caller is a user or an API token.
-pub(crate) const fn account(by: &By) -> Option<BlobHash> {
+pub(crate) const fn account(by: &Actor) -> Option<BlobHash> {
     match by.who {
-        Who::Account(account) => Some(account),
-        Who::Machine(_) | Who::Guest { .. } => None,
+        Principal::Account(account) => Some(account),
+        Principal::Machine(_) | Principal::Guest { .. } => None,
     }
 }

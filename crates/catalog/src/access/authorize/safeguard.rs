@@ -10,8 +10,8 @@ use protocol::upload::card;
 
 use crate::Catalog;
 use crate::access::api_token::{AccessCommand, Scope};
-use crate::access::caller::{By, Who, Writer};
-use crate::access::users::{Act, PeopleCommand, Rights};
+use crate::access::caller::{Actor, Principal, Writer};
+use crate::access::users::{Permission, Permissions, UserCommand};
 use crate::command::Command;
 use crate::outcome::Rejection;
 use crate::review::ReviewCommand;
@@ -21,7 +21,7 @@ use crate::upload::card::{AddFile, CardCommand, Slot};
 impl Catalog {
     pub(crate) fn check_safeguards(
         &self,
-        by: Option<By>,
+        by: Option<Actor>,
         command: &Command,
     ) -> Result<(), Rejection> {
         let rights = || self.rights_of(by);
@@ -32,9 +32,9 @@ impl Catalog {
                 let is_empty =
                     self.card(*card).is_some() && self.files_of_card(*card).next().is_none();
                 let library = is_empty.then_some(ProjectId::LIBRARY);
-                self.require(&rights(), Act::Edit, library)
+                self.require(&rights(), Permission::Edit, library)
             }
-            Command::People(Only(PeopleCommand::RemoveProject { project })) => {
+            Command::People(Only(UserCommand::RemoveProject { project })) => {
                 // Card files count too: without their project they would lose its lock and its seal.
                 if self.videos().any(|file| *file.project == *project) {
                     return Err(Rejection::WrongState {
@@ -62,19 +62,19 @@ impl Catalog {
 
     /// The project permissions of a caller. A guest has none, because their review link decides
     /// instead.
-    pub(crate) fn rights_of(&self, by: Option<By>) -> Rights {
+    pub(crate) fn rights_of(&self, by: Option<Actor>) -> Permissions {
         match by.map(|by| by.who) {
-            None | Some(Who::Machine(_)) => Rights::ALL,
-            Some(Who::Account(account)) => self.rights(&account),
-            Some(Who::Guest { .. }) => Rights::NONE,
+            None | Some(Principal::Machine(_)) => Permissions::ALL,
+            Some(Principal::Account(account)) => self.rights(&account),
+            Some(Principal::Guest { .. }) => Permissions::NONE,
         }
     }
 
     /// Refuses unless `rights` permit `act` in all of `projects`.
     pub(crate) fn require(
         &self,
-        rights: &Rights,
-        act: Act,
+        rights: &Permissions,
+        act: Permission,
         projects: impl IntoIterator<Item = ProjectId>,
     ) -> Result<(), Rejection> {
         let mut projects = projects.into_iter();
@@ -84,14 +84,14 @@ impl Catalog {
         Err(denied("you don't have permission to do this"))
     }
 
-    fn check_card_file(&self, by: Option<By>, file: &AddFile) -> Result<(), Rejection> {
+    fn check_card_file(&self, by: Option<Actor>, file: &AddFile) -> Result<(), Rejection> {
         let rights = self.rights_of(by);
         let project_of = |id: VideoId| self.video(id).map(|video| *video.project);
         let own = file.video.and_then(project_of);
         let own = own.or_else(|| by.map(|by| by.project));
         let replaced = self.file_at(&Slot::of(&file.place));
         let projects = own.into_iter().chain(replaced.and_then(project_of));
-        self.require(&rights, Act::Edit, projects)?;
+        self.require(&rights, Permission::Edit, projects)?;
         // Clients choose card ids, so this id may belong to a card in another project.
         let mut others = self.files_of_card(file.place.card).peekable();
         if others.peek().is_some() && !others.any(|(_, other)| rights.sees(*other.project)) {
@@ -110,7 +110,7 @@ impl Catalog {
         Ok(())
     }
 
-    fn check_review(&self, by: Option<By>, command: &ReviewCommand) -> Result<(), Rejection> {
+    fn check_review(&self, by: Option<Actor>, command: &ReviewCommand) -> Result<(), Rejection> {
         match command {
             ReviewCommand::ChangeMarker(change) => {
                 let marker = self.marker(change.marker);
@@ -132,7 +132,7 @@ impl Catalog {
     }
 
     /// A comment carries its author's name, so only the author can change its text.
-    fn check_author(&self, by: Option<By>, author: Option<Writer>) -> Result<(), Rejection> {
+    fn check_author(&self, by: Option<Actor>, author: Option<Writer>) -> Result<(), Rejection> {
         let is_human = matches!(author, Some(Writer::Person(_) | Writer::Guest(_)));
         if is_human && author != self.writer_of(by) {
             return Err(denied("only its author can edit the text of a comment"));
@@ -143,7 +143,7 @@ impl Catalog {
     /// Reports a bin that the caller can't see as not found. Other refusals would reveal its name.
     fn check_bins(
         &self,
-        by: Option<By>,
+        by: Option<Actor>,
         bins: impl IntoIterator<Item = BinId>,
     ) -> Result<(), Rejection> {
         let mut bins = bins.into_iter().filter_map(|id| self.bin(id));
@@ -157,7 +157,11 @@ impl Catalog {
 
     /// A link that offers originals can be disabled without the permission to download them, but not
     /// changed.
-    fn check_share_change(&self, rights: &Rights, change: &ChangeShare) -> Result<(), Rejection> {
+    fn check_share_change(
+        &self,
+        rights: &Permissions,
+        change: &ChangeShare,
+    ) -> Result<(), Rejection> {
         let share = self.share(change.share);
         let share = share.filter(|share| share.downloads.contains(&Download::Original));
         let only_ends = *change
@@ -174,13 +178,13 @@ impl Catalog {
                 downloads: None,
             };
         let project = share.filter(|_| !only_ends).map(|share| share.project);
-        self.require(rights, Act::DownloadOriginal, project)
+        self.require(rights, Permission::DownloadOriginal, project)
     }
 
     /// An administrator can't give a token more access to a sealed project without being a member.
     fn check_grant(
         &self,
-        rights: &Rights,
+        rights: &Permissions,
         scope: Option<&Scope>,
         before: Option<&Scope>,
     ) -> Result<(), Rejection> {

@@ -8,7 +8,7 @@ use protocol::id::{BlobHash, GroupId, PersonId, ProjectId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 
-use super::{EnterByDirectory, Group, Identity, Invitation, Member};
+use super::{Group, Identity, Invitation, Member, SsoSignIn};
 use crate::Catalog;
 use crate::context::Context;
 use crate::outcome::{Rejection, Reply};
@@ -16,11 +16,11 @@ use crate::outcome::{Rejection, Reply};
 /// Changes to users, groups and projects. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
-pub enum PeopleCommand {
-    CreatePerson(CreatePerson) = 0,
-    ChangePerson(ChangePerson) = 1,
+pub enum UserCommand {
+    CreateUser(CreateUser) = 0,
+    ChangeUser(ChangeUser) = 1,
     /// Removes a user. Their uploads and comments stay.
-    RemovePerson {
+    RemoveUser {
         person: PersonId,
     } = 2,
     Invite(Invite) = 3,
@@ -45,16 +45,16 @@ pub enum PeopleCommand {
     SetMember(SetMember) = 12,
     MoveVideos(MoveVideos) = 13,
     /// A user signs in through single sign-on.
-    EnterByDirectory(EnterByDirectory) = 14,
+    SsoSignIn(SsoSignIn) = 14,
     /// The identity provider has signed a user out.
-    LeaveByDirectory {
+    SsoSignOut {
         identity: Identity,
     } = 15,
 }
 
 /// Adds a user. Once the first user exists, sign-in is required.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-pub struct CreatePerson {
+pub struct CreateUser {
     pub person: PersonId,
     pub name: String,
     pub full_name: String,
@@ -64,7 +64,7 @@ pub struct CreatePerson {
 
 /// Changes a user. Fields that are `None` stay unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-pub struct ChangePerson {
+pub struct ChangeUser {
     pub person: PersonId,
     pub name: Option<String>,
     pub full_name: Option<String>,
@@ -155,30 +155,28 @@ pub struct MoveVideos {
 }
 
 impl Catalog {
-    pub(crate) fn change_people(
+    pub(crate) fn change_users(
         &mut self,
         context: &mut Context,
-        command: PeopleCommand,
+        command: UserCommand,
     ) -> Result<Reply, Rejection> {
         match command {
-            PeopleCommand::CreatePerson(command) => self.create_person(context, command),
-            PeopleCommand::ChangePerson(command) => self.change_person(context, command),
-            PeopleCommand::RemovePerson { person } => self.remove_person(context, person),
-            PeopleCommand::Invite(command) => self.invite(context, command),
-            PeopleCommand::SetPassword(command) => self.set_password(context, command),
-            PeopleCommand::SignIn(command) => self.sign_in(context, command),
-            PeopleCommand::SignOut { credential } => Ok(self.sign_out(context, &credential)),
-            PeopleCommand::PutGroup { group } => self.put_group(context, group),
-            PeopleCommand::RemoveGroup { group } => self.remove_group(context, group),
-            PeopleCommand::CreateProject(command) => self.create_project(context, command),
-            PeopleCommand::ChangeProject(command) => self.change_project(context, command),
-            PeopleCommand::RemoveProject { project } => self.remove_project(context, project),
-            PeopleCommand::SetMember(command) => self.set_member(context, command),
-            PeopleCommand::MoveVideos(command) => self.move_videos(context, command),
-            PeopleCommand::EnterByDirectory(command) => self.enter_by_directory(context, command),
-            PeopleCommand::LeaveByDirectory { identity } => {
-                Ok(self.leave_by_directory(context, &identity))
-            }
+            UserCommand::CreateUser(command) => self.create_user(context, command),
+            UserCommand::ChangeUser(command) => self.change_user(context, command),
+            UserCommand::RemoveUser { person } => self.remove_user(context, person),
+            UserCommand::Invite(command) => self.invite(context, command),
+            UserCommand::SetPassword(command) => self.set_password(context, command),
+            UserCommand::SignIn(command) => self.sign_in(context, command),
+            UserCommand::SignOut { credential } => Ok(self.sign_out(context, &credential)),
+            UserCommand::PutGroup { group } => self.put_group(context, group),
+            UserCommand::RemoveGroup { group } => self.remove_group(context, group),
+            UserCommand::CreateProject(command) => self.create_project(context, command),
+            UserCommand::ChangeProject(command) => self.change_project(context, command),
+            UserCommand::RemoveProject { project } => self.remove_project(context, project),
+            UserCommand::SetMember(command) => self.set_member(context, command),
+            UserCommand::MoveVideos(command) => self.move_videos(context, command),
+            UserCommand::SsoSignIn(command) => self.sso_sign_in(context, command),
+            UserCommand::SsoSignOut { identity } => Ok(self.sso_sign_out(context, &identity)),
         }
     }
 }

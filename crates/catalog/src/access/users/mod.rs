@@ -19,20 +19,20 @@ use protocol::id::{BlobHash, GroupId, PersonId, ProjectId};
 use protocol::role::AccessLevel;
 
 pub use command::{
-    ChangePerson, ChangeProject, CreatePerson, CreateProject, Invite, MoveVideos, PeopleCommand,
-    SetMember, SetPassword, SignIn,
+    ChangeProject, ChangeUser, CreateProject, CreateUser, Invite, MoveVideos, SetMember,
+    SetPassword, SignIn, UserCommand,
 };
 pub use moves::{MOVED_MAX, MovePlan, Moved};
-pub use permissions::{Act, Rights};
+pub use permissions::{Permission, Permissions};
 pub use project::{LIBRARY_NAME, Member, Project, SHARE_DEFAULT};
-pub use sso::{EnterByDirectory, Identity};
+pub use sso::{Identity, SsoSignIn};
 pub use user::{Credential, Group, Invitation, Person, account_of};
 
 use crate::Catalog;
 
 /// Records of users, groups, projects and sessions, with their indexes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct PeopleTables {
+pub(crate) struct UserTables {
     people: BTreeMap<PersonId, Person>,
     groups: BTreeMap<GroupId, Group>,
     projects: BTreeMap<ProjectId, Project>,
@@ -49,7 +49,7 @@ pub(crate) struct PeopleTables {
 /// One record of a snapshot. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
-pub enum PeopleRecord {
+pub enum UserRecord {
     Person(Person) = 0,
     Group(Group) = 1,
     Project(Project) = 2,
@@ -58,36 +58,36 @@ pub enum PeopleRecord {
     WasSealed(Only<3, ProjectId>) = 4,
 }
 
-impl PeopleTables {
-    pub(crate) fn records(&self) -> impl Iterator<Item = PeopleRecord> {
-        let people = self.people.values().cloned().map(PeopleRecord::Person);
-        let groups = self.groups.values().cloned().map(PeopleRecord::Group);
-        let projects = self.projects.values().cloned().map(PeopleRecord::Project);
+impl UserTables {
+    pub(crate) fn records(&self) -> impl Iterator<Item = UserRecord> {
+        let people = self.people.values().cloned().map(UserRecord::Person);
+        let groups = self.groups.values().cloned().map(UserRecord::Group);
+        let projects = self.projects.values().cloned().map(UserRecord::Project);
         let credentials = self.credentials.values().cloned();
         people
             .chain(groups)
             .chain(projects)
-            .chain(credentials.map(PeopleRecord::Credential))
+            .chain(credentials.map(UserRecord::Credential))
             .chain(
                 self.were_sealed
                     .iter()
-                    .map(|id| PeopleRecord::WasSealed(Only(*id))),
+                    .map(|id| UserRecord::WasSealed(Only(*id))),
             )
     }
 
-    pub(crate) fn load(&mut self, record: PeopleRecord) {
+    pub(crate) fn load(&mut self, record: UserRecord) {
         match record {
-            PeopleRecord::Person(person) => {
+            UserRecord::Person(person) => {
                 self.people.insert(person.id, person);
             }
-            PeopleRecord::Group(group) => {
+            UserRecord::Group(group) => {
                 self.groups.insert(group.id, group);
             }
-            PeopleRecord::Project(project) => self.put_project(project),
-            PeopleRecord::WasSealed(Only(project)) => {
+            UserRecord::Project(project) => self.put_project(project),
+            UserRecord::WasSealed(Only(project)) => {
                 self.were_sealed.insert(project);
             }
-            PeopleRecord::Credential(credential) => {
+            UserRecord::Credential(credential) => {
                 self.credentials.insert(credential.hash, credential);
             }
         }

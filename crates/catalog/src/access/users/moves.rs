@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{Level, Since};
+use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::id::{BinId, ProjectId, ShareId, VideoId};
 use protocol::time::Timestamp;
 
@@ -87,7 +87,7 @@ impl Catalog {
             count(videos.len()),
             count(MOVED_MAX),
         )?;
-        let keeps_context = self.level() >= Level::THIRD;
+        let keeps_context = self.level() >= FormatLevel::THIRD;
         let moving = if keeps_context {
             self.with_card_files(self.with_versions(&videos, to))
         } else {

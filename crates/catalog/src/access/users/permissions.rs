@@ -9,7 +9,7 @@ use crate::Catalog;
 
 /// A permission within a project.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Act {
+pub enum Permission {
     /// Find and watch videos, and read their comments.
     Watch,
     /// Download a subclip or an edit proxy.
@@ -30,7 +30,7 @@ pub enum Act {
 
 /// The permissions of an account: its role in each project.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Rights {
+pub struct Permissions {
     /// `None` for requests that need no account.
     pub account: Option<BlobHash>,
     pub person: Option<PersonId>,
@@ -41,7 +41,7 @@ pub struct Rights {
     projects: BTreeMap<ProjectId, Option<AccessLevel>>,
 }
 
-impl Rights {
+impl Permissions {
     /// Full access. Applies while sign-in is not required, and to CLI commands run on the node
     /// itself.
     pub const ALL: Self = Self {
@@ -83,22 +83,22 @@ impl Rights {
 
 impl Catalog {
     /// The permissions of an account, which belongs to a user or an API token.
-    pub fn rights(&self, account: &BlobHash) -> Rights {
+    pub fn rights(&self, account: &BlobHash) -> Permissions {
         if !self.has_people() {
-            return Rights {
+            return Permissions {
                 account: Some(*account),
-                ..Rights::ALL
+                ..Permissions::ALL
             };
         }
         let Some(token) = self.api_tokens.get(account) else {
-            return Rights::NONE;
+            return Permissions::NONE;
         };
         let person = token.person.and_then(|id| self.person(id));
         let Some(person) = person else {
             return self.rights_of_token(token);
         };
         if person.is_disabled {
-            return Rights::NONE;
+            return Permissions::NONE;
         }
         let own = self.people.levels.get(&person.id);
         let mut projects: BTreeMap<_, _> = own
@@ -113,7 +113,7 @@ impl Catalog {
             }
         }
         self.restrict(&mut projects, person.is_admin);
-        Rights {
+        Permissions {
             account: Some(*account),
             person: Some(person.id),
             is_admin: person.is_admin,
@@ -124,7 +124,7 @@ impl Catalog {
 
     /// The permissions of an API token. A token without a scope either predates user accounts or
     /// was made for a client that needs everything, so it keeps its full access.
-    fn rights_of_token(&self, token: &crate::access::api_token::ApiToken) -> Rights {
+    fn rights_of_token(&self, token: &crate::access::api_token::ApiToken) -> Permissions {
         let scope = token.scope.as_ref();
         let (elsewhere, mut projects) = match scope.and_then(|scope| scope.projects.as_ref()) {
             None => (Some(AccessLevel::Manager), BTreeMap::new()),
@@ -135,7 +135,7 @@ impl Catalog {
             }
         };
         self.restrict(&mut projects, elsewhere.is_some());
-        Rights {
+        Permissions {
             account: Some(token.hash),
             person: None,
             is_admin: false,
@@ -159,33 +159,36 @@ impl Catalog {
     }
 
     /// Whether an account with these `rights` has permission for `act` in `project`.
-    pub fn permits(&self, rights: &Rights, act: Act, project: ProjectId) -> bool {
+    pub fn permits(&self, rights: &Permissions, act: Permission, project: ProjectId) -> bool {
         let Some(level) = rights.level(project) else {
             return false;
         };
         let rules = self.project(project);
         let least = match act {
-            Act::Watch => AccessLevel::Viewer,
-            Act::DownloadFile if rules.is_some_and(|rules| rules.viewers_download) => {
+            Permission::Watch => AccessLevel::Viewer,
+            Permission::DownloadFile if rules.is_some_and(|rules| rules.viewers_download) => {
                 AccessLevel::Viewer
             }
-            Act::DownloadOriginal
+            Permission::DownloadOriginal
                 if rules.is_some_and(|rules| !rules.editors_download_originals) =>
             {
                 AccessLevel::Manager
             }
-            Act::Share if rules.is_some_and(|rules| !rules.editors_share) => AccessLevel::Manager,
-            Act::Comment => AccessLevel::Reviewer,
-            Act::DownloadFile | Act::DownloadOriginal | Act::Edit | Act::Share => {
-                AccessLevel::Editor
+            Permission::Share if rules.is_some_and(|rules| !rules.editors_share) => {
+                AccessLevel::Manager
             }
-            Act::Moderate | Act::Manage => AccessLevel::Manager,
+            Permission::Comment => AccessLevel::Reviewer,
+            Permission::DownloadFile
+            | Permission::DownloadOriginal
+            | Permission::Edit
+            | Permission::Share => AccessLevel::Editor,
+            Permission::Moderate | Permission::Manage => AccessLevel::Manager,
         };
         level >= least
     }
 
     /// The projects that an account can see; `None` means all.
-    pub fn visible(&self, rights: &Rights) -> Option<BTreeSet<ProjectId>> {
+    pub fn visible(&self, rights: &Permissions) -> Option<BTreeSet<ProjectId>> {
         if rights.sees_all() {
             return None;
         }
@@ -195,8 +198,8 @@ impl Catalog {
 
     /// Whether an account can manage a project. This includes closed projects, so that they can be
     /// reopened.
-    pub fn manages(&self, rights: &Rights, project: ProjectId) -> bool {
-        if self.permits(rights, Act::Manage, project) {
+    pub fn manages(&self, rights: &Permissions, project: ProjectId) -> bool {
+        if self.permits(rights, Permission::Manage, project) {
             return true;
         }
         let Some(closed) = self.project(project).filter(|found| found.is_closed) else {
@@ -210,8 +213,8 @@ impl Catalog {
 
     /// The project to use when a request names none. This is the library if the account can edit
     /// it, and otherwise the first project that it can edit.
-    pub fn home(&self, rights: &Rights) -> Option<ProjectId> {
-        let may = |id: &ProjectId| self.permits(rights, Act::Edit, *id);
+    pub fn home(&self, rights: &Permissions) -> Option<ProjectId> {
+        let may = |id: &ProjectId| self.permits(rights, Permission::Edit, *id);
         if may(&ProjectId::LIBRARY) {
             return Some(ProjectId::LIBRARY);
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::id::{GroupId, PersonId, ProjectId};
 use protocol::name::folded;
 use protocol::role::AccessLevel;
@@ -11,7 +11,7 @@ use protocol::time::Timestamp;
 
 use super::command::{ChangeProject, CreateProject, SetMember};
 use crate::Catalog;
-use crate::access::caller::Who;
+use crate::access::caller::Principal;
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
@@ -140,7 +140,7 @@ impl Catalog {
         )?;
         let mut project = Project::new(id, name, context.at);
         // The creator of a project becomes its manager.
-        if let Some(Who::Account(account)) = context.by.map(|by| by.who)
+        if let Some(Principal::Account(account)) = context.by.map(|by| by.who)
             && let Some(person) = self.api_tokens.get(&account).and_then(|one| *one.person)
         {
             let person = Member::Person(person);
@@ -239,7 +239,7 @@ impl Catalog {
         self.searches.retain(|_, search| search.project != id);
         self.forget_shares_of(id);
         self.forget_webhooks_of(id);
-        if project.is_sealed && self.level() >= Level::THIRD {
+        if project.is_sealed && self.level() >= FormatLevel::THIRD {
             self.people.were_sealed.insert(id);
         }
         self.people.remove_project(id);
@@ -259,7 +259,7 @@ impl Catalog {
         } = command;
         let mut project = self.project_or_refuse(id)?;
         match member {
-            Member::Person(person) => drop(self.person_or_refuse(person)?),
+            Member::Person(person) => drop(self.user_or_refuse(person)?),
             Member::Group(group) if self.group(group).is_none() => {
                 return Err(Rejection::NotFound {
                     what: format!("group {group}"),

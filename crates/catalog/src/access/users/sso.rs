@@ -6,7 +6,7 @@ use std::fmt;
 use bincode::{Decode, Encode};
 use protocol::id::{BlobHash, PersonId};
 
-use super::command::CreatePerson;
+use super::command::CreateUser;
 use super::user::NAME_MAX_CHARS;
 use super::{Group, Person};
 use crate::Catalog;
@@ -37,7 +37,7 @@ impl fmt::Debug for Identity {
 
 /// The identity provider's claims about a user who is signing in.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-pub struct EnterByDirectory {
+pub struct SsoSignIn {
     pub identity: Identity,
     /// The user to link to this identity. If `None`, the user who already has it is used, or a new
     /// user is created.
@@ -57,7 +57,7 @@ pub struct EnterByDirectory {
 
 impl Catalog {
     /// The user who signs in with `identity`.
-    pub fn person_with(&self, identity: &Identity) -> Option<&Person> {
+    pub fn user_by_identity(&self, identity: &Identity) -> Option<&Person> {
         self.people()
             .find(|person| person.identities.contains(identity))
     }
@@ -71,18 +71,18 @@ impl Catalog {
     }
 
     /// Names of the identity provider's groups that are mapped to groups in the cluster.
-    pub fn directory_groups(&self) -> BTreeSet<&str> {
+    pub fn sso_groups(&self) -> BTreeSet<&str> {
         self.groups()
             .filter_map(|group| group.directory_name.as_deref())
             .collect()
     }
 
-    pub(super) fn enter_by_directory(
+    pub(super) fn sso_sign_in(
         &mut self,
         context: &mut Context,
-        command: EnterByDirectory,
+        command: SsoSignIn,
     ) -> Result<Reply, Rejection> {
-        let EnterByDirectory {
+        let SsoSignIn {
             identity,
             join,
             invitation,
@@ -99,7 +99,7 @@ impl Catalog {
             count(identity.issuer.len().max(identity.subject.len())),
             count(IDENTITY_MAX_BYTES),
         )?;
-        let known = self.person_with(&identity).map(|person| person.id);
+        let known = self.user_by_identity(&identity).map(|person| person.id);
         if let (Some(known), Some(join)) = (known, join)
             && known != join
         {
@@ -123,9 +123,9 @@ impl Catalog {
                     what: format!("person {new}"),
                 });
             }
-            self.create_person(
+            self.create_user(
                 context,
-                CreatePerson {
+                CreateUser {
                     person: new,
                     name,
                     full_name: full_name.clone(),
@@ -134,7 +134,7 @@ impl Catalog {
                 },
             )?;
         }
-        let mut person = self.person_or_refuse(id)?;
+        let mut person = self.user_or_refuse(id)?;
         if person.is_disabled {
             return Err(Rejection::WrongState {
                 what: person.name,
@@ -158,26 +158,26 @@ impl Catalog {
         match is_admin {
             Some(true) if !person.is_admin => {
                 person.is_admin = true;
-                person.is_admin_by_directory = true;
+                person.is_admin_by_sso = true;
             }
             // Revoke admin status only if the provider granted it, and never from the last
             // administrator.
-            Some(false) if person.is_admin_by_directory && self.check_other_admin(id).is_ok() => {
+            Some(false) if person.is_admin_by_sso && self.check_other_admin(id).is_ok() => {
                 person.is_admin = false;
-                person.is_admin_by_directory = false;
+                person.is_admin_by_sso = false;
             }
             _ => {}
         }
         self.people.people.insert(id, person);
         if let Some(groups) = groups {
-            self.set_directory_groups(id, &groups);
+            self.set_sso_groups(id, &groups);
         }
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
 
     /// Adds a user to the mapped groups in `listed`, and removes them from all other mapped groups.
-    fn set_directory_groups(&mut self, person: PersonId, listed: &BTreeSet<String>) {
+    fn set_sso_groups(&mut self, person: PersonId, listed: &BTreeSet<String>) {
         let is_wrong = |group: &&Group| {
             let name = group.directory_name.as_ref();
             name.is_some_and(|name| listed.contains(name) != group.members.contains(&person))
@@ -194,15 +194,11 @@ impl Catalog {
     }
 
     /// Revokes a user's single sign-on sessions after the identity provider has signed them out.
-    pub(super) fn leave_by_directory(
-        &mut self,
-        context: &mut Context,
-        identity: &Identity,
-    ) -> Reply {
-        let Some(person) = self.person_with(identity).map(|person| person.id) else {
+    pub(super) fn sso_sign_out(&mut self, context: &mut Context, identity: &Identity) -> Reply {
+        let Some(person) = self.user_by_identity(identity).map(|person| person.id) else {
             return Reply::Already;
         };
-        self.end_credentials(person, |credential| credential.is_by_directory);
+        self.revoke_credentials(person, |credential| credential.is_by_directory);
         context.wake(Effect::AccessChanged);
         Reply::Done
     }

@@ -10,7 +10,7 @@ use protocol::name::folded;
 use protocol::time::{Span, Timestamp};
 
 use super::Identity;
-use super::command::{ChangePerson, CreatePerson, Invite, SetPassword, SignIn};
+use super::command::{ChangeUser, CreateUser, Invite, SetPassword, SignIn};
 use crate::Catalog;
 use crate::access::api_token::ApiToken;
 use crate::context::Context;
@@ -18,7 +18,7 @@ use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 
 /// Maximum number of users.
-const PEOPLE_MAX: usize = 10_000;
+const USERS_MAX: usize = 10_000;
 /// Maximum number of groups, and of users per group.
 const GROUPS_MAX: usize = 1_000;
 const GROUP_MEMBERS_MAX: usize = 2_000;
@@ -48,7 +48,7 @@ pub struct Person {
     /// The user's single sign-on identities.
     pub identities: Vec<Identity>,
     /// Whether the identity provider granted admin status, and can therefore revoke it.
-    pub is_admin_by_directory: bool,
+    pub is_admin_by_sso: bool,
 }
 
 /// Redacted, so that password hashes never appear in logs.
@@ -120,7 +120,7 @@ impl Person {
 
 impl Catalog {
     /// The user with the sign-in name `name`, ignoring case.
-    pub fn person_called(&self, name: &str) -> Option<&Person> {
+    pub fn user_by_name(&self, name: &str) -> Option<&Person> {
         let name = folded(name.trim());
         self.people().find(|person| folded(&person.name) == name)
     }
@@ -134,12 +134,12 @@ impl Catalog {
         })
     }
 
-    pub(super) fn create_person(
+    pub(super) fn create_user(
         &mut self,
         context: &mut Context,
-        command: CreatePerson,
+        command: CreateUser,
     ) -> Result<Reply, Rejection> {
-        let CreatePerson {
+        let CreateUser {
             person: id,
             name,
             full_name,
@@ -161,12 +161,12 @@ impl Catalog {
                 state: "not an administrator".to_owned(),
             });
         }
-        self.check_person_name(&name, None)?;
+        self.check_user_name(&name, None)?;
         check_full_name(&full_name)?;
         limits::at_most(
             "the number of people",
             count(self.people.people.len() + 1),
-            count(PEOPLE_MAX),
+            count(USERS_MAX),
         )?;
         let person = Person {
             id,
@@ -178,34 +178,34 @@ impl Catalog {
             invitation: invitation.map(|invitation| checked(context, invitation)),
             created_at: context.at,
             identities: Vec::new(),
-            is_admin_by_directory: false,
+            is_admin_by_sso: false,
         };
         self.open_library(context);
         self.api_tokens.insert(
             person.account(),
-            ApiToken::of_person(id, person.account(), context.at),
+            ApiToken::of_user(id, person.account(), context.at),
         );
         self.people.people.insert(id, person);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
 
-    pub(super) fn change_person(
+    pub(super) fn change_user(
         &mut self,
         context: &mut Context,
-        command: ChangePerson,
+        command: ChangeUser,
     ) -> Result<Reply, Rejection> {
-        let ChangePerson {
+        let ChangeUser {
             person: id,
             name,
             full_name,
             is_admin,
             is_disabled,
         } = command;
-        let old = self.person_or_refuse(id)?;
+        let old = self.user_or_refuse(id)?;
         let mut person = old.clone();
         if let Some(name) = name {
-            self.check_person_name(&name, Some(id))?;
+            self.check_user_name(&name, Some(id))?;
             person.name = name;
         }
         if let Some(full_name) = full_name {
@@ -214,7 +214,7 @@ impl Catalog {
         }
         if let Some(is_admin) = is_admin {
             person.is_admin = is_admin;
-            person.is_admin_by_directory = false;
+            person.is_admin_by_sso = false;
         }
         person.is_disabled = is_disabled.unwrap_or(person.is_disabled);
         if person == old {
@@ -225,21 +225,21 @@ impl Catalog {
         }
         if person.is_disabled && !old.is_disabled {
             person.invitation = None;
-            self.end_credentials(id, |_| true);
+            self.revoke_credentials(id, |_| true);
         }
         self.people.people.insert(id, person);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
 
-    pub(super) fn remove_person(
+    pub(super) fn remove_user(
         &mut self,
         context: &mut Context,
         id: PersonId,
     ) -> Result<Reply, Rejection> {
-        let person = self.person_or_refuse(id)?;
+        let person = self.user_or_refuse(id)?;
         self.check_other_admin(id)?;
-        self.end_credentials(id, |_| true);
+        self.revoke_credentials(id, |_| true);
         let groups: Vec<GroupId> = self
             .groups()
             .filter(|group| group.members.contains(&id))
@@ -273,7 +273,7 @@ impl Catalog {
         context: &mut Context,
         command: Invite,
     ) -> Result<Reply, Rejection> {
-        let mut person = self.person_or_refuse(command.person)?;
+        let mut person = self.user_or_refuse(command.person)?;
         if person.is_disabled {
             return Err(Rejection::WrongState {
                 what: person.name,
@@ -297,7 +297,7 @@ impl Catalog {
             password,
             invitation,
         } = command;
-        let mut person = self.person_or_refuse(id)?;
+        let mut person = self.user_or_refuse(id)?;
         if let Some(hash) = invitation {
             let invited = self.invited(&hash, context.at);
             if invited.is_none_or(|invited| invited.id != id) {
@@ -314,7 +314,7 @@ impl Catalog {
         )?;
         person.password = Some(password);
         person.invitation = None;
-        self.end_credentials(id, |_| true);
+        self.revoke_credentials(id, |_| true);
         self.people.people.insert(id, person);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
@@ -336,7 +336,7 @@ impl Catalog {
         if self.credential(&hash).is_some() {
             return Ok(Reply::Already);
         }
-        let person = self.person_or_refuse(id)?;
+        let person = self.user_or_refuse(id)?;
         if person.is_disabled {
             return Err(Rejection::WrongState {
                 what: person.name,
@@ -345,7 +345,7 @@ impl Catalog {
         }
         limits::check_text("the label", &label, NAME_MAX_CHARS)?;
         let at = context.at;
-        self.end_credentials(id, |credential| credential.valid_until <= at);
+        self.revoke_credentials(id, |credential| credential.valid_until <= at);
         while self.credentials_of(id).count() >= CREDENTIALS_MAX {
             let oldest = self.credentials_of(id).min_by_key(|one| one.created_at);
             let Some(oldest) = oldest.map(|one| one.hash) else {
@@ -403,7 +403,7 @@ impl Catalog {
         let groups = self.people.groups.len() + usize::from(before.is_none());
         limits::at_most("the number of groups", count(groups), count(GROUPS_MAX))?;
         for member in &group.members {
-            self.person_or_refuse(*member)?;
+            self.user_or_refuse(*member)?;
         }
         let id = group.id;
         self.people.groups.insert(id, group);
@@ -427,13 +427,13 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    pub(super) fn person_or_refuse(&self, id: PersonId) -> Result<Person, Rejection> {
+    pub(super) fn user_or_refuse(&self, id: PersonId) -> Result<Person, Rejection> {
         self.person(id).cloned().ok_or_else(|| Rejection::NotFound {
             what: format!("person {id}"),
         })
     }
 
-    pub(super) fn end_credentials(
+    pub(super) fn revoke_credentials(
         &mut self,
         person: PersonId,
         is_over: impl Fn(&Credential) -> bool,
@@ -454,9 +454,9 @@ impl Catalog {
         Ok(())
     }
 
-    fn check_person_name(&self, name: &str, own: Option<PersonId>) -> Result<(), Rejection> {
+    fn check_user_name(&self, name: &str, own: Option<PersonId>) -> Result<(), Rejection> {
         limits::check_line("the name", name, NAME_MAX_CHARS)?;
-        match self.person_called(name) {
+        match self.user_by_name(name) {
             Some(other) if Some(other.id) != own => Err(Rejection::Exists {
                 what: format!("a person called {:?}", other.name),
             }),

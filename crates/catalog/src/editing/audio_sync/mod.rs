@@ -31,7 +31,7 @@ pub struct SyncedSound {
     /// Where the recording begins on the timeline of the video; negative if it began first.
     pub start_ns: i64,
     pub found_by: FoundBy,
-    pub state: SoundState,
+    pub state: SyncState,
     /// Whether the video plays with this recording. A video uses at most one.
     pub is_used: bool,
 }
@@ -49,7 +49,7 @@ pub enum FoundBy {
 /// Whether a recording belongs to a video. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
-pub enum SoundState {
+pub enum SyncState {
     /// Uncertain, so a user has to confirm it.
     Doubtful = 0,
     Right = 1,
@@ -60,25 +60,25 @@ pub enum SoundState {
 /// Changes to audio sync. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
-pub enum SyncedSoundCommand {
+pub enum AudioSyncCommand {
     /// The leader has searched for the videos that match a recording.
-    Found(FoundSound) = 0,
+    Found(AudioMatches) = 0,
     /// A user has confirmed, corrected or rejected a match.
-    Settle(SettleSound) = 1,
+    Settle(DecideAudioMatch) = 1,
 }
 
 /// The matches found so far for a recording.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-pub struct FoundSound {
+pub struct AudioMatches {
     pub recording: VideoId,
     /// All videos up to this id have been compared with the recording.
     pub until: VideoId,
-    pub places: Vec<SoundPlace>,
+    pub places: Vec<AudioMatch>,
 }
 
 /// A matching video, and the recording's offset in it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
-pub struct SoundPlace {
+pub struct AudioMatch {
     pub video: VideoId,
     pub start_ns: i64,
     pub found_by: FoundBy,
@@ -87,7 +87,7 @@ pub struct SoundPlace {
 
 /// Confirms, corrects or rejects the match between a recording and a video.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
-pub struct SettleSound {
+pub struct DecideAudioMatch {
     pub video: VideoId,
     pub recording: VideoId,
     /// `None` keeps the detected offset.
@@ -109,7 +109,7 @@ pub enum Choice {
 /// One record of a snapshot. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
-pub enum SyncedSoundRecord {
+pub enum AudioSyncRecord {
     Pair(SyncedSound) = 0,
     /// A recording, and the last video that it was compared with.
     Until(VideoId, VideoId) = 1,
@@ -117,7 +117,7 @@ pub enum SyncedSoundRecord {
 
 /// Matches between recordings and videos.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct SyncedSoundTables {
+pub(crate) struct AudioSyncTables {
     /// Keyed by video and recording.
     pairs: BTreeMap<(VideoId, VideoId), SyncedSound>,
     /// The same pairs by recording and video.
@@ -126,17 +126,17 @@ pub(crate) struct SyncedSoundTables {
     until: BTreeMap<VideoId, VideoId>,
 }
 
-impl SyncedSoundTables {
-    pub(crate) fn records(&self) -> impl Iterator<Item = SyncedSoundRecord> {
-        let pairs = self.pairs.values().copied().map(SyncedSoundRecord::Pair);
+impl AudioSyncTables {
+    pub(crate) fn records(&self) -> impl Iterator<Item = AudioSyncRecord> {
+        let pairs = self.pairs.values().copied().map(AudioSyncRecord::Pair);
         let until = self.until.iter();
-        pairs.chain(until.map(|(recording, until)| SyncedSoundRecord::Until(*recording, *until)))
+        pairs.chain(until.map(|(recording, until)| AudioSyncRecord::Until(*recording, *until)))
     }
 
-    pub(crate) fn load(&mut self, record: SyncedSoundRecord) {
+    pub(crate) fn load(&mut self, record: AudioSyncRecord) {
         match record {
-            SyncedSoundRecord::Pair(pair) => self.put(pair),
-            SyncedSoundRecord::Until(recording, until) => {
+            AudioSyncRecord::Pair(pair) => self.put(pair),
+            AudioSyncRecord::Until(recording, until) => {
                 self.until.insert(recording, until);
             }
         }
@@ -164,20 +164,20 @@ impl SyncedSoundTables {
 
 impl Catalog {
     /// All confirmed and possible matches, with the newest videos last.
-    pub fn synced_sounds(&self) -> impl Iterator<Item = &SyncedSound> {
+    pub fn audio_matches(&self) -> impl Iterator<Item = &SyncedSound> {
         let pairs = self.synced_sound.pairs.values();
         pairs.filter(|pair| self.is_offered(pair))
     }
 
     /// The matches in which `id` is the video or the recording.
-    pub fn synced_sounds_of(&self, id: VideoId) -> impl Iterator<Item = &SyncedSound> {
+    pub fn audio_matches_of(&self, id: VideoId) -> impl Iterator<Item = &SyncedSound> {
         let as_video = self.synced_sound.of_video(id);
         let pairs = as_video.chain(self.synced_sound.of_recording(id));
         pairs.filter(|pair| self.is_offered(pair))
     }
 
     /// The recording that a video plays with.
-    pub fn used_sound(&self, video: VideoId) -> Option<&SyncedSound> {
+    pub fn active_recording(&self, video: VideoId) -> Option<&SyncedSound> {
         let mut pairs = self.synced_sound.of_video(video);
         pairs.find(|pair| pair.is_used && self.is_offered(pair))
     }
@@ -190,26 +190,26 @@ impl Catalog {
     /// a file brings its matches back.
     fn is_offered(&self, pair: &SyncedSound) -> bool {
         let is_there = |id| self.video(id).is_some();
-        pair.state != SoundState::Wrong && is_there(pair.video) && is_there(pair.recording)
+        pair.state != SyncState::Wrong && is_there(pair.video) && is_there(pair.recording)
     }
 
-    pub(crate) fn change_synced_sound(
+    pub(crate) fn change_audio_sync(
         &mut self,
         context: &mut Context,
-        command: SyncedSoundCommand,
+        command: AudioSyncCommand,
     ) -> Result<Reply, Rejection> {
         match command {
-            SyncedSoundCommand::Found(command) => self.sound_found(context, command),
-            SyncedSoundCommand::Settle(command) => self.settle_sound(context, command),
+            AudioSyncCommand::Found(command) => self.store_audio_matches(context, command),
+            AudioSyncCommand::Settle(command) => self.decide_audio_match(context, command),
         }
     }
 
-    fn sound_found(
+    fn store_audio_matches(
         &mut self,
         context: &mut Context,
-        command: FoundSound,
+        command: AudioMatches,
     ) -> Result<Reply, Rejection> {
-        let FoundSound {
+        let AudioMatches {
             recording,
             until,
             places,
@@ -220,24 +220,24 @@ impl Catalog {
             let is_settled = self
                 .synced_sound(place.video, recording)
                 .is_some_and(|pair| {
-                    pair.found_by == FoundBy::Person || pair.state == SoundState::Wrong
+                    pair.found_by == FoundBy::Person || pair.state == SyncState::Wrong
                 });
             if is_settled
                 || self
-                    .check_place(place.video, recording, place.start_ns)
+                    .check_offset(place.video, recording, place.start_ns)
                     .is_err()
             {
                 continue;
             }
             let state = if place.is_sure {
-                SoundState::Right
+                SyncState::Right
             } else {
-                SoundState::Doubtful
+                SyncState::Doubtful
             };
-            let before = self.used_sound(place.video).copied();
+            let before = self.active_recording(place.video).copied();
             let has_other = |pair: &SyncedSound| pair.is_used && pair.recording != recording;
             let is_free = !self.synced_sound.of_video(place.video).any(has_other);
-            self.put_sound(
+            self.put_audio_match(
                 context,
                 SyncedSound {
                     video: place.video,
@@ -255,12 +255,12 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    fn settle_sound(
+    fn decide_audio_match(
         &mut self,
         context: &mut Context,
-        command: SettleSound,
+        command: DecideAudioMatch,
     ) -> Result<Reply, Rejection> {
-        let SettleSound {
+        let DecideAudioMatch {
             video,
             recording,
             start_ns,
@@ -269,12 +269,12 @@ impl Catalog {
         let known = self.synced_sound(video, recording).copied();
         let Some(start) = start_ns.or_else(|| Some(known?.start_ns)) else {
             let sound = self.video_or_refuse(recording)?.filename;
-            let pictures = self.video_or_refuse(video)?.filename;
+            let footage = self.video_or_refuse(video)?.filename;
             return Err(Rejection::NotFound {
-                what: format!("place of {sound:?} in {pictures:?}; say where it begins"),
+                what: format!("place of {sound:?} in {footage:?}; say where it begins"),
             });
         };
-        self.check_place(video, recording, start)?;
+        self.check_offset(video, recording, start)?;
         let is_moved = known.is_none_or(|pair| pair.start_ns != start);
         let pair = SyncedSound {
             video,
@@ -285,15 +285,15 @@ impl Catalog {
                 _ => FoundBy::Person,
             },
             state: match choice {
-                Choice::Use | Choice::Keep => SoundState::Right,
-                Choice::Wrong => SoundState::Wrong,
+                Choice::Use | Choice::Keep => SyncState::Right,
+                Choice::Wrong => SyncState::Wrong,
             },
             is_used: choice == Choice::Use,
         };
         if known == Some(pair) {
             return Ok(Reply::Already);
         }
-        let before = self.used_sound(video).copied();
+        let before = self.active_recording(video).copied();
         if pair.is_used {
             let others = self.synced_sound.of_video(video);
             let others: Vec<SyncedSound> = others.filter(|pair| pair.is_used).copied().collect();
@@ -304,24 +304,29 @@ impl Catalog {
                 });
             }
         }
-        self.put_sound(context, pair, before);
+        self.put_audio_match(context, pair, before);
         Ok(Reply::Done)
     }
 
     /// Stores a match. `before` is the recording that the video played with until now.
-    fn put_sound(&mut self, context: &mut Context, pair: SyncedSound, before: Option<SyncedSound>) {
+    fn put_audio_match(
+        &mut self,
+        context: &mut Context,
+        pair: SyncedSound,
+        before: Option<SyncedSound>,
+    ) {
         self.synced_sound.put(pair);
         // The video's playback URL changes.
         context.wake(Effect::VideoChanged(pair.video));
         context.wake(Effect::VideoChanged(pair.recording));
         let place = |pair: &SyncedSound| (pair.recording, pair.start_ns);
-        if self.used_sound(pair.video).map(place) != before.as_ref().map(place) {
-            self.renew_sound_of_proxies(context, pair.video);
+        if self.active_recording(pair.video).map(place) != before.as_ref().map(place) {
+            self.rerender_synced_proxies(context, pair.video);
         }
     }
 
     /// Refuses an offset at which the recording and the video do not overlap.
-    fn check_place(
+    fn check_offset(
         &self,
         video: VideoId,
         recording: VideoId,
@@ -331,17 +336,17 @@ impl Catalog {
             what,
             state: state.to_owned(),
         };
-        let pictures = self.video_or_refuse(video)?;
+        let footage = self.video_or_refuse(video)?;
         let sound = self.recording_or_refuse(recording)?;
-        let is_sound = |video: &Video| video.probe.as_deref().is_none_or(Probe::is_sound);
-        if is_sound(&pictures) {
+        let is_audio = |video: &Video| video.probe.as_deref().is_none_or(Probe::is_audio);
+        if is_audio(&footage) {
             return Err(refused(
-                format!("{:?}", pictures.filename),
+                format!("{:?}", footage.filename),
                 "without pictures",
             ));
         }
         let ends = i128::from(start_ns) + i128::from(duration_ns(&sound));
-        if ends <= 0 || i128::from(start_ns) >= i128::from(duration_ns(&pictures)) {
+        if ends <= 0 || i128::from(start_ns) >= i128::from(duration_ns(&footage)) {
             return Err(refused(
                 format!("{:?}", sound.filename),
                 "over before the video begins, or begins after its end",
@@ -359,7 +364,7 @@ impl Catalog {
     fn recording_or_refuse(&self, id: VideoId) -> Result<Video, Rejection> {
         let video = self.video_or_refuse(id)?;
         match video.probe.as_deref() {
-            Some(probe) if probe.is_sound() => Ok(video),
+            Some(probe) if probe.is_audio() => Ok(video),
             _ => Err(Rejection::WrongState {
                 what: format!("{:?}", video.filename),
                 state: "no recording with only sound".to_owned(),
@@ -369,14 +374,14 @@ impl Catalog {
 
     /// Reports a recording's videos as changed, so that viewers see that it was deleted or
     /// restored.
-    pub(crate) fn wake_videos_of_sound(&self, context: &mut Context, recording: VideoId) {
+    pub(crate) fn wake_videos_of_recording(&self, context: &mut Context, recording: VideoId) {
         for pair in self.synced_sound.of_recording(recording) {
             context.wake(Effect::VideoChanged(pair.video));
         }
     }
 
     /// Removes the matches of a permanently deleted video or recording.
-    pub(crate) fn forget_synced_sound(&mut self, id: VideoId) {
+    pub(crate) fn forget_audio_matches(&mut self, id: VideoId) {
         let tables = &mut self.synced_sound;
         let pairs = tables.of_video(id).chain(tables.of_recording(id));
         let pairs: Vec<_> = pairs.map(|pair| (pair.video, pair.recording)).collect();

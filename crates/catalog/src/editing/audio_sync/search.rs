@@ -27,7 +27,7 @@ pub struct Search {
 impl Catalog {
     /// The recordings that still have videos to be compared with, newest first. For each recording,
     /// `seen` holds the video id up to which nothing is left to compare.
-    pub fn sound_searches(
+    pub fn audio_searches(
         &self,
         seen: &BTreeMap<VideoId, VideoId>,
     ) -> impl Iterator<Item = Search> {
@@ -37,23 +37,23 @@ impl Catalog {
         let recordings = recordings
             .take_while(|recording| self.at.since(recording.created_at) <= ARRIVED_APART_MAX);
         let recordings = recordings.filter(|recording| recording.published.is_some());
-        recordings.filter_map(|recording| self.sound_search(recording, seen.get(&recording.id)))
+        recordings.filter_map(|recording| self.audio_search(recording, seen.get(&recording.id)))
     }
 
-    fn sound_search(&self, recording: &Video, seen: Option<&VideoId>) -> Option<Search> {
+    fn audio_search(&self, recording: &Video, seen: Option<&VideoId>) -> Option<Search> {
         let earliest = recording.created_at - ARRIVED_APART_MAX;
         let compared = self.synced_sound.until.get(&recording.id);
         let until = compared.max(seen).copied();
         let until = until.max(Some(VideoId::derived(earliest, 0, 0)));
         let (mut videos, mut last, mut is_complete) = (Vec::new(), until, true);
         for video in self.videos_after(until) {
-            if is_on_its_way(video) && self.at.since(video.created_at) <= UNFINISHED_MAX {
+            if is_unfinished(video) && self.at.since(video.created_at) <= UNFINISHED_MAX {
                 is_complete = false;
             }
             if is_complete {
                 last = Some(video.id);
             }
-            if may_belong(recording, video) {
+            if is_candidate(recording, video) {
                 videos.push(video.id);
             }
         }
@@ -68,7 +68,7 @@ impl Catalog {
     }
 }
 
-fn is_on_its_way(video: &Video) -> bool {
+fn is_unfinished(video: &Video) -> bool {
     match video.status {
         Status::Uploading | Status::Probing | Status::Rendering => true,
         Status::Ready | Status::Failed | Status::Kept => false,
@@ -77,15 +77,15 @@ fn is_on_its_way(video: &Video) -> bool {
 
 /// Whether a video is a candidate for a recording: it is in the same project and was shot on about
 /// the same day.
-fn may_belong(recording: &Video, video: &Video) -> bool {
-    let (Some(sound), Some(pictures)) = (recording.probe.as_deref(), video.probe.as_deref()) else {
+fn is_candidate(recording: &Video, video: &Video) -> bool {
+    let (Some(sound), Some(footage)) = (recording.probe.as_deref(), video.probe.as_deref()) else {
         return false;
     };
-    if video.published.is_none() || pictures.is_sound() || video.project != recording.project {
+    if video.published.is_none() || footage.is_audio() || video.project != recording.project {
         return false;
     }
     let day = |at: &Option<String>| day(at.as_deref()?);
-    let days = day(&sound.found.recording.at).zip(day(&pictures.found.recording.at));
+    let days = day(&sound.found.recording.at).zip(day(&footage.found.recording.at));
     let apart = apart(recording.created_at, video.created_at);
     match days {
         // Clocks may be in different time zones.

@@ -7,21 +7,21 @@ const SECOND_NS: i128 = 1_000_000_000;
 const DAY_NS: i128 = 86_400 * SECOND_NS;
 const HOUR_NS: i128 = 3600 * SECOND_NS;
 /// Minimum overlap of the recording and the video, unless one of them is shorter than this.
-const TOGETHER_MIN_NS: i128 = SECOND_NS;
+const OVERLAP_MIN_NS: i128 = SECOND_NS;
 
 /// The start of `recording` on the timeline of `video`. Returns `None` if they do not overlap, or
 /// if either has no time-of-day timecode.
 pub fn start(recording: &Probe, video: &Probe) -> Option<i64> {
-    let (sound, pictures) = (recorder_clock(recording)?, camera_clock(video)?);
+    let (sound, footage) = (recorder_clock(recording)?, camera_clock(video)?);
     // The timecode may have wrapped at midnight.
-    let apart = (sound - pictures + DAY_NS / 2).rem_euclid(DAY_NS) - DAY_NS / 2;
+    let apart = (sound - footage + DAY_NS / 2).rem_euclid(DAY_NS) - DAY_NS / 2;
     let start = apart * real_second(video)?.0 / real_second(video)?.1;
-    let (sound_ns, pictures_ns) = (
+    let (audio_ns, video_ns) = (
         i128::from(recording.video.duration_ns),
         i128::from(video.video.duration_ns),
     );
-    let together = pictures_ns.min(start + sound_ns) - start.max(0);
-    let shortest = TOGETHER_MIN_NS.min(sound_ns).min(pictures_ns);
+    let together = video_ns.min(start + audio_ns) - start.max(0);
+    let shortest = OVERLAP_MIN_NS.min(audio_ns).min(video_ns);
     (together > 0 && together >= shortest).then(|| i64::try_from(start).ok())?
 }
 
@@ -122,7 +122,7 @@ mod tests {
 
     /// At 23.976, ten hours of timecode last 36 seconds longer than real time, on both devices.
     #[test]
-    fn clocks_are_compared_by_what_they_showed() {
+    fn ntsc_rates_are_compared_in_timecode() {
         let ntsc = (24_000, 1001);
         // 10:00:00:00 as a recorder counts it: 864 000 frames of 2002 samples.
         let recording = recorder(864_000 * 2002, ntsc, 60);
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn clocks_that_were_never_set_say_nothing() {
+    fn default_start_timecodes_do_not_match() {
         let recording = recorder(48_000, (25, 1), 60);
         assert_eq!(start(&recording, &camera("00:00:00:00", (25, 1), 20)), None);
         let recording = recorder(3600 * 48_000, (25, 1), 60);

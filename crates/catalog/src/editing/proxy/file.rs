@@ -75,7 +75,7 @@ impl Catalog {
 
     /// Re-renders the video's edit proxies that include synced audio, after the recording or its
     /// offset has changed. The old files stay available until the new ones are ready.
-    pub(crate) fn renew_sound_of_proxies(&mut self, context: &mut Context, video: VideoId) {
+    pub(crate) fn rerender_synced_proxies(&mut self, context: &mut Context, video: VideoId) {
         let probe = self.video(video).and_then(|video| video.probe.as_deref());
         let Some(frames) = probe.map(|probe| probe.video.frames) else {
             return;

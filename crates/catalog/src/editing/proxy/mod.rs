@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use bincode::{Decode, Encode};
 use imbl::OrdMap;
-use protocol::cluster::format_level::{Level, Only, Since};
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::failure::Failure;
 use protocol::id::{BlobHash, GenerationId, ProxyId, RuleId, VideoId};
 use protocol::job::Unit;
@@ -154,7 +154,7 @@ impl ProxyTables {
         }
     }
 
-    pub(crate) fn records(&self, level: Level) -> impl Iterator<Item = ProxyRecord> {
+    pub(crate) fn records(&self, level: FormatLevel) -> impl Iterator<Item = ProxyRecord> {
         let proxies = self.proxies.values();
         let proxies = proxies.map(|proxy| ProxyRecord::Proxy((**proxy).clone()));
         let presets = self.presets.values().cloned().map(ProxyRecord::Preset);
@@ -164,23 +164,23 @@ impl ProxyTables {
 
 impl Catalog {
     pub fn proxy(&self, id: ProxyId) -> Option<&Arc<Proxy>> {
-        self.shelf.proxies.get(&id)
+        self.proxy_tables.proxies.get(&id)
     }
 
     pub fn proxies(&self) -> impl Iterator<Item = &Arc<Proxy>> {
-        self.shelf.proxies.values()
+        self.proxy_tables.proxies.values()
     }
 
     /// The edit proxies of one video, oldest first.
     pub fn proxies_of_video(&self, video: VideoId) -> impl Iterator<Item = &Arc<Proxy>> {
-        let set = self.shelf.by_video.get(&video);
-        (set.into_iter().flatten()).filter_map(|(_, id)| self.shelf.proxies.get(id))
+        let set = self.proxy_tables.by_video.get(&video);
+        (set.into_iter().flatten()).filter_map(|(_, id)| self.proxy_tables.proxies.get(id))
     }
 
     /// The edit proxy whose file is, or will be, in `generation`.
     pub fn proxy_of_generation(&self, generation: GenerationId) -> Option<&Arc<Proxy>> {
-        let id = self.shelf.by_generation.get(&generation)?;
-        self.shelf.proxies.get(id)
+        let id = self.proxy_tables.by_generation.get(&generation)?;
+        self.proxy_tables.proxies.get(id)
     }
 
     /// The job that renders the file of an edit proxy.
@@ -208,14 +208,14 @@ impl Catalog {
 
     /// The saved or built-in preset called `name`.
     pub fn preset(&self, name: &str) -> Option<Preset> {
-        let saved = self.shelf.presets.get(name).cloned();
+        let saved = self.proxy_tables.presets.get(name).cloned();
         saved.or_else(|| built_in(name))
     }
 
     /// All presets, sorted by name.
     pub fn presets(&self) -> Vec<Preset> {
         let mut all = Preset::built_in();
-        all.extend(self.shelf.presets.values().cloned());
+        all.extend(self.proxy_tables.presets.values().cloned());
         all.sort_by(|one, other| one.name.cmp(&other.name));
         all
     }
@@ -246,7 +246,7 @@ impl Catalog {
             video,
             preset,
         } = command;
-        if let Some(known) = self.shelf.proxies.get(&id) {
+        if let Some(known) = self.proxy_tables.proxies.get(&id) {
             // A repeated command: the proposer did not receive the first reply.
             return if known.video == video && known.preset.name == preset {
                 Ok(Reply::Already)
@@ -327,17 +327,17 @@ impl Catalog {
             });
         }
         if let Some(lut) = preset.lut
-            && !self.shelf.luts.contains(lut)
+            && !self.proxy_tables.luts.contains(lut)
         {
             return Err(Rejection::NotFound {
                 what: format!("look {lut}"),
             });
         }
-        let known = self.shelf.presets.get(&preset.name);
+        let known = self.proxy_tables.presets.get(&preset.name);
         if known.is_some_and(|known| known.is_like(&preset)) {
             return Ok(Reply::Already);
         }
-        let presets = self.shelf.presets.len() + usize::from(known.is_none());
+        let presets = self.proxy_tables.presets.len() + usize::from(known.is_none());
         limits::at_most(
             "the number of presets",
             count(presets),
@@ -345,7 +345,9 @@ impl Catalog {
         )?;
         preset.version = known.map_or(1, |known| known.version.saturating_add(1));
         self.preset_changed(context, &preset.name);
-        self.shelf.presets.insert(preset.name.clone(), preset);
+        self.proxy_tables
+            .presets
+            .insert(preset.name.clone(), preset);
         Ok(Reply::Done)
     }
 
@@ -364,7 +366,7 @@ impl Catalog {
                 state: format!("the one of the rule {:?}; change that first", rule.name),
             });
         }
-        if self.shelf.presets.remove(&preset.name).is_none() {
+        if self.proxy_tables.presets.remove(&preset.name).is_none() {
             return Err(Rejection::WrongState {
                 what: format!("preset {name:?}"),
                 state: "built in".to_owned(),
@@ -378,7 +380,7 @@ impl Catalog {
         let unmade = |proxy: &&Arc<Proxy>| proxy.rendered.is_none();
         let waiting = self.proxies().filter(unmade);
         let waiting = waiting.map(|proxy| &proxy.preset);
-        (self.shelf.presets.values().chain(waiting)).find(|preset| preset.lut == Some(hash))
+        (self.proxy_tables.presets.values().chain(waiting)).find(|preset| preset.lut == Some(hash))
     }
 
     /// The edit proxy whose file `job` renders.
@@ -394,12 +396,12 @@ impl Catalog {
 
     /// Whether `job` renders a subclip or an edit proxy. Such a job fails independently of the
     /// video's other jobs.
-    pub(crate) fn stands_alone(&self, job: &Job) -> bool {
+    pub(crate) fn is_independent(&self, job: &Job) -> bool {
         self.clip_of_job(job).is_some() || self.proxy_of_job(job).is_some()
     }
 
     /// Stores or clears the failure on the subclip or edit proxy of `job`; false if there is none.
-    pub(crate) fn note_failure(
+    pub(crate) fn record_failure(
         &mut self,
         context: &mut Context,
         job: &Job,
@@ -438,11 +440,11 @@ impl Catalog {
 
     pub(crate) fn put_proxy(&mut self, context: &mut Context, proxy: Proxy) {
         context.wake(Effect::ProxyChanged(proxy.id));
-        self.shelf.updated(proxy.id, Some(proxy));
+        self.proxy_tables.updated(proxy.id, Some(proxy));
     }
 
     fn remove_proxy(&mut self, context: &mut Context, id: ProxyId) {
-        if let Some(old) = self.shelf.updated(id, None) {
+        if let Some(old) = self.proxy_tables.updated(id, None) {
             context.wake(Effect::ProxyDeleted {
                 proxy: id,
                 video: old.video,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use protocol::id::{BinId, CardId, ProjectId};
 use protocol::media::FrameRate;
-use protocol::name::{folded, searched};
+use protocol::name::{fold_for_search, folded};
 use protocol::time::Timestamp;
 use roaring::{MultiOps, RoaringBitmap};
 
@@ -22,13 +22,13 @@ pub const FILTERS: [&str; 11] = [
 
 /// The selection criteria of an existing or proposed rule.
 #[derive(Debug, Clone, Copy)]
-pub struct Concerned<'a> {
+pub struct RuleSelector<'a> {
     pub project: Option<ProjectId>,
     pub filter: &'a BTreeMap<String, String>,
     pub since: Option<Timestamp>,
 }
 
-impl<'a> From<&'a Rule> for Concerned<'a> {
+impl<'a> From<&'a Rule> for RuleSelector<'a> {
     fn from(rule: &'a Rule) -> Self {
         Self {
             project: rule.project,
@@ -55,7 +55,10 @@ pub enum FilterError {
 
 impl Catalog {
     /// The videos that match a rule and have been probed.
-    pub(super) fn found_by_rule(&self, rule: &Concerned<'_>) -> Result<RoaringBitmap, FilterError> {
+    pub(super) fn matching_rule(
+        &self,
+        rule: &RuleSelector<'_>,
+    ) -> Result<RoaringBitmap, FilterError> {
         let index = &self.index.videos.by_text;
         let mut found = index.with_status(Some(Status::Ready));
         found |= index.with_status(Some(Status::Rendering));
@@ -79,8 +82,8 @@ impl Catalog {
     ///
     /// # Errors
     /// A filter is unknown, has an invalid value, or names a bin that does not exist.
-    pub fn count_concerned(&self, rule: &Concerned<'_>) -> Result<u64, FilterError> {
-        self.found_by_rule(rule).map(|found| found.len())
+    pub fn count_matching(&self, rule: &RuleSelector<'_>) -> Result<u64, FilterError> {
+        self.matching_rule(rule).map(|found| found.len())
     }
 
     fn with_filter(
@@ -94,7 +97,7 @@ impl Catalog {
         let named = |name_of: &dyn Fn(&Facet) -> Option<String>| {
             let facets = index.facets();
             let found = facets
-                .filter(|(facet, _)| name_of(facet).is_some_and(|name| is_like(&name, value)));
+                .filter(|(facet, _)| name_of(facet).is_some_and(|name| matches_glob(&name, value)));
             found.map(|(_, videos)| videos).union()
         };
         let refused = |name: &'static str, expected: &'static str| FilterError::Value {
@@ -104,7 +107,7 @@ impl Catalog {
         };
         Ok(match name {
             "q" => {
-                let words = searched(value);
+                let words = fold_for_search(value);
                 let words = words.split_whitespace().map(|word| self.with_word(word));
                 words.intersection()
             }
@@ -116,7 +119,7 @@ impl Catalog {
             "bin" => {
                 let id: Option<BinId> = value.parse().ok();
                 let is_meant =
-                    |id: BinId, name: &str| is_like(name, value) || value == id.to_string();
+                    |id: BinId, name: &str| matches_glob(name, value) || value == id.to_string();
                 let bins = (self.bins())
                     .filter(|bin| project.is_none_or(|project| project == *bin.project));
                 let bins: Vec<BinId> = (bins.filter(|bin| is_meant(bin.id, &bin.name)))
@@ -185,7 +188,7 @@ impl Catalog {
                 let whole = whole.trim_end_matches('/');
                 let ends = whole.match_indices('/').map(|(at, _)| at);
                 let mut folders = ends.chain([whole.len()]).map(|end| &whole[..end]);
-                let is_meant = folders.any(|folder| is_like(folder, pattern));
+                let is_meant = folders.any(|folder| matches_glob(folder, pattern));
                 last = Some((above, is_meant));
                 is_meant
             })
@@ -196,8 +199,8 @@ impl Catalog {
 }
 
 /// Whether a name matches `pattern`, ignoring case and accents. `*` matches any characters.
-fn is_like(name: &str, pattern: &str) -> bool {
-    let (name, pattern) = (searched(name), searched(pattern));
+fn matches_glob(name: &str, pattern: &str) -> bool {
+    let (name, pattern) = (fold_for_search(name), fold_for_search(pattern));
     let Some((first, rest)) = pattern.split_once('*') else {
         return name == pattern;
     };
@@ -219,7 +222,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_asterisk_stands_for_any_letters() {
+    fn an_asterisk_matches_any_characters() {
         for (name, pattern) in [
             ("ARRI ALEXA Mini", "arri alexa mini"),
             ("ARRI ALEXA Mini", "ARRI*"),
@@ -229,7 +232,7 @@ mod tests {
             ("A001_Café", "a*cafe"),
             ("aa", "a*a"),
         ] {
-            assert!(is_like(name, pattern), "{name} {pattern}");
+            assert!(matches_glob(name, pattern), "{name} {pattern}");
         }
         for (name, pattern) in [
             ("ARRI ALEXA Mini", "ARRI"),
@@ -237,7 +240,7 @@ mod tests {
             ("a", "a*a"),
             ("abc", "a*b*b*c"),
         ] {
-            assert!(!is_like(name, pattern), "{name} {pattern}");
+            assert!(!matches_glob(name, pattern), "{name} {pattern}");
         }
     }
 }

@@ -3,7 +3,7 @@
 use protocol::media::probe::Probe;
 use protocol::preset::{EditCodec, Preset};
 
-use super::{Concerned, FilterError};
+use super::{FilterError, RuleSelector};
 use crate::Catalog;
 
 /// The estimated output of a rule.
@@ -23,8 +23,12 @@ impl Catalog {
     ///
     /// # Errors
     /// The filter is invalid.
-    pub fn forecast(&self, rule: &Concerned<'_>, preset: &Preset) -> Result<Forecast, FilterError> {
-        let found = self.found_by_rule(rule)?;
+    pub fn forecast(
+        &self,
+        rule: &RuleSelector<'_>,
+        preset: &Preset,
+    ) -> Result<Forecast, FilterError> {
+        let found = self.matching_rule(rule)?;
         let mut all = Forecast::default();
         for id in self.index.videos.by_text.ids_in(&found) {
             let video = self.video(id);

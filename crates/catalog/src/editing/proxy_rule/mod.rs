@@ -23,7 +23,7 @@ use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::render::job::{Job, Phase, State};
 
-pub use filter::{Concerned, FILTERS, FilterError};
+pub use filter::{FILTERS, FilterError, RuleSelector};
 pub use forecast::{Forecast, size_bytes};
 
 const RULES_MAX: usize = 500;
@@ -32,7 +32,7 @@ const NAME_MAX_CHARS: usize = 100;
 const FILTERS_MAX: usize = 20;
 const FILTER_MAX_CHARS: usize = 500;
 /// Maximum number of videos in one command.
-const AT_ONCE: usize = 100;
+const BATCH_MAX: usize = 100;
 /// Rules queue no more jobs while this many are queued. Otherwise a rule that matches the whole
 /// library would fill the catalogue.
 const WAITING_MAX: u64 = 1_000;
@@ -96,7 +96,7 @@ pub struct ApplyRule {
 
 /// Counts of a rule's edit proxies by status.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Made {
+pub struct ProxyCounts {
     pub ready: u64,
     pub waiting: u64,
     pub failed: u64,
@@ -118,8 +118,8 @@ impl Catalog {
     }
 
     /// Counts each rule's edit proxies by status.
-    pub fn made_by_rules(&self) -> BTreeMap<RuleId, Made> {
-        let mut made: BTreeMap<RuleId, Made> = BTreeMap::new();
+    pub fn proxy_counts_by_rule(&self) -> BTreeMap<RuleId, ProxyCounts> {
+        let mut made: BTreeMap<RuleId, ProxyCounts> = BTreeMap::new();
         for proxy in self.proxies() {
             let Some(rule) = *proxy.rule else { continue };
             let made = made.entry(rule).or_default();
@@ -136,12 +136,12 @@ impl Catalog {
 
     /// The rule applications that are due, oldest videos first, limited to the free space in the
     /// job queue.
-    pub fn due_by_rules(&self) -> Vec<ApplyRule> {
+    pub fn due_rule_applications(&self) -> Vec<ApplyRule> {
         let waiting = self.count_of_jobs(Phase::Waiting);
         let mut free = usize::try_from(WAITING_MAX.saturating_sub(waiting)).unwrap_or_default();
         let mut due = Vec::new();
         for rule in self.rules().filter(|rule| rule.is_on) {
-            let Ok(mut found) = self.found_by_rule(&Concerned::from(rule)) else {
+            let Ok(mut found) = self.matching_rule(&RuleSelector::from(rule)) else {
                 continue;
             };
             let index = &self.index.videos.by_text;
@@ -151,7 +151,7 @@ impl Catalog {
             if free == 0 || found.is_empty() {
                 continue;
             }
-            let first = index.first_of(&found, Sort::Created, false, None, free.min(AT_ONCE));
+            let first = index.first_of(&found, Sort::Created, false, None, free.min(BATCH_MAX));
             let videos: Vec<VideoId> = first.iter().map(|named| named.id).collect();
             free -= videos.len();
             due.push(ApplyRule {
@@ -255,7 +255,7 @@ impl Catalog {
         limits::at_most(
             "the number of videos",
             count(command.videos.len()),
-            count(AT_ONCE),
+            count(BATCH_MAX),
         )?;
         let preset = self.preset_or_refuse(&rule.preset)?;
         let mut reply = Reply::Already;

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use protocol::name::without_accents;
 use roaring::RoaringBitmap;
 
-use super::{Named, Order, Slot, Sort, index, place};
+use super::{NameEntry, Order, Slot, Sort, index, place};
 
 /// Batch size: the number of names whose slots are collected before they are added to their sets.
-const PART: usize = if cfg!(test) { 7 } else { 1 << 16 };
+const BATCH_SIZE: usize = if cfg!(test) { 7 } else { 1 << 16 };
 
 /// All slots in `sort` order.
-pub(super) fn order(named: &[Option<Named>], sort: Sort) -> Order {
+pub(super) fn order(named: &[Option<NameEntry>], sort: Sort) -> Order {
     let mut all: Vec<_> = filled(named, 0)
         .map(|(slot, named)| (prefix(named, sort), slot))
         .collect();
@@ -24,7 +24,7 @@ pub(super) fn order(named: &[Option<Named>], sort: Sort) -> Order {
 
 /// The first 24 bytes of the sort key as integers, so that most comparisons do not have to read the
 /// video.
-fn prefix(named: &Named, sort: Sort) -> [u64; 3] {
+fn prefix(named: &NameEntry, sort: Sort) -> [u64; 3] {
     let (high, low) = named.id.as_uuid().as_u64_pair();
     match sort {
         Sort::Created => {
@@ -43,7 +43,7 @@ fn prefix(named: &Named, sort: Sort) -> [u64; 3] {
 }
 
 /// For each byte value, the slots of the names that contain it.
-pub(super) fn by_byte(named: &[Option<Named>]) -> BTreeMap<u8, RoaringBitmap> {
+pub(super) fn by_byte(named: &[Option<NameEntry>]) -> BTreeMap<u8, RoaringBitmap> {
     let mut sets = vec![Vec::<u8>::new(); 256];
     for (slot, name) in filled(named, 0) {
         for byte in without_accents(&name.name).bytes() {
@@ -60,12 +60,12 @@ pub(super) fn by_byte(named: &[Option<Named>]) -> BTreeMap<u8, RoaringBitmap> {
 }
 
 /// For each positional bigram ([`place`]), the slots of the names that contain it.
-pub(super) fn by_place(named: &[Option<Named>]) -> BTreeMap<u64, RoaringBitmap> {
+pub(super) fn by_bigram(named: &[Option<NameEntry>]) -> BTreeMap<u64, RoaringBitmap> {
     // Maps offset, first byte and second byte to an index into `sets` plus one. Zero means no set
     // yet.
     let mut numbers: Vec<[Option<Box<[usize; 256]>>; 256]> = Vec::new();
     let mut sets: Vec<(u64, Vec<Slot>, RoaringBitmap)> = Vec::new();
-    for (first, part) in (0..).step_by(PART).zip(named.chunks(PART)) {
+    for (first, part) in (0..).step_by(BATCH_SIZE).zip(named.chunks(BATCH_SIZE)) {
         for (slot, named) in filled(part, first) {
             let text = without_accents(&named.name);
             if numbers.len() < text.len() {
@@ -93,7 +93,7 @@ pub(super) fn by_place(named: &[Option<Named>]) -> BTreeMap<u64, RoaringBitmap> 
 }
 
 /// The occupied slots with their videos. Slot numbers start at `first`.
-fn filled(named: &[Option<Named>], first: Slot) -> impl Iterator<Item = (Slot, &Named)> {
+fn filled(named: &[Option<NameEntry>], first: Slot) -> impl Iterator<Item = (Slot, &NameEntry)> {
     let slots = (first..).zip(named);
     slots.filter_map(|(slot, named)| Some((slot, named.as_ref()?)))
 }

@@ -40,7 +40,7 @@ use order::Order;
 type Slot = u32;
 
 /// Results of up to this size are sorted rather than found by a scan.
-const FEW: u64 = if cfg!(test) { 3 } else { 1024 };
+const SORT_THRESHOLD: u64 = if cfg!(test) { 3 } else { 1024 };
 /// Number of scan steps after which the bitmap is decompressed. Decompressing costs about as much
 /// as a few thousand lookups in the compressed bitmap.
 const LOOKUPS_MAX: usize = if cfg!(test) { 5 } else { 8192 };
@@ -49,7 +49,7 @@ const LOOKUPS_MAX: usize = if cfg!(test) { 5 } else { 8192 };
 #[derive(Debug, Clone, Default)]
 pub(crate) struct NameIndex {
     /// By slot; `None` for a free slot.
-    named: Vec<Option<Named>>,
+    named: Vec<Option<NameEntry>>,
     free: Vec<Slot>,
     by_created: Order,
     by_name: Order,
@@ -58,7 +58,7 @@ pub(crate) struct NameIndex {
     by_status: BTreeMap<Status, RoaringBitmap>,
     by_byte: BTreeMap<u8, RoaringBitmap>,
     /// Slots by positional bigram; see [`place`].
-    by_place: BTreeMap<u64, RoaringBitmap>,
+    by_bigram: BTreeMap<u64, RoaringBitmap>,
     by_facet: BTreeMap<Facet, RoaringBitmap>,
     /// Videos that have a newer version.
     replaced: RoaringBitmap,
@@ -66,7 +66,7 @@ pub(crate) struct NameIndex {
 
 /// The indexed fields of a video.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Named {
+pub(crate) struct NameEntry {
     pub(crate) created_at: Timestamp,
     /// The file name in folded form.
     pub(crate) name: Arc<str>,
@@ -75,7 +75,7 @@ pub(crate) struct Named {
     pub(crate) length_ms: u32,
 }
 
-impl Named {
+impl NameEntry {
     fn key(&self, sort: Sort) -> Key<'_> {
         match sort {
             Sort::Created => Key::Created(self.created_at, self.id),
@@ -105,7 +105,7 @@ impl Sort {
 }
 
 impl NameIndex {
-    pub(crate) fn insert(&mut self, named: Named, status: Status, facets: &[Facet]) {
+    pub(crate) fn insert(&mut self, named: NameEntry, status: Status, facets: &[Facet]) {
         let slot = self.add(status, facets);
         let text = without_accents(&named.name);
         let mut bytes: Vec<u8> = text.bytes().collect();
@@ -115,7 +115,7 @@ impl NameIndex {
             link(&mut self.by_byte, byte, slot);
         }
         for place in places(&text) {
-            link(&mut self.by_place, place, slot);
+            link(&mut self.by_bigram, place, slot);
         }
         for sort in Sort::ALL {
             let (order, all) = self.order_mut(sort);
@@ -127,7 +127,7 @@ impl NameIndex {
 
     /// Adds a video during a bulk load. Its name and sort orders are indexed later by
     /// [`Self::sort`].
-    pub(crate) fn append(&mut self, named: Named, status: Status, facets: &[Facet]) {
+    pub(crate) fn append(&mut self, named: NameEntry, status: Status, facets: &[Facet]) {
         let slot = self.add(status, facets);
         self.named[index(slot)] = Some(named);
     }
@@ -139,7 +139,7 @@ impl NameIndex {
         [self.by_created, self.by_name, self.by_length] =
             orders.map(|sort| bulk::order(&self.named, sort));
         self.by_byte = bulk::by_byte(&self.named);
-        self.by_place = bulk::by_place(&self.named);
+        self.by_bigram = bulk::by_bigram(&self.named);
     }
 
     /// Allocates a slot and indexes the status and facets, but not the name.
@@ -156,7 +156,7 @@ impl NameIndex {
         slot
     }
 
-    pub(crate) fn remove(&mut self, named: &Named, status: Status, facets: &[Facet]) {
+    pub(crate) fn remove(&mut self, named: &NameEntry, status: Status, facets: &[Facet]) {
         let Some(slot) = self.slot(named) else {
             return;
         };
@@ -167,7 +167,7 @@ impl NameIndex {
         }
         let text = without_accents(&named.name);
         for place in places(&text) {
-            unlink(&mut self.by_place, &place, slot);
+            unlink(&mut self.by_bigram, &place, slot);
         }
         for byte in text.bytes() {
             unlink(&mut self.by_byte, &byte, slot);
@@ -182,7 +182,7 @@ impl NameIndex {
         self.free.push(slot);
     }
 
-    pub(crate) fn move_to(&mut self, named: &Named, old: Status, new: Status) {
+    pub(crate) fn move_to(&mut self, named: &NameEntry, old: Status, new: Status) {
         if let Some(slot) = self.slot(named) {
             unlink(&mut self.by_status, &old, slot);
             link(&mut self.by_status, new, slot);
@@ -190,7 +190,7 @@ impl NameIndex {
     }
 
     /// Updates the facets of a video.
-    pub(crate) fn update_facets(&mut self, named: &Named, old: &[Facet], new: &[Facet]) {
+    pub(crate) fn update_facets(&mut self, named: &NameEntry, old: &[Facet], new: &[Facet]) {
         if old == new {
             return;
         }
@@ -306,8 +306,8 @@ impl NameIndex {
         is_descending: bool,
         after: Option<Key<'_>>,
         most: usize,
-    ) -> Vec<&Named> {
-        if found.len() <= FEW {
+    ) -> Vec<&NameEntry> {
+        if found.len() <= SORT_THRESHOLD {
             let mut few: Vec<_> = (found.iter())
                 .filter_map(|slot| self.named[index(slot)].as_ref())
                 .filter(|named| match after {
@@ -316,7 +316,7 @@ impl NameIndex {
                     Some(after) => named.key(sort) > after,
                 })
                 .collect();
-            let compare = |a: &&Named, b: &&Named| {
+            let compare = |a: &&NameEntry, b: &&NameEntry| {
                 let order = a.key(sort).cmp(&b.key(sort));
                 if is_descending {
                     order.reverse()
@@ -367,12 +367,12 @@ impl NameIndex {
             .collect();
         let mut found = RoaringBitmap::new();
         let mut sets = Vec::with_capacity(1 + rest.len());
-        for (here, set) in (self.by_place).range(place(first, 0)..=place(first, AT_MAX)) {
+        for (here, set) in (self.by_bigram).range(place(first, 0)..=place(first, OFFSET_MAX)) {
             sets.clear();
             sets.push(set);
             sets.extend((rest.iter()).map_while(|(at, pair)| {
-                let there = place(*pair, (here & AT_MAX) + at);
-                self.by_place.get(&there)
+                let there = place(*pair, (here & OFFSET_MAX) + at);
+                self.by_bigram.get(&there)
             }));
             if sets.len() <= rest.len() {
                 // No name has this pair at this offset.
@@ -397,20 +397,20 @@ impl NameIndex {
         found
     }
 
-    fn slot(&self, named: &Named) -> Option<Slot> {
+    fn slot(&self, named: &NameEntry) -> Option<Slot> {
         let (slot, found) = self.slot_at(named.key(Sort::Created))?;
         (found == named).then_some(slot)
     }
 
     /// The first slot at or after `key` in the order of creation.
-    fn slot_at(&self, key: Key<'_>) -> Option<(Slot, &Named)> {
+    fn slot_at(&self, key: Key<'_>) -> Option<(Slot, &NameEntry)> {
         let mut walk = (self.by_created)
             .forward_from(|other| is_before(&self.named, other, Sort::Created, key));
         let slot = walk.next()?;
         Some((slot, self.named[index(slot)].as_ref()?))
     }
 
-    fn order_mut(&mut self, sort: Sort) -> (&mut Order, &[Option<Named>]) {
+    fn order_mut(&mut self, sort: Sort) -> (&mut Order, &[Option<NameEntry>]) {
         let order = match sort {
             Sort::Created => &mut self.by_created,
             Sort::Length => &mut self.by_length,
@@ -427,7 +427,7 @@ impl NameIndex {
             ranks[index(slot)] = rank;
         }
         let named = (self.by_created.forward_from(|_| false))
-            .map(|slot| Content::Named(self.named[index(slot)].as_ref()));
+            .map(|slot| Content::NameEntry(self.named[index(slot)].as_ref()));
         let orders = [&self.by_name, &self.by_length].map(|order| {
             let order = order.forward_from(|_| false);
             Content::Order(order.map(|slot| ranks[index(slot)]).collect())
@@ -439,7 +439,7 @@ impl NameIndex {
         };
         let statuses = (self.by_status.iter()).map(|(key, set)| (*key as u64, set));
         let bytes = (self.by_byte.iter()).map(|(key, set)| (u64::from(*key), set));
-        let places = (self.by_place.iter()).map(|(key, set)| (*key, set));
+        let places = (self.by_bigram.iter()).map(|(key, set)| (*key, set));
         named
             .chain(orders)
             .chain(
@@ -458,7 +458,7 @@ impl NameIndex {
 
 #[derive(PartialEq, Eq)]
 enum Content<'a> {
-    Named(Option<&'a Named>),
+    NameEntry(Option<&'a NameEntry>),
     Order(Vec<Slot>),
     Set(u64, Vec<Slot>),
     Facet(&'a Facet, Vec<Slot>),
@@ -475,12 +475,12 @@ impl PartialEq for NameIndex {
 impl Eq for NameIndex {}
 
 /// Largest offset of a pair.
-const AT_MAX: u64 = u32::MAX as u64;
+const OFFSET_MAX: u64 = u32::MAX as u64;
 
 /// Encodes a bigram and its offset as one key. The bigram comes first, so that all of its offsets
 /// are adjacent.
 fn place(pair: [u8; 2], at: u64) -> u64 {
-    u64::from(u16::from_be_bytes(pair)) << 32 | at.min(AT_MAX)
+    u64::from(u16::from_be_bytes(pair)) << 32 | at.min(OFFSET_MAX)
 }
 
 fn places(name: &str) -> impl Iterator<Item = u64> {
@@ -489,7 +489,7 @@ fn places(name: &str) -> impl Iterator<Item = u64> {
         .map(|(at, pair)| place([pair[0], pair[1]], at))
 }
 
-fn is_before(named: &[Option<Named>], slot: Slot, sort: Sort, key: Key<'_>) -> bool {
+fn is_before(named: &[Option<NameEntry>], slot: Slot, sort: Sort, key: Key<'_>) -> bool {
     (named[index(slot)].as_ref()).is_some_and(|named| named.key(sort) < key)
 }
 
@@ -539,12 +539,12 @@ mod tests {
 
     /// Reference implementation: a linear scan over a list of videos.
     fn linear_scan(
-        videos: &[(Named, Status)],
+        videos: &[(NameEntry, Status)],
         text: &str,
         status: Option<Status>,
         sort: Sort,
         is_descending: bool,
-    ) -> Vec<Named> {
+    ) -> Vec<NameEntry> {
         let mut found: Vec<_> = (videos.iter())
             .filter(|(named, of)| {
                 without_accents(&named.name).contains(&*without_accents(text))
@@ -586,7 +586,7 @@ mod tests {
     }
 
     /// Derived from name and duration, so that the index and the reference agree.
-    fn facets(named: &Named) -> Vec<Facet> {
+    fn facets(named: &NameEntry) -> Vec<Facet> {
         let mut facets = vec![Facet::Rate(named.length_ms, 1)];
         if let Some(letter) = named.name.chars().next() {
             facets.push(Facet::Tag(letter.to_string().into()));
@@ -599,16 +599,16 @@ mod tests {
     }
 
     /// The index and the reference list after `steps`.
-    fn play(steps: Vec<Step>) -> (NameIndex, Vec<(Named, Status)>) {
+    fn play(steps: Vec<Step>) -> (NameIndex, Vec<(NameEntry, Status)>) {
         let mut index = NameIndex::default();
-        let mut videos: Vec<(Named, Status)> = Vec::new();
+        let mut videos: Vec<(NameEntry, Status)> = Vec::new();
         for (number, step) in (0_u64..).zip(steps) {
             let count = videos.len().max(1);
             match step {
                 Step::Add(name, twist) => {
                     // Not in id order, and with equal times.
                     let created_at = Timestamp::from_millis(i64::from(twist / 8));
-                    let named = Named {
+                    let named = NameEntry {
                         created_at,
                         name: name.into(),
                         id: VideoId::derived(Timestamp::default(), number, 0),
@@ -698,7 +698,7 @@ mod tests {
         #[test]
         fn an_index_equals_its_rebuilt_copy_only(steps in steps(), at in any::<usize>()) {
             let (index, mut videos) = play(steps);
-            let build = |videos: &[(Named, Status)]| {
+            let build = |videos: &[(NameEntry, Status)]| {
                 let mut built = NameIndex::default();
                 for (named, status) in videos {
                     built.insert(named.clone(), *status, &facets(named));
@@ -724,7 +724,7 @@ mod tests {
     #[test]
     fn removed_videos_leave_no_entries() {
         let mut index = NameIndex::default();
-        let named = |number| Named {
+        let named = |number| NameEntry {
             created_at: Timestamp::default(),
             name: format!("take {number}").into(),
             id: VideoId::derived(Timestamp::default(), number, 0),
@@ -737,7 +737,7 @@ mod tests {
             index.remove(&named(number), Status::Ready, &facets(&named(number)));
         }
         assert!(index == NameIndex::default());
-        assert!(index.by_place.is_empty() && index.by_byte.is_empty());
+        assert!(index.by_bigram.is_empty() && index.by_byte.is_empty());
         assert!(index.by_facet.is_empty());
         index.insert(named(7), Status::Ready, &[]);
         assert_eq!(index.named.len(), 100, "a slot is used again");

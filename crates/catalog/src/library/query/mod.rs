@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use protocol::id::{BinId, CardId, ProjectId, VideoId};
 use protocol::media::FrameRate;
-use protocol::name::{searched, without_accents};
+use protocol::name::{fold_for_search, without_accents};
 use protocol::review_link::ReviewState;
 use protocol::time::Timestamp;
 use roaring::{MultiOps, RoaringBitmap};
@@ -20,7 +20,7 @@ use super::video::{Status, Video};
 use crate::Catalog;
 use crate::index::{Facet, Key, Sort, folded};
 use crate::limits::count;
-use crate::review::pending_approval::WaitsFor;
+use crate::review::pending_approval::ReviewerFilter;
 
 pub use jobs::{JobCursor, JobQuery};
 
@@ -63,7 +63,7 @@ pub struct VideoQuery {
     /// Overall approval status.
     pub review: Option<ReviewState>,
     /// Only videos that are waiting for this reviewer.
-    pub waits_for: Option<WaitsFor>,
+    pub waits_for: Option<ReviewerFilter>,
     /// Excludes videos that have a newer version.
     pub is_newest: bool,
     /// Only videos of these projects.
@@ -182,7 +182,7 @@ impl Catalog {
         let most = most.saturating_add(query.offset);
         let first = index.first_of(&found, sort, query.order.is_descending(), after, most);
         let total = usize::try_from(found.len()).unwrap_or(usize::MAX);
-        let places = (first.into_iter()).map(|named| Place {
+        let places = (first.into_iter()).map(|named| SortedEntry {
             created_at: named.created_at,
             length_ms: named.length_ms,
             name: &named.name,
@@ -195,7 +195,7 @@ impl Catalog {
     fn found(&self, query: &VideoQuery) -> RoaringBitmap {
         let index = &self.index.videos.by_text;
         let mut found = index.with_status(query.status);
-        for word in searched(query.text.as_deref().unwrap_or_default()).split_whitespace() {
+        for word in fold_for_search(query.text.as_deref().unwrap_or_default()).split_whitespace() {
             found &= self.with_word(word);
         }
         let tags = query.tags.iter().map(|tag| Facet::Tag(folded(tag)));
@@ -256,7 +256,7 @@ impl Catalog {
         if word.chars().count() < 2 {
             return found;
         }
-        let has_word = |text: &str| searched(text).contains(word);
+        let has_word = |text: &str| fold_for_search(text).contains(word);
         for (facet, set) in index.facets() {
             let is_wanted = match facet {
                 Facet::Tag(tag) => without_accents(tag).contains(word),
@@ -332,7 +332,7 @@ impl Catalog {
     /// The scope of facet counts for an account that can see only `projects`; `None` means all
     /// projects.
     pub fn scope(&self, projects: Option<&BTreeSet<ProjectId>>) -> Scope {
-        Scope(projects.map(|projects| Seen {
+        Scope(projects.map(|projects| VisibleVideos {
             videos: self.in_projects(projects),
             projects: projects.clone(),
         }))
@@ -389,7 +389,7 @@ impl Catalog {
         &self,
         query: &VideoQuery,
         total: usize,
-        places: impl Iterator<Item = Place<'a>>,
+        places: impl Iterator<Item = SortedEntry<'a>>,
     ) -> Page<Arc<Video>, VideoCursor> {
         let mut places = places.skip(query.offset);
         let limit = query.limit.clamp(1, PAGE_MAX);
@@ -417,10 +417,10 @@ impl Catalog {
 
 /// The videos included in counts: either all videos, or those in certain projects.
 #[derive(Debug, Clone, Default)]
-pub struct Scope(Option<Seen>);
+pub struct Scope(Option<VisibleVideos>);
 
 #[derive(Debug, Clone)]
-struct Seen {
+struct VisibleVideos {
     videos: RoaringBitmap,
     projects: BTreeSet<ProjectId>,
 }
@@ -440,7 +440,7 @@ impl Scope {
 }
 
 /// A video in a list, with its sort keys.
-struct Place<'a> {
+struct SortedEntry<'a> {
     created_at: Timestamp,
     length_ms: u32,
     name: &'a Arc<str>,

@@ -10,14 +10,14 @@ mod thread;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{GenerationId, MarkerId, VideoId};
 use protocol::time::{Span, Timestamp};
 
 use super::video::Video;
 use crate::Catalog;
 use crate::access::api_token::Charge;
-use crate::access::caller::Who;
+use crate::access::caller::Principal;
 use crate::command::Command;
 use crate::context::Context;
 use crate::editing::proxy::Proxy;
@@ -56,7 +56,7 @@ pub enum TrashCommand {
 pub struct Trashed {
     pub video: Video,
     pub deleted_at: Timestamp,
-    pub deleted_by: Option<Who>,
+    pub deleted_by: Option<Principal>,
     /// When the video will be permanently deleted.
     pub kept_until: Timestamp,
     charge: Option<Charge>,
@@ -111,7 +111,7 @@ impl Catalog {
 
     /// The command that deletes a video. It uses the trash if the format level has one.
     pub fn deletion(&self, video: VideoId) -> Command {
-        if self.level > Level::FIRST {
+        if self.level > FormatLevel::FIRST {
             Command::Trash(Only(TrashCommand::Put { video }))
         } else {
             Command::DeleteVideo { video }

@@ -3,15 +3,15 @@
 //! [`Catalog::purge`] is the only function that deletes a stored original, a card file or a comment
 //! thread. It checks the lock and the permission, and writes the audit log entry.
 
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::id::{MarkerId, VideoId};
 use protocol::time::Timestamp;
 
 use crate::Catalog;
 use crate::access::audit_action::Action;
-use crate::access::authorize::Deed;
-use crate::access::caller::{By, Who};
-use crate::access::users::Act;
+use crate::access::authorize::Authorization;
+use crate::access::caller::{Actor, Principal};
+use crate::access::users::Permission;
 use crate::context::Context;
 use crate::library::video::Video;
 use crate::outcome::{Effect, Rejection, Reply};
@@ -30,14 +30,14 @@ impl Catalog {
     pub(super) fn purge(
         &mut self,
         context: &mut Context,
-        by: Option<By>,
+        by: Option<Actor>,
         item: Item,
     ) -> Result<Reply, Rejection> {
         let (Item::Video(id) | Item::Thread(id, _)) = item;
         let video = self.original(id).ok_or_else(|| Rejection::NotFound {
             what: format!("video {id}"),
         })?;
-        self.require(&self.rights_of(by), Act::Manage, [*video.project])?;
+        self.require(&self.rights_of(by), Permission::Manage, [*video.project])?;
         self.check_lock(video, context.at)?;
         let is_early = self
             .trashed(id)
@@ -49,7 +49,7 @@ impl Catalog {
             (Item::Thread(..), Some(_)) => Action::CommentPurge,
             (Item::Thread(..), None) => Action::CommentExpire,
         };
-        let deed = Deed::on(video, Act::Manage, action);
+        let authorization = Authorization::on(video, Permission::Manage, action);
         match item {
             Item::Video(_) => {
                 // Restore it first, so that it is erased like any other video and its generations
@@ -63,7 +63,11 @@ impl Catalog {
             }
         }
         if by.is_some() || self.has_people() {
-            self.write_history(context, by.map_or(Who::CLUSTER, |by| by.who), deed);
+            self.write_audit_log(
+                context,
+                by.map_or(Principal::CLUSTER, |by| by.who),
+                authorization,
+            );
         }
         Ok(Reply::Done)
     }
@@ -77,7 +81,7 @@ impl Catalog {
         let video = self.video_or_refuse(id)?;
         // An unfinished upload has no original yet. Format level 1 has neither a trash nor locks,
         // and its delete command kept that meaning at format level 2.
-        if video.blob.is_none() || self.level() < Level::THIRD {
+        if video.blob.is_none() || self.level() < FormatLevel::THIRD {
             self.erase_video(context, id);
             return Ok(Reply::Done);
         }
@@ -93,7 +97,7 @@ impl Catalog {
                 what: format!("project {:?}", project.name),
                 state: match project
                     .locked_until
-                    .filter(|_| self.level() >= Level::THIRD)
+                    .filter(|_| self.level() >= FormatLevel::THIRD)
                 {
                     Some(until) => format!("locked against permanent deletion until {until}"),
                     None => "locked, so that no original of it can be deleted for good".to_owned(),
@@ -124,14 +128,14 @@ impl Catalog {
             self.remove_clip(context, clip);
         }
         self.remove_proxies_of_video(context, id);
-        if self.level() >= Level::THIRD {
+        if self.level() >= FormatLevel::THIRD {
             self.hand_over_links(id);
         }
         self.forget_version(id);
-        self.forget_verdicts(id);
+        self.forget_approvals(id);
         self.forget_awaited(id);
-        self.forget_synced_sound(id);
-        self.forget_look(id);
+        self.forget_audio_matches(id);
+        self.forget_colour_transform(id);
         self.moved.remove(&id);
         for job in self.job_ids_of_video(id) {
             self.remove_job(context, job);

@@ -9,7 +9,7 @@ use protocol::time::Timestamp;
 use super::KEPT_FOR;
 use super::purge::Item;
 use crate::Catalog;
-use crate::access::caller::Who;
+use crate::access::caller::Principal;
 use crate::context::Context;
 use crate::limits::count;
 use crate::outcome::{Effect, Rejection, Reply};
@@ -29,7 +29,7 @@ pub struct TrashedThread {
     pub replies: Vec<Comment>,
     pub drawings: Vec<Stroke>,
     pub deleted_at: Timestamp,
-    pub deleted_by: Option<Who>,
+    pub deleted_by: Option<Principal>,
     /// When it is deleted permanently, unless its video is locked.
     pub kept_until: Timestamp,
 }
@@ -53,7 +53,7 @@ impl TrashedThread {
     }
 
     const fn is_deleted_by_guest(&self) -> bool {
-        matches!(self.deleted_by, Some(Who::Guest { .. }))
+        matches!(self.deleted_by, Some(Principal::Guest { .. }))
     }
 }
 

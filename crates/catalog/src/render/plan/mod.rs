@@ -3,7 +3,7 @@
 mod pieces;
 mod renditions;
 
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;
@@ -20,7 +20,7 @@ use pieces::{
     add_early_cut, gop_and_segment, pieces, pieces_between, shared_piece, shared_segment, sound,
     split_first_gop,
 };
-use renditions::{add_av1, add_slower, below, renditions};
+use renditions::{add_av1, add_reduced_frame_rate, below, renditions};
 
 /// Plans the generation that renders a source with `ladder`, with all units pending. `nodes` is the
 /// number of nodes that share the work, and `level` is the cluster's format level.
@@ -33,7 +33,7 @@ fn generation(
     at: Timestamp,
     ladder: &Ladder,
     probe: &Probe,
-    (nodes, level): (u64, Level),
+    (nodes, level): (u64, FormatLevel),
 ) -> Result<Generation, Failure> {
     let track = &probe.video;
     if track.frames == 0 || track.display.width == 0 || track.display.height == 0 {
@@ -73,7 +73,7 @@ fn generation(
     let sound = if probe.audio.is_empty() {
         Vec::new()
     } else if cuts.is_empty() {
-        let segments = if per_piece == u64::MAX && level < Level::new(2) {
+        let segments = if per_piece == u64::MAX && level < FormatLevel::new(2) {
             // At format level 1, a single-piece video only plays once it is fully rendered.
             1
         } else {
@@ -126,10 +126,10 @@ impl Catalog {
         let ladder = &self.settings.ladder;
         let level = self.level();
         let mut planned = generation(id, video, at, ladder, probe, (sharers, level))?;
-        if level >= Level::new(2) {
-            add_slower(&mut planned.renditions, probe.video.frame_rate);
+        if level >= FormatLevel::new(2) {
+            add_reduced_frame_rate(&mut planned.renditions, probe.video.frame_rate);
         }
-        if level >= Level::new(2) && *ladder.av1 && self.encodes_av1() {
+        if level >= FormatLevel::new(2) && *ladder.av1 && self.encodes_av1() {
             add_av1(&mut planned.renditions);
         }
         Ok(planned)
@@ -180,7 +180,7 @@ pub(crate) mod tests {
             let id = GenerationId::derived(Timestamp::from_millis(0), 1, 0);
             let video = VideoId::derived(Timestamp::from_millis(0), 1, 0);
             let at = Timestamp::from_millis(0);
-            let shared = (1, Level::NEWEST);
+            let shared = (1, FormatLevel::NEWEST);
             let planned = generation(id, video, at, &Ladder::default(), &probe, shared);
             planned.unwrap().pieces.len()
         };

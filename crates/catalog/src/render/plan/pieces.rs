@@ -18,7 +18,7 @@ const PIECES_MAX: u64 = 1024;
 /// ends this many times further into the video. Every piece is encoded from the first frame to
 /// avoid audible seams, yet little more than a tenth of the audio is encoded twice. Audio is
 /// available early and stays ahead of the video.
-const SOUND_GROWS: u64 = 8;
+const AUDIO_PIECE_GROWTH: u64 = 8;
 
 /// The lengths of a GOP and of a segment, in frames. A segment is a whole number of GOPs.
 pub(super) fn gop_and_segment(ladder: &Ladder, rate: FrameRate) -> (u32, u32) {
@@ -148,13 +148,13 @@ pub(super) fn sound(segments: u64, start: impl Fn(u64) -> u64, frames: u64) -> V
     let mut pieces = Vec::new();
     let (mut from, mut to) = (0, 1);
     // Avoid a short last piece, which would be encoded from the first frame on for little gain.
-    while to * SOUND_GROWS / 2 < segments {
+    while to * AUDIO_PIECE_GROWTH / 2 < segments {
         pieces.push(FrameRange {
             start: start(from),
             end: start(to),
         });
         from = to;
-        to *= SOUND_GROWS;
+        to *= AUDIO_PIECE_GROWTH;
     }
     pieces.push(FrameRange {
         start: start(from),

@@ -58,7 +58,7 @@ const SECOND_BLOCKS: u64 = 522_240;
 /// Adds a rendition with a reduced frame rate to high frame rate video, which televisions could not
 /// play otherwise. It has the largest resolution that fits H.264 level 4.2, and is listed after the
 /// full-rate rendition of that size.
-pub(crate) fn add_slower(renditions: &mut Vec<Rendition>, rate: FrameRate) {
+pub(crate) fn add_reduced_frame_rate(renditions: &mut Vec<Rendition>, rate: FrameRate) {
     let (num, den) = (u64::from(rate.num()), u64::from(rate.den()));
     let step = num.div_ceil(den * PLAYABLE_FPS).max(1);
     if step == 1 {
@@ -241,7 +241,7 @@ mod tests {
         let check = |(width, height), (num, den), expected: &str| {
             let rate = rate(num, den);
             let mut all = renditions(&Ladder::default(), Resolution { width, height }, rate);
-            add_slower(&mut all, rate);
+            add_reduced_frame_rate(&mut all, rate);
             let names: Vec<&str> = all.iter().map(|rendition| &*rendition.name).collect();
             assert_eq!(names.join(" "), expected);
             let slower = all.iter().find(|rendition| rendition.skipped.0 > 0);

@@ -82,7 +82,7 @@ fn failures(catalog: &Catalog, node: NodeId, work: Work, now: Timestamp) -> Fail
         if is_old(job) {
             break;
         }
-        if is_files_fault(job) {
+        if is_caused_by_file(job) {
             of_file.insert(job.video);
         } else if job.kind.work() == work && may_have_failed_on(job, node) {
             of_node.insert(job.video);
@@ -97,7 +97,7 @@ fn failures(catalog: &Catalog, node: NodeId, work: Work, now: Timestamp) -> Fail
 
 /// Whether the job failed more than once, on another node in between if there is one, and was never
 /// finished.
-fn is_files_fault(job: &Job) -> bool {
+fn is_caused_by_file(job: &Job) -> bool {
     let class = job.failure.as_ref().map(|failure| failure.class);
     match class {
         Some(FailureClass::Input) => true,

@@ -3,7 +3,7 @@
 use crate::Catalog;
 use crate::render::generation::Generation;
 use crate::render::job::{Job, Kind};
-use protocol::cluster::format_level::Level;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::job::Unit;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
@@ -15,7 +15,7 @@ const INDEX_BYTES: u64 = 16 << 20;
 /// Cost of a probe or a few stills, in equivalent megapixels.
 const SMALL_MEGAPIXELS: u64 = 200;
 /// Cost of a second of audio, in equivalent megapixels.
-const SOUND_MEGAPIXELS_PER_S: u64 = 1;
+const AUDIO_MEGAPIXELS_PER_S: u64 = 1;
 
 /// A generous estimate of the result's size. The node reserves this much, and the scheduler skips
 /// nodes with less free space.
@@ -61,12 +61,12 @@ pub fn result_bytes(catalog: &Catalog, job: &Job) -> u64 {
 pub(super) fn source_bytes(catalog: &Catalog, job: &Job, size_bytes: u64) -> u64 {
     // At format level 1, nodes fetch the whole file for each piece.
     let Some((generation, unit @ Unit::Piece(_))) =
-        unit_of(catalog, job).filter(|_| catalog.level() >= Level::new(2))
+        unit_of(catalog, job).filter(|_| catalog.level() >= FormatLevel::new(2))
     else {
         return size_bytes;
     };
     let probe = catalog.video(job.video).and_then(|v| v.probe.as_deref());
-    if generation.pieces.len() < 2 || !probe.is_some_and(Probe::locates_parts) {
+    if generation.pieces.len() < 2 || !probe.is_some_and(Probe::has_sample_index) {
         return size_bytes;
     }
     let all: u64 = generation.pieces.iter().map(|piece| piece.len()).sum();
@@ -83,13 +83,13 @@ fn proxy_bytes(catalog: &Catalog, generation: &Generation, probe: &Probe) -> u64
         .and_then(|proxy| proxy.preset.size(&probe.video).ok())
         .unwrap_or(probe.video.display);
     let pixels = u128::from(size.width) * u128::from(size.height);
-    let pictures = pixels * u128::from(probe.video.frames) / 2;
+    let video_bytes = pixels * u128::from(probe.video.frames) / 2;
     let sound = probe.audio.iter().map(|track| {
         let second = u128::from(track.sample_rate) * u128::from(track.channels);
         // At most 24 bits per sample.
         second * 3 * u128::from(probe.video.duration_ns) / 1_000_000_000
     });
-    clamp((pictures + sound.sum::<u128>()) * 2).saturating_add(64 << 20)
+    clamp((video_bytes + sound.sum::<u128>()) * 2).saturating_add(64 << 20)
 }
 
 /// Frames to encode in megapixels, or the equivalent for other work.
@@ -114,7 +114,7 @@ pub(super) fn megapixels(catalog: &Catalog, job: &Job) -> u64 {
             let frames = range(&generation.sound, number).map_or(0, |piece| piece.end);
             let ns = probe.map_or(0, |probe| probe.video.frame_rate.frame_to_ns(frames));
             let seconds = ns / 1_000_000_000;
-            return SMALL_MEGAPIXELS.saturating_add(seconds * SOUND_MEGAPIXELS_PER_S);
+            return SMALL_MEGAPIXELS.saturating_add(seconds * AUDIO_MEGAPIXELS_PER_S);
         }
     };
     pixels.saturating_mul(frames_of(generation, unit)) / 1_000_000

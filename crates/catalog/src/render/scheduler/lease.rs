@@ -20,13 +20,13 @@ pub const GONE_FOR: Span = Span::from_secs(20);
 pub(super) fn lost_units(view: &View, now: Timestamp) -> impl Iterator<Item = &RenderedUnit> {
     view.rendered.iter().filter(move |unit| {
         view.nodes.get(&unit.node).is_none_or(|node| {
-            let heard = node.seen_at.unwrap_or_default().max(view.looking_since);
+            let heard = node.seen_at.unwrap_or_default().max(view.leader_since);
             heard + GONE_FOR <= now
         })
     })
 }
 
-pub(super) fn lapsed(view: &View, now: Timestamp) -> impl Iterator<Item = &RunningJob> {
+pub(super) fn expired_leases(view: &View, now: Timestamp) -> impl Iterator<Item = &RunningJob> {
     (view.running.values()).filter(move |job| job.lease_until + HEARTBEAT <= now)
 }
 

@@ -88,7 +88,7 @@ impl From<Decision> for Command {
 /// Returns the decisions to propose now. A job released here is not reassigned before the next
 /// call.
 pub fn plan(view: &View, now: Timestamp) -> Vec<Decision> {
-    let released = lease::lapsed(view, now).map(|job| Decision::Release {
+    let released = lease::expired_leases(view, now).map(|job| Decision::Release {
         job: job.id,
         epoch: job.epoch,
         reason: format!("the lease of its node lapsed at {}", job.lease_until),
@@ -121,7 +121,7 @@ fn dry_run(view: &View, now: Timestamp) -> Planned<'_> {
         .map(|(id, node)| (*id, node.load))
         .collect();
     // The slot of an expired job is free: its node has stopped the job or is gone.
-    for job in lease::lapsed(view, now) {
+    for job in lease::expired_leases(view, now) {
         let load = loads.entry(job.node).or_default();
         load.remove(job.class, job.result_bytes);
     }

@@ -45,7 +45,7 @@ const FETCHERS_MAX: usize = 2;
 /// Why a node cannot take a job now.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Obstacle {
-    Away {
+    Offline {
         seen_at: Option<Timestamp>,
     },
     Barred {
@@ -63,7 +63,7 @@ pub(super) enum Obstacle {
     /// The original is on external storage that the node does not mount.
     NotAtStorage,
     NoSlots,
-    Resting(PauseReason),
+    Paused(PauseReason),
     SlotsBusy {
         busy: u32,
         slots: u32,
@@ -126,7 +126,7 @@ pub(super) fn assign<'a>(
             let node = choose(view, loads, job, now, at_work)
                 .or_else(|| choose_for_trial(view, loads, job, now, &mut tried));
             let Some(node) = node else {
-                if has_place(view, loads, class, now) {
+                if has_free_slot(view, loads, class, now) {
                     // No node for this job, but others may still be placed.
                     continue;
                 }
@@ -149,7 +149,7 @@ struct Running {
 }
 
 /// Sort key of a queued job. The lowest goes next.
-type Turn = (bool, Reverse<Priority>, bool, u64, u32);
+type QueueKey = (bool, Reverse<Priority>, bool, u64, u32);
 
 impl Running {
     fn add(&mut self, video: VideoId, project: Project) {
@@ -160,7 +160,7 @@ impl Running {
     /// The project with the fewest running jobs for its weight goes first. Within it, the video
     /// with the fewest running jobs goes first, then the oldest job. This way, neither a project
     /// with many videos nor a long video with many pieces delays all later ones.
-    fn turn(&self, view: &View, job: &WaitingJob) -> Turn {
+    fn turn(&self, view: &View, job: &WaitingJob) -> QueueKey {
         let of_video = self.of_video.get(&job.video).copied().unwrap_or(0);
         let of_project = self.of_project.get(&job.project).copied().unwrap_or(0);
         (
@@ -182,7 +182,12 @@ pub(super) fn has_source(view: &View, job: &WaitingJob, now: Timestamp) -> bool 
 }
 
 /// Whether any node can take one more job of `class`.
-fn has_place(view: &View, loads: &BTreeMap<NodeId, Load>, class: Class, now: Timestamp) -> bool {
+fn has_free_slot(
+    view: &View,
+    loads: &BTreeMap<NodeId, Load>,
+    class: Class,
+    now: Timestamp,
+) -> bool {
     let mut nodes = view.nodes.values();
     nodes.any(|node| {
         standing_obstacle(node, now).is_none()
@@ -208,13 +213,13 @@ fn choose(
             job.copies.contains(&node.id) && lasting_obstacle(node, job, now).is_none()
         });
     let is_worth_it = |node: &NodeView| {
-        let moving_ms = moving_ms(node, job);
+        let transfer_ms = transfer_ms(node, job);
         if waits_for_holder {
-            return moving_ms == 0
+            return transfer_ms == 0
                 || (job.source_bytes <= LIGHT_SOURCE_MAX_BYTES
-                    && moving_ms.saturating_mul(4) <= encoding_ms(node, job));
+                    && transfer_ms.saturating_mul(4) <= encoding_ms(node, job));
         }
-        !is_fetched_enough || at_work.contains(&node.id) || moving_ms <= LONG_TRANSFER_MS
+        !is_fetched_enough || at_work.contains(&node.id) || transfer_ms <= LONG_TRANSFER_MS
     };
     (view.nodes.values())
         .filter(|node| is_worth_it(node))
@@ -254,7 +259,7 @@ fn choose_for_trial(
 /// plus the encoding time scaled by the node's load.
 fn cost_ms(node: &NodeView, load: Load, job: &WaitingJob) -> u64 {
     let slowed_ms = encoding_ms(node, job).saturating_mul(1000 + share(node, load)) / 1000;
-    moving_ms(node, job).saturating_add(slowed_ms)
+    transfer_ms(node, job).saturating_add(slowed_ms)
 }
 
 /// Encoding time for `job` on an otherwise idle `node`.
@@ -268,7 +273,7 @@ fn encoding_ms(node: &NodeView, job: &WaitingJob) -> u64 {
 }
 
 /// Time for the transfer of the original to `node`.
-fn moving_ms(node: &NodeView, job: &WaitingJob) -> u64 {
+fn transfer_ms(node: &NodeView, job: &WaitingJob) -> u64 {
     if job.copies.is_empty() || job.copies.contains(&node.id) {
         return 0;
     }
@@ -326,7 +331,7 @@ fn lasting_obstacle(node: &NodeView, job: &WaitingJob, now: Timestamp) -> Option
 
 /// Whether `node` went offline so recently that it may just be restarting.
 fn returns_soon(view: &View, node: &NodeView, now: Timestamp) -> bool {
-    let heard = node.seen_at.unwrap_or_default().max(view.looking_since);
+    let heard = node.seen_at.unwrap_or_default().max(view.leader_since);
     let is_able = !node.draining && node.can_encode && node.slots > 0 && node.rest.is_none();
     is_able && !node.is_fresh(now) && heard + RETURNS_WITHIN > now
 }
@@ -337,7 +342,7 @@ fn standing_obstacle(node: &NodeView, now: Timestamp) -> Option<Obstacle> {
         return Some(Obstacle::Draining);
     }
     if !node.is_fresh(now) {
-        return Some(Obstacle::Away {
+        return Some(Obstacle::Offline {
             seen_at: node.seen_at,
         });
     }
@@ -347,7 +352,7 @@ fn standing_obstacle(node: &NodeView, now: Timestamp) -> Option<Obstacle> {
     if node.slots == 0 {
         return Some(Obstacle::NoSlots);
     }
-    node.rest.map(Obstacle::Resting)
+    node.rest.map(Obstacle::Paused)
 }
 
 /// The node refuses jobs that would use its disk reserve, so the same check applies here.

@@ -104,10 +104,10 @@ fn retry_sentence(job: &WaitingJob) -> String {
 
 fn obstacle_sentence(name: &str, job: &WaitingJob, obstacle: &Obstacle) -> String {
     match obstacle {
-        Obstacle::Away { seen_at: None } => {
+        Obstacle::Offline { seen_at: None } => {
             format!("Node {name} has not reported yet.")
         }
-        Obstacle::Away {
+        Obstacle::Offline {
             seen_at: Some(seen_at),
         } => {
             let time = time_of_day(*seen_at);
@@ -134,12 +134,12 @@ fn obstacle_sentence(name: &str, job: &WaitingJob, obstacle: &Obstacle) -> Strin
         Obstacle::NotAtStorage => {
             format!("Node {name} cannot read the folder in which its original lies.")
         }
-        Obstacle::Resting(PauseReason::OffHours) => {
+        Obstacle::Paused(PauseReason::OffHours) => {
             format!(
                 "Node {name} is outside its working hours, which `work` in its section of cluster.toml sets."
             )
         }
-        Obstacle::Resting(PauseReason::InUse) => {
+        Obstacle::Paused(PauseReason::InUse) => {
             format!("Node {name} is in use by a person; it takes work again when idle.")
         }
         Obstacle::Draining => format!("Node {name} is draining and gets no new work."),

@@ -10,7 +10,7 @@ pub const BACKOFF_MAX: Span = Span::from_secs(3600);
 
 /// Retry or give up.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Verdict {
+pub enum RetryDecision {
     Again { after: Span },
     GiveUp,
 }
@@ -22,12 +22,12 @@ pub fn after_failure(
     failed: u32,
     max_attempts: u32,
     backoff: Span,
-) -> Verdict {
+) -> RetryDecision {
     if !class.is_retryable() || failed >= max_attempts {
-        return Verdict::GiveUp;
+        return RetryDecision::GiveUp;
     }
     let doublings = failed.saturating_sub(1).min(32);
-    Verdict::Again {
+    RetryDecision::Again {
         after: backoff.saturating_mul(1 << doublings).min(BACKOFF_MAX),
     }
 }
@@ -38,17 +38,17 @@ pub const LOST_BACKOFF_MAX: Span = Span::from_secs(300);
 /// Decides whether to retry after lost attempt number `lost`. The first `free` losses are retried
 /// immediately, and later ones with exponential backoff. After `max_lost`, the job itself is
 /// presumed to be the cause and is given up.
-pub fn after_loss(lost: u32, free: u32, max_lost: u32, backoff: Span) -> Verdict {
+pub fn after_loss(lost: u32, free: u32, max_lost: u32, backoff: Span) -> RetryDecision {
     if lost > max_lost {
-        return Verdict::GiveUp;
+        return RetryDecision::GiveUp;
     }
     let Some(doublings) = lost.checked_sub(free + 1) else {
-        return Verdict::Again {
+        return RetryDecision::Again {
             after: Span::from_millis(0),
         };
     };
     let after = backoff.saturating_mul(1 << doublings.min(32));
-    Verdict::Again {
+    RetryDecision::Again {
         after: after.min(LOST_BACKOFF_MAX),
     }
 }
@@ -57,8 +57,8 @@ pub fn after_loss(lost: u32, free: u32, max_lost: u32, backoff: Span) -> Verdict
 mod tests {
     use super::*;
 
-    fn again(secs: u64) -> Verdict {
-        Verdict::Again {
+    fn again(secs: u64) -> RetryDecision {
+        RetryDecision::Again {
             after: Span::from_secs(secs),
         }
     }
@@ -80,7 +80,10 @@ mod tests {
         assert_eq!([after(1, 2), after(2, 2)], [again(0), again(0)]);
         assert_eq!([after(3, 2), after(4, 2)], [again(5), again(10)]);
         assert_eq!([after(1, 0), after(2, 0)], [again(5), again(10)]);
-        assert_eq!([after(50, 0), after(101, 0)], [again(300), Verdict::GiveUp]);
+        assert_eq!(
+            [after(50, 0), after(101, 0)],
+            [again(300), RetryDecision::GiveUp]
+        );
     }
 
     #[test]
@@ -88,11 +91,11 @@ mod tests {
         let backoff = Span::from_secs(5);
         assert_eq!(
             after_failure(FailureClass::Crashed, 3, 3, backoff),
-            Verdict::GiveUp
+            RetryDecision::GiveUp
         );
         assert_eq!(
             after_failure(FailureClass::Input, 1, 3, backoff),
-            Verdict::GiveUp
+            RetryDecision::GiveUp
         );
     }
 }

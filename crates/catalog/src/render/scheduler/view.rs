@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use protocol::cluster::node_status::{PauseReason, Vitals};
+use protocol::cluster::node_status::{PauseReason, StatusReport};
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BinId, BlobHash, GenerationId, JobId, NodeId, ProjectId, UploadId, VideoId};
 use protocol::job::{Priority, Unit};
@@ -36,7 +36,7 @@ pub struct View {
     /// Finished units that exist only on the node that rendered them.
     pub rendered: Vec<RenderedUnit>,
     /// When this leader took over; it has no reports from before.
-    pub looking_since: Timestamp,
+    pub leader_since: Timestamp,
     /// Duration of a new lease.
     pub lease: Span,
     pub upload_expiry: Span,
@@ -205,7 +205,7 @@ const CORE_MEGAPIXELS_PER_S: u64 = 90;
 const HARDWARE_GAIN: u64 = 4;
 
 impl NodeView {
-    fn of(node: &Node, report: Option<&Vitals>, now: Timestamp) -> Self {
+    fn of(node: &Node, report: Option<&StatusReport>, now: Timestamp) -> Self {
         let known = |number: u64, otherwise: u64| if number > 0 { number } else { otherwise };
         let cores = u64::from(node.cpu_cores.max(1));
         let software = (cores * CORE_MEGAPIXELS_PER_S / u64::from(node.slots.max(1))).max(1);
@@ -244,7 +244,7 @@ impl NodeView {
 
 impl View {
     /// Builds the view from the catalogue and the reports of the nodes.
-    pub fn of(catalog: &Catalog, vitals: &BTreeMap<NodeId, Vitals>, now: Timestamp) -> Self {
+    pub fn of(catalog: &Catalog, vitals: &BTreeMap<NodeId, StatusReport>, now: Timestamp) -> Self {
         let settings = catalog.settings();
         let mut nodes: BTreeMap<NodeId, NodeView> = (catalog.members())
             .map(|node| (node.id, NodeView::of(node, vitals.get(&node.id), now)))
@@ -308,7 +308,7 @@ impl View {
                     })
                 })
                 .collect(),
-            looking_since: Timestamp::default(),
+            leader_since: Timestamp::default(),
             lease: settings.lease,
             upload_expiry: settings.upload_expiry,
             shares: (catalog.projects())

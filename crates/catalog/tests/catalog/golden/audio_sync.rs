@@ -2,8 +2,8 @@
 
 use catalog::Command;
 use catalog::editing::audio_sync::{
-    Choice, FoundBy, FoundSound, SettleSound, SoundPlace, SoundState, SyncedSound,
-    SyncedSoundCommand, SyncedSoundRecord,
+    AudioMatch, AudioMatches, AudioSyncCommand, AudioSyncRecord, Choice, DecideAudioMatch, FoundBy,
+    SyncState, SyncedSound,
 };
 use catalog::snapshot::Record;
 use protocol::cluster::format_level::Only;
@@ -11,17 +11,17 @@ use protocol::cluster::format_level::Only;
 use crate::world::video_id;
 
 pub(super) fn commands() -> Vec<Command> {
-    let found = SyncedSoundCommand::Found(FoundSound {
+    let found = AudioSyncCommand::Found(AudioMatches {
         recording: video_id(4),
         until: video_id(5),
-        places: vec![SoundPlace {
+        places: vec![AudioMatch {
             video: video_id(3),
             start_ns: -1_500_000_000,
             found_by: FoundBy::Listening,
             is_sure: true,
         }],
     });
-    let settle = SyncedSoundCommand::Settle(SettleSound {
+    let settle = AudioSyncCommand::Settle(DecideAudioMatch {
         video: video_id(3),
         recording: video_id(4),
         start_ns: Some(40_000_000),
@@ -33,23 +33,23 @@ pub(super) fn commands() -> Vec<Command> {
         .collect()
 }
 
-pub(super) const fn name_of(command: &SyncedSoundCommand) -> &'static str {
+pub(super) const fn name_of(command: &AudioSyncCommand) -> &'static str {
     match command {
-        SyncedSoundCommand::Found(_) => "synced_sound_found",
-        SyncedSoundCommand::Settle(_) => "synced_sound_settle",
+        AudioSyncCommand::Found(_) => "synced_sound_found",
+        AudioSyncCommand::Settle(_) => "synced_sound_settle",
     }
 }
 
 pub(super) fn records() -> Vec<(&'static str, Record)> {
-    let pair = SyncedSoundRecord::Pair(SyncedSound {
+    let pair = AudioSyncRecord::Pair(SyncedSound {
         video: video_id(3),
         recording: video_id(4),
         start_ns: -1_500_000_000,
         found_by: FoundBy::Person,
-        state: SoundState::Wrong,
+        state: SyncState::Wrong,
         is_used: false,
     });
-    let until = SyncedSoundRecord::Until(video_id(4), video_id(5));
+    let until = AudioSyncRecord::Until(video_id(4), video_id(5));
     vec![
         ("synced_sound", Record::SyncedSound(Only(pair))),
         ("synced_sound_until", Record::SyncedSound(Only(until))),

@@ -1,15 +1,15 @@
 //! Samples of colour transforms for log footage.
 
 use catalog::Command;
-use catalog::editing::colour_transform::{Camera, Look, LookOf, SetLook};
+use catalog::editing::colour_transform::{Camera, Look, SetLook, TransformScope};
 use catalog::snapshot::Record;
 use protocol::cluster::format_level::Only;
 
 use super::project_id;
 use crate::world::{blob, video_id};
 
-fn camera() -> LookOf {
-    LookOf::Camera(Camera {
+fn camera() -> TransformScope {
+    TransformScope::Camera(Camera {
         project: project_id(),
         name: "Sony ILME-FX6".to_owned(),
         log: "s-log3".to_owned(),
@@ -32,11 +32,11 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         ),
         (
             "look_of_project",
-            record(LookOf::Project(project_id()), Look::Lut(blob(2))),
+            record(TransformScope::Project(project_id()), Look::Lut(blob(2))),
         ),
         (
             "look_of_video",
-            record(LookOf::Video(video_id(3)), Look::Off),
+            record(TransformScope::Video(video_id(3)), Look::Off),
         ),
     ]
 }

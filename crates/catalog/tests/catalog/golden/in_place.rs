@@ -2,8 +2,8 @@
 
 use catalog::Command;
 use catalog::library::in_place::{
-    FileState, Folder, FoundFile, FoundFiles, HashedFile, InPlace, InPlaceCommand, InPlaceRecord,
-    LeftOut, Loss, Missing, Mount,
+    FileState, Folder, FoundFile, FoundFiles, HashedFile, IgnoredFile, InPlace, InPlaceCommand,
+    InPlaceRecord, Loss, Missing, Mount,
 };
 use catalog::library::video::Video;
 use catalog::snapshot::Record;
@@ -90,7 +90,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         shown_from: Since::default(),
         ..super::video()
     };
-    let left_out = LeftOut {
+    let left_out = IgnoredFile {
         folder: folder(),
         path: PATH.to_owned(),
         state: state(),
@@ -100,7 +100,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         ("folder", Record::InPlace(Only(folder))),
         (
             "left_out",
-            Record::InPlace(Only(InPlaceRecord::LeftOut(left_out))),
+            Record::InPlace(Only(InPlaceRecord::IgnoredFile(left_out))),
         ),
         ("video_in_place", Record::Video(video)),
     ]

@@ -15,12 +15,11 @@ use catalog::access::api_token::{
     AccessCommand, ApiToken, Charge, CreateApiToken, OpenCharged, ReplaceSecret, Scope, SetQuota,
     SetScope,
 };
-use catalog::access::audit_log::Note;
-use catalog::access::caller::{By, Who};
+use catalog::access::audit_log::AuditCommand;
+use catalog::access::caller::{Actor, Principal};
 use catalog::access::users::{
-    ChangePerson, ChangeProject, CreatePerson, CreateProject, EnterByDirectory, Group, Identity,
-    Invitation, Invite, Member, MoveVideos, PeopleCommand, PeopleRecord, SetMember, SetPassword,
-    SignIn,
+    ChangeProject, ChangeUser, CreateProject, CreateUser, Group, Identity, Invitation, Invite,
+    Member, MoveVideos, SetMember, SetPassword, SignIn, SsoSignIn, UserCommand, UserRecord,
 };
 use catalog::cluster::format_level::RaiseLevel;
 use catalog::cluster::membership::{
@@ -39,7 +38,7 @@ use catalog::library::tags::{Labels, SetLabels};
 use catalog::library::trash::TrashCommand;
 use catalog::library::video::{Status, Video};
 use catalog::notify::NotifyCommand;
-use catalog::playback::{AddKey, DeliveryCommand, Secret, SigningKey, WantUnit, Wish};
+use catalog::playback::{AddKey, DeliveryCommand, PieceRequest, Secret, SigningKey, WantUnit};
 use catalog::render::generation::{Generation, Stage, UnitState};
 use catalog::render::job::{Job, Kind, State, Work};
 use catalog::render::priority::{PriorityCommand, SetPriority};
@@ -57,7 +56,7 @@ use catalog::upload::resume::{
 };
 use catalog::upload::{OpenUpload, Upload};
 use catalog::{Catalog, Rejection, Reply, Stamp};
-use protocol::cluster::format_level::{Level, Only, Since};
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::failure::FailureClass;
 use protocol::id::{
     ClipId, GenerationId, GroupId, JobId, NodeId, PersonId, ProjectId, SearchId, VideoId,
@@ -239,7 +238,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             TrashCommand::RestoreThread(_) => "trash_restore_thread",
             TrashCommand::DeleteThread(_) => "trash_delete_thread",
         },
-        Command::Note(Only(note)) => name_of_note(*note),
+        Command::AuditCommand(Only(note)) => name_of_note(*note),
         Command::Share(Only(command)) => match command {
             ShareCommand::Create(_) => "share_create",
             ShareCommand::Change(_) => "share_change",
@@ -282,40 +281,40 @@ const fn name_of_review_command(command: &ReviewCommand) -> &'static str {
         ReviewCommand::DeleteStroke { .. } => "review_delete_stroke",
         ReviewCommand::AddVersion(_) => "review_add_version",
         ReviewCommand::RemoveVersion { .. } => "review_remove_version",
-        ReviewCommand::SetVerdict(_) => "review_set_verdict",
-        ReviewCommand::CarryNotes(_) => "review_carry_notes",
-        ReviewCommand::AskForVerdict(_) => "review_ask_for_verdict",
+        ReviewCommand::SetApproval(_) => "review_set_verdict",
+        ReviewCommand::CarryComments(_) => "review_carry_notes",
+        ReviewCommand::RequestApproval(_) => "review_ask_for_verdict",
         ReviewCommand::DeleteSearch { .. } => "review_delete_search",
     }
 }
 
-const fn name_of_note(note: Note) -> &'static str {
+const fn name_of_note(note: AuditCommand) -> &'static str {
     match note {
-        Note::Original { .. } => "note_original",
-        Note::Backup => "note_backup",
-        Note::Keys => "note_keys",
-        Note::Archived { .. } => "note_archived",
+        AuditCommand::Original { .. } => "note_original",
+        AuditCommand::Backup => "note_backup",
+        AuditCommand::Keys => "note_keys",
+        AuditCommand::Archived { .. } => "note_archived",
     }
 }
 
-const fn name_of_people_command(command: &PeopleCommand) -> &'static str {
+const fn name_of_people_command(command: &UserCommand) -> &'static str {
     match command {
-        PeopleCommand::CreatePerson(_) => "people_create_person",
-        PeopleCommand::ChangePerson(_) => "people_change_person",
-        PeopleCommand::RemovePerson { .. } => "people_remove_person",
-        PeopleCommand::Invite(_) => "people_invite",
-        PeopleCommand::SetPassword(_) => "people_set_password",
-        PeopleCommand::SignIn(_) => "people_sign_in",
-        PeopleCommand::SignOut { .. } => "people_sign_out",
-        PeopleCommand::PutGroup { .. } => "people_put_group",
-        PeopleCommand::RemoveGroup { .. } => "people_remove_group",
-        PeopleCommand::CreateProject(_) => "people_create_project",
-        PeopleCommand::ChangeProject(_) => "people_change_project",
-        PeopleCommand::RemoveProject { .. } => "people_remove_project",
-        PeopleCommand::SetMember(_) => "people_set_member",
-        PeopleCommand::MoveVideos(_) => "people_move_videos",
-        PeopleCommand::EnterByDirectory(_) => "people_enter_by_directory",
-        PeopleCommand::LeaveByDirectory { .. } => "people_leave_by_directory",
+        UserCommand::CreateUser(_) => "people_create_person",
+        UserCommand::ChangeUser(_) => "people_change_person",
+        UserCommand::RemoveUser { .. } => "people_remove_person",
+        UserCommand::Invite(_) => "people_invite",
+        UserCommand::SetPassword(_) => "people_set_password",
+        UserCommand::SignIn(_) => "people_sign_in",
+        UserCommand::SignOut { .. } => "people_sign_out",
+        UserCommand::PutGroup { .. } => "people_put_group",
+        UserCommand::RemoveGroup { .. } => "people_remove_group",
+        UserCommand::CreateProject(_) => "people_create_project",
+        UserCommand::ChangeProject(_) => "people_change_project",
+        UserCommand::RemoveProject { .. } => "people_remove_project",
+        UserCommand::SetMember(_) => "people_set_member",
+        UserCommand::MoveVideos(_) => "people_move_videos",
+        UserCommand::SsoSignIn(_) => "people_enter_by_directory",
+        UserCommand::SsoSignOut { .. } => "people_leave_by_directory",
     }
 }
 
@@ -367,34 +366,34 @@ fn invitation() -> Invitation {
     }
 }
 
-fn people_commands() -> [PeopleCommand; 16] {
+fn people_commands() -> [UserCommand; 16] {
     let (person, project) = (person_id(), project_id());
     [
-        PeopleCommand::CreatePerson(CreatePerson {
+        UserCommand::CreateUser(CreateUser {
             person,
             name: "ana@studio.example".to_owned(),
             full_name: "Ana Sá".to_owned(),
             is_admin: true,
             invitation: Some(invitation()),
         }),
-        PeopleCommand::ChangePerson(ChangePerson {
+        UserCommand::ChangeUser(ChangeUser {
             person,
             name: None,
             full_name: Some("Ana".to_owned()),
             is_admin: Some(false),
             is_disabled: Some(true),
         }),
-        PeopleCommand::RemovePerson { person },
-        PeopleCommand::Invite(Invite {
+        UserCommand::RemoveUser { person },
+        UserCommand::Invite(Invite {
             person,
             invitation: invitation(),
         }),
-        PeopleCommand::SetPassword(SetPassword {
+        UserCommand::SetPassword(SetPassword {
             person,
             password: "$argon2id$v=19$m=19456,t=2,p=1$c2FsdA$aGFzaA".to_owned(),
             invitation: Some(blob(9)),
         }),
-        PeopleCommand::SignIn(SignIn {
+        UserCommand::SignIn(SignIn {
             credential: blob(10),
             person,
             label: "Firefox".to_owned(),
@@ -402,16 +401,16 @@ fn people_commands() -> [PeopleCommand; 16] {
             is_by_directory: true,
             sso_session: Since(None),
         }),
-        PeopleCommand::SignOut {
+        UserCommand::SignOut {
             credential: blob(10),
         },
-        PeopleCommand::PutGroup { group: group() },
-        PeopleCommand::RemoveGroup { group: group().id },
-        PeopleCommand::CreateProject(CreateProject {
+        UserCommand::PutGroup { group: group() },
+        UserCommand::RemoveGroup { group: group().id },
+        UserCommand::CreateProject(CreateProject {
             project,
             name: "Küste".to_owned(),
         }),
-        PeopleCommand::ChangeProject(ChangeProject {
+        UserCommand::ChangeProject(ChangeProject {
             project,
             name: None,
             viewers_download: Some(true),
@@ -425,17 +424,17 @@ fn people_commands() -> [PeopleCommand; 16] {
             share: Some(20),
             preset: Some("prores-lt".to_owned()),
         }),
-        PeopleCommand::RemoveProject { project },
-        PeopleCommand::SetMember(SetMember {
+        UserCommand::RemoveProject { project },
+        UserCommand::SetMember(SetMember {
             project,
             member: Member::Group(group().id),
             level: Some(AccessLevel::Editor),
         }),
-        PeopleCommand::MoveVideos(MoveVideos {
+        UserCommand::MoveVideos(MoveVideos {
             videos: vec![video_id(3)],
             to: project,
         }),
-        PeopleCommand::EnterByDirectory(EnterByDirectory {
+        UserCommand::SsoSignIn(SsoSignIn {
             identity: identity(),
             join: Some(person),
             invitation: None,
@@ -445,7 +444,7 @@ fn people_commands() -> [PeopleCommand; 16] {
             groups: Some(["ton".to_owned()].into()),
             is_admin: Some(true),
         }),
-        PeopleCommand::LeaveByDirectory {
+        UserCommand::SsoSignOut {
             identity: identity(),
         },
     ]
@@ -456,8 +455,8 @@ fn people_commands() -> [PeopleCommand; 16] {
 fn people_records() -> Vec<(&'static str, Record)> {
     let mut world = World::default();
     let mut apply = |command: Command| {
-        let by = By {
-            who: Who::Machine(NodeId(1)),
+        let by = Actor {
+            who: Principal::Machine(NodeId(1)),
             project: ProjectId::LIBRARY,
         };
         world.index += 1;
@@ -490,12 +489,12 @@ fn people_records() -> Vec<(&'static str, Record)> {
     let mut found = BTreeMap::new();
     for record in world.catalog.records() {
         let name = match &record {
-            Record::People(Only(PeopleRecord::Person(_))) => "person",
-            Record::People(Only(PeopleRecord::Group(_))) => "group",
-            Record::People(Only(PeopleRecord::Project(project))) if project.id == project_id() => {
+            Record::People(Only(UserRecord::Person(_))) => "person",
+            Record::People(Only(UserRecord::Group(_))) => "group",
+            Record::People(Only(UserRecord::Project(project))) if project.id == project_id() => {
                 "project"
             }
-            Record::People(Only(PeopleRecord::Credential(_))) => "credential",
+            Record::People(Only(UserRecord::Credential(_))) => "credential",
             Record::Trash(_) if found.contains_key("trash_video") => "trash_part",
             Record::Trash(_) => "trash_video",
             Record::History(_) => "history",
@@ -612,7 +611,7 @@ fn commands() -> Vec<Command> {
     })));
     commands.extend(commands_of_people(video));
     commands.push(Command::RaiseLevel(Only(RaiseLevel {
-        to: Level::new(2),
+        to: FormatLevel::new(2),
         nodes: [NodeId(1), NodeId(300)].into(),
     })));
     commands
@@ -628,12 +627,12 @@ fn commands_of_people(video: VideoId) -> impl Iterator<Item = Command> {
     ];
     let trash = trash.map(|command| Command::Trash(Only(command)));
     let notes = [
-        Note::Original { video },
-        Note::Backup,
-        Note::Keys,
-        Note::Archived { last: 300 },
+        AuditCommand::Original { video },
+        AuditCommand::Backup,
+        AuditCommand::Keys,
+        AuditCommand::Archived { last: 300 },
     ];
-    let notes = notes.map(|note| Command::Note(Only(note)));
+    let notes = notes.map(|note| Command::AuditCommand(Only(note)));
     people.into_iter().chain(trash).chain(notes)
 }
 
@@ -965,7 +964,7 @@ fn signing_key() -> Record {
 }
 
 fn wish() -> Record {
-    Record::Wish(Wish {
+    Record::PieceRequest(PieceRequest {
         generation: generation_id(),
         unit: Unit::Piece(300),
         until: at_ms(60_000),
@@ -1124,7 +1123,7 @@ fn records() -> Vec<(&'static str, Record)> {
         ("token", token()),
         ("signing_key", signing_key()),
         ("wish", wish()),
-        ("level", Record::Level(Only(Level::new(2)))),
+        ("level", Record::FormatLevel(Only(FormatLevel::new(2)))),
     ]
     .into_iter()
     .chain(access_records())
@@ -1281,8 +1280,8 @@ fn stored_bytes_never_change() {
         command: Command::RetryJob { job: job_id() },
     };
     golden.check("request", &request);
-    let by = By {
-        who: Who::Account(blob(1)),
+    let by = Actor {
+        who: Principal::Account(blob(1)),
         project: project_id(),
     };
     let asked = Request {

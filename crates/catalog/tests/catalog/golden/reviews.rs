@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use catalog::Command;
 use catalog::access::caller::Writer;
-use catalog::review::approval::{Reviewer, SetVerdict, Verdict};
-use catalog::review::carry_comments::{CarriedNote, Carry, CarryNotes};
+use catalog::review::approval::{Reviewer, SetApproval, Verdict};
+use catalog::review::carry_comments::{CarriedComment, Carry, CarryComments};
 use catalog::review::drawing::{Draw, Stroke};
-use catalog::review::pending_approval::AskForVerdict;
+use catalog::review::pending_approval::RequestApproval;
 use catalog::review::review_link::{
     ChangeShare, CreateShare, Lead, Leading, PassphraseHash, Share, ShareCommand, ShareItem,
     ShareSecret, Visit,
@@ -64,8 +64,8 @@ fn visit() -> Visit {
     }
 }
 
-fn asked() -> AskForVerdict {
-    AskForVerdict {
+fn asked() -> RequestApproval {
+    RequestApproval {
         video: video_id(3),
         reviewer: Reviewer::Person(person_id()),
         name: String::new(),
@@ -93,22 +93,22 @@ pub(super) fn commands() -> Vec<Command> {
             stack: stack_id(),
         })),
         ReviewCommand::RemoveVersion { video: Only(video) },
-        ReviewCommand::SetVerdict(Only(SetVerdict {
+        ReviewCommand::SetApproval(Only(SetApproval {
             video,
             name: "Ruth".to_owned(),
             decision: Some(Decision::NeedsChanges),
         })),
-        ReviewCommand::CarryNotes(Only(CarryNotes {
+        ReviewCommand::CarryComments(Only(CarryComments {
             from: video_id(4),
             to: video,
-            notes: vec![CarriedNote {
+            notes: vec![CarriedComment {
                 from: marker,
                 marker: marker_id(3),
                 frames: Some(FrameRange { start: 3, end: 400 }),
                 is_sure: true,
             }],
         })),
-        ReviewCommand::AskForVerdict(Only(asked())),
+        ReviewCommand::RequestApproval(Only(asked())),
     ];
     let shares = [
         ShareCommand::Create(Box::new(CreateShare {

@@ -2,8 +2,8 @@
 
 use catalog::Command;
 use catalog::access::audit_log::Entry;
-use catalog::access::caller::{Who, Writer};
-use catalog::access::users::{Moved, PeopleRecord};
+use catalog::access::caller::{Principal, Writer};
+use catalog::access::users::{Moved, UserRecord};
 use catalog::command::CreateClip;
 use catalog::editing::bulk_add::Addition;
 use catalog::library::trash::{ThreadRecord, TrashCommand, TrashedThread};
@@ -69,7 +69,7 @@ pub(super) fn records() -> [(&'static str, Record); 5] {
         replies: Vec::new(),
         drawings: Vec::new(),
         deleted_at: at_ms(2),
-        deleted_by: Some(Who::Account(blob(1))),
+        deleted_by: Some(Principal::Account(blob(1))),
         kept_until: at_ms(3),
     };
     let moved = Moved {
@@ -80,7 +80,7 @@ pub(super) fn records() -> [(&'static str, Record); 5] {
     let entry = Entry {
         number: 300,
         at: at_ms(5),
-        who: Who::CLUSTER,
+        who: Principal::CLUSTER,
         action: "rule.create".to_owned(),
         subject: "Dailies".to_owned(),
         project: project_id(),
@@ -100,7 +100,7 @@ pub(super) fn records() -> [(&'static str, Record); 5] {
         ("moved", Record::Moved(Only(moved))),
         (
             "was_sealed",
-            Record::People(Only(PeopleRecord::WasSealed(Only(project_id())))),
+            Record::People(Only(UserRecord::WasSealed(Only(project_id())))),
         ),
         ("entry_of_project", Record::History(Only(entry))),
     ]

@@ -1,8 +1,8 @@
 //! Samples of webhooks and their messages.
 
 use catalog::Command;
-use catalog::notify::event::{Event, What};
-use catalog::notify::mail::{Notice, Remark};
+use catalog::notify::event::{Event, EventDetail};
+use catalog::notify::mail::{Notice, NoticeSubject};
 use catalog::notify::webhook::{
     Answer, Answered, ChangeWebhook, CreateWebhook, Delivery, DeliveryState, Failing, Off,
     TargetUrl, Webhook,
@@ -80,7 +80,7 @@ pub(super) fn commands() -> Vec<Command> {
         .collect()
 }
 
-fn notice(reason: Concern, remark: Remark) -> NotifyRecord {
+fn notice(reason: Concern, remark: NoticeSubject) -> NotifyRecord {
     NotifyRecord::Notice(Box::new(Notice {
         id: message_id(),
         person: person_id(),
@@ -134,23 +134,26 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     let why = text.clone();
     let records = [
         ("webhook", NotifyRecord::Webhook(Box::new(webhook))),
-        ("told_ready", delivery(What::VideoReady)),
-        ("told_failed", delivery(What::VideoFailed { why })),
+        ("told_ready", delivery(EventDetail::VideoReady)),
+        ("told_failed", delivery(EventDetail::VideoFailed { why })),
         (
             "told_comment",
-            delivery(What::CommentCreated {
+            delivery(EventDetail::CommentCreated {
                 marker,
                 text: text.clone(),
             }),
         ),
         (
             "told_resolved",
-            delivery(What::CommentResolved { marker, text }),
+            delivery(EventDetail::CommentResolved { marker, text }),
         ),
-        ("told_verdict", delivery(What::VerdictSet { decision })),
-        ("told_version", delivery(What::VersionAdded)),
-        ("told_opened", delivery(What::ShareOpened { share })),
-        ("told_test", delivery(What::Test)),
+        (
+            "told_verdict",
+            delivery(EventDetail::VerdictSet { decision }),
+        ),
+        ("told_version", delivery(EventDetail::VersionAdded)),
+        ("told_opened", delivery(EventDetail::ShareOpened { share })),
+        ("told_test", delivery(EventDetail::Test)),
         (
             "mail",
             NotifyRecord::Mail {
@@ -167,17 +170,17 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         ),
         (
             "notice_note",
-            notice(Concern::Mentioned, Remark::Note(marker_id(1))),
+            notice(Concern::Mentioned, NoticeSubject::Note(marker_id(1))),
         ),
         (
             "notice_reply",
-            notice(Concern::Replied, Remark::Reply(comment_id(1))),
+            notice(Concern::Replied, NoticeSubject::Reply(comment_id(1))),
         ),
         (
             "notice_verdict",
-            notice(Concern::Guest, Remark::Verdict(Decision::Approved)),
+            notice(Concern::Guest, NoticeSubject::Verdict(Decision::Approved)),
         ),
-        ("notice_asked", notice(Concern::Asked, Remark::Asked)),
+        ("notice_asked", notice(Concern::Asked, NoticeSubject::Asked)),
     ];
     records
         .into_iter()

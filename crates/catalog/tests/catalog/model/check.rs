@@ -6,14 +6,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::access::audit_log::Entry;
-use catalog::access::caller::{By, Who, Writer};
-use catalog::access::users::{Member, PeopleCommand};
+use catalog::access::caller::{Actor, Principal, Writer};
+use catalog::access::users::{Member, UserCommand};
 use catalog::editing::bulk_add::Addition;
 use catalog::editing::proxy::ProxyCommand;
 use catalog::library::trash::TrashCommand;
 use catalog::review::ReviewCommand;
 use catalog::{Catalog, Command, Rejection, Reply};
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::review_link::Download;
 use protocol::role::AccessLevel;
@@ -42,7 +42,7 @@ pub(super) struct Step<'a> {
     pub(super) before: &'a Catalog,
     pub(super) after: &'a Catalog,
     /// The caller, or `None` if the node itself proposed the command.
-    pub(super) by: Option<By>,
+    pub(super) by: Option<Actor>,
     pub(super) command: &'a Command,
     pub(super) reply: &'a Result<Reply, Rejection>,
     /// For each video, the latest lock expiry of any project that it has been in.
@@ -122,14 +122,14 @@ impl Step<'_> {
     /// The caller's role, whether or not the project is closed.
     fn role(&self, project: ProjectId) -> Option<AccessLevel> {
         match self.by.map(|by| by.who) {
-            None | Some(Who::Machine(_)) => Some(AccessLevel::Manager),
-            Some(Who::Account(account)) => role(self.before, &account, project),
-            Some(Who::Guest { .. }) => None,
+            None | Some(Principal::Machine(_)) => Some(AccessLevel::Manager),
+            Some(Principal::Account(account)) => role(self.before, &account, project),
+            Some(Principal::Guest { .. }) => None,
         }
     }
 
     fn is_guest_of(&self, project: ProjectId) -> bool {
-        let Some(Who::Guest { share, .. }) = self.by.map(|by| by.who) else {
+        let Some(Principal::Guest { share, .. }) = self.by.map(|by| by.who) else {
             return false;
         };
         let share = self.before.open_share(share, self.before.at());
@@ -175,11 +175,11 @@ impl Step<'_> {
 
     fn is_author(&self, author: Option<Writer>) -> bool {
         match (self.by.map(|by| by.who), author) {
-            (Some(Who::Guest { guest, .. }), Some(Writer::Guest(author))) => guest == author,
-            (Some(Who::Account(account)), Some(Writer::Person(author))) => {
+            (Some(Principal::Guest { guest, .. }), Some(Writer::Guest(author))) => guest == author,
+            (Some(Principal::Account(account)), Some(Writer::Person(author))) => {
                 account == catalog::access::users::account_of(author)
             }
-            (Some(Who::Account(account)), Some(Writer::Token(_))) => self
+            (Some(Principal::Account(account)), Some(Writer::Token(_))) => self
                 .before
                 .api_token(&account)
                 .is_some_and(|token| token.person.is_none()),
@@ -219,7 +219,7 @@ impl Step<'_> {
     fn keeps_stacks(&self) -> bool {
         let is_move = matches!(
             self.command,
-            Command::People(Only(PeopleCommand::MoveVideos(_)))
+            Command::People(Only(UserCommand::MoveVideos(_)))
         );
         !is_move
             || self.before.videos().all(|video| {
@@ -232,7 +232,7 @@ impl Step<'_> {
                         .is_some_and(|one| one.project != video.project)
                 };
                 versions == self.after.versions(video.id)
-                    || (self.before.level() < Level::THIRD && versions.iter().any(is_apart))
+                    || (self.before.level() < FormatLevel::THIRD && versions.iter().any(is_apart))
             })
     }
 
@@ -259,7 +259,7 @@ impl Step<'_> {
     fn is_about_accounts(&self) -> bool {
         matches!(
             self.command,
-            Command::People(Only(PeopleCommand::RemovePerson { .. }))
+            Command::People(Only(UserCommand::RemoveUser { .. }))
         )
     }
 
@@ -276,7 +276,7 @@ impl Step<'_> {
                         | ReviewCommand::DeleteComment { .. }
                         | ReviewCommand::Draw(_)
                         | ReviewCommand::DeleteStroke { .. }
-                        | ReviewCommand::SetVerdict(_)
+                        | ReviewCommand::SetApproval(_)
                 )
         );
         let is_in = |video| {
@@ -301,10 +301,13 @@ impl Step<'_> {
     fn entries(&self) -> Vec<&Entry> {
         let last = self
             .before
-            .history_before(None)
+            .audit_entries_before(None)
             .next()
             .map_or(0, |entry| entry.number);
-        self.after.history_after(last).map(AsRef::as_ref).collect()
+        self.after
+            .audit_entries_after(last)
+            .map(AsRef::as_ref)
+            .collect()
     }
 
     /// Whether an audit log entry is visible only to administrators and the managers of its
@@ -312,7 +315,7 @@ impl Step<'_> {
     fn is_private(&self, entry: &Entry) -> bool {
         let catalog = self.after;
         catalog.api_tokens().all(|token| {
-            if !catalog.sees_entry(&catalog.rights(&token.hash), entry) {
+            if !catalog.can_see_entry(&catalog.rights(&token.hash), entry) {
                 return true;
             }
             let role = |project| role(catalog, &token.hash, project);
@@ -356,9 +359,10 @@ fn is_of_cluster(command: &Command) -> bool {
             command,
             ProxyCommand::Create(_) | ProxyCommand::Delete { .. }
         ),
-        Command::Note(Only(note)) => {
-            !matches!(note, catalog::access::audit_log::Note::Original { .. })
-        }
+        Command::AuditCommand(Only(note)) => !matches!(
+            note,
+            catalog::access::audit_log::AuditCommand::Original { .. }
+        ),
         Command::Access(command) => !matches!(
             command,
             catalog::access::api_token::AccessCommand::OpenUpload(_)

@@ -8,16 +8,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::access::api_token::{
     AccessCommand, CreateApiToken, OpenCharged, ReplaceSecret, Scope, SetQuota, SetScope,
 };
-use catalog::access::audit_log::Note;
+use catalog::access::audit_log::AuditCommand;
 use catalog::access::users::{
-    ChangePerson, ChangeProject, CreateProject, Group, Invite, Member, MoveVideos, PeopleCommand,
-    SetMember, SetPassword,
+    ChangeProject, ChangeUser, CreateProject, Group, Invite, Member, MoveVideos, SetMember,
+    SetPassword, UserCommand,
 };
 use catalog::cluster::membership::ClusterCommand;
 use catalog::command::{ChangeClip, CreateClip, RenameVideo};
-use catalog::editing::audio_sync::{SettleSound, SyncedSoundCommand};
+use catalog::editing::audio_sync::{AudioSyncCommand, DecideAudioMatch};
 use catalog::editing::bulk_add::Addition;
-use catalog::editing::colour_transform::{Look, LookOf, SetLook};
+use catalog::editing::colour_transform::{Look, SetLook, TransformScope};
 use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::editing::proxy_rule::{PutRule, RuleCommand};
 use catalog::library::bins::{CreateBin, MoveBin, RenameBin};
@@ -28,10 +28,10 @@ use catalog::notify::NotifyCommand;
 use catalog::notify::webhook::{ChangeWebhook, CreateWebhook, TargetUrl};
 use catalog::playback::DeliveryCommand;
 use catalog::render::priority::{PriorityCommand, SetPriority};
-use catalog::review::approval::SetVerdict;
+use catalog::review::approval::SetApproval;
 use catalog::review::comment::{ChangeComment, ChangeMarker, CreateComment, CreateMarker};
 use catalog::review::drawing::Draw;
-use catalog::review::pending_approval::AskForVerdict;
+use catalog::review::pending_approval::RequestApproval;
 use catalog::review::review_link::{
     ChangeShare, CreateShare, ShareCommand, ShareItem, ShareSecret,
 };
@@ -66,12 +66,12 @@ pub(super) const PROJECTS: u64 = 3;
 pub(super) const TOKEN: &str = "robot";
 
 /// A `SplitMix64` generator, plus a counter for new ids and names.
-pub(super) struct Dice {
+pub(super) struct Rng {
     state: u64,
     fresh: u64,
 }
 
-impl Dice {
+impl Rng {
     pub(super) const fn new(seed: u64) -> Self {
         Self {
             state: seed,
@@ -101,7 +101,7 @@ impl Dice {
     }
 
     fn flag(&mut self) -> Option<bool> {
-        self.maybe(3, |dice| dice.one_in(2))
+        self.maybe(3, |rng| rng.one_in(2))
     }
 
     pub(super) fn fresh(&mut self) -> u64 {
@@ -140,14 +140,14 @@ impl Dice {
 
 /// Generates a command of the same kind as a sample, for objects that are now in the catalogue.
 pub(super) struct Generator<'a> {
-    pub(super) dice: &'a mut Dice,
+    pub(super) rng: &'a mut Rng,
     pub(super) catalog: &'a Catalog,
     /// The caller's account, to which uploads are charged.
     pub(super) account: BlobHash,
 }
 
 /// The result of generating a command from a sample.
-pub(super) enum Made {
+pub(super) enum Generated {
     User(Box<Command>),
     /// Only nodes propose this kind of command.
     Node,
@@ -156,12 +156,12 @@ pub(super) enum Made {
 }
 
 impl Generator<'_> {
-    pub(super) fn like(&mut self, sample: &Command) -> Made {
+    pub(super) fn like(&mut self, sample: &Command) -> Generated {
         let mut is_of_node = false;
         match self.command(sample, &mut is_of_node) {
-            Some(command) => Made::User(Box::new(command)),
-            None if is_of_node => Made::Node,
-            None => Made::Nothing,
+            Some(command) => Generated::User(Box::new(command)),
+            None if is_of_node => Generated::Node,
+            None => Generated::Nothing,
         }
     }
 
@@ -179,11 +179,11 @@ impl Generator<'_> {
             }
             Command::RenameVideo(_) => Command::RenameVideo(RenameVideo {
                 video: self.video()?,
-                filename: self.dice.name(),
+                filename: self.rng.name(),
             }),
             // Nodes propose this command only at format level 1.
             Command::DeleteVideo { .. }
-                if self.catalog.level() < protocol::cluster::format_level::Level::THIRD =>
+                if self.catalog.level() < protocol::cluster::format_level::FormatLevel::THIRD =>
             {
                 return None;
             }
@@ -193,8 +193,8 @@ impl Generator<'_> {
             Command::CreateClip(_) => Command::CreateClip(self.new_clip()?),
             Command::ChangeClip(_) => Command::ChangeClip(ChangeClip {
                 clip: self.clip()?,
-                name: Some(self.dice.name()),
-                frames: self.dice.maybe(2, Dice::frames),
+                name: Some(self.rng.name()),
+                frames: self.rng.maybe(2, Rng::frames),
                 mode: None,
             }),
             Command::DeleteClip { .. } => Command::DeleteClip { clip: self.clip()? },
@@ -217,30 +217,32 @@ impl Generator<'_> {
             Command::Share(Only(sample)) => Command::Share(Only(self.share(sample, node)?)),
             Command::Notify(Only(sample)) => Command::Notify(Only(self.notify(sample)?)),
             Command::Rule(Only(sample)) => Command::Rule(Only(self.rule(sample)?)),
-            Command::Note(Only(Note::Original { .. })) => Command::Note(Only(Note::Original {
-                video: self.video()?,
-            })),
+            Command::AuditCommand(Only(AuditCommand::Original { .. })) => {
+                Command::AuditCommand(Only(AuditCommand::Original {
+                    video: self.video()?,
+                }))
+            }
             Command::Delivery(DeliveryCommand::LoseGeneration { .. }) => {
-                let generation = self.dice.pick(self.catalog.generations())?.id;
+                let generation = self.rng.pick(self.catalog.generations())?.id;
                 Command::Delivery(DeliveryCommand::LoseGeneration { generation })
             }
-            Command::SyncedSound(Only(SyncedSoundCommand::Settle(settle))) => {
+            Command::SyncedSound(Only(AudioSyncCommand::Settle(settle))) => {
                 let (video, recording) = (self.video()?, self.video()?);
-                Command::SyncedSound(Only(SyncedSoundCommand::Settle(SettleSound {
+                Command::SyncedSound(Only(AudioSyncCommand::Settle(DecideAudioMatch {
                     video,
                     recording,
                     ..*settle
                 })))
             }
             Command::SetLook(_) => {
-                let of = if self.dice.one_in(2) {
-                    LookOf::Video(self.video()?)
+                let of = if self.rng.one_in(2) {
+                    TransformScope::Video(self.video()?)
                 } else {
-                    LookOf::Project(self.dice.project())
+                    TransformScope::Project(self.rng.project())
                 };
                 Command::SetLook(Only(SetLook {
                     of,
-                    look: self.dice.maybe(2, |_| Look::Off),
+                    look: self.rng.maybe(2, |_| Look::Off),
                 }))
             }
             Command::SetSettings { .. } => {
@@ -248,7 +250,7 @@ impl Generator<'_> {
                 settings.upload_max_bytes += 1;
                 Command::SetSettings { settings }
             }
-            Command::Note(Only(Note::Backup | Note::Keys))
+            Command::AuditCommand(Only(AuditCommand::Backup | AuditCommand::Keys))
             | Command::Delivery(DeliveryCommand::AddKey(_))
             | Command::Cluster(
                 ClusterCommand::CreateToken(_)
@@ -274,8 +276,8 @@ impl Generator<'_> {
             | Command::PublishGeneration { .. }
             | Command::ForgetGeneration { .. }
             | Command::Delivery(DeliveryCommand::WantUnit(_))
-            | Command::Note(Only(Note::Archived { .. }))
-            | Command::SyncedSound(Only(SyncedSoundCommand::Found(_)))
+            | Command::AuditCommand(Only(AuditCommand::Archived { .. }))
+            | Command::SyncedSound(Only(AudioSyncCommand::Found(_)))
             | Command::InPlace(_)
             | Command::RaiseLevel(_) => return of_node(node),
         })
@@ -285,13 +287,13 @@ impl Generator<'_> {
         Some(match sample {
             IngestCommand::Open(_) => IngestCommand::Open(OpenWithKey {
                 open: self.upload(),
-                key: file_key(self.dice.fresh()),
+                key: file_key(self.rng.fresh()),
             }),
             IngestCommand::Adopt(_) => {
-                let known = self.dice.pick(self.catalog.videos())?;
+                let known = self.rng.pick(self.catalog.videos())?;
                 IngestCommand::Adopt(AdoptOriginal {
-                    video: video_id(self.dice.fresh()),
-                    filename: self.dice.name(),
+                    video: video_id(self.rng.fresh()),
+                    filename: self.rng.name(),
                     size_bytes: known.size_bytes,
                     blob: known.blob?,
                 })
@@ -308,19 +310,19 @@ impl Generator<'_> {
         Some(match sample {
             ReviewCommand::Label(_) => ReviewCommand::Label(SetLabels {
                 videos: self.videos()?,
-                add_tags: vec![self.dice.name()],
+                add_tags: vec![self.rng.name()],
                 remove_tags: Vec::new(),
                 add_bins: self.bin().into_iter().collect(),
                 remove_bins: Vec::new(),
             }),
             ReviewCommand::CreateBin(_) => ReviewCommand::CreateBin(CreateBin {
-                bin: bin_id(self.dice.fresh()),
-                name: self.dice.name(),
-                parent: Since(self.bin().filter(|_| self.dice.one_in(3))),
+                bin: bin_id(self.rng.fresh()),
+                name: self.rng.name(),
+                parent: Since(self.bin().filter(|_| self.rng.one_in(3))),
             }),
             ReviewCommand::RenameBin(_) => ReviewCommand::RenameBin(RenameBin {
                 bin: self.bin()?,
-                name: self.dice.name(),
+                name: self.rng.name(),
             }),
             ReviewCommand::MoveBin(_) => ReviewCommand::MoveBin(Only(MoveBin {
                 bin: self.bin()?,
@@ -329,14 +331,14 @@ impl Generator<'_> {
             ReviewCommand::DeleteBin { .. } => ReviewCommand::DeleteBin { bin: self.bin()? },
             ReviewCommand::SaveSearch(_) => ReviewCommand::SaveSearch(Only(SaveSearch {
                 search: self.search(),
-                name: self.dice.name(),
+                name: self.rng.name(),
                 query: "q=a".to_owned(),
             })),
             ReviewCommand::DeleteSearch { .. } => ReviewCommand::DeleteSearch {
                 search: Only(self.search()),
             },
             ReviewCommand::OrderClips(_) => {
-                let clip = self.dice.pick(self.catalog.clips())?;
+                let clip = self.rng.pick(self.catalog.clips())?;
                 ReviewCommand::OrderClips(OrderClips {
                     video: clip.video,
                     clips: vec![clip.id],
@@ -345,27 +347,27 @@ impl Generator<'_> {
             ReviewCommand::CreateMarker(_) => ReviewCommand::CreateMarker(self.new_marker()?),
             ReviewCommand::ChangeMarker(_) => ReviewCommand::ChangeMarker(ChangeMarker {
                 marker: self.marker()?,
-                frames: self.dice.maybe(4, Dice::frames),
+                frames: self.rng.maybe(4, Rng::frames),
                 colour: None,
-                text: self.dice.maybe(2, Dice::name),
-                resolved: self.dice.flag(),
+                text: self.rng.maybe(2, Rng::name),
+                resolved: self.rng.flag(),
                 by: String::new(),
                 previous: Since(None),
-                is_shared: Since(self.dice.flag()),
+                is_shared: Since(self.rng.flag()),
             }),
             ReviewCommand::DeleteMarker { .. } => ReviewCommand::DeleteMarker {
                 marker: self.marker()?,
             },
             ReviewCommand::CreateComment(_) => ReviewCommand::CreateComment(CreateComment {
-                comment: comment_id(self.dice.fresh()),
+                comment: comment_id(self.rng.fresh()),
                 marker: self.marker()?,
-                text: self.dice.name(),
+                text: self.rng.name(),
                 author: String::new(),
-                is_shared: Since(self.dice.one_in(2)),
+                is_shared: Since(self.rng.one_in(2)),
             }),
             ReviewCommand::ChangeComment(_) => ReviewCommand::ChangeComment(ChangeComment {
                 comment: self.reply()?,
-                text: self.dice.name(),
+                text: self.rng.name(),
                 previous: Since(None),
                 is_shared: Since(None),
             }),
@@ -381,7 +383,7 @@ impl Generator<'_> {
                     .catalog
                     .markers()
                     .flat_map(|one| self.catalog.strokes(one.id));
-                let stroke = self.dice.pick(strokes)?;
+                let stroke = self.rng.pick(strokes)?;
                 ReviewCommand::DeleteStroke {
                     stroke: Only((stroke.marker, stroke.id)),
                 }
@@ -389,31 +391,31 @@ impl Generator<'_> {
             ReviewCommand::AddVersion(_) => ReviewCommand::AddVersion(Only(AddVersion {
                 video: self.video()?,
                 onto: self.video()?,
-                stack: StackId::derived(at_ms(0), self.dice.fresh(), 30),
+                stack: StackId::derived(at_ms(0), self.rng.fresh(), 30),
             })),
             ReviewCommand::RemoveVersion { .. } => ReviewCommand::RemoveVersion {
                 video: Only(self.video()?),
             },
-            ReviewCommand::SetVerdict(_) => ReviewCommand::SetVerdict(Only(SetVerdict {
+            ReviewCommand::SetApproval(_) => ReviewCommand::SetApproval(Only(SetApproval {
                 video: self.video()?,
                 name: "Sam".to_owned(),
-                decision: self.dice.maybe(2, |_| Decision::Approved),
+                decision: self.rng.maybe(2, |_| Decision::Approved),
             })),
-            ReviewCommand::AskForVerdict(Only(ask)) => {
-                ReviewCommand::AskForVerdict(Only(AskForVerdict {
+            ReviewCommand::RequestApproval(Only(ask)) => {
+                ReviewCommand::RequestApproval(Only(RequestApproval {
                     video: self.video()?,
-                    reviewer: catalog::review::approval::Reviewer::Person(self.dice.user()),
+                    reviewer: catalog::review::approval::Reviewer::Person(self.rng.user()),
                     ..ask.clone()
                 }))
             }
-            ReviewCommand::CarryNotes(_) => return of_node(node),
+            ReviewCommand::CarryComments(_) => return of_node(node),
         })
     }
 
     fn proxy(&mut self, sample: &ProxyCommand) -> Option<ProxyCommand> {
         Some(match sample {
             ProxyCommand::Create(_) => ProxyCommand::Create(CreateProxy {
-                proxy: proxy_id(self.dice.fresh()),
+                proxy: proxy_id(self.rng.fresh()),
                 video: self.video()?,
                 preset: "prores-proxy".to_owned(),
             }),
@@ -423,7 +425,7 @@ impl Generator<'_> {
                     .videos()
                     .flat_map(|one| self.catalog.proxies_of_video(one.id));
                 ProxyCommand::Delete {
-                    proxy: self.dice.pick(proxies)?.id,
+                    proxy: self.rng.pick(proxies)?.id,
                 }
             }
             ProxyCommand::SavePreset { .. }
@@ -436,12 +438,12 @@ impl Generator<'_> {
 
     fn access(&mut self, sample: &AccessCommand) -> AccessCommand {
         let name = TOKEN.to_owned();
-        let projects = BTreeMap::from([(self.dice.project(), AccessLevel::Editor)]);
+        let projects = BTreeMap::from([(self.rng.project(), AccessLevel::Editor)]);
         let scope = Some(Scope {
             projects: Some(projects),
             valid_until: None,
         });
-        let token = blob(self.dice.fresh());
+        let token = blob(self.rng.fresh());
         match sample {
             AccessCommand::CreateToken(_) => AccessCommand::CreateToken(CreateApiToken {
                 token,
@@ -452,7 +454,7 @@ impl Generator<'_> {
             AccessCommand::RevokeToken { .. } => AccessCommand::RevokeToken { name },
             AccessCommand::SetQuota(_) => AccessCommand::SetQuota(SetQuota {
                 name,
-                quota_bytes: Some(self.dice.fresh()),
+                quota_bytes: Some(self.rng.fresh()),
             }),
             AccessCommand::OpenUpload(_) => AccessCommand::OpenUpload(OpenCharged {
                 token: self.account,
@@ -469,14 +471,14 @@ impl Generator<'_> {
     }
 
     fn card(&mut self, sample: &CardCommand) -> Option<CardCommand> {
-        let card = card_id(self.dice.below(PROJECTS + 1));
+        let card = card_id(self.rng.below(PROJECTS + 1));
         Some(match sample {
             CardCommand::File(_) => {
                 let path = self
-                    .dice
+                    .rng
                     .pick(["A001.braw", "A001.xml", "B001.mov"])?
                     .to_owned();
-                let video = self.video().filter(|_| !self.dice.one_in(3));
+                let video = self.video().filter(|_| !self.rng.one_in(3));
                 CardCommand::File(AddFile {
                     video,
                     place: Place {
@@ -490,84 +492,84 @@ impl Generator<'_> {
         })
     }
 
-    fn people(&mut self, sample: &PeopleCommand, node: &mut bool) -> Option<PeopleCommand> {
+    fn people(&mut self, sample: &UserCommand, node: &mut bool) -> Option<UserCommand> {
         let now = self.catalog.at();
-        let (person, project) = (self.dice.user(), self.dice.project());
+        let (person, project) = (self.rng.user(), self.rng.project());
         Some(match sample {
-            PeopleCommand::CreatePerson(_) => create(self.dice.below(USERS + 1), false),
-            PeopleCommand::ChangePerson(_) => PeopleCommand::ChangePerson(ChangePerson {
+            UserCommand::CreateUser(_) => create(self.rng.below(USERS + 1), false),
+            UserCommand::ChangeUser(_) => UserCommand::ChangeUser(ChangeUser {
                 person,
                 name: None,
-                full_name: Some(self.dice.name()),
-                is_admin: self.dice.flag(),
-                is_disabled: self.dice.maybe(4, |dice| dice.one_in(3)),
+                full_name: Some(self.rng.name()),
+                is_admin: self.rng.flag(),
+                is_disabled: self.rng.maybe(4, |rng| rng.one_in(3)),
             }),
-            PeopleCommand::RemovePerson { .. } => PeopleCommand::RemovePerson { person },
-            PeopleCommand::Invite(invite) => PeopleCommand::Invite(Invite { person, ..*invite }),
-            PeopleCommand::SetPassword(_) => PeopleCommand::SetPassword(SetPassword {
+            UserCommand::RemoveUser { .. } => UserCommand::RemoveUser { person },
+            UserCommand::Invite(invite) => UserCommand::Invite(Invite { person, ..*invite }),
+            UserCommand::SetPassword(_) => UserCommand::SetPassword(SetPassword {
                 person,
-                password: self.dice.name(),
+                password: self.rng.name(),
                 invitation: None,
             }),
-            PeopleCommand::PutGroup { .. } => PeopleCommand::PutGroup {
+            UserCommand::PutGroup { .. } => UserCommand::PutGroup {
                 group: Group {
-                    id: self.dice.group(),
-                    name: self.dice.name(),
+                    id: self.rng.group(),
+                    name: self.rng.name(),
                     members: [person].into(),
                     directory_name: None,
                 },
             },
-            PeopleCommand::RemoveGroup { .. } => PeopleCommand::RemoveGroup {
-                group: self.dice.group(),
+            UserCommand::RemoveGroup { .. } => UserCommand::RemoveGroup {
+                group: self.rng.group(),
             },
-            PeopleCommand::CreateProject(_) => PeopleCommand::CreateProject(CreateProject {
-                project: crate::users::project(self.dice.fresh()),
-                name: self.dice.name(),
+            UserCommand::CreateProject(_) => UserCommand::CreateProject(CreateProject {
+                project: crate::users::project(self.rng.fresh()),
+                name: self.rng.name(),
             }),
-            PeopleCommand::RemoveProject { .. } => PeopleCommand::RemoveProject {
-                project: self.dice.pick(self.catalog.projects())?.id,
+            UserCommand::RemoveProject { .. } => UserCommand::RemoveProject {
+                project: self.rng.pick(self.catalog.projects())?.id,
             },
-            PeopleCommand::ChangeProject(_) => PeopleCommand::ChangeProject(ChangeProject {
+            UserCommand::ChangeProject(_) => UserCommand::ChangeProject(ChangeProject {
                 project,
-                editors_download_originals: self.dice.flag(),
-                is_sealed: self.dice.flag(),
-                is_closed: self.dice.maybe(2, |dice| dice.one_in(3)),
-                locked_until: self.dice.maybe(4, |dice| {
-                    now + Span::from_secs(86_400 * (1 + dice.below(60)))
-                }),
+                editors_download_originals: self.rng.flag(),
+                is_sealed: self.rng.flag(),
+                is_closed: self.rng.maybe(2, |rng| rng.one_in(3)),
+                locked_until: self
+                    .rng
+                    .maybe(4, |rng| now + Span::from_secs(86_400 * (1 + rng.below(60)))),
                 ..ChangeProject::default()
             }),
-            PeopleCommand::SetMember(_) => {
-                let member = if self.dice.one_in(3) {
-                    Member::Group(self.dice.group())
+            UserCommand::SetMember(_) => {
+                let member = if self.rng.one_in(3) {
+                    Member::Group(self.rng.group())
                 } else {
                     Member::Person(person)
                 };
                 let level = self
-                    .dice
+                    .rng
                     .pick(AccessLevel::ALL)
-                    .filter(|_| !self.dice.one_in(5));
-                PeopleCommand::SetMember(SetMember {
+                    .filter(|_| !self.rng.one_in(5));
+                UserCommand::SetMember(SetMember {
                     project,
                     member,
                     level,
                 })
             }
-            PeopleCommand::MoveVideos(_) => PeopleCommand::MoveVideos(MoveVideos {
+            UserCommand::MoveVideos(_) => UserCommand::MoveVideos(MoveVideos {
                 videos: self.videos()?,
                 to: project,
             }),
             // The identity provider authorises this command, so no account proposes it.
-            PeopleCommand::EnterByDirectory(_) => return None,
-            PeopleCommand::SignIn(_)
-            | PeopleCommand::SignOut { .. }
-            | PeopleCommand::LeaveByDirectory { .. } => return of_node(node),
+            UserCommand::SsoSignIn(_) => return None,
+            UserCommand::SignIn(_)
+            | UserCommand::SignOut { .. }
+            | UserCommand::SsoSignOut { .. } => return of_node(node),
         })
     }
 
     fn trash(&mut self, sample: TrashCommand) -> Option<TrashCommand> {
-        let video = self.dice.pick(self.catalog.trash()).map(|one| one.video.id);
-        let thread = self.dice.pick(self.catalog.trashed_threads());
+        let video = self.rng.pick(self.catalog.trash()).map(|one| one.video.id);
+        let thread = self.rng.pick(self.catalog.trashed_threads());
         let thread = thread.map(|one| Only((one.marker.video, one.marker.id)));
         Some(match sample {
             TrashCommand::Put { .. } => TrashCommand::Put {
@@ -581,31 +583,31 @@ impl Generator<'_> {
     }
 
     fn share(&mut self, sample: &ShareCommand, node: &mut bool) -> Option<ShareCommand> {
-        let items = vec![match self.bin().filter(|_| self.dice.one_in(3)) {
+        let items = vec![match self.bin().filter(|_| self.rng.one_in(3)) {
             Some(bin) => ShareItem::Bin(bin),
             None => ShareItem::NewestOf(self.video()?),
         }];
         let downloads: BTreeSet<_> = self
-            .dice
+            .rng
             .maybe(2, |_| Download::Original)
             .into_iter()
             .collect();
-        let share = self.dice.pick(self.catalog.shares()).map(|share| share.id);
+        let share = self.rng.pick(self.catalog.shares()).map(|share| share.id);
         Some(match sample {
             ShareCommand::Create(_) => {
-                ShareCommand::Create(Box::new(new_share(self.dice.fresh(), items, downloads)))
+                ShareCommand::Create(Box::new(new_share(self.rng.fresh(), items, downloads)))
             }
             ShareCommand::Change(_) => ShareCommand::Change(Box::new(ChangeShare {
                 share: share?,
                 title: None,
                 welcome: None,
-                items: self.dice.maybe(2, |_| items),
+                items: self.rng.maybe(2, |_| items),
                 passphrase: None,
                 ends_at: None,
-                is_ended: self.dice.flag(),
+                is_ended: self.rng.flag(),
                 comments: None,
                 verdicts: None,
-                downloads: self.dice.maybe(4, |_| downloads),
+                downloads: self.rng.maybe(4, |_| downloads),
             })),
             ShareCommand::Delete { .. } => ShareCommand::Delete { share: share? },
             ShareCommand::Visited { .. } | ShareCommand::Lead(_) => return of_node(node),
@@ -613,14 +615,14 @@ impl Generator<'_> {
     }
 
     fn notify(&mut self, sample: &NotifyCommand) -> Option<NotifyCommand> {
-        let webhook = WebhookId::derived(at_ms(0), self.dice.below(2), 50);
-        let url = TargetUrl(format!("https://{}.example/", self.dice.name()));
+        let webhook = WebhookId::derived(at_ms(0), self.rng.below(2), 50);
+        let url = TargetUrl(format!("https://{}.example/", self.rng.name()));
         Some(match sample.clone() {
             NotifyCommand::CreateWebhook(new) => {
                 NotifyCommand::CreateWebhook(Box::new(CreateWebhook {
                     webhook,
                     url,
-                    project: self.dice.maybe(2, Dice::project),
+                    project: self.rng.maybe(2, Rng::project),
                     ..*new
                 }))
             }
@@ -649,12 +651,12 @@ impl Generator<'_> {
     }
 
     fn rule(&mut self, sample: &RuleCommand) -> Option<RuleCommand> {
-        let rule = RuleId::derived(at_ms(0), self.dice.below(2), 60);
+        let rule = RuleId::derived(at_ms(0), self.rng.below(2), 60);
         Some(match sample {
             RuleCommand::Put(put) => RuleCommand::Put(Box::new(PutRule {
                 rule,
-                name: self.dice.name(),
-                project: self.dice.maybe(2, Dice::project),
+                name: self.rng.name(),
+                project: self.rng.maybe(2, Rng::project),
                 ..(**put).clone()
             })),
             RuleCommand::Delete { .. } => RuleCommand::Delete { rule },
@@ -663,11 +665,11 @@ impl Generator<'_> {
     }
 
     pub(super) fn upload(&mut self) -> OpenUpload {
-        let number = self.dice.fresh();
+        let number = self.rng.fresh();
         OpenUpload {
             upload: upload_id(number),
             video: video_id(number),
-            filename: self.dice.name(),
+            filename: self.rng.name(),
             size_bytes: 1,
             node: NodeId(1),
         }
@@ -675,27 +677,27 @@ impl Generator<'_> {
 
     fn new_clip(&mut self) -> Option<CreateClip> {
         Some(CreateClip {
-            clip: clip_id(self.dice.fresh()),
+            clip: clip_id(self.rng.fresh()),
             video: self.video()?,
-            name: self.dice.name(),
-            frames: self.dice.frames(),
+            name: self.rng.name(),
+            frames: self.rng.frames(),
             mode: Mode::default(),
         })
     }
 
     fn new_marker(&mut self) -> Option<CreateMarker> {
-        let (video, frames) = (self.video()?, self.dice.frames());
+        let (video, frames) = (self.video()?, self.rng.frames());
         Some(CreateMarker {
             frames,
-            ..new_marker(self.dice.fresh(), video)
+            ..new_marker(self.rng.fresh(), video)
         })
     }
 
     /// Generates a drawing. One in five has no points, so the catalogue rejects it.
     fn drawing(&mut self, marker: MarkerId) -> Draw {
-        let points = usize::try_from(self.dice.below(5)).expect("small");
+        let points = usize::try_from(self.rng.below(5)).expect("small");
         Draw {
-            stroke: StrokeId::derived(at_ms(0), self.dice.fresh(), 31),
+            stroke: StrokeId::derived(at_ms(0), self.rng.fresh(), 31),
             marker,
             shape: Shape::Pen,
             colour: Colour::default(),
@@ -705,35 +707,35 @@ impl Generator<'_> {
     }
 
     fn video(&mut self) -> Option<VideoId> {
-        Some(self.dice.pick(self.catalog.videos())?.id)
+        Some(self.rng.pick(self.catalog.videos())?.id)
     }
 
     fn videos(&mut self) -> Option<Vec<VideoId>> {
-        (0..=self.dice.below(2)).map(|_| self.video()).collect()
+        (0..=self.rng.below(2)).map(|_| self.video()).collect()
     }
 
     fn job(&mut self) -> Option<JobId> {
-        Some(self.dice.pick(self.catalog.jobs())?.id)
+        Some(self.rng.pick(self.catalog.jobs())?.id)
     }
 
     fn clip(&mut self) -> Option<ClipId> {
-        Some(self.dice.pick(self.catalog.clips())?.id)
+        Some(self.rng.pick(self.catalog.clips())?.id)
     }
 
     fn bin(&mut self) -> Option<BinId> {
-        Some(self.dice.pick(self.catalog.bins())?.id)
+        Some(self.rng.pick(self.catalog.bins())?.id)
     }
 
     fn search(&mut self) -> SearchId {
-        SearchId::derived(at_ms(0), self.dice.below(2), 32)
+        SearchId::derived(at_ms(0), self.rng.below(2), 32)
     }
 
     fn marker(&mut self) -> Option<MarkerId> {
-        Some(self.dice.pick(self.catalog.markers())?.id)
+        Some(self.rng.pick(self.catalog.markers())?.id)
     }
 
     fn reply(&mut self) -> Option<CommentId> {
-        Some(self.dice.pick(self.catalog.comments())?.id)
+        Some(self.rng.pick(self.catalog.comments())?.id)
     }
 }
 

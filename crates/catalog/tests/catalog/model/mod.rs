@@ -8,9 +8,9 @@ pub(crate) mod generate;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::access::audit_log::Note;
-use catalog::access::caller::{By, Caller, Who};
-use catalog::access::users::{ChangeProject, CreateProject, PeopleCommand, account_of};
+use catalog::access::audit_log::AuditCommand;
+use catalog::access::caller::{Actor, Caller, Principal};
+use catalog::access::users::{ChangeProject, CreateProject, UserCommand, account_of};
 use catalog::command::{AssignJob, CompleteUpload, FinishJob, JobResult};
 use catalog::library::trash::TrashCommand;
 use catalog::render::job::Kind;
@@ -18,7 +18,7 @@ use catalog::review::ReviewCommand;
 use catalog::review::review_link::{ShareCommand, ShareItem};
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::{Catalog, Command, Rejection, Reply, Stamp, invariant};
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{GuestId, NodeId, ProjectId, VideoId};
 use protocol::review_link::Download;
 use protocol::role::AccessLevel;
@@ -28,7 +28,7 @@ use protocol::upload::card::Place;
 use crate::users::{create, member, person, project};
 use crate::world::{at_ms, blob, card_id, node, probe};
 use check::{Broken, Step};
-use generate::{Dice, Generator, Made, PROJECTS, TOKEN, USERS, new_marker, new_share};
+use generate::{Generated, Generator, PROJECTS, Rng, TOKEN, USERS, new_marker, new_share};
 
 const STEPS: usize = 400;
 
@@ -51,18 +51,18 @@ pub(crate) struct Studio {
     proposer: Proposer,
     index: u64,
     now: Timestamp,
-    dice: Dice,
+    rng: Rng,
     locks: BTreeMap<VideoId, Timestamp>,
 }
 
 impl Studio {
-    pub(crate) fn new(level: Level, proposer: Proposer, seed: u64) -> Self {
+    pub(crate) fn new(level: FormatLevel, proposer: Proposer, seed: u64) -> Self {
         let mut studio = Self {
             catalog: Catalog::at_level(level),
             proposer,
             index: 0,
             now: at_ms(0),
-            dice: Dice::new(seed),
+            rng: Rng::new(seed),
             locks: BTreeMap::new(),
         };
         studio.must(
@@ -76,14 +76,11 @@ impl Studio {
         }
         for number in 1..=PROJECTS {
             let (project, name) = (project(number), format!("Project {number}"));
-            studio.people(PeopleCommand::CreateProject(CreateProject {
-                project,
-                name,
-            }));
+            studio.people(UserCommand::CreateProject(CreateProject { project, name }));
             for (user, role) in (1..).zip(AccessLevel::ALL) {
                 studio.people(member(number, user, role));
             }
-            studio.people(PeopleCommand::ChangeProject(ChangeProject {
+            studio.people(UserCommand::ChangeProject(ChangeProject {
                 project,
                 editors_download_originals: Some(number != 1),
                 locked_until: (number == 2).then(|| at_ms(0) + Span::from_secs(90 * 86_400)),
@@ -94,7 +91,11 @@ impl Studio {
         studio
     }
 
-    pub(crate) fn apply(&mut self, by: Option<By>, command: Command) -> Result<Reply, Rejection> {
+    pub(crate) fn apply(
+        &mut self,
+        by: Option<Actor>,
+        command: Command,
+    ) -> Result<Reply, Rejection> {
         let commands = match self.proposer {
             Proposer::Current => self
                 .catalog
@@ -115,18 +116,21 @@ impl Studio {
     }
 
     #[track_caller]
-    pub(crate) fn must(&mut self, by: Option<By>, command: Command) {
+    pub(crate) fn must(&mut self, by: Option<Actor>, command: Command) {
         self.apply(by, command).expect("accepted");
     }
 
-    pub(crate) fn people(&mut self, command: PeopleCommand) {
+    pub(crate) fn people(&mut self, command: UserCommand) {
         self.must(None, Command::People(Only(command)));
     }
 
     /// Advances the catalogue's time by `span`.
     pub(crate) fn wait(&mut self, span: Span) {
         self.now = self.now + span;
-        self.must(None, Command::Note(Only(Note::Archived { last: 0 })));
+        self.must(
+            None,
+            Command::AuditCommand(Only(AuditCommand::Archived { last: 0 })),
+        );
     }
 
     /// Uploads a video, or a file of the project's card.
@@ -157,7 +161,7 @@ impl Studio {
     fn work(&mut self) {
         let node = NodeId(1);
         for upload in self.catalog.uploads().map(|one| one.id).collect::<Vec<_>>() {
-            let blob = blob(self.dice.fresh());
+            let blob = blob(self.rng.fresh());
             self.must(
                 None,
                 Command::CompleteUpload(CompleteUpload { upload, blob, node }),
@@ -188,7 +192,7 @@ impl Studio {
 
     fn generator(&mut self, account: protocol::id::BlobHash) -> Generator<'_> {
         Generator {
-            dice: &mut self.dice,
+            rng: &mut self.rng,
             catalog: &self.catalog,
             account,
         }
@@ -203,13 +207,13 @@ impl Studio {
                 self.upload(number, Some("B001.mov")),
                 self.upload(number, None),
             ];
-            let marker = new_marker(self.dice.fresh(), videos[0]);
+            let marker = new_marker(self.rng.fresh(), videos[0]);
             self.must(
                 Some(user(2, number)),
                 Command::Review(ReviewCommand::CreateMarker(marker)),
             );
             let share = new_share(
-                self.dice.fresh(),
+                self.rng.fresh(),
                 videos.map(ShareItem::Video).into(),
                 [Download::Original].into(),
             );
@@ -221,34 +225,34 @@ impl Studio {
     }
 
     /// Picks a random caller, favouring those with the most permissions.
-    fn caller(&mut self) -> By {
-        let account = |number| Who::Account(account_of(person(number)));
+    fn caller(&mut self) -> Actor {
+        let account = |number| Principal::Account(account_of(person(number)));
         let token = self.catalog.api_tokens().find(|token| token.name == TOKEN);
-        let share = self.dice.pick(self.catalog.shares()).map(|share| share.id);
-        let who = match (self.dice.below(16), token, share) {
-            (0, Some(token), _) => Who::Account(token.hash),
-            (1 | 2, _, Some(share)) => Who::Guest {
+        let share = self.rng.pick(self.catalog.shares()).map(|share| share.id);
+        let who = match (self.rng.below(16), token, share) {
+            (0, Some(token), _) => Principal::Account(token.hash),
+            (1 | 2, _, Some(share)) => Principal::Guest {
                 share,
-                guest: GuestId::derived(at_ms(0), self.dice.below(2), 34),
+                guest: GuestId::derived(at_ms(0), self.rng.below(2), 34),
             },
-            (3, ..) => Who::Machine(NodeId(1)),
+            (3, ..) => Principal::Machine(NodeId(1)),
             (4..=6, ..) => account(0),
             (7..=9, ..) => account(4),
-            _ => account(self.dice.below(USERS)),
+            _ => account(self.rng.below(USERS)),
         };
-        let project = self.dice.project();
+        let project = self.rng.project();
         let project = self
             .catalog
             .project(project)
             .map_or(ProjectId::LIBRARY, |one| one.id);
-        By { who, project }
+        Actor { who, project }
     }
 
     /// Applies one random command, and returns it with the rules that it broke.
     fn step(&mut self, samples: &[Command]) -> Option<(Command, bool, Examples)> {
-        let days = if self.dice.one_in(60) { 20 } else { 0 };
+        let days = if self.rng.one_in(60) { 20 } else { 0 };
         self.wait(Span::from_secs(1 + days * 86_400));
-        if self.dice.one_in(4) {
+        if self.rng.one_in(4) {
             self.work();
         }
         for video in self.catalog.originals_after(None) {
@@ -262,21 +266,22 @@ impl Studio {
             }
         }
         let caller = self.caller();
-        let is_risky = self.dice.one_in(2);
-        let sample = self.dice.pick(
+        let is_risky = self.rng.one_in(2);
+        let sample = self.rng.pick(
             samples
                 .iter()
                 .filter(|sample| !is_risky || can_lose_data(sample)),
         )?;
-        let account = if let Who::Account(account) = caller.who {
+        let account = if let Principal::Account(account) = caller.who {
             account
         } else {
             blob(0)
         };
         let command = match self.generator(account).like(sample) {
-            Made::User(command) => *command,
-            Made::Node
-                if self.proposer == Proposer::Current && !matches!(caller.who, Who::Machine(_)) =>
+            Generated::User(command) => *command,
+            Generated::Node
+                if self.proposer == Proposer::Current
+                    && !matches!(caller.who, Principal::Machine(_)) =>
             {
                 let refused = self.apply(Some(caller), sample.clone());
                 assert!(
@@ -285,7 +290,7 @@ impl Studio {
                 );
                 return None;
             }
-            Made::Node | Made::Nothing => return None,
+            Generated::Node | Generated::Nothing => return None,
         };
         // The node also purges on its own, when the retention period ends or a disk is full.
         let is_purge = matches!(
@@ -294,7 +299,7 @@ impl Studio {
                 TrashCommand::Delete { .. } | TrashCommand::DeleteThread(_)
             ))
         );
-        let by = Some(caller).filter(|_| !(is_purge && self.dice.one_in(3)));
+        let by = Some(caller).filter(|_| !(is_purge && self.rng.one_in(3)));
         if self.proposer == Proposer::Released && matches!(command, Command::Add(_)) {
             return None;
         }
@@ -316,9 +321,9 @@ impl Studio {
     }
 }
 
-pub(crate) fn user(number: u64, in_project: u64) -> By {
-    By {
-        who: Who::Account(account_of(person(number))),
+pub(crate) fn user(number: u64, in_project: u64) -> Actor {
+    Actor {
+        who: Principal::Account(account_of(person(number))),
         project: project(in_project),
     }
 }
@@ -332,7 +337,7 @@ fn can_lose_data(sample: &Command) -> bool {
             | Command::Add(_)
             | Command::Share(Only(ShareCommand::Change(_)))
             | Command::People(Only(
-                PeopleCommand::MoveVideos(_) | PeopleCommand::ChangeProject(_)
+                UserCommand::MoveVideos(_) | UserCommand::ChangeProject(_)
             ))
             | Command::Review(
                 ReviewCommand::CreateMarker(_)
@@ -344,7 +349,7 @@ fn can_lose_data(sample: &Command) -> bool {
 }
 
 /// Returns the first example of each broken rule, and the kinds of command that were accepted.
-fn run(level: Level, proposer: Proposer) -> (Examples, BTreeSet<&'static str>) {
+fn run(level: FormatLevel, proposer: Proposer) -> (Examples, BTreeSet<&'static str>) {
     let seeds = std::env::var("MODEL_SEEDS").map_or(40, |text| text.parse().expect("a number"));
     let samples = crate::golden::samples();
     let (mut found, mut accepted) = (BTreeMap::new(), BTreeSet::new());
@@ -375,7 +380,7 @@ fn run(level: Level, proposer: Proposer) -> (Examples, BTreeSet<&'static str>) {
 
 #[test]
 fn no_sequence_of_commands_loses_data_or_bypasses_a_permission() {
-    let (found, accepted) = run(Level::NEWEST, Proposer::Current);
+    let (found, accepted) = run(FormatLevel::NEWEST, Proposer::Current);
     assert!(found.is_empty(), "{found:#?}");
     assert!(
         accepted.len() >= 70,
@@ -386,7 +391,7 @@ fn no_sequence_of_commands_loses_data_or_bypasses_a_permission() {
 
 #[test]
 fn level_2_lacks_only_what_needs_new_records() {
-    let (mut found, _) = run(Level::SECOND, Proposer::Current);
+    let (mut found, _) = run(FormatLevel::SECOND, Proposer::Current);
     for rule in [Broken::ThreadLostWithoutPurge, Broken::ChangeWithoutEntry] {
         found.remove(&rule);
     }
@@ -396,7 +401,7 @@ fn level_2_lacks_only_what_needs_new_records() {
 /// `apply` keeps the rules of `f5b1a520` for old logs, so the model can be run against them.
 #[test]
 fn the_model_finds_the_bugs_of_the_released_rules() {
-    let (found, _) = run(Level::SECOND, Proposer::Released);
+    let (found, _) = run(FormatLevel::SECOND, Proposer::Released);
     for rule in [
         Broken::OriginalLostWithoutPurge,
         Broken::LockedOriginalPurged,

@@ -1,13 +1,13 @@
 //! Tests how open comments are carried over to the next version.
 
-use catalog::review::carry_comments::{CarriedNote, CarryNotes};
+use catalog::review::carry_comments::{CarriedComment, CarryComments};
 use catalog::review::comment::CreateComment;
 use protocol::id::{CommentId, MarkerId};
 
 use super::*;
 
 fn carried(from: u64, to: u64, notes: &[(u64, u64, Option<u64>)]) -> Command {
-    let note = |(from, marker, frame): &(u64, u64, Option<u64>)| CarriedNote {
+    let note = |(from, marker, frame): &(u64, u64, Option<u64>)| CarriedComment {
         from: marker_id(*from),
         marker: marker_id(*marker),
         frames: frame.map(|start| FrameRange {
@@ -16,7 +16,7 @@ fn carried(from: u64, to: u64, notes: &[(u64, u64, Option<u64>)]) -> Command {
         }),
         is_sure: false,
     };
-    Command::Review(ReviewCommand::CarryNotes(Only(CarryNotes {
+    Command::Review(ReviewCommand::CarryComments(Only(CarryComments {
         from: video_id(from),
         to: video_id(to),
         notes: notes.iter().map(note).collect(),
@@ -74,16 +74,16 @@ impl World {
     fn two_versions() -> Self {
         let mut world = Self::cinema();
         for number in 1..=4 {
-            world.do_it(pin(number, 1, &format!("Note {number}")));
+            world.apply_as_editor(pin(number, 1, &format!("Note {number}")));
         }
-        world.do_it(resolved(4));
-        world.do_it(reply(1, 1));
-        world.do_it(drawn(1));
-        world.do_it(stacked(3, 1));
+        world.apply_as_editor(resolved(4));
+        world.apply_as_editor(reply(1, 1));
+        world.apply_as_editor(drawn(1));
+        world.apply_as_editor(stacked(3, 1));
         world
     }
 
-    fn do_it(&mut self, command: Command) {
+    fn apply_as_editor(&mut self, command: Command) {
         assert_eq!(self.editor(command), Ok(Reply::Done));
     }
 
@@ -99,11 +99,11 @@ impl World {
 }
 
 #[test]
-fn open_notes_come_along_once() {
+fn open_comments_are_carried_over_once() {
     let mut world = World::two_versions();
     assert_eq!(world.waiting(), [(video_id(1), video_id(3))]);
     let carry = carried(1, 3, &[(1, 11, Some(7)), (2, 12, None), (4, 14, Some(9))]);
-    world.do_it(carry.clone());
+    world.apply_as_editor(carry.clone());
     assert_eq!(world.waiting(), []);
     assert_eq!(world.notes(3), [marker_id(11)], "neither gone nor resolved");
     let catalog = &world.catalog;
@@ -128,16 +128,16 @@ fn open_notes_come_along_once() {
 fn a_version_taken_apart_keeps_only_what_was_worked_on() {
     let mut world = World::two_versions();
     let places = [(1, 11, Some(7)), (2, 12, Some(8)), (3, 13, Some(9))];
-    world.do_it(carried(1, 3, &places));
-    world.do_it(pin(20, 3, "Its own"));
-    world.do_it(reply(2, 12));
-    world.do_it(apart(3));
+    world.apply_as_editor(carried(1, 3, &places));
+    world.apply_as_editor(pin(20, 3, "Its own"));
+    world.apply_as_editor(reply(2, 12));
+    world.apply_as_editor(apart(3));
     assert_eq!(world.notes(3), [marker_id(20), marker_id(12)]);
     assert_eq!(world.notes(1).len(), 4);
     assert_eq!(world.waiting(), []);
     // If the stack is split before the comments are carried over, they never are.
-    world.do_it(stacked(4, 1));
-    world.do_it(apart(1));
+    world.apply_as_editor(stacked(4, 1));
+    world.apply_as_editor(apart(1));
     assert_eq!(world.waiting(), []);
     assert_eq!(
         world.editor(carried(1, 4, &[(1, 31, Some(7))])),
@@ -146,33 +146,33 @@ fn a_version_taken_apart_keeps_only_what_was_worked_on() {
 }
 
 #[test]
-fn notes_pass_a_version_that_is_taken_out() {
+fn comments_skip_a_version_that_is_unstacked() {
     let mut world = World::two_versions();
-    world.do_it(carried(1, 3, &[(1, 11, Some(7)), (2, 12, Some(8))]));
-    world.do_it(stacked(4, 3));
-    world.do_it(carried(3, 4, &[(11, 21, Some(5)), (12, 22, Some(6))]));
-    world.do_it(resolved(22));
-    world.do_it(apart(3));
+    world.apply_as_editor(carried(1, 3, &[(1, 11, Some(7)), (2, 12, Some(8))]));
+    world.apply_as_editor(stacked(4, 3));
+    world.apply_as_editor(carried(3, 4, &[(11, 21, Some(5)), (12, 22, Some(6))]));
+    world.apply_as_editor(resolved(22));
+    world.apply_as_editor(apart(3));
     assert_eq!(world.notes(3), []);
     assert_eq!(world.notes(4), [marker_id(22)]);
     assert_eq!(world.waiting(), [(video_id(1), video_id(4))]);
     // The comment that was resolved on video 4 is not carried over a second time.
     let carry = world.catalog.carry(video_id(4)).expect("waiting");
-    let notes = world.catalog.notes_to_carry(carry);
+    let notes = world.catalog.comments_to_carry(carry);
     let notes: Vec<MarkerId> = notes.map(|note| note.id).collect();
     assert_eq!(notes, [marker_id(1), marker_id(3)]);
 }
 
 #[test]
-fn a_doubtful_note_is_certain_once_somebody_places_it() {
+fn an_uncertain_comment_is_confirmed_when_a_user_positions_it() {
     let mut world = World::two_versions();
-    world.do_it(carried(1, 3, &[(1, 11, Some(7))]));
+    world.apply_as_editor(carried(1, 3, &[(1, 11, Some(7))]));
     let is_sure = |world: &World| {
         let marker = world.catalog.marker(marker_id(11));
         marker.and_then(|marker| marker.carried.map(|carried| carried.is_sure))
     };
     assert_eq!(is_sure(&world), Some(false));
-    world.do_it(Command::Review(ReviewCommand::ChangeMarker(ChangeMarker {
+    world.apply_as_editor(Command::Review(ReviewCommand::ChangeMarker(ChangeMarker {
         frames: Some(FrameRange { start: 7, end: 8 }),
         ..changed_marker(11)
     })));

@@ -3,12 +3,12 @@
 mod carry_comments;
 mod pending_approval;
 
-use catalog::access::caller::{By, Who};
-use catalog::access::users::{ChangeProject, MoveVideos, PeopleCommand};
+use catalog::access::caller::{Actor, Principal};
+use catalog::access::users::{ChangeProject, MoveVideos, UserCommand};
 use catalog::command::{FinishJob, JobResult};
 use catalog::library::trash::TrashCommand;
 use catalog::review::ReviewCommand;
-use catalog::review::approval::SetVerdict;
+use catalog::review::approval::SetApproval;
 use catalog::review::comment::{ChangeMarker, CreateMarker, TEXTS_PER_VIDEO_MAX_BYTES};
 use catalog::review::drawing::Draw;
 use catalog::review::review_link::{
@@ -94,7 +94,7 @@ fn reword(number: u64, text: &str) -> Command {
 }
 
 pub(crate) fn verdict(video: u64, decision: Option<Decision>) -> Command {
-    Command::Review(ReviewCommand::SetVerdict(Only(SetVerdict {
+    Command::Review(ReviewCommand::SetApproval(Only(SetApproval {
         video: video_id(video),
         name: "Client".to_owned(),
         decision,
@@ -150,8 +150,8 @@ impl World {
         guest: u64,
         command: Command,
     ) -> Result<Reply, Rejection> {
-        let by = By {
-            who: Who::Guest {
+        let by = Actor {
+            who: Principal::Guest {
                 share: share_id(link),
                 guest: guest_id(guest),
             },
@@ -259,13 +259,13 @@ fn a_link_shows_what_its_items_are_at_that_moment() {
     let put = |video| Command::Trash(Only(TrashCommand::Put { video }));
     world.editor(put(video_id(5))).expect("deleted");
     assert_eq!(world.shows(1), [video_id(1), video_id(3)]);
-    world.people(PeopleCommand::MoveVideos(MoveVideos {
+    world.people(UserCommand::MoveVideos(MoveVideos {
         videos: vec![video_id(1)],
         to: project(2),
     }));
     assert_eq!(world.shows(1), [video_id(3)]);
     let closed = |is_closed| {
-        PeopleCommand::ChangeProject(ChangeProject {
+        UserCommand::ChangeProject(ChangeProject {
             project: project(1),
             is_closed: Some(is_closed),
             ..ChangeProject::default()
@@ -295,7 +295,7 @@ fn a_link_ends_by_itself() {
 }
 
 #[test]
-fn links_need_a_right_and_only_show_their_own_project() {
+fn links_need_a_permission_and_only_show_their_own_project() {
     let mut world = World::cinema();
     assert!(
         is_denied(&world.by(2, share(1, vec![video(1)]))),
@@ -304,7 +304,7 @@ fn links_need_a_right_and_only_show_their_own_project() {
     assert!(world.editor(share(1, vec![video(2)])).is_err());
     assert!(world.editor(share(1, vec![])).is_err());
     let rule = |editors_share, editors_download_originals| {
-        PeopleCommand::ChangeProject(ChangeProject {
+        UserCommand::ChangeProject(ChangeProject {
             project: project(1),
             editors_share: Some(editors_share),
             editors_download_originals: Some(editors_download_originals),
@@ -332,8 +332,8 @@ fn guests_cannot_use_up_the_room_of_the_team() {
     let mut number = 0;
     let refused = loop {
         number += 1;
-        let by = By {
-            who: Who::Guest {
+        let by = Actor {
+            who: Principal::Guest {
                 share: share_id(1),
                 guest: guest_id(number),
             },
@@ -388,7 +388,7 @@ fn versions_are_stacked_taken_apart_and_survive_the_trash() {
     assert_eq!(versions(&world, 4), [4]);
     assert_eq!(versions(&world, 1), [1, 5, 3]);
     // At this format level, moving a version to another project removes it from its stack.
-    world.people(PeopleCommand::MoveVideos(MoveVideos {
+    world.people(UserCommand::MoveVideos(MoveVideos {
         videos: vec![video_id(1)],
         to: project(2),
     }));
@@ -397,7 +397,7 @@ fn versions_are_stacked_taken_apart_and_survive_the_trash() {
 }
 
 #[test]
-fn drawings_of_two_people_are_both_kept_and_come_back_from_the_trash() {
+fn drawings_of_two_authors_are_both_kept_and_restored_from_the_trash() {
     let mut world = World::cinema();
     world.editor(share(1, vec![video(1)])).expect("a link");
     world.editor(pin(1, 1, "here")).expect("a marker");
@@ -441,7 +441,7 @@ fn drawings_of_two_people_are_both_kept_and_come_back_from_the_trash() {
 }
 
 #[test]
-fn snapshots_keep_links_versions_and_verdicts_and_a_restored_backup_ends_the_links() {
+fn snapshots_keep_links_versions_and_approvals_and_a_restore_revokes_the_links() {
     let mut world = World::cinema();
     world.editor(share(1, vec![video(1)])).expect("a link");
     world.editor(stacked(3, 1)).expect("stacked");
@@ -484,7 +484,7 @@ fn snapshots_keep_links_versions_and_verdicts_and_a_restored_backup_ends_the_lin
 }
 
 #[test]
-fn people_and_guests_give_one_verdict_each() {
+fn users_and_guests_have_one_approval_each() {
     let mut world = World::cinema();
     world.editor(share(1, vec![video(1)])).expect("a link");
     for guest in [1, 1, 2] {

@@ -1,9 +1,9 @@
 //! Tests whose approval a video is waiting for, and which versions appear in lists.
 
-use catalog::access::users::{ChangePerson, PeopleCommand};
+use catalog::access::users::{ChangeUser, UserCommand};
 use catalog::library::query::VideoQuery;
 use catalog::review::approval::Reviewer;
-use catalog::review::pending_approval::{AskForVerdict, WaitsFor};
+use catalog::review::pending_approval::{RequestApproval, ReviewerFilter};
 use protocol::id::PersonId;
 use protocol::review_link::ReviewState;
 
@@ -11,7 +11,7 @@ use super::*;
 use crate::users::person;
 
 fn ask(video: u64, who: PersonId, is_asked: bool) -> Command {
-    Command::Review(ReviewCommand::AskForVerdict(Only(AskForVerdict {
+    Command::Review(ReviewCommand::RequestApproval(Only(RequestApproval {
         video: video_id(video),
         reviewer: Reviewer::Person(who),
         name: String::new(),
@@ -39,7 +39,7 @@ impl World {
 }
 
 #[test]
-fn a_film_waits_for_those_who_were_asked_and_who_judged_an_earlier_version() {
+fn a_video_waits_for_requested_reviewers_and_those_of_earlier_versions() {
     let mut world = World::cinema();
     let editor = person(EDITOR + 1);
     let name = world
@@ -72,8 +72,8 @@ fn a_film_waits_for_those_who_were_asked_and_who_judged_an_earlier_version() {
         waits_for: Some(who),
         ..VideoQuery::default()
     };
-    assert_eq!(world.listed(waits_for(WaitsFor::Person(editor))), [3]);
-    let nobody = WaitsFor::Name("nobody".to_owned());
+    assert_eq!(world.listed(waits_for(ReviewerFilter::Person(editor))), [3]);
+    let nobody = ReviewerFilter::Name("nobody".to_owned());
     assert!(world.listed(waits_for(nobody)).is_empty());
     let newest = || VideoQuery {
         is_newest: true,
@@ -115,7 +115,7 @@ fn a_film_waits_for_those_who_were_asked_and_who_judged_an_earlier_version() {
 }
 
 #[test]
-fn a_film_waits_for_guests_while_their_link_asks_for_a_verdict() {
+fn a_video_waits_for_guests_while_their_link_requests_approval() {
     let mut world = World::cinema();
     world
         .editor(share(1, vec![ShareItem::NewestOf(video_id(1))]))
@@ -136,12 +136,12 @@ fn a_film_waits_for_guests_while_their_link_asks_for_a_verdict() {
 }
 
 #[test]
-fn nobody_waits_for_people_who_are_gone() {
+fn a_video_does_not_wait_for_disabled_users() {
     let mut world = World::cinema();
     let reviewer = person(2);
     world.editor(ask(1, reviewer, true)).expect("asked");
     assert_eq!(world.awaited(1).len(), 1);
-    world.people(PeopleCommand::ChangePerson(ChangePerson {
+    world.people(UserCommand::ChangeUser(ChangeUser {
         person: reviewer,
         is_disabled: Some(true),
         name: None,

@@ -7,7 +7,7 @@ mod read;
 mod write;
 
 pub use read::{BYTES_MAX, Error, parse};
-pub use write::{Written, WrittenFile, chain, write};
+pub use write::{NewChecksumFile, NewMhlEntry, chain, write};
 
 use super::Algorithm;
 
@@ -52,7 +52,7 @@ const STANDARD: [Algorithm; 7] = [
 
 /// One file entry in a checksum file.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Listed {
+pub struct MhlEntry {
     /// Relative to the folder that the checksum file covers, separated by `/`.
     pub path: String,
     pub size_bytes: Option<u64>,
@@ -62,7 +62,7 @@ pub struct Listed {
     pub unsupported: Vec<String>,
 }
 
-impl Listed {
+impl MhlEntry {
     /// The hash to verify: the fastest to compute, except that a 32-bit hash is the last resort.
     pub fn best(&self) -> Option<&(Algorithm, String)> {
         NAMES.iter().find_map(|(_, algorithm, _)| {

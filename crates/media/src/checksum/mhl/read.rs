@@ -3,7 +3,7 @@
 use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
 
-use super::{Listed, NAMES, Notation};
+use super::{MhlEntry, NAMES, Notation};
 use crate::checksum::Algorithm;
 use crate::text;
 
@@ -21,7 +21,7 @@ const DEPTH_MAX: usize = 32;
 
 /// Elements of a file entry that are not hashes. All others are treated as hashes, so that an
 /// unknown algorithm is reported.
-const NO_HASHES: [&str; 9] = [
+const NON_HASH_ELEMENTS: [&str; 9] = [
     "comment",
     "creationdate",
     "file",
@@ -54,7 +54,7 @@ pub enum Error {
 ///
 /// # Errors
 /// The input is too large, not XML, or not MHL.
-pub fn parse(list: impl AsRef<[u8]>) -> Result<Vec<Listed>, Error> {
+pub fn parse(list: impl AsRef<[u8]>) -> Result<Vec<MhlEntry>, Error> {
     let bytes = list.as_ref();
     if bytes.len() > BYTES_MAX {
         return Err(Error::TooLarge);
@@ -62,7 +62,7 @@ pub fn parse(list: impl AsRef<[u8]>) -> Result<Vec<Listed>, Error> {
     files(&text::decode_xml(bytes)?)
 }
 
-fn files(text: &str) -> Result<Vec<Listed>, Error> {
+fn files(text: &str) -> Result<Vec<MhlEntry>, Error> {
     let mut reader = Reader::from_str(text);
     let config = reader.config_mut();
     config.expand_empty_elements = true;
@@ -116,10 +116,10 @@ struct Parser {
     /// Local names of the open elements.
     open: Vec<String>,
     text: String,
-    file: Option<Listed>,
+    file: Option<MhlEntry>,
     /// Whether the current hash has `action="failed"`.
     is_failed: bool,
-    files: Vec<Listed>,
+    files: Vec<MhlEntry>,
 }
 
 impl Parser {
@@ -136,7 +136,7 @@ impl Parser {
         }
         // Hashes of folders do not belong to a file.
         if name == "hash" && !self.is_inside("directoryhash") {
-            self.file = Some(Listed::default());
+            self.file = Some(MhlEntry::default());
         }
         self.is_failed = false;
         for attribute in start.attributes() {
@@ -203,7 +203,7 @@ impl Parser {
                 path.trim_start_matches("./").clone_into(&mut file.path);
             }
             "size" => file.size_bytes = text.parse().ok(),
-            name if NO_HASHES.contains(&name) => {}
+            name if NON_HASH_ELEMENTS.contains(&name) => {}
             _ if self.is_failed => {}
             _ => match hash(&name, &text) {
                 Some(hash) => file.hashes.push(hash),

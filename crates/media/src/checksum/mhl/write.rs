@@ -6,15 +6,15 @@ use protocol::name::composed;
 use quick_xml::Writer;
 use quick_xml::events::{BytesDecl, BytesEnd, BytesStart, BytesText, Event};
 
-use super::{Listed, STANDARD, name};
+use super::{MhlEntry, STANDARD, name};
 use crate::checksum::Algorithm;
 
 /// The contents of a new checksum file.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Written<'a> {
-    pub files: &'a [WrittenFile],
+pub struct NewChecksumFile<'a> {
+    pub files: &'a [NewMhlEntry],
     /// Entries from earlier checksum files for the same folder, oldest first.
-    pub known: &'a [Listed],
+    pub known: &'a [MhlEntry],
     /// Time of hashing, in RFC 3339 format.
     pub hashed_at: &'a str,
     /// Name of the host that computed the hashes.
@@ -24,7 +24,7 @@ pub struct Written<'a> {
 
 /// One file entry of a new checksum file.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct WrittenFile {
+pub struct NewMhlEntry {
     /// Relative to the folder that the checksum file covers, separated by `/`.
     pub path: String,
     pub size_bytes: u64,
@@ -37,7 +37,7 @@ pub struct WrittenFile {
 type Known<'a> = Vec<&'a (Algorithm, String)>;
 
 /// Formats an ASC MHL 2.0 checksum file.
-pub fn write(list: &Written<'_>) -> String {
+pub fn write(list: &NewChecksumFile<'_>) -> String {
     let mut writer = Writer::new_with_indent(Vec::new(), b' ', 2);
     let mut put = |event: Event<'_>| {
         writer
@@ -69,7 +69,7 @@ pub fn write(list: &Written<'_>) -> String {
     text
 }
 
-fn files(put: &mut dyn FnMut(Event<'_>), list: &Written<'_>) {
+fn files(put: &mut dyn FnMut(Event<'_>), list: &NewChecksumFile<'_>) {
     let mut known: BTreeMap<_, Known<'_>> = BTreeMap::new();
     for file in list.known {
         let hashes = known.entry(composed(&file.path)).or_default();
@@ -165,8 +165,8 @@ mod tests {
         (algorithm, text.to_owned())
     }
 
-    fn list<'a>(files: &'a [WrittenFile], known: &'a [Listed]) -> Written<'a> {
-        Written {
+    fn list<'a>(files: &'a [NewMhlEntry], known: &'a [MhlEntry]) -> NewChecksumFile<'a> {
+        NewChecksumFile {
             files,
             known,
             hashed_at: "2026-11-25T00:00:00Z",
@@ -181,7 +181,7 @@ mod tests {
             hash(Algorithm::Xxh128, "99aa06d3014798d86001c324468d497f"),
             hash(Algorithm::Md5, "900150983cd24fb0d6963f7d28e17f72"),
         ];
-        let file = WrittenFile {
+        let file = NewMhlEntry {
             path: "Täke <1> & \"2\".mov".to_owned(),
             size_bytes: 77,
             hashes: hashes.clone(),
@@ -206,12 +206,12 @@ mod tests {
                     .map(|(algorithm, text)| hash(*algorithm, text))
                     .collect::<Vec<_>>()
             };
-            let known = known.iter().map(|one| Listed {
+            let known = known.iter().map(|one| MhlEntry {
                 path: "Cafe\u{301}.mov".to_owned(),
                 hashes: hashes(&[*one]),
-                ..Listed::default()
+                ..MhlEntry::default()
             });
-            let file = WrittenFile {
+            let file = NewMhlEntry {
                 path: "Café.mov".to_owned(),
                 size_bytes: 1,
                 hashes: hashes(new),

@@ -133,15 +133,15 @@ impl<'a> Rendition<'a> {
 
     /// All keyframes with their byte ranges and the duration until the next one. `None` if a
     /// segment does not begin with a keyframe or has no keyframe index.
-    fn pictures(&self) -> Option<Vec<Picture<'a>>> {
-        let mut pictures: Vec<Picture<'a>> = Vec::new();
+    fn iframe_entries(&self) -> Option<Vec<IframeEntry<'a>>> {
+        let mut iframe_entries: Vec<IframeEntry<'a>> = Vec::new();
         for part in &self.parts {
             for segment in &part.segments {
                 segment.keys.first().filter(|key| key.at == 0)?;
                 let nexts = segment.keys.iter().skip(1).map(|key| key.at);
                 let ends = nexts.chain(std::iter::once(segment.duration));
                 for (key, end) in segment.keys.iter().zip(ends) {
-                    pictures.push(Picture {
+                    iframe_entries.push(IframeEntry {
                         init: &part.init.name,
                         segment: &segment.object.name,
                         offset: key.offset,
@@ -151,7 +151,7 @@ impl<'a> Rendition<'a> {
                 }
             }
         }
-        (!pictures.is_empty()).then_some(pictures)
+        (!iframe_entries.is_empty()).then_some(iframe_entries)
     }
 
     /// In bits per second, rounded up.
@@ -200,7 +200,7 @@ pub fn captions(manifests: &BTreeMap<Unit, Manifest>) -> BTreeMap<&str, BTreeSet
 }
 
 /// One entry of an I-frame playlist.
-struct Picture<'a> {
+struct IframeEntry<'a> {
     init: &'a str,
     segment: &'a str,
     offset: u64,
@@ -347,26 +347,26 @@ pub fn media(rendition: &Rendition<'_>, lists: Lists) -> String {
 /// The I-frame playlist of a rendition, for fast seeking and previews: byte ranges of the same
 /// segments (RFC 8216, 4.3.3.6). `None` if the segments have no keyframe index.
 pub fn iframes(rendition: &Rendition<'_>, lists: Lists) -> Option<String> {
-    let pictures = rendition.pictures()?;
+    let iframe_entries = rendition.iframe_entries()?;
     let mut text = lists.head() + lists.start();
     text.push_str("#EXT-X-I-FRAMES-ONLY\n");
     let mut init = "";
     let mut clock = Clock::new(rendition.timescale());
-    for picture in &pictures {
+    for iframe in &iframe_entries {
         if clock.us >= lists.listed_us() {
             break;
         }
-        if picture.init != init {
-            init = picture.init;
+        if iframe.init != init {
+            init = iframe.init;
             let _ = writeln!(text, "#EXT-X-MAP:URI=\"{}\"", file(init));
         }
-        clock.write(&mut text, picture.ticks);
+        clock.write(&mut text, iframe.ticks);
         let _ = writeln!(
             text,
             "#EXT-X-BYTERANGE:{}@{}\n{}",
-            picture.size_bytes,
-            picture.offset,
-            file(picture.segment)
+            iframe.size_bytes,
+            iframe.offset,
+            file(iframe.segment)
         );
     }
     text.push_str(lists.tail());
@@ -408,12 +408,12 @@ pub struct Planned {
     pub videos: BTreeMap<String, u64>,
     pub sound: u64,
     /// Renditions that have no segments yet, highest first.
-    pub awaited: Vec<Awaited>,
+    pub awaited: Vec<PendingRendition>,
 }
 
 /// A rendition that has no segments yet.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Awaited {
+pub struct PendingRendition {
     pub name: String,
     pub resolution: Resolution,
     pub frame_rate: FrameRate,
@@ -428,7 +428,7 @@ pub fn multivariant(variants: &Variants<'_>) -> Result<String, Error> {
     let Variants { videos, texts, .. } = variants;
     let mut text = String::from(HEAD);
     text.push_str("#EXT-X-INDEPENDENT-SEGMENTS\n");
-    write_sound(&mut text, variants.sound);
+    write_audio(&mut text, variants.sound);
     subtitles::write(&mut text, texts);
     write_captions(&mut text, variants.captions);
     // Players without their own selection logic start with the first variant, so it must be H.264.
@@ -448,7 +448,7 @@ pub fn multivariant(variants: &Variants<'_>) -> Result<String, Error> {
         write_variant(&mut text, variants, &Variant::awaited(awaited, variants));
     }
     for video in *videos {
-        write_pictures(&mut text, video, variants.target_s);
+        write_iframe_variant(&mut text, video, variants.target_s);
     }
     Ok(text)
 }
@@ -471,7 +471,7 @@ fn write_captions(text: &mut String, captions: Captions<'_>) {
     }
 }
 
-pub(super) fn write_sound(text: &mut String, sound: &[Rendition<'_>]) {
+pub(super) fn write_audio(text: &mut String, sound: &[Rendition<'_>]) {
     let mut names = Vec::new();
     let mut languages = Vec::new();
     for (position, track) in sound.iter().enumerate() {
@@ -565,7 +565,7 @@ impl<'a> Variant<'a> {
         })
     }
 
-    fn awaited(awaited: &'a Awaited, variants: &Variants<'_>) -> Self {
+    fn awaited(awaited: &'a PendingRendition, variants: &Variants<'_>) -> Self {
         let planned = variants.planned.videos.get(&awaited.name);
         let planned = planned.copied().unwrap_or(0);
         Self {
@@ -628,18 +628,18 @@ fn write_variant(text: &mut String, variants: &Variants<'_>, video: &Variant<'_>
     let _ = writeln!(text, "\n{}", names::media_playlist(video.name));
 }
 
-fn write_pictures(text: &mut String, video: &Rendition<'_>, target_s: u64) {
+fn write_iframe_variant(text: &mut String, video: &Rendition<'_>, target_s: u64) {
     let TrackKind::Video { resolution, .. } = video.kind() else {
         return;
     };
-    let Some(pictures) = video.pictures() else {
+    let Some(iframe_entries) = video.iframe_entries() else {
         return;
     };
     let Resolution { width, height } = resolution;
     let timescale = video.timescale();
-    let sizes: Vec<(u64, u64)> = pictures
+    let sizes: Vec<(u64, u64)> = iframe_entries
         .iter()
-        .map(|picture| (picture.size_bytes, picture.ticks))
+        .map(|iframe| (iframe.size_bytes, iframe.ticks))
         .collect();
     let bytes = sizes.iter().map(|size| size.0).sum();
     let ticks = sizes.iter().map(|size| size.1).sum();

@@ -331,7 +331,7 @@ fn a_segment_without_keyframe_index_prevents_the_iframe_playlist() {
 }
 
 #[test]
-fn sound_tracks_have_names_of_their_own_and_the_first_is_the_default() {
+fn audio_tracks_have_unique_names_and_the_first_is_the_default() {
     let picture = video("360p", (640, 360), "i", 0, &[(180, 600_600)]);
     let mut tracks = Vec::new();
     for (name, code) in [

@@ -104,7 +104,7 @@ fn each_channel_has_its_own_domain() {
 }
 
 #[test]
-fn curves_alone_are_a_look_too() {
+fn curves_alone_are_a_lut_too() {
     let head = "LUT_1D_SIZE 4\nDOMAIN_MIN 0 -1 0\nDOMAIN_MAX 1 1 2\n";
     check(
         &format!("{head}0 0 0.1\n0.1 0.4 0.2\n0.5 0.6 0.6\n1 0.9 1\n"),

@@ -92,7 +92,7 @@ pub(super) fn read(text: &str) -> List {
             folders,
             reel,
             range: Range::Points(points),
-            is_sound: !tracks.is_empty() && !tracks.to_ascii_uppercase().contains('V'),
+            is_audio: !tracks.is_empty() && !tracks.to_ascii_uppercase().contains('V'),
             ..Cut::default()
         })
     });

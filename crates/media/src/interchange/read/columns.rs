@@ -1,6 +1,6 @@
 //! Pure: identifies table columns by their headings, in several languages.
 
-use protocol::name::searched;
+use protocol::name::fold_for_search;
 
 use super::cells::Unit;
 
@@ -50,7 +50,7 @@ enum Word {
     Filler,
 }
 
-/// Words without accents, as [`searched`] returns them.
+/// Words without accents, as [`fold_for_search`] returns them.
 const WORDS: &[(Word, &str)] = &[
     (
         Word::File,
@@ -178,8 +178,8 @@ fn tokens(head: &str) -> Vec<String> {
         was_lower = letter.is_lowercase();
         spaced.push(letter);
     }
-    let searched = searched(&spaced);
-    let tokens = searched.split(|c: char| !c.is_alphanumeric());
+    let fold_for_search = fold_for_search(&spaced);
+    let tokens = fold_for_search.split(|c: char| !c.is_alphanumeric());
     let tokens = tokens.filter(|token| !token.is_empty());
     tokens.map(str::to_owned).collect()
 }

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 
 use super::names::is_file;
 use super::range::{Points, Range, Speed, fields};
-use super::{Cut, Kind, List, Note, Place, colour, parts};
+use super::{ClipMarker, Cut, Kind, List, MarkerPosition, colour, parts};
 
 /// Reel names that mean black or colour bars.
-const NO_PICTURES: [&str; 4] = ["BARS", "BL", "BLACK", "BLK"];
+const BLACK_REELS: [&str; 4] = ["BARS", "BL", "BLACK", "BLK"];
 
 /// Reel names that mean a source without a reel.
 const NO_REELS: [&str; 3] = ["AX", "NONE", "UNKNOWN"];
@@ -36,7 +36,7 @@ pub(super) fn read(text: &str) -> List {
     let mut reels: BTreeMap<String, String> = BTreeMap::new();
     for line in text.lines().map(str::trim) {
         if let Some(event) = Event::parse(line) {
-            match edits.last_mut().filter(|edit| edit.goes_on_with(&event)) {
+            match edits.last_mut().filter(|edit| edit.continues_with(&event)) {
                 Some(edit) => edit.events.push(event),
                 None => edits.push(Edit::new(event)),
             }
@@ -52,7 +52,7 @@ pub(super) fn read(text: &str) -> List {
             edit.remark(line);
         }
     }
-    let per_second = counted(edits.iter().flat_map(|edit| &edit.events));
+    let per_second = infer_rate(edits.iter().flat_map(|edit| &edit.events));
     for edit in edits {
         if edit.is_marker {
             list.left_out.markers += 1;
@@ -78,7 +78,7 @@ fn after(line: &str, key: &str) -> Option<String> {
 struct Event {
     number: String,
     reel: String,
-    is_sound: bool,
+    is_audio: bool,
     is_transition: bool,
     /// In and out point of the source, then of the sequence.
     timecodes: [String; 4],
@@ -88,7 +88,7 @@ struct Event {
     files: Vec<String>,
     folders: Vec<String>,
     subclip: Option<String>,
-    markers: Vec<Note>,
+    markers: Vec<ClipMarker>,
 }
 
 impl Event {
@@ -113,7 +113,7 @@ impl Event {
         Some(Self {
             number: (*number).to_owned(),
             reel: reel.join(" "),
-            is_sound: !channels.contains('V') && channels != "B",
+            is_audio: !channels.contains('V') && channels != "B",
             is_transition: !head[kind].eq_ignore_ascii_case("C"),
             timecodes: timecodes.map(str::to_owned),
             ..Self::default()
@@ -149,14 +149,14 @@ impl Event {
             reel: full.or_else(|| is_reel.then_some(self.reel)),
             range: Range::Points(points),
             markers: self.markers,
-            is_sound: self.is_sound,
+            is_audio: self.is_audio,
             ..Cut::default()
         })
     }
 }
 
 fn is_black(reel: &str) -> bool {
-    let mut names = NO_PICTURES.iter();
+    let mut names = BLACK_REELS.iter();
     names.any(|name| reel.eq_ignore_ascii_case(name))
 }
 
@@ -198,7 +198,7 @@ impl Edit {
     }
 
     /// Whether `event` is the incoming side of a transition, or the same cut on other channels.
-    fn goes_on_with(&self, event: &Event) -> bool {
+    fn continues_with(&self, event: &Event) -> bool {
         let is_commented = self.names.iter().any(Option::is_some)
             || self.files.iter().any(|files| !files.is_empty());
         let last = self.events.last();
@@ -214,7 +214,7 @@ impl Edit {
             self.is_marker = true;
             return;
         }
-        if let Some(speed) = Speeded::parse(line) {
+        if let Some(speed) = SpeedChange::parse(line) {
             let is_meant = |event: &Event| event.reel.eq_ignore_ascii_case(&speed.reel);
             let begins = |event: &Event| event.timecodes[0] == speed.start;
             let events = &self.events;
@@ -303,13 +303,13 @@ impl Edit {
 }
 
 /// A speed change (motion effect), such as `M2  REEL  050.0  01:00:00:00`.
-struct Speeded {
+struct SpeedChange {
     reel: String,
     tenths: i64,
     start: String,
 }
 
-impl Speeded {
+impl SpeedChange {
     fn parse(line: &str) -> Option<Self> {
         let words: Vec<&str> = line.split_whitespace().collect();
         let ["M2" | "m2", reel @ .., speed, start] = words.as_slice() else {
@@ -335,14 +335,14 @@ impl Speeded {
 }
 
 /// Parses a locator such as `01:00:01:14 RED     text`.
-fn locator(text: &str, start: &str) -> Option<Note> {
+fn locator(text: &str, start: &str) -> Option<ClipMarker> {
     let mut words = text.splitn(3, char::is_whitespace);
     let (at, name) = (words.next()?, words.next()?);
-    Some(Note {
+    Some(ClipMarker {
         text: words.next().unwrap_or_default().trim().to_owned(),
         author: String::new(),
         colour: colour(name),
-        place: Place::After {
+        place: MarkerPosition::After {
             start: start.to_owned(),
             marker: at.to_owned(),
         },
@@ -351,7 +351,7 @@ fn locator(text: &str, start: &str) -> Option<Note> {
 
 /// Infers the timecode rate; `None` if it is ambiguous. In an event that crosses a second boundary,
 /// the source and record durations are equal only at the correct rate.
-fn counted<'a>(events: impl Iterator<Item = &'a Event>) -> Option<u32> {
+fn infer_rate<'a>(events: impl Iterator<Item = &'a Event>) -> Option<u32> {
     let mut agreeing = [0_usize; RATES.len()];
     for event in events.filter(|event| event.speed.is_none()) {
         let numbers = event

@@ -7,7 +7,7 @@ use protocol::media::{FrameRange, FrameRate};
 use roxmltree::{Document, Node};
 
 use super::range::converted;
-use super::{CUTS_MAX, Cut, Error, Kind, List, Note, Place, Range, parts};
+use super::{CUTS_MAX, ClipMarker, Cut, Error, Kind, List, MarkerPosition, Range, parts};
 
 /// Premiere's ticks per second.
 const TICKS: u128 = 254_016_000_000;
@@ -83,8 +83,8 @@ pub(super) fn read(document: &Document<'_>) -> Result<List, Error> {
         });
         // Items of whole files only carry markers.
         for item in items.filter(|item| number(*item, "in").is_some()) {
-            let is_sound = item.ancestors().any(|node| node.has_tag_name("audio"));
-            reader.item(item, None, 0, 0, is_sound)?;
+            let is_audio = item.ancestors().any(|node| node.has_tag_name("audio"));
+            reader.item(item, None, 0, 0, is_audio)?;
         }
     }
     Ok(reader.list)
@@ -109,13 +109,13 @@ impl<'a, 'input> Reader<'a, 'input> {
     ) -> Result<(), Error> {
         let media = child(sequence, "media");
         for kind in media.into_iter().flat_map(|media| media.children()) {
-            let is_sound = kind.has_tag_name("audio");
+            let is_audio = kind.has_tag_name("audio");
             for track in kind.children().filter(|node| node.has_tag_name("track")) {
                 // Track the end of the previous item, because items next to a transition omit their
                 // position.
                 let mut end = 0;
                 for item in track.children().filter(Node::is_element) {
-                    end = self.item(item, window, end, depth, is_sound)?;
+                    end = self.item(item, window, end, depth, is_audio)?;
                 }
             }
         }
@@ -129,7 +129,7 @@ impl<'a, 'input> Reader<'a, 'input> {
         window: Option<Window>,
         before: i64,
         depth: usize,
-        is_sound: bool,
+        is_audio: bool,
     ) -> Result<i64, Error> {
         self.items += 1;
         if self.items > ITEMS_MAX || self.list.cuts.len() > 4 * CUTS_MAX || depth > DEPTH_MAX {
@@ -180,7 +180,7 @@ impl<'a, 'input> Reader<'a, 'input> {
         match file.map(|id| self.files.get(id).cloned().unwrap_or_default()) {
             Some(file) => {
                 let is_stretched = end - start == last - first;
-                let cut = cut(item, file, used, is_stretched, is_sound);
+                let cut = cut(item, file, used, is_stretched, is_audio);
                 self.list.cuts.extend(cut);
             }
             None => self.list.left_out.titles += 1,
@@ -197,7 +197,7 @@ fn cut(
     file: File,
     used: Window,
     is_stretched: bool,
-    is_sound: bool,
+    is_audio: bool,
 ) -> Option<Cut> {
     let rate = rate(item).or(file.rate)?;
     let subclip = child(item, "subclipinfo");
@@ -217,11 +217,11 @@ fn cut(
         // -1 stands for a marker on a single frame.
         let end = number(marker, "out").unwrap_or(start + 1);
         let comment = text(marker, "comment").or_else(|| text(marker, "name"));
-        Some(Note {
+        Some(ClipMarker {
             text: comment.unwrap_or_default().to_owned(),
             author: String::new(),
             colour: Colour::default(),
-            place: Place::In(placed(start, end.max(start + 1))),
+            place: MarkerPosition::In(placed(start, end.max(start + 1))),
         })
     });
     let name = text(item, "name").map(str::to_owned);
@@ -241,7 +241,7 @@ fn cut(
         markers: markers.collect(),
         short_reel: None,
         is_marker: false,
-        is_sound,
+        is_audio,
     })
 }
 

@@ -6,7 +6,7 @@ use protocol::marker::Colour;
 use protocol::media::{FrameRange, FrameRate};
 use roxmltree::{Document, Node};
 
-use super::{CUTS_MAX, Cut, Error, Kind, List, Note, Place, Range, parts};
+use super::{CUTS_MAX, ClipMarker, Cut, Error, Kind, List, MarkerPosition, Range, parts};
 
 /// Flicks per second. A frame lasts a whole number of flicks at every common frame rate.
 pub(super) const FLICKS: u32 = 705_600_000;
@@ -29,7 +29,7 @@ pub(super) struct Asset {
     reel: Option<String>,
     pub(super) start: u64,
     duration: u64,
-    is_sound: bool,
+    is_audio: bool,
 }
 
 /// The media files of a document, by id.
@@ -53,7 +53,7 @@ pub(super) fn assets<'a>(document: &'a Document<'_>) -> BTreeMap<&'a str, Asset>
             reel: reel.and_then(|reel| attribute(reel, "value")),
             start: time(node, "start").unwrap_or(0),
             duration: time(node, "duration").unwrap_or(0),
-            is_sound: has("hasAudio") && !has("hasVideo"),
+            is_audio: has("hasAudio") && !has("hasVideo"),
         };
         Some((node.attribute("id")?, asset))
     });
@@ -281,14 +281,14 @@ fn cut(node: Node<'_, '_>, asset: &Asset, used: Window) -> Cut {
     let markers = markers.filter_map(|marker| {
         let start = signed(time(marker, "start")?) + shift;
         let end = start.saturating_add(signed(time(marker, "duration")?));
-        Some(Note {
+        Some(ClipMarker {
             text: attribute(marker, "value").unwrap_or_default(),
             author: attribute(marker, "note").unwrap_or_default(),
             colour: Colour::default(),
-            place: Place::In(placed(start, end)),
+            place: MarkerPosition::In(placed(start, end)),
         })
     });
-    let markers: Vec<Note> = markers.collect();
+    let markers: Vec<ClipMarker> = markers.collect();
     let note = clip.children().find(|node| node.has_tag_name("note"));
     let note = note
         .and_then(|note| note.text())
@@ -308,7 +308,7 @@ fn cut(node: Node<'_, '_>, asset: &Asset, used: Window) -> Cut {
         media_timecode: None,
         short_reel: None,
         is_marker: false,
-        is_sound: is_heard || asset.is_sound,
+        is_audio: is_heard || asset.is_audio,
         markers,
     }
 }

@@ -103,12 +103,12 @@ pub enum Reason {
 struct Evidence {
     /// Increases with each property that matches, so a name and a reel together beat either alone.
     weight: u8,
-    name: Named,
-    reel: Reeled,
+    name: NameMatch,
+    reel: ReelMatch,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Named {
+enum NameMatch {
     No,
     /// Equal except for a suffix that NLEs append.
     Nearly,
@@ -118,7 +118,7 @@ enum Named {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Reeled {
+enum ReelMatch {
     /// The video has a different reel.
     Other,
     Unknown,
@@ -252,7 +252,7 @@ impl Library {
         } else {
             let is_named = known
                 .iter()
-                .any(|(_, evidence)| evidence.name >= Named::Stem);
+                .any(|(_, evidence)| evidence.name >= NameMatch::Stem);
             self.doubted(cut, best, &self.candidates[first.index], is_named)
         };
         let kept = match &reason {
@@ -278,18 +278,18 @@ impl Library {
     ) -> Option<Reason> {
         let file = cut.files.iter().find(|name| is_file(name));
         if self.is_chosen {
-            let other = file.filter(|_| evidence.name == Named::No);
+            let other = file.filter(|_| evidence.name == NameMatch::No);
             return other.cloned().map(Reason::OtherFile);
         }
         match (evidence.name, evidence.reel) {
-            (Named::Nearly, Reeled::Other | Reeled::Unknown) => {
+            (NameMatch::Nearly, ReelMatch::Other | ReelMatch::Unknown) => {
                 cut.files.first().cloned().map(Reason::Similar)
             }
-            (Named::No, reel) => {
+            (NameMatch::No, reel) => {
                 let has_other_name = file.is_some() || is_named;
                 // A matching timecode is weak evidence if it starts at zero, as many files do.
                 let is_vague = candidate.clock.start().frame() == 0 && self.candidates.len() > 1;
-                let is_part = reel < Reeled::File && !cut.files.is_empty();
+                let is_part = reel < ReelMatch::File && !cut.files.is_empty();
                 (has_other_name || is_vague || is_part).then_some(Reason::OnlyReel)
             }
             _ => None,
@@ -384,29 +384,29 @@ impl Candidate {
         let (full, own_stem) = (folded(&self.filename), stem(&self.filename));
         let named = names.files.iter().map(|name| {
             if name.full == full || name.full == own_stem {
-                Named::Yes
+                NameMatch::Yes
             } else if name.stem == own_stem {
-                Named::Stem
+                NameMatch::Stem
             } else if name.key == key(&self.filename) {
-                Named::Nearly
+                NameMatch::Nearly
             } else {
-                Named::No
+                NameMatch::No
             }
         });
-        let name = named.max().unwrap_or(Named::No);
+        let name = named.max().unwrap_or(NameMatch::No);
         let reels = names.reels.iter().map(|reel| self.on_reel(reel));
-        let reel = reels.max().unwrap_or(Reeled::Unknown);
+        let reel = reels.max().unwrap_or(ReelMatch::Unknown);
         let card = self.card.as_deref().map(folded);
         let is_on_path = card.is_some_and(|card| names.folders.contains(&card));
         let of_name = match name {
-            Named::No => 0,
-            Named::Nearly => 1,
-            Named::Stem | Named::Yes => 2,
+            NameMatch::No => 0,
+            NameMatch::Nearly => 1,
+            NameMatch::Stem | NameMatch::Yes => 2,
         };
         let of_reel = match reel {
-            Reeled::Other | Reeled::Unknown => 0,
-            Reeled::Card | Reeled::Cut => 1,
-            Reeled::File | Reeled::Yes => 2,
+            ReelMatch::Other | ReelMatch::Unknown => 0,
+            ReelMatch::Card | ReelMatch::Cut => 1,
+            ReelMatch::File | ReelMatch::Yes => 2,
         };
         Evidence {
             weight: of_name + of_reel + u8::from(is_on_path),
@@ -415,21 +415,21 @@ impl Candidate {
         }
     }
 
-    fn on_reel(&self, reel: &ReelName) -> Reeled {
+    fn on_reel(&self, reel: &ReelName) -> ReelMatch {
         let mut own = self.reel.names().into_iter();
         let is_card = |card: &str| key_of_reel(card) == reel.key;
         if own.any(|own| key_of_reel(&own) == reel.key) {
-            Reeled::Yes
+            ReelMatch::Yes
         } else if key_of_reel(&stem(&self.filename)) == reel.key {
-            Reeled::File
+            ReelMatch::File
         } else if self.card.as_deref().is_some_and(is_card) {
-            Reeled::Card
+            ReelMatch::Card
         } else if reel.is_cut && self.reels().any(|own| own.starts_with(&reel.key)) {
-            Reeled::Cut
+            ReelMatch::Cut
         } else if self.reel.of_file().is_some() {
-            Reeled::Other
+            ReelMatch::Other
         } else {
-            Reeled::Unknown
+            ReelMatch::Unknown
         }
     }
 

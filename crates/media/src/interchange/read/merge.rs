@@ -3,8 +3,8 @@
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::names::{is_generated, is_sound};
-use super::{CUTS_MAX, Cut, Error, List, Note, Range};
+use super::names::{is_audio, is_generated};
+use super::{CUTS_MAX, ClipMarker, Cut, Error, List, Range};
 
 /// Deduplicates the events, and drops those from audio files and generators.
 ///
@@ -13,7 +13,7 @@ use super::{CUTS_MAX, Cut, Error, List, Note, Range};
 pub(super) fn merged(mut list: List) -> Result<List, Error> {
     let count = list.cuts.len();
     list.cuts
-        .retain(|cut| !cut.files.first().is_some_and(|file| is_sound(file)));
+        .retain(|cut| !cut.files.first().is_some_and(|file| is_audio(file)));
     list.left_out.sounds += count - list.cuts.len();
     let count = list.cuts.len();
     list.cuts.retain(|cut| {
@@ -34,13 +34,13 @@ pub(super) fn merged(mut list: List) -> Result<List, Error> {
             }
             Entry::Occupied(place) => {
                 let known = &mut each[*place.get()];
-                known.is_sound &= cut.is_sound;
+                known.is_audio &= cut.is_audio;
                 if known.is_marker && !cut.is_marker {
                     known.is_marker = false;
                     known.name.clone_from(&cut.name);
                 }
                 let new = cut.markers.into_iter();
-                let new: Vec<Note> = new.filter(|new| !known.markers.contains(new)).collect();
+                let new: Vec<ClipMarker> = new.filter(|new| !known.markers.contains(new)).collect();
                 known.markers.extend(new);
             }
         }
@@ -49,12 +49,12 @@ pub(super) fn merged(mut list: List) -> Result<List, Error> {
         }
     }
     let mut pictures: BTreeMap<File, Vec<Range>> = BTreeMap::new();
-    for cut in each.iter().filter(|cut| !cut.is_sound && !cut.is_marker) {
+    for cut in each.iter().filter(|cut| !cut.is_audio && !cut.is_marker) {
         let ranges = pictures.entry(file(cut)).or_default();
         ranges.push(cut.range.clone());
     }
     each.retain(|cut| {
-        let pictures = pictures.get(&file(cut)).filter(|_| cut.is_sound);
+        let pictures = pictures.get(&file(cut)).filter(|_| cut.is_audio);
         let mut pictures = pictures.into_iter().flatten();
         !pictures.any(|picture| cut.range.is_mostly_in(picture))
     });

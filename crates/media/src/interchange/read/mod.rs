@@ -16,7 +16,7 @@ mod rows;
 mod table;
 
 pub use matching::{Candidate, Library, Match, Offer, Reason};
-pub use names::{Wanted, stem};
+pub use names::{NameFilter, stem};
 pub use range::{Doubt, Placed, Point, Points, Range};
 
 use percent_encoding::percent_decode_str;
@@ -80,25 +80,25 @@ pub struct Cut {
     pub media_frames: Option<u64>,
     /// Start timecode of the file in frames since midnight, at the frame rate of `range`.
     pub media_timecode: Option<u64>,
-    pub markers: Vec<Note>,
+    pub markers: Vec<ClipMarker>,
     /// Whether this entry only carries markers and is not an edit.
     pub is_marker: bool,
     /// Whether the event uses only the audio.
-    pub is_sound: bool,
+    pub is_audio: bool,
 }
 
 /// A marker on an event.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Note {
+pub struct ClipMarker {
     pub text: String,
     pub author: String,
     pub colour: Colour,
-    pub place: Place,
+    pub place: MarkerPosition,
 }
 
 /// The position of a marker.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Place {
+pub enum MarkerPosition {
     /// Offset from the in point by the distance between the record timecodes `start` and `marker`.
     After { start: String, marker: String },
     /// A source range, in the same notation as the event's.
@@ -144,7 +144,7 @@ pub fn parse_each(bytes: &[u8]) -> Result<Vec<List>, Error> {
     let usual = parse(bytes)?;
     let mut lists = vec![usual];
     if text::decode(bytes, Legacy::Refused).is_err() {
-        let others = text::UNTOLD.into_iter();
+        let others = text::LEGACY_ENCODINGS.into_iter();
         let others = others.filter_map(|encoding| parse_as(bytes, Legacy::As(encoding)).ok());
         for list in others {
             if !lists.contains(&list) {
@@ -325,12 +325,14 @@ impl Cut {
     }
 }
 
-impl Note {
+impl ClipMarker {
     /// The marker's frames in a video in which the event starts at frame `start`.
     pub fn on(&self, clock: &Clock, start: u64, length: u64) -> Option<FrameRange> {
         let range = match &self.place {
-            Place::In(range) => return range.on(clock, length).map(|placed| placed.frames),
-            Place::After {
+            MarkerPosition::In(range) => {
+                return range.on(clock, length).map(|placed| placed.frames);
+            }
+            MarkerPosition::After {
                 start: begin,
                 marker,
             } => {

@@ -14,7 +14,7 @@ const REELS_CUT_TO: [usize; 5] = [7, 8, 16, 31, 32];
 const APPENDED: [&str; 7] = ["new", "copy", "sub", "sync", "proxy", "grp", "subclip"];
 
 /// Extensions of audio-only files.
-const SOUNDS: [&str; 12] = [
+const AUDIO_EXTENSIONS: [&str; 12] = [
     "aac", "aif", "aiff", "bwf", "caf", "flac", "m4a", "mp3", "ogg", "opus", "wav", "wma",
 ];
 
@@ -36,14 +36,14 @@ const GENERATED: [&str; 12] = [
 
 /// All names in a list, for preselecting the videos that it could refer to.
 #[derive(Debug)]
-pub struct Wanted {
+pub struct NameFilter {
     names: BTreeSet<String>,
     reels: BTreeSet<String>,
     /// Lengths of the reel names that may be truncated.
     lengths: BTreeSet<usize>,
 }
 
-impl Wanted {
+impl NameFilter {
     pub fn of(cuts: &[Cut]) -> Self {
         let mut wanted = Self {
             names: BTreeSet::new(),
@@ -153,10 +153,10 @@ pub(super) fn is_file(name: &str) -> bool {
     without_extension(name).len() < name.len()
 }
 
-pub(super) fn is_sound(name: &str) -> bool {
+pub(super) fn is_audio(name: &str) -> bool {
     let extension = name.rsplit_once('.').map(|(_, extension)| extension);
     extension.is_some_and(|extension| {
-        SOUNDS
+        AUDIO_EXTENSIONS
             .iter()
             .any(|sound| extension.eq_ignore_ascii_case(sound))
     })

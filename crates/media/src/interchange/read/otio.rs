@@ -4,7 +4,7 @@ use protocol::media::{FrameRange, FrameRate};
 use serde_json::Value;
 
 use super::range::converted;
-use super::{Cut, Error, Kind, List, Note, Place, Range, colour, parts};
+use super::{ClipMarker, Cut, Error, Kind, List, MarkerPosition, Range, colour, parts};
 
 /// Reads the clips of all tracks, including nested ones.
 pub(super) fn read(text: &str) -> Result<List, Error> {
@@ -48,7 +48,7 @@ fn without_infinity(text: &str) -> String {
 type Used = (FrameRange, FrameRate);
 
 /// Reads the part of an item within `window`, and returns a range with the item's duration.
-fn walk(item: &Value, window: Option<Used>, is_sound: bool, list: &mut List) -> Option<Used> {
+fn walk(item: &Value, window: Option<Used>, is_audio: bool, list: &mut List) -> Option<Used> {
     let schema = item["OTIO_SCHEMA"].as_str().unwrap_or_default();
     let (kind, _) = schema.split_once('.').unwrap_or((schema, ""));
     let own = range(&item["source_range"]);
@@ -57,7 +57,7 @@ fn walk(item: &Value, window: Option<Used>, is_sound: bool, list: &mut List) -> 
         "Clip" => {
             let length = own.or_else(|| range(&media(item)["available_range"]));
             if is_enabled {
-                cut(item, window, is_sound, list);
+                cut(item, window, is_audio, list);
             } else {
                 list.left_out.disabled += 1;
             }
@@ -71,7 +71,7 @@ fn walk(item: &Value, window: Option<Used>, is_sound: bool, list: &mut List) -> 
         (Some(own), Some(window)) => Some(within(own, window)),
         (own, window) => own.or(window),
     };
-    let is_sound = is_sound || item["kind"].as_str() == Some("Audio");
+    let is_audio = is_audio || item["kind"].as_str() == Some("Audio");
     // A timeline has its tracks in a stack; a collection has children of any kind.
     let children = item["children"].as_array().into_iter().flatten();
     let is_track = matches!(kind, "Track" | "Sequence");
@@ -89,7 +89,7 @@ fn walk(item: &Value, window: Option<Used>, is_sound: bool, list: &mut List) -> 
         let length = if seen.is_some_and(|(frames, _)| frames.is_empty()) {
             range(&child["source_range"])
         } else {
-            walk(child, seen, is_sound, list)
+            walk(child, seen, is_audio, list)
         };
         let is_transition = child["OTIO_SCHEMA"].as_str();
         let is_transition = is_transition.is_some_and(|schema| schema.starts_with("Transition"));
@@ -134,7 +134,7 @@ fn text(value: &Value) -> Option<String> {
     (!text.is_empty()).then(|| text.to_owned())
 }
 
-fn cut(clip: &Value, window: Option<Used>, is_sound: bool, list: &mut List) {
+fn cut(clip: &Value, window: Option<Used>, is_audio: bool, list: &mut List) {
     let media = media(clip);
     // Titles and colour mattes have no file.
     let schema = media["OTIO_SCHEMA"].as_str().unwrap_or_default();
@@ -178,7 +178,7 @@ fn cut(clip: &Value, window: Option<Used>, is_sound: bool, list: &mut List) {
         };
         frames.end = frames.end.max(frames.start + 1);
         let named = &marker["color"];
-        Some(Note {
+        Some(ClipMarker {
             text: text(&marker["comment"])
                 .or_else(|| text(&marker["name"]))
                 .unwrap_or_default(),
@@ -189,7 +189,7 @@ fn cut(clip: &Value, window: Option<Used>, is_sound: bool, list: &mut List) {
                     .or_else(|| named["name"].as_str())
                     .unwrap_or_default(),
             ),
-            place: Place::In(placed(frames)),
+            place: MarkerPosition::In(placed(frames)),
         })
     });
     let metadata = [&clip["metadata"], &media["metadata"]].into_iter();
@@ -207,7 +207,7 @@ fn cut(clip: &Value, window: Option<Used>, is_sound: bool, list: &mut List) {
         markers: markers.collect(),
         short_reel: None,
         is_marker: false,
-        is_sound,
+        is_audio,
     });
 }
 

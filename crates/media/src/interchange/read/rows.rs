@@ -1,7 +1,7 @@
 //! Pure: splits a table into rows and cells, even if a spreadsheet has re-saved it.
 
 /// Number of lines inspected to detect the separator.
-const LOOKED_AT: usize = 20;
+const SAMPLE_LINES: usize = 20;
 
 /// Candidate separators. Later ones win a tie.
 const SEPARATORS: [char; 4] = ['|', ',', ';', '\t'];
@@ -49,7 +49,7 @@ fn separated(text: &str) -> (char, &str) {
     // contains commas.
     let agreeing = |separator: &char| {
         let lines = text.lines().filter(|line| !line.trim().is_empty());
-        let counts = lines.take(LOOKED_AT);
+        let counts = lines.take(SAMPLE_LINES);
         let counts: Vec<usize> = counts.map(|line| cells(line, *separator)).collect();
         let alike = |count: usize| counts.iter().filter(|other| **other == count).count();
         let most = counts.iter().filter(|count| **count > 0);

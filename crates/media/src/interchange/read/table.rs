@@ -11,7 +11,7 @@ use super::columns::{Column, Role, column};
 use super::names::is_file;
 use super::range::{Point, Points, Range};
 use super::rows::{rows, without_apostrophe};
-use super::{Cut, Kind, List, Note, Place, colour, parts};
+use super::{ClipMarker, Cut, Kind, List, MarkerPosition, colour, parts};
 
 /// Number of rows searched for the header, which can follow a title.
 const TITLES_MAX: usize = 20;
@@ -206,11 +206,11 @@ impl Head {
             return None;
         }
         let range = Range::Points(points);
-        let marker = is_marker.then(|| Note {
+        let marker = is_marker.then(|| ClipMarker {
             text: own("marker").unwrap_or_default().to_owned(),
             author: own("author").unwrap_or_default().to_owned(),
             colour: colour(own("colour").unwrap_or_default()),
-            place: Place::In(range.clone()),
+            place: MarkerPosition::In(range.clone()),
         });
         let reel = self.best(Role::Reel).and_then(|(index, _)| cell(index));
         Some(Cut {

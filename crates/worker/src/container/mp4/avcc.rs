@@ -16,7 +16,7 @@ pub struct Avcc {
 }
 
 /// Exclusive upper bound for SPS ids (H.264, 7.4.2.1.1).
-const NUMBERS: u32 = 32;
+const SPS_ID_LIMIT: u32 = 32;
 
 impl Avcc {
     pub fn parse(bytes: &[u8]) -> Option<Self> {
@@ -39,12 +39,12 @@ impl Avcc {
     }
 
     /// Returns an id that no SPS or PPS uses.
-    pub fn free_number(&self) -> Option<u32> {
+    pub fn unused_id(&self) -> Option<u32> {
         // The SPS id follows three fixed bytes.
         let sps = self.sps.iter().map(|set| golomb(set.get(4..)?));
         let pps = self.pps.iter().map(|set| golomb(set.get(1..)?));
         let taken: Vec<u32> = sps.chain(pps).collect::<Option<_>>()?;
-        (1..NUMBERS).find(|number| !taken.contains(number))
+        (1..SPS_ID_LIMIT).find(|number| !taken.contains(number))
     }
 
     /// Builds the content of an `avcC` box with the parameter sets of both; `None` if they are
@@ -115,16 +115,16 @@ mod tests {
         // In Exp-Golomb code, 1 is zero, 010 is one and 011 is two.
         let zero = Avcc::parse(&avcc(0x80, 0x80)).unwrap();
         let one = Avcc::parse(&avcc(0x40, 0x40)).unwrap();
-        assert_eq!(zero.free_number(), Some(1));
-        assert_eq!(one.free_number(), Some(2));
+        assert_eq!(zero.unused_id(), Some(1));
+        assert_eq!(one.unused_id(), Some(2));
         let both = Avcc::parse(&zero.joined(&one).unwrap()).unwrap();
         assert_eq!((both.sps.len(), both.pps.len()), (2, 2));
-        assert_eq!(both.free_number(), Some(2));
+        assert_eq!(both.unused_id(), Some(2));
         assert_eq!(both.rest, [0xfd, 0xf8]);
     }
 
     #[test]
-    fn what_is_cut_off_is_refused() {
+    fn truncated_records_are_rejected() {
         let whole = avcc(0x80, 0x80);
         for length in 0..whole.len() - 2 {
             assert_eq!(Avcc::parse(&whole[..length]), None, "{length}");

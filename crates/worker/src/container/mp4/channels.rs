@@ -40,7 +40,7 @@ const LABELS: [(u32, &str, Speaker); 16] = [
     (39, "Rt", Speaker::Right),
 ];
 /// Label of a channel without a speaker position.
-const NO_PLACE: &str = "-";
+const NO_POSITION: &str = "-";
 
 /// Layouts and their channel order, keyed by the upper 16 bits of the layout tag.
 const LAYOUTS: [(u32, &str); 20] = [
@@ -123,7 +123,7 @@ fn named(labels: &[&str]) -> Option<String> {
     match labels {
         [] => None,
         [_] => Some("mono".to_owned()),
-        labels if labels.iter().all(|label| *label == NO_PLACE) => None,
+        labels if labels.iter().all(|label| *label == NO_POSITION) => None,
         labels => {
             let list = labels.join(" ");
             let name = NAMES.iter().find(|(_, channels)| *channels == list);
@@ -134,7 +134,7 @@ fn named(labels: &[&str]) -> Option<String> {
 
 fn label(number: u32) -> &'static str {
     let known = LABELS.iter().find(|(known, _, _)| *known == number);
-    known.map_or(NO_PLACE, |(_, name, _)| name)
+    known.map_or(NO_POSITION, |(_, name, _)| name)
 }
 
 /// The speakers of a layout in the format of `AudioTrack::layout`; `None` if it does not have one

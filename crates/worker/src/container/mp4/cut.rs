@@ -7,7 +7,7 @@
 use protocol::media::{FrameRange, FrameRate};
 
 use super::movie::{Kind, Movie, Track};
-use super::samples::{Edges, MAX_PICTURES, Sample, in_order};
+use super::samples::{Edges, MAX_FRAMES, Sample, in_order};
 
 /// The samples to copy from all tracks, and their timing.
 #[derive(Debug)]
@@ -19,7 +19,7 @@ pub struct Cut<'a> {
     /// Video and audio tracks in file order, including the main video track.
     pub tracks: Vec<TrackCut<'a>>,
     /// Index of the main video track in `tracks`.
-    pub picture: usize,
+    pub main_video: usize,
     /// Whether the first frame is a keyframe, so that even players that ignore edit lists show
     /// nothing before it.
     pub begins_with_key: bool,
@@ -92,11 +92,11 @@ pub enum Error {
     #[error("a track changes its coding on the way")]
     Descriptions,
     #[error("a sound track is laid out in a way of old QuickTime files")]
-    OldSound,
+    LegacyAudio,
     #[error("it has more pictures than can be looked at")]
-    TooManyPictures,
+    TooManyFrames,
     #[error("its index shows {shown} pictures, and {probed} were found before")]
-    Pictures { shown: u64, probed: u64 },
+    FrameCount { shown: u64, probed: u64 },
     #[error("nothing before its first picture can be decoded alone")]
     NoStart,
     #[error("its index is damaged")]
@@ -177,7 +177,7 @@ impl<'a> Cut<'a> {
 
     fn between(
         movie: &'a Movie<'a>,
-        stretch: impl Fn(&Shown) -> Result<CutRange, Error>,
+        stretch: impl Fn(&DisplayedFrames) -> Result<CutRange, Error>,
     ) -> Result<Self, Error> {
         if movie.fragmented {
             return Err(Error::Fragmented);
@@ -189,14 +189,14 @@ impl<'a> Cut<'a> {
             end,
             pictures,
             late,
-        } = stretch(&Shown::of(video, window)?)?;
+        } = stretch(&DisplayedFrames::of(video, window)?)?;
         let duration = u64::try_from(end.saturating_sub(start)).map_err(|_| Error::Damaged)?;
         // Relative to the start of the movie, in ticks of the video track.
         let begin = start
             .saturating_sub(window.from)
             .saturating_add(window.base);
         let mut tracks = Vec::new();
-        let mut picture = 0;
+        let mut main_video = 0;
         let mut begins_with_key = false;
         // Leave out still images, such as a thumbnail track before the video.
         let kept = |track: &&Track<'_>| match track.kind {
@@ -206,7 +206,7 @@ impl<'a> Cut<'a> {
         };
         for track in movie.tracks.iter().filter(kept) {
             if std::ptr::eq(track, video) {
-                picture = tracks.len();
+                main_video = tracks.len();
                 let alone = indices(track, 0, (start, end), late, false)?;
                 let exact = pictures == Some((alone.1 - alone.0) as u64);
                 let copied = track.samples.iter().take(alone.1).skip(alone.0);
@@ -221,14 +221,14 @@ impl<'a> Cut<'a> {
                 tracks.push(cut);
             } else {
                 let clock = (video.timescale, begin, duration);
-                tracks.push(beside(track, movie.timescale, clock)?);
+                tracks.push(cut_secondary_track(track, movie.timescale, clock)?);
             }
         }
         Ok(Self {
             timescale: video.timescale,
             duration,
             tracks,
-            picture,
+            main_video,
             begins_with_key,
         })
     }
@@ -242,13 +242,13 @@ impl<'a> Cut<'a> {
     pub fn seam(movie: &Movie<'_>, frames: FrameRange) -> Result<Option<Seam>, Error> {
         let video = movie.video().ok_or(Error::Damaged)?;
         let window = Window::of(video, movie.timescale)?;
-        if video.samples.count() > MAX_PICTURES {
-            return Err(Error::TooManyPictures);
+        if video.samples.count() > MAX_FRAMES {
+            return Err(Error::TooManyFrames);
         }
         let samples: Vec<Sample> = video.samples.iter().collect();
         let mut times: Vec<i64> = samples.iter().map(|sample| sample.time).collect();
         times.sort_unstable();
-        // Count from the first frame whose midpoint is displayed, as [`Shown`] does.
+        // Count from the first frame whose midpoint is displayed, as [`DisplayedFrames`] does.
         let hidden = if video.edits.is_empty() {
             0
         } else {
@@ -302,13 +302,13 @@ impl<'a> Cut<'a> {
     /// exceeds the duration of the movie.
     #[must_use]
     pub fn pictures(&self) -> Self {
-        let mut track = self.tracks[self.picture].clone();
+        let mut track = self.tracks[self.main_video].clone();
         track.shown = self.duration.saturating_add(track.media_time);
         Self {
             timescale: self.timescale,
             duration: track.shown,
             tracks: vec![track],
-            picture: 0,
+            main_video: 0,
             begins_with_key: self.begins_with_key,
         }
     }
@@ -333,7 +333,7 @@ impl<'a> TrackCut<'a> {
                 .map_err(|_| Error::Damaged)?;
             lowest = lowest.min(sample.time.saturating_sub(origin));
             if chunks.len() > CHUNKS_MAX {
-                return Err(Error::TooManyPictures);
+                return Err(Error::TooManyFrames);
             }
             match chunks.last_mut() {
                 Some(chunk) if chunk.duration < longest => chunk.push(&sample),
@@ -457,7 +457,7 @@ fn scaled(ticks: u64, from: u32, to: u32) -> Result<i64, Error> {
 /// The frames of a track that are displayed.
 ///
 /// As in the probe, a frame counts as displayed if its midpoint is inside the window.
-struct Shown {
+struct DisplayedFrames {
     /// Start times of the frames in ascending order, and the end of the last, in ticks of the
     /// track.
     starts: Vec<i64>,
@@ -467,9 +467,9 @@ struct Shown {
     timescale: u32,
 }
 
-impl Shown {
+impl DisplayedFrames {
     fn of(video: &Track<'_>, window: Window) -> Result<Self, Error> {
-        let (times, end) = in_order(video).map_err(|_| Error::TooManyPictures)?;
+        let (times, end) = in_order(video).map_err(|_| Error::TooManyFrames)?;
         // Sample durations are in decoding order, so the last displayed frame can carry another
         // frame's duration, which can be too long at a variable rate.
         let shortest = times.windows(2).map(|pair| pair[1] - pair[0]).min();
@@ -500,7 +500,7 @@ impl Shown {
     fn frames(&self, probed: u64, frames: FrameRange) -> Result<CutRange, Error> {
         let shown = self.starts.len() as u64;
         if shown != probed || !frames.is_within(shown) {
-            return Err(Error::Pictures { shown, probed });
+            return Err(Error::FrameCount { shown, probed });
         }
         let at = |frame: u64| self.starts.get(usize::try_from(frame).ok()?).copied();
         let start = at(frames.start).ok_or(Error::Damaged)?.max(self.from);
@@ -517,7 +517,7 @@ impl Shown {
     ) -> Result<CutRange, Error> {
         let shown = self.starts.len() as u64;
         if shown != probed || frames.is_empty() {
-            return Err(Error::Pictures { shown, probed });
+            return Err(Error::FrameCount { shown, probed });
         }
         let origin = self.starts.first().copied().ok_or(Error::Damaged)?;
         let origin = origin.max(self.from);
@@ -588,7 +588,7 @@ fn indices(
 }
 
 /// Cuts a secondary `track` to a time range of the movie, given as timescale, start and duration.
-fn beside<'a>(
+fn cut_secondary_track<'a>(
     track: &'a Track<'a>,
     movie_timescale: u32,
     (timescale, begin, duration): (u32, i64, u64),
@@ -609,14 +609,14 @@ fn beside<'a>(
     if let Some(limit) = window.to {
         end = end.min(limit);
     }
-    let is_sound = track.kind == Kind::Sound;
-    let settle = if is_sound && track.samples.is_all_sync() && !is_plain(track) {
+    let is_audio = track.kind == Kind::Sound;
+    let settle = if is_audio && track.samples.is_all_sync() && !is_uncompressed(track) {
         i64::try_from(u64::from(track.timescale) * PREROLL_MS / 1000).unwrap_or(0)
     } else {
         0
     };
-    if is_sound && is_old(track) {
-        return Err(Error::OldSound);
+    if is_audio && is_legacy_audio(track) {
+        return Err(Error::LegacyAudio);
     }
     if end <= start {
         // The track has nothing to play in this range.
@@ -648,14 +648,14 @@ fn beside<'a>(
 }
 
 /// Whether the track is uncompressed audio, in which each sample lasts one tick.
-fn is_plain(track: &Track<'_>) -> bool {
+fn is_uncompressed(track: &Track<'_>) -> bool {
     track.samples.iter().next().is_some_and(|s| s.duration == 1)
 }
 
 /// Whether the track is legacy `QuickTime` audio, which declares a sample size of one byte to mean
 /// one sample of all channels.
-fn is_old(track: &Track<'_>) -> bool {
-    is_plain(track)
+fn is_legacy_audio(track: &Track<'_>) -> bool {
+    is_uncompressed(track)
         && track.samples.iter().next().is_some_and(|s| s.size == 1)
         && !matches!(&track.codec, b"raw " | b"ulaw" | b"alaw")
 }

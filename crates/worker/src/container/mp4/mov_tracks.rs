@@ -3,7 +3,7 @@
 //! The result is a `moov` box without samples. It is parsed like any other index, and a cut then
 //! supplies the samples of its tracks.
 
-use crate::proxy::pipeline::SoundTrack;
+use crate::proxy::pipeline::PcmTrackPlan;
 use protocol::media::Resolution;
 use protocol::media::probe::{AudioTrack, Colour, Probe};
 use protocol::preset::EditCodec;
@@ -24,7 +24,7 @@ pub enum Coding {
 
 /// The properties of a video track to describe.
 #[derive(Debug, Clone, Copy)]
-pub struct Pictures<'a> {
+pub struct VideoDescription<'a> {
     pub coding: Coding,
     /// Coded frame size.
     pub size: Resolution,
@@ -44,28 +44,31 @@ const PLAIN_TIMESCALE: u32 = 1000;
 
 /// Builds the content of a `moov` box with an optional video track followed by the audio tracks,
 /// all without samples.
-pub fn index(pictures: Option<&Pictures<'_>>, sound: &[(&SoundTrack, &AudioTrack)]) -> Vec<u8> {
+pub fn index(
+    description: Option<&VideoDescription<'_>>,
+    audio: &[(&PcmTrackPlan, &AudioTrack)],
+) -> Vec<u8> {
     let mut header = Body::full(0, 0);
-    let timescale = pictures.map_or(PLAIN_TIMESCALE, |pictures| pictures.timescale);
+    let timescale = description.map_or(PLAIN_TIMESCALE, |description| description.timescale);
     header.u32(0).u32(0).u32(timescale).u32(0);
     header.u32(0x1_0000).u16(0x0100).zeros(10);
-    header.bytes(&UPRIGHT).zeros(24).u32(count(sound.len() + 2));
+    header.bytes(&UPRIGHT).zeros(24).u32(count(audio.len() + 2));
     let mut moov = header.boxed(*b"mvhd");
-    if let Some(pictures) = pictures {
-        moov.extend(picture_track(pictures));
+    if let Some(description) = description {
+        moov.extend(video_track(description));
     }
-    for (number, (task, track)) in sound.iter().enumerate() {
-        moov.extend(sound_track(task, track, number));
+    for (number, (task, track)) in audio.iter().enumerate() {
+        moov.extend(audio_track(task, track, number));
     }
     moov
 }
 
-fn picture_track(pictures: &Pictures<'_>) -> Vec<u8> {
-    let size = shown(pictures);
+fn video_track(description: &VideoDescription<'_>) -> Vec<u8> {
+    let size = shown(description);
     let mut header = Body::full(0, 3);
     header.u32(0).u32(0).u32(1).u32(0).u32(0);
     header.zeros(8).u16(0).u16(0).u16(0).u16(0);
-    let turned = matrix(pictures.source.video.rotation, size);
+    let turned = matrix(description.source.video.rotation, size);
     header
         .bytes(&turned)
         .u32(size.width << 16)
@@ -76,27 +79,27 @@ fn picture_track(pictures: &Pictures<'_>) -> Vec<u8> {
     minf.u16(0x40).u16(0x8000).u16(0x8000).u16(0x8000);
     let minf = minf.boxed(*b"vmhd");
     let media = Media {
-        timescale: pictures.timescale,
+        timescale: description.timescale,
         language: UNDETERMINED,
         handler: *b"vide",
         name: "Video",
     };
-    track.extend(media.boxed(minf, &visual_entry(pictures)));
+    track.extend(media.boxed(minf, &visual_entry(description)));
     boxed(*b"trak", &track)
 }
 
 /// Display size: the coded size corrected for the pixel aspect ratio, before rotation.
-fn shown(pictures: &Pictures<'_>) -> Resolution {
+fn shown(description: &VideoDescription<'_>) -> Resolution {
     // The source's pixel aspect ratio still applies, because both sides are scaled by the same
     // factor.
-    let (num, den) = pictures.source.video.pixel_aspect;
-    let width = (u64::from(pictures.size.width) * u64::from(num) + u64::from(den) / 2)
+    let (num, den) = description.source.video.pixel_aspect;
+    let width = (u64::from(description.size.width) * u64::from(num) + u64::from(den) / 2)
         / u64::from(den.max(1));
     Resolution {
         width: u32::try_from(width)
-            .unwrap_or(pictures.size.width)
+            .unwrap_or(description.size.width)
             .min(0x7fff),
-        height: pictures.size.height.min(0x7fff),
+        height: description.size.height.min(0x7fff),
     }
 }
 
@@ -120,8 +123,8 @@ fn matrix(degrees: u16, size: Resolution) -> [u8; 36] {
 }
 
 /// `QuickTime` File Format, "Video sample description".
-fn visual_entry(pictures: &Pictures<'_>) -> Vec<u8> {
-    let (kind, name): (_, &[u8]) = match pictures.coding {
+fn visual_entry(description: &VideoDescription<'_>) -> Vec<u8> {
+    let (kind, name): (_, &[u8]) = match description.coding {
         Coding::Edit(EditCodec::ProresProxy) => (*b"apco", b"Apple ProRes 422 Proxy"),
         Coding::Edit(EditCodec::ProresLt) => (*b"apcs", b"Apple ProRes 422 LT"),
         Coding::Edit(EditCodec::DnxhrLb) => (*b"AVdh", b"Avid DNxHR LB"),
@@ -134,8 +137,8 @@ fn visual_entry(pictures: &Pictures<'_>) -> Vec<u8> {
     entry.u32(0).u32(0x0000_0400);
     let side = |side: u32| u16::try_from(side).unwrap_or(u16::MAX);
     entry
-        .u16(side(pictures.size.width))
-        .u16(side(pictures.size.height));
+        .u16(side(description.size.width))
+        .u16(side(description.size.height));
     entry.u32(0x0048_0000).u32(0x0048_0000).u32(0).u16(1);
     let length = name.len().min(31);
     entry
@@ -143,8 +146,8 @@ fn visual_entry(pictures: &Pictures<'_>) -> Vec<u8> {
         .bytes(&name[..length])
         .zeros(31 - length);
     entry.u16(24).u16(u16::MAX);
-    if let Some(record) = pictures.record {
-        let kind = if pictures.coding == Coding::Hevc {
+    if let Some(record) = description.record {
+        let kind = if description.coding == Coding::Hevc {
             *b"hvcC"
         } else {
             *b"avcC"
@@ -152,7 +155,7 @@ fn visual_entry(pictures: &Pictures<'_>) -> Vec<u8> {
         entry.bytes(&boxed(kind, record));
     }
     let mut fields = Body::default();
-    match pictures.source.video.field_order.as_str() {
+    match description.source.video.field_order.as_str() {
         // The lines of the two fields are interleaved.
         "tff" => fields.u8(2).u8(9),
         "bff" => fields.u8(2).u8(14),
@@ -164,7 +167,7 @@ fn visual_entry(pictures: &Pictures<'_>) -> Vec<u8> {
         transfer,
         matrix,
         ..
-    } = pictures.colour;
+    } = description.colour;
     if (primaries, transfer, matrix) != (0, 0, 0) {
         let mut colour = Body::default();
         colour
@@ -174,11 +177,11 @@ fn visual_entry(pictures: &Pictures<'_>) -> Vec<u8> {
             .u16(matrix);
         entry.bytes(&colour.boxed(*b"colr"));
     }
-    let (num, den) = pictures.source.video.pixel_aspect;
+    let (num, den) = description.source.video.pixel_aspect;
     let mut aspect = Body::default();
     aspect.u32(num).u32(den);
     entry.bytes(&aspect.boxed(*b"pasp"));
-    if pictures.coding == Coding::Edit(EditCodec::DnxhrLb) {
+    if description.coding == Coding::Edit(EditCodec::DnxhrLb) {
         // Write the same boxes as Avid's software: the video range and the compression id.
         let mut levels = Body::default();
         levels.bytes(b"ACLR0001").u32(1).u32(0);
@@ -186,7 +189,7 @@ fn visual_entry(pictures: &Pictures<'_>) -> Vec<u8> {
         let mut coding = Body::default();
         coding
             .bytes(b"0001")
-            .u32(pictures.compression)
+            .u32(description.compression)
             .u32(0)
             .u32(1)
             .u32(0)
@@ -196,7 +199,7 @@ fn visual_entry(pictures: &Pictures<'_>) -> Vec<u8> {
     entry.boxed(kind)
 }
 
-fn sound_track(task: &SoundTrack, track: &AudioTrack, number: usize) -> Vec<u8> {
+fn audio_track(task: &PcmTrackPlan, track: &AudioTrack, number: usize) -> Vec<u8> {
     let mut header = Body::full(0, 7);
     header.u32(0).u32(0).u32(count(number + 2)).u32(0).u32(0);
     // No alternate group: it would make the tracks mutually exclusive, and all of them must play.
@@ -219,7 +222,7 @@ fn sound_track(task: &SoundTrack, track: &AudioTrack, number: usize) -> Vec<u8> 
         handler: *b"soun",
         name: track.label.as_deref().unwrap_or("Audio"),
     };
-    boxes.extend(media.boxed(minf, &sound_entry(task, track)));
+    boxes.extend(media.boxed(minf, &audio_entry(task, track)));
     boxed(*b"trak", &boxes)
 }
 
@@ -300,7 +303,7 @@ fn packed(language: &str) -> Option<u16> {
 }
 
 /// `QuickTime` File Format, "Sound sample description".
-fn sound_entry(task: &SoundTrack, track: &AudioTrack) -> Vec<u8> {
+fn audio_entry(task: &PcmTrackPlan, track: &AudioTrack) -> Vec<u8> {
     let bytes: u8 = if task.sample_bits == 24 { 3 } else { 2 };
     let mut entry = Body::default();
     entry.zeros(6).u16(1);
@@ -327,7 +330,7 @@ fn sound_entry(task: &SoundTrack, track: &AudioTrack) -> Vec<u8> {
 }
 
 /// Writes the fields of a version 2 sample description, which supports any linear PCM.
-fn linear_pcm(entry: &mut Body, task: &SoundTrack, bytes: u8) {
+fn linear_pcm(entry: &mut Body, task: &PcmTrackPlan, bytes: u8) {
     const BIG_ENDIAN: u32 = 2;
     const SIGNED: u32 = 4;
     const PACKED: u32 = 8;
@@ -383,7 +386,7 @@ mod tests {
     }
 
     #[test]
-    fn a_turned_picture_lies_in_the_first_quadrant() {
+    fn a_rotated_frame_is_in_the_first_quadrant() {
         let size = Resolution {
             width: 960,
             height: 540,

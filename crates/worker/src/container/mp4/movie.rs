@@ -31,7 +31,7 @@ pub struct Track<'a> {
     /// ISO 639-2 code, if the track has one.
     pub language: Option<String>,
     /// The rotation to apply to the stored frames.
-    pub turn: Turn,
+    pub orientation: Orientation,
     /// Ticks per second of sample times.
     pub timescale: u32,
     /// Duration of the media in ticks of the track; zero if unknown.
@@ -61,7 +61,7 @@ pub enum Kind {
 
 /// Rotation and mirroring, from the matrix in the track header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct Turn {
+pub struct Orientation {
     /// Clockwise rotation in degrees that makes the frame upright: 0, 90, 180 or 270.
     pub degrees: u16,
     pub mirrored: bool,
@@ -96,7 +96,7 @@ pub enum Error {
     #[error("the index has no usable {0}")]
     Malformed(&'static str),
     #[error("the index describes too many pictures")]
-    TooManyPictures,
+    TooManyFrames,
 }
 
 /// Maximum number of tracks to parse. It is higher than the limit for accepted files.
@@ -138,12 +138,12 @@ impl<'a> Movie<'a> {
         let length = |track: &Track<'_>| {
             u128::from(track.duration) * 1_000_000 / u128::from(track.timescale)
         };
-        let films = || all().filter(|track| track.samples.count() > 1);
-        let longest = films().map(length).max().unwrap_or(0);
-        let films = || films().filter(|track| length(track) * 2 >= longest);
-        films()
+        let videos = || all().filter(|track| track.samples.count() > 1);
+        let longest = videos().map(length).max().unwrap_or(0);
+        let videos = || videos().filter(|track| length(track) * 2 >= longest);
+        videos()
             .find(|track| track.enabled)
-            .or_else(|| films().next())
+            .or_else(|| videos().next())
             .or_else(|| all().find(|track| track.enabled))
             .or_else(|| all().next())
     }
@@ -171,7 +171,7 @@ impl<'a> Movie<'a> {
 
 /// The format details in an audio sample entry.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct SoundEntry {
+pub struct AudioEntry {
     /// Bit depth of uncompressed samples; 0 if the codec has none.
     pub sample_bits: u16,
     /// Channel layout, as in `AudioTrack::layout`.
@@ -316,7 +316,7 @@ impl<'a> Track<'a> {
 
     /// Parses the sample entry of an audio track (`QuickTime` File Format, "Sound sample
     /// descriptions").
-    pub fn sound_entry(&self) -> Option<SoundEntry> {
+    pub fn audio_entry(&self) -> Option<AudioEntry> {
         let (kind, entry) = self.entry()?;
         let mut reader = Reader::new(entry);
         reader.skip(8)?;
@@ -345,7 +345,7 @@ impl<'a> Track<'a> {
         });
         let order = || Boxes::new(boxes.clone().find(*b"wave")?).find(*b"enda");
         let is_float = matches!(&kind, b"fl32" | b"fl64");
-        Some(SoundEntry {
+        Some(AudioEntry {
             is_little_float: is_float && order().is_some_and(|order| order.ends_with(&[1])),
             sample_bits,
             layout: layout.and_then(channels::layout),
@@ -407,7 +407,7 @@ impl<'a> Track<'a> {
     }
 
     fn parse(trak: &'a [u8]) -> Option<Self> {
-        let (id, enabled, turn) = track_header(Boxes::new(trak).find(*b"tkhd")?)?;
+        let (id, enabled, orientation) = track_header(Boxes::new(trak).find(*b"tkhd")?)?;
         let mdia = Boxes::new(trak).find(*b"mdia")?;
         let mdhd = Boxes::new(mdia).find(*b"mdhd")?;
         let stbl = descend(mdia, &[*b"minf", *b"stbl"])?;
@@ -428,11 +428,11 @@ impl<'a> Track<'a> {
             enabled,
             kind,
             language: language(mdhd),
-            turn,
+            orientation,
             timescale: header_timescale(mdhd)?,
             duration: media_duration(mdhd).unwrap_or(0),
             codec,
-            coded: picture_size(entry).unwrap_or_default(),
+            coded: frame_size(entry).unwrap_or_default(),
             edits: elst.and_then(edits).unwrap_or_default(),
             timecode_track: tref.and_then(|bytes| Reader::new(bytes).u32()),
             timecode: (kind == Kind::Timecode)
@@ -468,7 +468,7 @@ fn media_duration(mdhd: &[u8]) -> Option<u64> {
     (duration != unknown).then_some(duration)
 }
 
-fn track_header(tkhd: &[u8]) -> Option<(u32, bool, Turn)> {
+fn track_header(tkhd: &[u8]) -> Option<(u32, bool, Orientation)> {
     let mut reader = Reader::new(tkhd);
     let (version, flags) = reader.version_flags()?;
     reader.skip(if version == 1 { 16 } else { 8 })?;
@@ -478,10 +478,10 @@ fn track_header(tkhd: &[u8]) -> Option<(u32, bool, Turn)> {
     let (a, b) = (reader.i32()?, reader.i32()?);
     reader.skip(4)?;
     let (c, d) = (reader.i32()?, reader.i32()?);
-    Some((id, flags & 1 == 1, Turn::from_matrix(a, b, c, d)))
+    Some((id, flags & 1 == 1, Orientation::from_matrix(a, b, c, d)))
 }
 
-impl Turn {
+impl Orientation {
     /// Derives the rotation from the upper-left 2×2 part of a transformation matrix, row by row. A
     /// stored point `(x, y)` is displayed at `(ax + cy, bx + dy)`, with y pointing down.
     fn from_matrix(a: i32, b: i32, c: i32, d: i32) -> Self {
@@ -528,7 +528,7 @@ fn language(mdhd: &[u8]) -> Option<String> {
 }
 
 /// Width and height of a visual sample entry (14496-12, 12.1.3).
-fn picture_size(entry: &[u8]) -> Option<(u16, u16)> {
+fn frame_size(entry: &[u8]) -> Option<(u16, u16)> {
     let mut reader = Reader::new(entry);
     reader.skip(24)?;
     Some((reader.u16()?, reader.u16()?))
@@ -587,8 +587,11 @@ mod tests {
             ((7, 7, 7, 7), 0, false),
         ] {
             let (a, b, c, d) = matrix;
-            let turn = Turn::from_matrix(a, b, c, d);
-            assert_eq!((turn.degrees, turn.mirrored), (degrees, mirrored));
+            let orientation = Orientation::from_matrix(a, b, c, d);
+            assert_eq!(
+                (orientation.degrees, orientation.mirrored),
+                (degrees, mirrored)
+            );
         }
     }
 

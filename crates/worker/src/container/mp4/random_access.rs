@@ -5,11 +5,11 @@ use std::ops::Range;
 use protocol::media::FrameRange;
 
 use super::movie::{Error, Track};
-use super::samples::{MAX_PICTURES, Presentation, Runs, Sample};
+use super::samples::{MAX_FRAMES, Presentation, Runs, Sample};
 
 /// The samples of a track, in both decoding and presentation order.
 #[derive(Debug, Clone)]
-pub struct Access {
+pub struct FrameIndex {
     /// The samples in decoding order.
     samples: Vec<Sample>,
     /// Rank of each sample: its position in presentation order, counting hidden frames.
@@ -24,12 +24,12 @@ pub struct Access {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Span {
     /// In decoding order, starting with a sync sample.
-    pub pictures: Vec<Picture>,
+    pub pictures: Vec<RankedSample>,
 }
 
 /// One sample to decode.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Picture {
+pub struct RankedSample {
     pub offset: u64,
     pub size: u32,
     pub sync: bool,
@@ -37,21 +37,21 @@ pub struct Picture {
     pub rank: u64,
 }
 
-impl Picture {
+impl RankedSample {
     /// The sample's byte range in the file.
     pub fn range(&self) -> Range<u64> {
         self.offset..self.offset.saturating_add(u64::from(self.size))
     }
 }
 
-impl Access {
+impl FrameIndex {
     /// Reads the sample tables of `track`; `None` if its edit list repeats or reorders parts of it.
     ///
     /// # Errors
     /// The track has too many frames.
     pub fn of(track: &Track<'_>, movie_timescale: u32) -> Result<Option<Self>, Error> {
-        if track.samples.count() > MAX_PICTURES {
-            return Err(Error::TooManyPictures);
+        if track.samples.count() > MAX_FRAMES {
+            return Err(Error::TooManyFrames);
         }
         let Some(runs) = Presentation::of(track, movie_timescale)?.runs else {
             return Ok(None);
@@ -120,7 +120,7 @@ impl Access {
             .flat_map(|(first, last)| first..=last)
             .map(|index| {
                 let sample = at(&self.samples, index)?;
-                Some(Picture {
+                Some(RankedSample {
                     offset: sample.offset,
                     size: sample.size,
                     sync: sample.sync,
@@ -164,7 +164,7 @@ impl Access {
 
     /// The sync samples that start a closed GOP: no earlier sample is decoded or displayed after
     /// them. Returns `None` if the edit list hides frames.
-    pub fn splits(&self) -> Option<Vec<Picture>> {
+    pub fn splits(&self) -> Option<Vec<RankedSample>> {
         if !self.runs.is_all(self.samples.len()) {
             return None;
         }
@@ -173,7 +173,7 @@ impl Access {
         for (sample, (rank, place)) in self.samples.iter().zip(self.ranks.iter().zip(0_u32..)) {
             // The frames decoded before this one are exactly the frames displayed before it.
             if sample.sync && *rank == place && latest.is_none_or(|latest| latest < *rank) {
-                splits.push(Picture {
+                splits.push(RankedSample {
                     offset: sample.offset,
                     size: sample.size,
                     sync: true,
@@ -209,7 +209,7 @@ mod tests {
     use super::*;
 
     /// Builds a track from each sample's presentation time and sync flag, in decoding order.
-    fn access(times: &[(i64, bool)], run: Range<usize>) -> Access {
+    fn access(times: &[(i64, bool)], run: Range<usize>) -> FrameIndex {
         let samples: Vec<Sample> = (0..)
             .zip(times)
             .map(|(index, (time, sync))| Sample {
@@ -227,7 +227,7 @@ mod tests {
         for (rank, index) in (0..).zip(&shown) {
             ranks[*index as usize] = rank;
         }
-        Access {
+        FrameIndex {
             samples,
             ranks,
             shown,
@@ -237,20 +237,20 @@ mod tests {
 
     /// Checks the ranks of the samples that are decoded for frames `start..end`.
     #[track_caller]
-    fn check(access: &Access, start: u64, end: u64, expected: Option<&[u64]>) {
+    fn check(access: &FrameIndex, start: u64, end: u64, expected: Option<&[u64]>) {
         let span = access.span(FrameRange { start, end }, 0);
         let ranks = span.map(|span| {
             assert!(span.pictures[0].sync);
             span.pictures
                 .iter()
-                .map(|picture| picture.rank)
+                .map(|coded_frame| coded_frame.rank)
                 .collect::<Vec<_>>()
         });
         assert_eq!(ranks.as_deref(), expected);
     }
 
     #[test]
-    fn a_track_is_split_where_nothing_reaches_over() {
+    fn a_track_is_split_only_at_closed_gops() {
         let splits = |times: &[(i64, bool)], run| {
             let splits = access(times, run).splits()?;
             Some(splits.iter().map(|split| split.rank).collect::<Vec<_>>())
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn closed_groups_are_entered_at_their_own_key_picture() {
+    fn closed_gops_are_decoded_from_their_own_keyframe() {
         // I P B B | I P B B
         let times = [0, 3, 1, 2, 4, 7, 5, 6].map(|time| (time, time % 4 == 0));
         let access = access(&times, 0..8);
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn pictures_that_lead_a_key_picture_are_reached_from_the_one_before() {
+    fn leading_frames_are_decoded_from_the_previous_keyframe() {
         // I B B | I B B P, where the second GOP's B-frames are displayed before its I-frame.
         let times = [
             (2, true),
@@ -309,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn hidden_pictures_shift_the_frames() {
+    fn hidden_frames_shift_the_frame_numbers() {
         let times = [0, 1, 2, 3, 4, 5].map(|time| (time, time % 3 == 0));
         let access = access(&times, 2..5);
         check(&access, 0, 1, Some(&[0, 1, 2]));
@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn what_lies_between_two_parts_is_skipped() {
+    fn samples_between_two_edits_are_skipped() {
         let times = [0, 1, 2, 3, 4, 5, 6, 7, 8].map(|time| (time, time % 3 == 0));
         let mut access = access(&times, 0..9);
         access.runs = Runs::new(vec![1..2, 7..9]);

@@ -125,7 +125,7 @@ impl Runs {
 }
 
 /// Maximum number of frames: one day at the highest accepted frame rate.
-pub const MAX_PICTURES: usize = 86_400 * 240;
+pub const MAX_FRAMES: usize = 86_400 * 240;
 
 impl<'a> Table<'a> {
     pub(crate) fn parse(stbl: &'a [u8]) -> Self {
@@ -413,8 +413,8 @@ impl Presentation {
             let first = indices.partition_point(|i| edges.is_over(times[i], next(i), from));
             let beyond = indices.partition_point(|i| edges.has_begun(times[i], next(i), to));
             let pictures = times.get(first..beyond).unwrap_or_default();
-            if shown.starts.len() + pictures.len() > MAX_PICTURES {
-                return Err(Error::TooManyPictures);
+            if shown.starts.len() + pictures.len() > MAX_FRAMES {
+                return Err(Error::TooManyFrames);
             }
             let place = |time: i64| time.saturating_sub(from).saturating_add(base);
             let starts = pictures.iter().map(|time| edges.start(*time, from));
@@ -496,8 +496,8 @@ impl Edges {
 /// Returns the sorted presentation times of `track` and the end of its last frame, in ticks of the
 /// track and before the edit list is applied.
 pub(crate) fn in_order(track: &Track<'_>) -> Result<(Vec<i64>, i64), Error> {
-    if track.samples.count() > MAX_PICTURES {
-        return Err(Error::TooManyPictures);
+    if track.samples.count() > MAX_FRAMES {
+        return Err(Error::TooManyFrames);
     }
     let mut last = (i64::MIN, 0);
     let mut times: Vec<i64> = track

@@ -54,15 +54,15 @@ pub fn marked_up(sample: &[u8]) -> String {
     let text = decoded(text.unwrap_or_default());
     let styles = styles(reader.rest());
     let mut out = String::with_capacity(text.len());
-    let mut worn = 0;
+    let mut current_style = 0;
     for (at, letter) in text.chars().take(LETTERS_MAX).enumerate() {
         let style = styles
             .iter()
             .find(|(from, to, _)| (*from..*to).contains(&at));
         let wanted = style.map_or(0, |(_, _, face)| *face);
-        if wanted != worn {
-            dress(worn, wanted, &mut out);
-            worn = wanted;
+        if wanted != current_style {
+            switch_style(current_style, wanted, &mut out);
+            current_style = wanted;
         }
         match letter {
             '&' => out.push_str("&amp;"),
@@ -71,12 +71,12 @@ pub fn marked_up(sample: &[u8]) -> String {
             other => out.push(other),
         }
     }
-    dress(worn, 0, &mut out);
+    switch_style(current_style, 0, &mut out);
     out
 }
 
 /// Closes the tags of the style `before` and opens those of the style `after`.
-fn dress(before: u8, after: u8, out: &mut String) {
+fn switch_style(before: u8, after: u8, out: &mut String) {
     let tags = [(BOLD, "b"), (ITALIC, "i"), (UNDERLINED, "u")];
     for (_, name) in tags.iter().rev().filter(|(face, _)| before & face != 0) {
         out.extend(["</", name, ">"]);

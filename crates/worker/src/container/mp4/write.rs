@@ -97,7 +97,7 @@ impl FileLayout {
             small.len()
         };
         if length > INDEX_MAX {
-            return Err(Error::TooManyPictures);
+            return Err(Error::TooManyFrames);
         }
         let base = (ftyp.len() + length + header.len()) as u64;
         let moov = index(base, large)?;

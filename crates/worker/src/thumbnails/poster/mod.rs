@@ -108,7 +108,7 @@ fn fit_width(size: Resolution, width: u32) -> Resolution {
 fn choose_frame(task: &StillsTask, input: &str) -> Result<gst::Sample, Failure> {
     let description = pipeline::describe(&task.probe)?;
     let input = Input::new(input, &task.probe);
-    if task.probe.is_sound() {
+    if task.probe.is_audio() {
         let first = FrameRange { start: 0, end: 1 };
         return first_of(input, &description, first)?.ok_or_else(no_frames);
     }

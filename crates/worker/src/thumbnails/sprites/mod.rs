@@ -13,7 +13,7 @@ use protocol::worker::Cells;
 
 use super::poster;
 use crate::output::Output;
-use crate::pipeline::{Fault, Pipeline, Running, internal, sample_time};
+use crate::pipeline::{FailureSlot, Pipeline, Running, internal, sample_time};
 
 /// Maximum number of columns, and of thumbnails on a sheet. A full sheet takes 3 MB of memory, and
 /// a player that needs one thumbnail downloads few others.
@@ -70,18 +70,18 @@ impl SpriteCapture {
                 gst::PadProbeReturn::Handled
             }
         });
-        capture.attach(&running.sink(index)?, running.fault());
+        capture.attach(&running.sink(index)?, running.failure_slot());
         Ok(capture)
     }
 
-    fn attach(self: &Arc<Self>, sink: &gst_app::AppSink, fault: Fault) {
+    fn attach(self: &Arc<Self>, sink: &gst_app::AppSink, failure_slot: FailureSlot) {
         let capture = Arc::clone(self);
         let callbacks = gst_app::AppSinkCallbacks::builder()
             .new_sample(move |sink| {
                 let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
                 capture
                     .take(&sample)
-                    .map_err(|failure| fault.set(failure))?;
+                    .map_err(|failure| failure_slot.set(failure))?;
                 Ok(gst::FlowSuccess::Ok)
             })
             .build();

@@ -13,7 +13,7 @@ use protocol::worker::{AudioTask, Encoder, LadderTask, Request, StillsTask, Task
 use tempfile::TempDir;
 
 use super::compare::{
-    COARSE_DIFFERENCE_MAX, DIFFERENCE_MAX, frequency, same_pictures, same_sound, same_tones, side,
+    COARSE_DIFFERENCE_MAX, DIFFERENCE_MAX, frequency, same_audio, same_frames, same_tones, side,
 };
 use super::facts::{self, option};
 use super::reference::{self, Decoded, Streams};
@@ -133,7 +133,7 @@ impl<'a> Rendered<'a> {
                 counts(shown.len(), self.found.video.frames)?;
                 let source_frame = shows(manifest.frame_map.as_deref());
                 let pictures = &source.pictures;
-                same_pictures(self.found, pictures, shown, DIFFERENCE_MAX, source_frame)
+                same_frames(self.found, pictures, shown, DIFFERENCE_MAX, source_frame)
             }),
             _folder: folder,
         }))
@@ -162,7 +162,7 @@ impl<'a> Rendered<'a> {
                 let source_frame =
                     |frame: usize| map.map_or(start + frame, |map| map[frame] as usize);
                 let pictures = &source.pictures;
-                same_pictures(self.found, pictures, shown, DIFFERENCE_MAX, source_frame)
+                same_frames(self.found, pictures, shown, DIFFERENCE_MAX, source_frame)
             }),
             _folder: folder,
         }))
@@ -293,7 +293,7 @@ impl<'a> Rendered<'a> {
                 counts(shown.len(), found.video.frames)?;
                 let source_frame = shows(made.frame_map.as_deref());
                 let allowed = COARSE_DIFFERENCE_MAX;
-                same_pictures(found, &source.pictures, shown, allowed, source_frame)
+                same_frames(found, &source.pictures, shown, allowed, source_frame)
                     .map_err(|what| format!("{}: {what}", preset.name))?;
                 let heard: Vec<&[f32]> = results[0].sounds.values().map(Vec::as_slice).collect();
                 for (number, heard) in tracks.into_iter().zip(&heard) {
@@ -329,7 +329,7 @@ impl<'a> Rendered<'a> {
                 let start = usize::try_from(range.start).expect("small");
                 let source_frame = |frame| start + frame;
                 let pictures = &source.pictures;
-                same_pictures(self.found, pictures, shown, DIFFERENCE_MAX, source_frame)
+                same_frames(self.found, pictures, shown, DIFFERENCE_MAX, source_frame)
             }),
             _folder: folder,
         }))
@@ -354,7 +354,7 @@ impl<'a> Rendered<'a> {
         let Some(wanted) = source.sounds.get(&number) else {
             return Ok(());
         };
-        same_sound(self.found, wanted, heard).map_err(|what| format!("track {number}: {what}"))
+        same_audio(self.found, wanted, heard).map_err(|what| format!("track {number}: {what}"))
     }
 
     fn same_tones(self, heard: &[&[f32]]) -> Result<(), String> {

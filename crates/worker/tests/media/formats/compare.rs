@@ -16,7 +16,7 @@ pub(super) const COARSE_DIFFERENCE_MAX: u64 = 4000;
 const STEP: usize = SAMPLE_RATE / 100;
 
 /// Compares frame `n` of `found` with the source frame that it has to show.
-pub(super) fn same_pictures(
+pub(super) fn same_frames(
     facts: &Probe,
     source: &[Picture],
     found: &[Picture],
@@ -60,7 +60,7 @@ fn difference(one: &Picture, other: &Picture) -> [u64; 3] {
 }
 
 /// Compares the audio of a result with its source track.
-pub(super) fn same_sound(facts: &Probe, wanted: &[f32], heard: &[f32]) -> Result<(), String> {
+pub(super) fn same_audio(facts: &Probe, wanted: &[f32], heard: &[f32]) -> Result<(), String> {
     let length_ns = facts.video.duration_ns.max(1);
     let steps = usize::try_from(length_ns / 10_000_000).expect("short");
     let cut = |samples: &[f32]| {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use super::facts::option;
-use super::sample::Film;
+use super::sample::TestVideo;
 use super::table;
 
 const PAGE: &str = "../../docs/rendering.md";
@@ -65,7 +65,10 @@ fn name(encoder: &str) -> Option<&'static str> {
 }
 
 /// The formats whose encoders follow one of `flags` in a video's command.
-fn encoders<'a>(film: &'a Film, flags: &'a [&'a str]) -> impl Iterator<Item = &'static str> + 'a {
+fn encoders<'a>(
+    film: &'a TestVideo,
+    flags: &'a [&'a str],
+) -> impl Iterator<Item = &'static str> + 'a {
     let words: Vec<&str> = film.make.split([' ', ';']).collect();
     let behind = |pair: &[&str]| flags.contains(&pair[0]).then(|| name(pair[1])).flatten();
     words
@@ -76,7 +79,7 @@ fn encoders<'a>(film: &'a Film, flags: &'a [&'a str]) -> impl Iterator<Item = &'
 }
 
 /// A table of codecs, with the file extensions of the test videos that use them.
-fn codecs(title: &str, films: &[Film], flags: &[&str]) -> String {
+fn codecs(title: &str, films: &[TestVideo], flags: &[&str]) -> String {
     let mut rows: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     for film in films {
         let ending = film.name.rsplit('.').next().unwrap_or_default();
@@ -98,7 +101,7 @@ fn codecs(title: &str, films: &[Film], flags: &[&str]) -> String {
 #[test]
 fn the_manual_lists_the_formats_of_the_films() {
     let films = table::films().into_iter();
-    let films: Vec<Film> = films
+    let films: Vec<TestVideo> = films
         .filter(|film| option(&film.expect, "refused").is_none())
         .collect();
     let tables = format!(

@@ -17,34 +17,34 @@ mod table;
 
 use std::path::PathBuf;
 
-use self::sample::Film;
-use self::subprocess::{Check, check_all, check_apart, check_file_apart};
+use self::sample::TestVideo;
+use self::subprocess::{Check, check_all, check_file_in_subprocess, check_in_subprocess};
 
 /// The core of the table.
 #[test]
 fn films_are_rendered_as_ffmpeg_reads_them() {
     let films = table::films().into_iter().filter(|film| film.core);
-    run(films.collect(), check_apart);
+    run(films.collect(), check_in_subprocess);
 }
 
-/// The whole table, and the files in the folder `REELMESH_FILMS`: `make films`.
+/// The whole table, and the files in the folder `REELMESH_FILMS`: `make long-test ONLY=formats`.
 #[test]
-#[ignore = "takes minutes: make films"]
+#[ignore = "takes minutes: make long-test ONLY=formats"]
 fn all_films_are_rendered_as_ffmpeg_reads_them() {
     let only = std::env::var("REELMESH_CASE").unwrap_or_default();
     let films = table::films().into_iter();
     let films = films.filter(|film| film.name.contains(&only));
-    run(films.collect(), check_apart);
+    run(films.collect(), check_in_subprocess);
 }
 
-/// Random combinations: a few in every `make test`, thousands in `make soak`.
+/// Random combinations: a few in every `make test`, thousands in `make long-test ONLY=formats SEEDS=0..2000`.
 #[test]
 fn random_films_are_rendered_as_ffmpeg_reads_them() {
     let seeds = std::env::var("REELMESH_SEEDS").unwrap_or_else(|_| "0..4".to_owned());
     let (from, to) = seeds.split_once("..").expect("FROM..TO");
     let seeds = from.parse::<u64>().expect("a number")..to.parse().expect("a number");
     run(seeds.map(random::film).collect(), |film| {
-        let complaints = check_apart(film);
+        let complaints = check_in_subprocess(film);
         // Thousands of videos would fill the disk, so keep only the failing ones for inspection.
         if complaints.is_empty() {
             film.remove();
@@ -53,9 +53,9 @@ fn random_films_are_rendered_as_ffmpeg_reads_them() {
     });
 }
 
-/// Checks your own files: `make films FOLDER=path`.
+/// Checks your own files: `make long-test ONLY=formats FOLDER=path`.
 #[test]
-#[ignore = "needs a folder in REELMESH_FILMS: make films FOLDER=path"]
+#[ignore = "needs a folder in REELMESH_FILMS: make long-test ONLY=formats FOLDER=path"]
 fn films_of_a_folder_are_rendered_as_ffmpeg_reads_them() {
     let folder = std::env::var_os("REELMESH_FILMS").expect("set");
     let files = std::fs::read_dir(folder).expect("a folder");
@@ -65,14 +65,14 @@ fn films_of_a_folder_are_rendered_as_ffmpeg_reads_them() {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let check: Check = {
             let path = path.clone();
-            Box::new(move || check_file_apart(&path, ""))
+            Box::new(move || check_file_in_subprocess(&path, ""))
         };
         (name.into_owned(), check)
     });
     assert_eq!(check_all(&films.collect::<Vec<_>>()), 0, "films differ");
 }
 
-fn run(films: Vec<Film>, check: fn(&Film) -> Vec<String>) {
+fn run(films: Vec<TestVideo>, check: fn(&TestVideo) -> Vec<String>) {
     let films = films.into_iter().map(|film| {
         let name = film.name.clone();
         let check: Check = Box::new(move || check(&film));

@@ -4,12 +4,12 @@
 
 use std::fmt::Write as _;
 
-use super::sample::Film;
+use super::sample::TestVideo;
 
 /// A seeded pseudo-random number generator (splitmix64).
-struct Dice(u64);
+struct SplitMix64(u64);
 
-impl Dice {
+impl SplitMix64 {
     fn below(&mut self, limit: usize) -> usize {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut mixed = self.0;
@@ -113,8 +113,8 @@ const RATES: [(u32, u32); 8] = [
 ];
 
 /// The test video for `seed`.
-pub(super) fn film(seed: u64) -> Film {
-    let mut dice = Dice(seed);
+pub(super) fn film(seed: u64) -> TestVideo {
+    let mut dice = SplitMix64(seed);
     let (ending, encoders, audio, keeps_timecode) = dice.pick(&CONTAINERS);
     let (encoder, has_range) = dice.pick(encoders);
     let (num, den) = dice.pick(&RATES);
@@ -178,11 +178,11 @@ pub(super) fn film(seed: u64) -> Film {
     } else {
         let _ = write!(make, "out \"{inputs} -frames:v {frames} -t $S {output}\"");
     }
-    Film::new(&format!("random-{seed}.{ending}"), &make, &expect)
+    TestVideo::new(&format!("random-{seed}.{ending}"), &make, &expect)
 }
 
 /// A timecode that exists at this rate; at 29.97 and 59.94 half of them are drop-frame.
-fn timecode(dice: &mut Dice, num: u32, den: u32) -> String {
+fn timecode(dice: &mut SplitMix64, num: u32, den: u32) -> String {
     let nominal = usize::try_from(num.div_ceil(den)).expect("small");
     let drops = den == 1001 && nominal.is_multiple_of(30) && dice.once_in(2);
     let mark = if drops { ';' } else { ':' };

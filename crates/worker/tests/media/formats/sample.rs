@@ -6,10 +6,10 @@ use std::process::Command;
 
 /// A test video.
 #[derive(Debug, Clone)]
-pub(crate) struct Film {
+pub(crate) struct TestVideo {
     /// File name, including the extension.
     pub(crate) name: String,
-    /// Shell command that writes `$OUT`; see [`BRICKS`].
+    /// Shell command that writes `$OUT`; see [`SHELL_PRELUDE`].
     pub(crate) make: String,
     /// Expected probe results as `name=value` pairs, or `refused=CODE` for a video that must be
     /// rejected.
@@ -20,7 +20,7 @@ pub(crate) struct Film {
 
 /// Shell prelude shared by the commands: a moving pattern, a white flash at frame 50, a beep at the
 /// same time, and an encoder.
-const BRICKS: &str = r#"
+const SHELL_PRELUDE: &str = r#"
 MOVING="-f lavfi -i testsrc2=s=640x360:r=25:d=4"
 FLASH="-f lavfi -i \"color=black:s=640x360:r=25:d=4,drawbox=c=white:t=fill:enable='eq(n,50)'\""
 BEEP="-f lavfi -i \"aevalsrc='0.8*sin(6283*t)*between(t,2,2.04)':s=48000:d=4\""
@@ -31,7 +31,7 @@ out() { ff "$* '$OUT'"; }
 set -e
 "#;
 
-impl Film {
+impl TestVideo {
     pub(crate) fn new(name: &str, make: &str, expect: &str) -> Self {
         Self {
             name: name.to_owned(),
@@ -44,7 +44,7 @@ impl Film {
     /// Where the file is, or will be made.
     fn folder(&self) -> PathBuf {
         let mut hasher = DefaultHasher::new();
-        (BRICKS, &self.name, &self.make).hash(&mut hasher);
+        (SHELL_PRELUDE, &self.name, &self.make).hash(&mut hasher);
         Path::new(env!("CARGO_TARGET_TMPDIR"))
             .join("films")
             .join(format!("{:016x}", hasher.finish()))
@@ -65,7 +65,7 @@ impl Film {
         let draft = folder.join(format!("draft-{}", std::process::id()));
         std::fs::create_dir_all(&draft).map_err(|error| error.to_string())?;
         let made = Command::new("bash")
-            .args(["-c", &format!("{BRICKS}{}", self.make)])
+            .args(["-c", &format!("{SHELL_PRELUDE}{}", self.make)])
             .env("OUT", &self.name)
             .current_dir(&draft)
             .output()

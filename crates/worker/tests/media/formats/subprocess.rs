@@ -6,21 +6,21 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use super::check::check;
-use super::sample::Film;
+use super::sample::TestVideo;
 
 /// Time limit for checking one video.
 const TIMEOUT: Duration = Duration::from_mins(3);
 
 /// Checks one video in a child process, so that a crash or a hang fails only that video.
-pub(super) fn check_apart(film: &Film) -> Vec<String> {
+pub(super) fn check_in_subprocess(film: &TestVideo) -> Vec<String> {
     let path = match film.file() {
         Ok(path) => path,
         Err(error) => return vec![error],
     };
-    check_file_apart(&path, &film.expect)
+    check_file_in_subprocess(&path, &film.expect)
 }
 
-pub(super) fn check_file_apart(path: &Path, expect: &str) -> Vec<String> {
+pub(super) fn check_file_in_subprocess(path: &Path, expect: &str) -> Vec<String> {
     let program = std::env::current_exe().expect("this program");
     let log = tempfile::NamedTempFile::new().expect("a temporary file");
     let child = Command::new(program)

@@ -14,8 +14,8 @@ use axum::http::header::{self, HeaderMap, HeaderValue};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Redirect, Response};
 use catalog::Catalog;
-use catalog::access::caller::{By, Caller, Who};
-use catalog::access::users::Rights;
+use catalog::access::caller::{Actor, Caller, Principal};
+use catalog::access::users::Permissions;
 use coordinator::raft::Handle;
 use node_base::runtime::Reading;
 use node_core::auth::oidc::form_encoded;
@@ -27,7 +27,7 @@ use super::permissions::{self, Access};
 use super::return_url;
 use super::sign_in::accepts_pages;
 use crate::error::Error;
-use crate::route::Permission;
+use crate::route::RouteAccess;
 use crate::routes::{PERMISSIONS, UI_FILES};
 use crate::server::cookie;
 use crate::server::local_client::{Local, Loopback};
@@ -68,11 +68,11 @@ impl Identity {
     }
 
     /// The client's current permissions.
-    pub(crate) fn rights(&self, catalog: &Catalog, now: Timestamp) -> Rights {
+    pub(crate) fn rights(&self, catalog: &Catalog, now: Timestamp) -> Permissions {
         match self.account(catalog, now) {
             Some(account) => catalog.rights(&account),
-            None if self.is_machine || !catalog.has_people() => Rights::ALL,
-            None => Rights::NONE,
+            None if self.is_machine || !catalog.has_people() => Permissions::ALL,
+            None => Permissions::NONE,
         }
     }
 }
@@ -91,7 +91,7 @@ pub(crate) struct AuthPolicy {
 
 /// Middleware: passes requests that carry a valid token, come from the local machine, or need
 /// neither.
-pub(crate) async fn admit(
+pub(crate) async fn authenticate_request(
     State(gate): State<AuthPolicy>,
     mut request: Request,
     next: Next,
@@ -99,15 +99,15 @@ pub(crate) async fn admit(
     let path = request.uri().path();
     let is_api = path.starts_with("/api/v1/");
     let has_people = gate.catalog.read(Catalog::has_people);
-    let given = if is_api || gate.is_required || has_people {
-        given(request.headers())
+    let bearer_token = if is_api || gate.is_required || has_people {
+        bearer_token(request.headers())
     } else {
         Ok(None)
     };
     let now = gate.catalog.now();
     // A browser that signs in again may still send an expired cookie.
     let signs_in = [SESSION, INVITATION].contains(&path) || path.starts_with(SIGN_IN);
-    let secret = match given {
+    let secret = match bearer_token {
         Ok(secret) => secret.map(|secret| secret.hash()),
         Err(_) if signs_in => None,
         Err(_) => return refuse(&request, Error::token_unknown()),
@@ -146,19 +146,22 @@ pub(crate) async fn admit(
     if is_required && owner.is_none() && local.is_none() && !is_public {
         return refuse(&request, Error::token_missing());
     }
-    if permission == Permission::Machine && local.is_none() {
+    if permission == RouteAccess::Machine && local.is_none() {
         return Error::not_local().into_response();
     }
     if has_people {
         if let Err(error) = gate.permit(permission, &mut request, &rights).await {
             return error.into_response();
         }
-        if permission == Permission::Admin {
+        if permission == RouteAccess::Admin {
             local = Some(Local::of_admin());
         }
     }
-    let by = has_people.then(|| By {
-        who: owner.map_or_else(|| Who::Machine(gate.catalog.node()), Who::Account),
+    let by = has_people.then(|| Actor {
+        who: owner.map_or_else(
+            || Principal::Machine(gate.catalog.node()),
+            Principal::Account,
+        ),
         project: home,
     });
     let known = request.extensions_mut();
@@ -195,13 +198,13 @@ impl AuthPolicy {
     /// Checks that an authenticated client has the permission that the route requires.
     async fn permit(
         &self,
-        permission: Permission,
+        permission: RouteAccess,
         request: &mut Request,
-        rights: &Rights,
+        rights: &Permissions,
     ) -> Result<(), Error> {
         match permission {
-            Permission::Admin => rights.is_admin.then_some(()).ok_or_else(Error::forbidden),
-            Permission::On(kind, act) => {
+            RouteAccess::Admin => rights.is_admin.then_some(()).ok_or_else(Error::forbidden),
+            RouteAccess::On(kind, act) => {
                 // Percent-decoded, so that this is the id that the handler gets.
                 let params = request.extract_parts::<RawPathParams>().await;
                 let params = params.map_err(|error| Error::bad_id(error.body_text()))?;
@@ -210,25 +213,25 @@ impl AuthPolicy {
                 self.catalog
                     .read(|catalog| permissions::check(catalog, rights, act, kind, id))
             }
-            Permission::Public(_)
-            | Permission::ReviewLink
-            | Permission::Account
-            | Permission::CheckedByHandler
-            | Permission::Machine => Ok(()),
+            RouteAccess::Public(_)
+            | RouteAccess::ReviewLink
+            | RouteAccess::Account
+            | RouteAccess::CheckedByHandler
+            | RouteAccess::Machine => Ok(()),
         }
     }
 }
 
 /// The permission that a request needs; `None` if its route was added without a declaration.
-fn permission(request: &Request) -> Option<Permission> {
+fn permission(request: &Request) -> Option<RouteAccess> {
     if request.method() == Method::OPTIONS {
-        return Some(Permission::Public("CORS preflights carry no token"));
+        return Some(RouteAccess::Public("CORS preflights carry no token"));
     }
     match request.extensions().get::<MatchedPath>() {
         Some(route) => PERMISSIONS.find(request.method(), route.as_str()),
         // Browsers without a token are redirected to the sign-in page.
         None if wants_page(request) || request.uri().path().starts_with("/api/") => {
-            Some(Permission::Account)
+            Some(RouteAccess::Account)
         }
         None => Some(UI_FILES),
     }
@@ -255,7 +258,7 @@ fn refuse(request: &Request, error: Error) -> Response {
 }
 
 /// Extracts the token from the `Authorization` header or the cookie.
-fn given(headers: &HeaderMap) -> Result<Option<Secret>, ParseSecretError> {
+fn bearer_token(headers: &HeaderMap) -> Result<Option<Secret>, ParseSecretError> {
     if let Some(value) = headers.get(header::AUTHORIZATION) {
         let text = value.to_str().unwrap_or_default();
         let (scheme, token) = text.split_once(' ').unwrap_or((text, ""));

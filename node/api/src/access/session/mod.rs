@@ -5,15 +5,13 @@ use axum::http::header::{self, HeaderMap};
 use axum::http::{Extensions, StatusCode};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use catalog::Command;
-use catalog::access::caller::{By, Caller, Who};
-use catalog::access::users::{
-    ChangePerson, PeopleCommand, Person, SetPassword, SignIn as Remember,
-};
+use catalog::access::caller::{Actor, Caller, Principal};
+use catalog::access::users::{ChangeUser, Person, SetPassword, SignIn as Remember, UserCommand};
 use catalog::notify::NotifyCommand;
 use node_base::authority;
 use node_core::auth::password::LENGTH;
 use protocol::api_token::Secret;
-use protocol::cluster::format_level::{Level, Only, Since};
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::http::Page;
 use protocol::http::access::users::{Me, MyChange, MyProject, SignIn, SignInEntry, SignedIn};
 use protocol::http::problem::Problem;
@@ -30,7 +28,7 @@ use crate::error::Error;
 use crate::prerender::escaped;
 use crate::server::cookie::Cookie;
 use crate::server::extract::Json;
-use crate::server::local_client::Caller as Peer;
+use crate::server::local_client::Peer;
 use crate::state::Api;
 
 /// How long a browser stays signed in.
@@ -73,7 +71,7 @@ pub(crate) async fn sign_in(
         is_by_directory: false,
         sso_session: None,
     };
-    let (secret, valid_until) = remember(&api, sign_in).await?;
+    let (secret, valid_until) = create_session(&api, sign_in).await?;
     let answer = axum::Json(SignedIn {
         person: shown(&person),
         token: is_token.then(|| secret.to_string()),
@@ -96,7 +94,7 @@ pub(crate) async fn by_form(
 ) -> Result<Secret, Error> {
     let person = check(api, extensions, name, password).await?;
     let sign_in = NewSignIn::browser(person.id, headers);
-    Ok(remember(api, sign_in).await?.0)
+    Ok(create_session(api, sign_in).await?.0)
 }
 
 /// Verifies a name and password. The error doesn't reveal whether the user exists.
@@ -107,7 +105,7 @@ async fn check(
     password: String,
 ) -> Result<Person, Error> {
     let person = api.catalog.read(|catalog| {
-        let person = catalog.person_called(name);
+        let person = catalog.user_by_name(name);
         person.filter(|person| !person.is_disabled).cloned()
     });
     let stored = person.as_ref().and_then(|person| person.password.clone());
@@ -149,7 +147,10 @@ impl NewSignIn {
 }
 
 /// Creates a session, and returns its secret and expiry time.
-pub(crate) async fn remember(api: &Api, sign_in: NewSignIn) -> Result<(Secret, Timestamp), Error> {
+pub(crate) async fn create_session(
+    api: &Api,
+    sign_in: NewSignIn,
+) -> Result<(Secret, Timestamp), Error> {
     let secret = new_secret()?;
     let valid_until = store(api, secret.hash(), sign_in).await?;
     Ok((secret, valid_until))
@@ -163,7 +164,7 @@ pub(crate) async fn store(
 ) -> Result<Timestamp, Error> {
     let valid_until = api.catalog.now() + sign_in.life;
     let label = sign_in.label.chars().filter(|letter| !letter.is_control());
-    let sign_in = PeopleCommand::SignIn(Remember {
+    let sign_in = UserCommand::SignIn(Remember {
         credential,
         person: sign_in.person,
         label: label.take(LABEL_MAX_CHARS).collect(),
@@ -172,7 +173,7 @@ pub(crate) async fn store(
         sso_session: Since(
             sign_in
                 .sso_session
-                .filter(|_| api.catalog.level() >= Level::THIRD),
+                .filter(|_| api.catalog.level() >= FormatLevel::THIRD),
         ),
     });
     api.catalog
@@ -234,7 +235,7 @@ pub(crate) async fn sign_out(
     headers: HeaderMap,
 ) -> Result<Response, Error> {
     if let Some(credential) = identity.secret {
-        let sign_out = PeopleCommand::SignOut { credential };
+        let sign_out = UserCommand::SignOut { credential };
         api.catalog
             .propose(Caller::Node, Command::People(Only(sign_out)))
             .await?;
@@ -300,7 +301,7 @@ pub(crate) async fn change_me(
         check_length(password)?;
     }
     if let Some(full_name) = change.full_name {
-        let change = PeopleCommand::ChangePerson(ChangePerson {
+        let change = UserCommand::ChangeUser(ChangeUser {
             person: id,
             name: None,
             full_name: Some(full_name.trim().to_owned()),
@@ -320,7 +321,11 @@ pub(crate) async fn change_me(
     let mut cookie = None;
     if let Some(password) = change.password {
         set_password(&api, id, password, None).await?;
-        cookie = Some(remember(&api, NewSignIn::browser(id, &headers)).await?.0);
+        cookie = Some(
+            create_session(&api, NewSignIn::browser(id, &headers))
+                .await?
+                .0,
+        );
     }
     let mut response = axum::Json(describe(&api, &access)).into_response();
     if let Some(secret) = cookie {
@@ -332,11 +337,11 @@ pub(crate) async fn change_me(
 /// The caller for a user's change to their own account. Below format level 3, only administrators
 /// can change accounts, so the node proposes the change instead.
 fn as_user(api: &Api, person: PersonId) -> Caller {
-    if api.catalog.level() < Level::THIRD {
+    if api.catalog.level() < FormatLevel::THIRD {
         return Caller::Node;
     }
-    Caller::Client(By {
-        who: Who::Account(catalog::access::users::account_of(person)),
+    Caller::Client(Actor {
+        who: Principal::Account(catalog::access::users::account_of(person)),
         project: protocol::id::ProjectId::LIBRARY,
     })
 }
@@ -358,7 +363,7 @@ async fn set_password(
 ) -> Result<(), Error> {
     check_length(&password)?;
     let password = api.passwords.hash(password).await?;
-    let set = PeopleCommand::SetPassword(SetPassword {
+    let set = UserCommand::SetPassword(SetPassword {
         person,
         password,
         invitation,
@@ -415,7 +420,7 @@ pub(crate) async fn end_session(
         own.find(|one| one.hash.short() == id).map(|one| one.hash)
     });
     let credential = found.ok_or_else(|| Error::bad_id("There is no such sign-in."))?;
-    let sign_out = PeopleCommand::SignOut { credential };
+    let sign_out = UserCommand::SignOut { credential };
     api.catalog
         .propose(Caller::Node, Command::People(Only(sign_out)))
         .await?;
@@ -424,7 +429,7 @@ pub(crate) async fn end_session(
 
 /// Query of an invitation link, which contains the invitation's secret.
 #[derive(Deserialize)]
-pub(crate) struct Link {
+pub(crate) struct InvitationQuery {
     #[serde(default)]
     code: String,
 }
@@ -433,7 +438,7 @@ pub(crate) struct Link {
 /// clients prefetch links.
 pub(crate) async fn invitation_page(
     State(api): State<Api>,
-    RawQuery(link): RawQuery<Link>,
+    RawQuery(link): RawQuery<InvitationQuery>,
 ) -> Response {
     let Some(person) = invited(&api, &link.code) else {
         return gone();
@@ -457,7 +462,7 @@ fn gone() -> Response {
 }
 
 #[derive(Deserialize)]
-pub(crate) struct Chosen {
+pub(crate) struct PasswordForm {
     code: String,
     password: String,
     again: String,
@@ -466,7 +471,7 @@ pub(crate) struct Chosen {
 pub(crate) async fn choose_password(
     State(api): State<Api>,
     headers: HeaderMap,
-    Form(chosen): Form<Chosen>,
+    Form(chosen): Form<PasswordForm>,
 ) -> Response {
     let Some(person) = invited(&api, &chosen.code) else {
         return gone();
@@ -487,7 +492,7 @@ async fn choose(
     api: &Api,
     headers: &HeaderMap,
     person: &Person,
-    chosen: Chosen,
+    chosen: PasswordForm,
 ) -> Result<Response, Error> {
     if chosen.password != chosen.again {
         let detail = "The two passwords differ. Type them again.";
@@ -496,7 +501,7 @@ async fn choose(
     let secret: Option<Secret> = chosen.code.parse().ok();
     let invitation = secret.map(|secret| secret.hash());
     set_password(api, person.id, chosen.password, invitation).await?;
-    let (secret, _) = remember(api, NewSignIn::browser(person.id, headers)).await?;
+    let (secret, _) = create_session(api, NewSignIn::browser(person.id, headers)).await?;
     let mut response = Redirect::to("/").into_response();
     set_cookie(&mut response, is_tls(headers), &secret);
     Ok(response)

@@ -1,7 +1,7 @@
 //! Collects the candidate videos for a timeline import.
 
 use catalog::Catalog;
-use catalog::access::users::{Act, LIBRARY_NAME};
+use catalog::access::users::{LIBRARY_NAME, Permission};
 use catalog::library::video::Video;
 use protocol::id::{ProjectId, VideoId};
 use protocol::subclip::Clock;
@@ -10,22 +10,22 @@ use super::super::export;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use media::interchange::Reel;
-use media::interchange::read::{Candidate, Cut, Library, Wanted};
+use media::interchange::read::{Candidate, Cut, Library, NameFilter};
 
 /// The videos that match a file name or reel in the timeline.
-pub(crate) struct Videos {
+pub(crate) struct CandidateVideos {
     /// The video and project of each candidate in `library`, in the same order.
     pub(crate) ids: Vec<(VideoId, ProjectId)>,
     pub(crate) library: Library,
 }
 
-impl Videos {
+impl CandidateVideos {
     /// Collects the videos that match a file name or reel in `cuts` and for which the account has
     /// the permission `act`. If `chosen` is set, it is the only candidate.
     pub(super) fn of(
         catalog: &Catalog,
         access: &Access,
-        act: Act,
+        act: Permission,
         chosen: Option<VideoId>,
         cuts: &[Cut],
     ) -> Result<Self, Error> {
@@ -40,7 +40,7 @@ impl Videos {
                 library: Library::of_one(found),
             });
         }
-        let wanted = Wanted::of(cuts);
+        let wanted = NameFilter::of(cuts);
         let videos = catalog.videos();
         let videos = videos.filter(|video| !video.is_kept);
         let videos = videos.filter(|video| catalog.permits(&access.0, act, *video.project));
@@ -66,7 +66,7 @@ impl Videos {
     }
 }
 
-fn has_reel(catalog: &Catalog, wanted: &Wanted, video: &Video) -> bool {
+fn has_reel(catalog: &Catalog, wanted: &NameFilter, video: &Video) -> bool {
     let reel = video.probe.as_ref().and_then(|probe| probe.reel.clone());
     let reel = reel.map_or_else(
         || Reel::None {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::extract::State;
 use axum::response::Response;
-use catalog::access::users::Act;
+use catalog::access::users::Permission;
 use media::interchange::read::CUTS_MAX;
 use media::interchange::{Location, Marker, Subclip};
 use node_base::runtime::blocking;
@@ -28,7 +28,7 @@ const TITLE: &str = "Cuts";
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Wanted {
+pub(crate) struct ExportQuery {
     /// `edl`, `fcpxml`, `fcpxml-resolve`, `fcp7xml`, `otio` or `csv`.
     format: String,
     /// Files to link to: `originals` (the default) or `proxies`, the newest one of each video.
@@ -50,7 +50,7 @@ pub(crate) struct Wanted {
 ///
 /// The timeline contains exactly these events, in this order. The `Reelmesh-Remarks` header lists
 /// anything that the format cannot represent, as percent-encoded text.
-#[utoipa::path(post, path = "/api/v1/imports/list", tag = "clips", params(Wanted),
+#[utoipa::path(post, path = "/api/v1/imports/list", tag = "clips", params(ExportQuery),
     request_body = ImportCuts,
     responses(
         (status = 200, content_type = "application/octet-stream"),
@@ -61,7 +61,7 @@ pub(crate) struct Wanted {
 pub(crate) async fn write(
     State(api): State<Api>,
     access: Access,
-    Query(wanted): Query<Wanted>,
+    Query(wanted): Query<ExportQuery>,
     Json(cuts): Json<ImportCuts>,
 ) -> Result<Response, Error> {
     let format = export::format(&wanted.format)?;
@@ -83,7 +83,7 @@ pub(crate) async fn write(
     let mut exported = Vec::with_capacity(order.len());
     for id in &order {
         let mut one = api.catalog.read(|catalog| {
-            access.check(catalog, Act::Watch, *id)?;
+            access.check(catalog, Permission::Watch, *id)?;
             export::exported(catalog, wanted.media, folder, *id)
         })?;
         let source = Source::of(&api, *id)?;

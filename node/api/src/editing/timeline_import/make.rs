@@ -4,7 +4,7 @@ use axum::extract::State;
 use catalog::access::caller::Caller;
 use catalog::command::ChangeClip;
 
-use catalog::access::users::Act;
+use catalog::access::users::Permission;
 
 use catalog::Command;
 use protocol::http::editing::timeline_import::{
@@ -71,13 +71,13 @@ async fn one(
 ) -> Result<(ImportedClip, u64), Error> {
     let video = cut.video_id;
     api.catalog
-        .read(|catalog| access.check(catalog, Act::Edit, video))?;
+        .read(|catalog| access.check(catalog, Permission::Edit, video))?;
     let source = Source::of(api, video)?;
     let frames = with_handles(&source, cut, wanted.handles)?;
     let mut plan = Plan::default();
     let new_markers = plan.add_markers(api, video, &source, &cut.markers)?;
     if cut.markers_only {
-        plan.carry_out(api, caller).await?;
+        plan.commit(api, caller).await?;
         let marker = ImportedClip {
             clip_id: None,
             outcome: ImportOutcome::Marker,
@@ -87,7 +87,7 @@ async fn one(
     }
     let name = cut.name.as_deref().map(checked_name).transpose()?;
     let (clip, outcome) = plan.add_clip(api, video, &source, frames, name, wanted.mode);
-    plan.carry_out(api, caller).await?;
+    plan.commit(api, caller).await?;
     let reason = if wanted.files {
         render(api, caller, &source, clip, wanted.mode).await?
     } else {

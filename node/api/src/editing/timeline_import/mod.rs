@@ -9,9 +9,9 @@ pub(crate) mod plan;
 
 use axum::extract::State;
 use catalog::Catalog;
-use catalog::access::users::Act;
-use find::Videos;
-use media::interchange::read::{self, Candidate, Cut, List, Match, Note, Offer, stem};
+use catalog::access::users::Permission;
+use find::CandidateVideos;
+use media::interchange::read::{self, Candidate, ClipMarker, Cut, List, Match, Offer, stem};
 use node_base::runtime::blocking;
 use protocol::http::editing::timeline_import::{
     Import, ImportCandidate, ImportLine, ImportMarker, ImportMatch,
@@ -29,7 +29,7 @@ use crate::state::Api;
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct How {
+pub(crate) struct ImportQuery {
     /// The video that all events refer to, for a timeline that doesn't name its sources.
     #[serde(default)]
     video: Option<VideoId>,
@@ -41,7 +41,7 @@ pub(crate) struct How {
 /// Pro 7 XML, an OTIO timeline, or a table with columns such as File, In and Out. Nothing is
 /// created. Use `POST /api/v1/imports/clips` to create subclips from the events, or
 /// `POST /api/v1/imports/list` to export them as a new timeline.
-#[utoipa::path(post, path = "/api/v1/imports", tag = "clips", params(How),
+#[utoipa::path(post, path = "/api/v1/imports", tag = "clips", params(ImportQuery),
     request_body(content = String, content_type = "application/octet-stream"),
     responses(
         (status = 200, body = Import),
@@ -50,14 +50,14 @@ pub(crate) struct How {
 pub(crate) async fn read(
     State(api): State<Api>,
     access: Access,
-    Query(how): Query<How>,
+    Query(how): Query<ImportQuery>,
     body: axum::body::Bytes,
 ) -> Result<axum::Json<Import>, Error> {
-    let Found {
+    let MatchedTimeline {
         list,
         matches,
         videos,
-    } = find(&api, &access, Act::Watch, how.video, body).await?;
+    } = find(&api, &access, Permission::Watch, how.video, body).await?;
     let import = api.catalog.read(|catalog| {
         let lines = list.cuts.iter().zip(matches).zip(1..);
         let lines =
@@ -73,10 +73,10 @@ pub(crate) async fn read(
 }
 
 /// A parsed timeline with the matches for each of its events.
-pub(crate) struct Found {
+pub(crate) struct MatchedTimeline {
     pub(crate) list: List,
     pub(crate) matches: Vec<Match>,
-    pub(crate) videos: Videos,
+    pub(crate) videos: CandidateVideos,
 }
 
 /// Parses a timeline and matches it against the videos for which the account has the permission
@@ -84,23 +84,23 @@ pub(crate) struct Found {
 pub(crate) async fn find(
     api: &Api,
     access: &Access,
-    act: Act,
+    act: Permission,
     chosen: Option<VideoId>,
     body: axum::body::Bytes,
-) -> Result<Found, Error> {
+) -> Result<MatchedTimeline, Error> {
     let lists = blocking(move || read::parse_each(&body)).await;
     let lists = lists.map_err(|error| {
         let detail = format!("This cut list cannot be read: {error}.");
         Error::bad_request("bad_cut_list", detail)
     })?;
-    let mut best: Option<(usize, Found)> = None;
+    let mut best: Option<(usize, MatchedTimeline)> = None;
     for list in lists {
         let videos = api
             .catalog
-            .read(|catalog| Videos::of(catalog, access, act, chosen, &list.cuts))?;
+            .read(|catalog| CandidateVideos::of(catalog, access, act, chosen, &list.cuts))?;
         let found = blocking(move || {
             let matches = videos.library.find(&list.cuts);
-            Found {
+            MatchedTimeline {
                 list,
                 matches,
                 videos,
@@ -117,7 +117,13 @@ pub(crate) async fn find(
     Ok(found)
 }
 
-fn line(catalog: &Catalog, videos: &Videos, line: u32, cut: &Cut, found: Match) -> ImportLine {
+fn line(
+    catalog: &Catalog,
+    videos: &CandidateVideos,
+    line: u32,
+    cut: &Cut,
+    found: Match,
+) -> ImportLine {
     let matched = match &found.reason {
         _ if cut.is_marker => ImportMatch::Marker,
         None => ImportMatch::Sure,
@@ -151,7 +157,12 @@ fn line(catalog: &Catalog, videos: &Videos, line: u32, cut: &Cut, found: Match) 
     }
 }
 
-fn candidate(catalog: &Catalog, videos: &Videos, cut: &Cut, offer: &Offer) -> ImportCandidate {
+fn candidate(
+    catalog: &Catalog,
+    videos: &CandidateVideos,
+    cut: &Cut,
+    offer: &Offer,
+) -> ImportCandidate {
     let candidate = videos.library.candidate(offer.index);
     let (video_id, project_id) = videos.ids[offer.index];
     let name = given_name(cut, Some(candidate));
@@ -188,7 +199,7 @@ pub(crate) fn markers(
     video: &Candidate,
     frames: FrameRange,
 ) -> impl Iterator<Item = ImportMarker> {
-    cut.markers.iter().filter_map(move |marker: &Note| {
+    cut.markers.iter().filter_map(move |marker: &ClipMarker| {
         let frames = marker.on(&video.clock, frames.start, video.frames)?;
         Some(ImportMarker {
             in_frame: frames.start,

@@ -2,14 +2,14 @@
 
 use axum::extract::State;
 use catalog::access::caller::Caller;
-use catalog::access::users::Act;
+use catalog::access::users::Permission;
 use protocol::http::editing::subclip::{Cut, CutList, CutOutcome};
 use protocol::http::editing::timeline_import::{ImportMarker, ImportOutcome};
 use protocol::http::problem::Problem;
 use protocol::subclip::Mode;
 use serde::Deserialize;
 
-use super::Found;
+use super::MatchedTimeline;
 use super::plan::Plan;
 use crate::access::permissions::Access;
 use crate::editing::subclip::{Source, checked_name};
@@ -25,7 +25,7 @@ pub(crate) const LIST_MAX_BYTES: usize = 32 << 20;
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct How {
+pub(crate) struct ImportQuery {
     /// Only report the matches; don't create anything.
     #[serde(default)]
     dry_run: bool,
@@ -37,7 +37,7 @@ pub(crate) struct How {
 /// becomes a subclip of the video that matches its reel or file name and its timecodes. Subclips
 /// and markers that already exist are not created again. If any event exceeds a limit, nothing is
 /// created.
-#[utoipa::path(post, path = "/api/v1/clips/import", tag = "clips", params(How),
+#[utoipa::path(post, path = "/api/v1/clips/import", tag = "clips", params(ImportQuery),
     request_body(content = String, content_type = "application/octet-stream"),
     responses(
         (status = 200, body = CutList),
@@ -46,10 +46,10 @@ pub(crate) async fn import(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
-    Query(how): Query<How>,
+    Query(how): Query<ImportQuery>,
     body: axum::body::Bytes,
 ) -> Result<axum::Json<CutList>, Error> {
-    let found = timeline_import::find(&api, &access, Act::Edit, None, body).await?;
+    let found = timeline_import::find(&api, &access, Permission::Edit, None, body).await?;
     if found.list.cuts.is_empty() {
         let detail = format!(
             "This cut list cannot be read: {}",
@@ -76,7 +76,7 @@ pub(crate) async fn import(
         list.cuts.push(one);
     }
     if !how.dry_run {
-        plan.carry_out(&api, caller).await?;
+        plan.commit(&api, caller).await?;
     }
     Ok(axum::Json(list))
 }
@@ -99,7 +99,7 @@ fn missed(cut: &read::Cut, reason: String) -> Cut {
 fn planned(
     api: &Api,
     plan: &mut Plan,
-    found: &Found,
+    found: &MatchedTimeline,
     cut: &read::Cut,
     offer: &Offer,
 ) -> Result<Cut, Error> {

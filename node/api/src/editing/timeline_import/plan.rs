@@ -105,7 +105,7 @@ impl Plan {
     }
 
     /// Creates everything atomically. If the catalogue rejects any item, nothing is created.
-    pub(crate) async fn carry_out(self, api: &Api, caller: Caller) -> Result<(), Error> {
+    pub(crate) async fn commit(self, api: &Api, caller: Caller) -> Result<(), Error> {
         let additions = self.0.into_values().flatten().collect();
         api.catalog
             .propose(caller, Command::Add(Only(additions)))

@@ -17,13 +17,13 @@ use crate::state::Api;
 
 /// Query of the unsubscribe link: a signed code that identifies the user.
 #[derive(Deserialize)]
-pub(crate) struct Link {
+pub(crate) struct UnsubscribeQuery {
     #[serde(default)]
     code: String,
 }
 
 /// Shows a confirmation page, because email clients prefetch links.
-pub(crate) async fn ask(State(api): State<Api>, Query(link): Query<Link>) -> Response {
+pub(crate) async fn ask(State(api): State<Api>, Query(link): Query<UnsubscribeQuery>) -> Response {
     let Some(name) = person(&api, &link.code).map(|(_, name)| name) else {
         return unknown();
     };
@@ -38,7 +38,7 @@ pub(crate) async fn ask(State(api): State<Api>, Query(link): Query<Link>) -> Res
 /// request body is ignored.
 pub(crate) async fn stop(
     State(api): State<Api>,
-    Query(link): Query<Link>,
+    Query(link): Query<UnsubscribeQuery>,
 ) -> Result<Response, Error> {
     let Some((person, _)) = person(&api, &link.code) else {
         return Ok(unknown());

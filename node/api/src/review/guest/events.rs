@@ -29,7 +29,7 @@ pub(super) async fn follow(State(api): State<Api>, guest: Guest) -> Response {
     let mut changes = api.catalog.changes();
     let stream = async_stream::stream! {
         let mut guest = guest;
-        let mut seen = Seen::of(&api, &guest);
+        let mut seen = ReviewSnapshot::of(&api, &guest);
         yield Ok(Frame::default().comment("reelmesh").retry(Duration::from_secs(2)));
         // A guest who joins late starts at the presenter's position.
         if let Some(leading) = seen.leading.as_ref() {
@@ -55,7 +55,7 @@ pub(super) async fn follow(State(api): State<Api>, guest: Guest) -> Response {
                 break;
             };
             guest.share = share;
-            let new = Seen::of(&api, &guest);
+            let new = ReviewSnapshot::of(&api, &guest);
             if new.leading_at != seen.leading_at {
                 let leading = new.leading.as_deref().unwrap_or("null");
                 yield Ok(Frame::default().event("leading").data(leading));
@@ -70,14 +70,14 @@ pub(super) async fn follow(State(api): State<Api>, guest: Guest) -> Response {
 }
 
 /// The state that was last sent to a guest.
-struct Seen {
+struct ReviewSnapshot {
     /// Hash of the review without its playback grants, which change over time.
     review: BlobHash,
     leading: Option<String>,
     leading_at: Option<(protocol::time::Timestamp, bool)>,
 }
 
-impl Seen {
+impl ReviewSnapshot {
     fn of(api: &Api, guest: &Guest) -> Self {
         let mut review: Review = view::review(api, guest);
         let leading = review.leading.take();

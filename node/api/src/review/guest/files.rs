@@ -4,7 +4,7 @@ use axum::extract::{Query, State};
 use axum::http::HeaderMap;
 use axum::response::Response;
 use catalog::Command;
-use catalog::access::audit_log::Note;
+use catalog::access::audit_log::AuditCommand;
 use protocol::cluster::format_level::Only;
 use protocol::http::problem::Problem;
 use protocol::id::{ClipId, ProxyId, VideoId};
@@ -24,7 +24,7 @@ use crate::state::Api;
 pub(super) async fn thumbnail(
     State(api): State<Api>,
     guest: Guest,
-    Query(wanted): Query<thumbnail::Wanted>,
+    Query(wanted): Query<thumbnail::ThumbnailQuery>,
     headers: HeaderMap,
 ) -> Result<Response, Error> {
     let video = guest.video(&api)?;
@@ -60,7 +60,7 @@ pub(super) async fn original(
     let video = guest.video(&api)?;
     guest.check_download(&api, Download::Original, video)?;
     if original::needs_entry(&api, guest.who(), video, &headers) {
-        let note = Command::Note(Only(Note::Original { video }));
+        let note = Command::AuditCommand(Only(AuditCommand::Original { video }));
         guest.propose(&api, note).await?;
     }
     original::send(&api, video, &headers).await

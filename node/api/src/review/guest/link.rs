@@ -14,7 +14,7 @@ use axum::http::{Extensions, HeaderMap, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use catalog::Command;
-use catalog::access::caller::{By, Caller, Who};
+use catalog::access::caller::{Actor, Caller, Principal};
 use catalog::review::review_link::{PassphraseHash, Share, ShareSecret};
 use node_base::authority;
 use protocol::http::problem::Problem;
@@ -27,7 +27,7 @@ use crate::access::sign_in::is_tls;
 use crate::error::Error;
 use crate::server::cookie::{self, Cookie};
 use crate::server::extract::Json;
-use crate::server::local_client::Caller as Peer;
+use crate::server::local_client::Peer;
 use crate::state::Api;
 
 const COOKIE: &str = "reelmesh_guest";
@@ -93,7 +93,7 @@ impl Browser {
         digits(&proof.as_bytes()[..DIGITS / 2])
     }
 
-    fn has_shown(&self, hash: &PassphraseHash) -> bool {
+    fn is_unlocked(&self, hash: &PassphraseHash) -> bool {
         let expected = self.proof_of(hash);
         bool::from(expected.as_bytes().ct_eq(self.proof.as_bytes()))
     }
@@ -158,7 +158,7 @@ impl FromRequestParts<Api> for Guest {
         let browser = parts.extensions.get::<Browser>().cloned();
         let browser = browser.unwrap_or_default();
         if let Some(hash) = &share.passphrase
-            && !browser.has_shown(hash)
+            && !browser.is_unlocked(hash)
         {
             return Err(Error::passphrase_needed());
         }
@@ -194,8 +194,8 @@ impl Guest {
             .ok_or_else(|| Error::video_not_found(id))
     }
 
-    pub(super) const fn who(&self) -> Who {
-        Who::Guest {
+    pub(super) const fn who(&self) -> Principal {
+        Principal::Guest {
             share: self.share.id,
             guest: self.id,
         }
@@ -204,7 +204,7 @@ impl Guest {
     /// Proposes a command on behalf of the guest. The catalogue validates the link again.
     pub(super) async fn propose(&self, api: &Api, command: Command) -> Result<(), Error> {
         api.guest_changes.check(self)?;
-        let by = By {
+        let by = Actor {
             who: self.who(),
             project: self.share.project,
         };
@@ -289,9 +289,9 @@ pub(super) async fn unlock(
 
 /// Limits the rate of changes per link, using the generic cell rate algorithm (GCRA).
 #[derive(Debug, Default)]
-pub(super) struct Pace(Mutex<BTreeMap<ShareId, Instant>>);
+pub(super) struct RateLimiter(Mutex<BTreeMap<ShareId, Instant>>);
 
-impl Pace {
+impl RateLimiter {
     pub(super) fn may(&self, share: ShareId, now: Instant) -> bool {
         let mut free_at = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         free_at.retain(|_, at| *at > now);
@@ -310,7 +310,7 @@ mod tests {
 
     #[test]
     fn guests_cannot_flood_the_log() {
-        let pace = Pace::default();
+        let pace = RateLimiter::default();
         let (share, start) = (ShareId::LEAST, Instant::now());
         let count = (0..1_000).filter(|_| pace.may(share, start)).count();
         assert_eq!(count, 120);
@@ -320,21 +320,21 @@ mod tests {
     }
 
     #[test]
-    fn a_new_passphrase_ends_what_the_old_one_opened() {
+    fn changing_the_password_invalidates_the_cookie() {
         let browser = Browser {
             secret: "a".repeat(DIGITS),
             proof: String::new(),
         };
         let [old, new] = ["$old", "$new"].map(|hash| PassphraseHash(hash.to_owned()));
-        assert!(!browser.has_shown(&old));
+        assert!(!browser.is_unlocked(&old));
         let proof = browser.proof_of(&old);
         let shown = Browser { proof, ..browser };
-        assert!(shown.has_shown(&old) && !shown.has_shown(&new));
+        assert!(shown.is_unlocked(&old) && !shown.is_unlocked(&new));
         // A proof copied from another browser's cookie is not valid.
         let other = Browser {
             secret: "b".repeat(DIGITS),
             ..shown
         };
-        assert!(!other.has_shown(&old));
+        assert!(!other.is_unlocked(&old));
     }
 }

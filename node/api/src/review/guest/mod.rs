@@ -20,7 +20,7 @@ use axum::middleware::from_fn;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::review::ReviewCommand;
-use catalog::review::approval::SetVerdict;
+use catalog::review::approval::SetApproval;
 use catalog::review::review_link::{Lead, ShareCommand};
 use protocol::cluster::format_level::Only;
 use protocol::http::problem::Problem;
@@ -31,7 +31,7 @@ use protocol::id::VideoId;
 
 use crate::error::Error;
 use crate::route::Idempotency::{Keyed, Safe};
-use crate::route::Permission::ReviewLink;
+use crate::route::RouteAccess::ReviewLink;
 use crate::route::{self, Route, route};
 use crate::server::extract::Json;
 use crate::server::middleware;
@@ -95,12 +95,12 @@ async fn decide(
     Json(new): Json<NewVerdict>,
 ) -> Result<axum::Json<Vec<ReviewVerdict>>, Error> {
     let video = guest.video(&api)?;
-    let set = SetVerdict {
+    let set = SetApproval {
         video,
         name: guest.called(&api, &new.name)?,
         decision: new.decision,
     };
-    let set = Command::Review(ReviewCommand::SetVerdict(Only(set)));
+    let set = Command::Review(ReviewCommand::SetApproval(Only(set)));
     guest.propose(&api, set).await?;
     let verdicts = api
         .catalog
@@ -150,9 +150,9 @@ async fn lead(
 
 /// Rate-limits changes by the guests of each link, since every change is replicated to all nodes.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Changes(Arc<link::Pace>);
+pub(crate) struct ChangeLimiter(Arc<link::RateLimiter>);
 
-impl Changes {
+impl ChangeLimiter {
     pub(crate) fn check(&self, guest: &Guest) -> Result<(), Error> {
         let may = self.0.may(guest.share.id, std::time::Instant::now());
         may.then_some(()).ok_or_else(Error::too_many_changes)

@@ -9,7 +9,7 @@ use catalog::review::approval::Reviewer;
 use catalog::review::comment::Marker;
 use catalog::review::review_link::Leading;
 use media::hls::names;
-use node_core::playlists::has_outline;
+use node_core::playlists::has_waveform;
 use protocol::http::library::video::Thumbnail;
 use protocol::http::review::review_link as body;
 use protocol::id::{ClipId, GenerationId, VideoId};
@@ -19,7 +19,7 @@ use protocol::time::Timestamp;
 
 use super::link::Guest;
 use crate::editing::colour_transform;
-use crate::playback::grants::{self, Granted};
+use crate::playback::grants::{self, GuestGrant};
 use crate::playback::hls_audio_sync::{master_url, peaks_url};
 use crate::state::Api;
 use crate::view;
@@ -66,7 +66,7 @@ fn video(
     guest: &Guest,
     id: VideoId,
     clip: Option<ClipId>,
-    grant: Option<&Granted>,
+    grant: Option<&GuestGrant>,
 ) -> Option<body::ReviewVideo> {
     let video = catalog.video(id)?;
     let clip = clip.and_then(|clip| catalog.clip(clip));
@@ -93,7 +93,7 @@ fn video(
         .filter(|marker| *marker.is_shared)
         .filter(is_within);
     let peaks = |generation| match &clip {
-        Some(_) => has_sound(catalog, generation).then(|| names::peaks_url(id, generation)),
+        Some(_) => has_audio(catalog, generation).then(|| names::peaks_url(id, generation)),
         None => peaks_url(catalog, id, generation),
     };
     Some(body::ReviewVideo {
@@ -127,8 +127,8 @@ fn video(
     })
 }
 
-fn has_sound(catalog: &Catalog, id: GenerationId) -> bool {
-    catalog.generation(id).is_some_and(|of| has_outline(of))
+fn has_audio(catalog: &Catalog, id: GenerationId) -> bool {
+    catalog.generation(id).is_some_and(|of| has_waveform(of))
 }
 
 /// The poster images, with URLs under the link's path.

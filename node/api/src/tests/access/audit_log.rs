@@ -42,9 +42,9 @@ async fn no_entry_is_skipped_however_many_files_there_are() {
     audit_archive::tidy(&node.catalog, origin, None, (1, 1))
         .await
         .unwrap();
-    assert_eq!(node.catalog.read(Catalog::history_len), 1);
+    assert_eq!(node.catalog.read(Catalog::audit_log_len), 1);
     let newest = node.catalog.read(|catalog| {
-        let newest = catalog.history_after(0).next().unwrap();
+        let newest = catalog.audit_entries_after(0).next().unwrap();
         newest.number
     });
     let all: Vec<u64> = (1..=newest).collect();

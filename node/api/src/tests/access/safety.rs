@@ -1,6 +1,6 @@
 //! Regression tests for handlers that leaked data or applied only part of a request.
 
-use catalog::access::users::{ChangePerson, PeopleCommand};
+use catalog::access::users::{ChangeUser, UserCommand};
 use serde_json::{Value, json};
 
 use super::users::{film, person, secret};
@@ -62,7 +62,7 @@ async fn a_link_with_originals_is_of_no_use_to_an_editor_who_cannot_download_the
 async fn guests_see_no_email_address() {
     let (node, video) = Node::studio().await;
     let name = Some("eve@studio.example".to_owned());
-    node.people(PeopleCommand::ChangePerson(ChangePerson {
+    node.people(UserCommand::ChangeUser(ChangeUser {
         person: person("editor"),
         name,
         full_name: None,

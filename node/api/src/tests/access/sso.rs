@@ -6,7 +6,7 @@ use std::sync::Mutex;
 use axum::routing::{get, post};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use catalog::access::users::{ChangePerson, Group, PeopleCommand, Person, SignIn};
+use catalog::access::users::{ChangeUser, Group, Person, SignIn, UserCommand};
 use node_base::config::Oidc;
 use node_core::auth::oidc::Provider;
 use protocol::id::{BlobHash, GroupId};
@@ -104,7 +104,7 @@ impl Fixture {
             members: BTreeSet::new(),
             directory_name: Some("post".to_owned()),
         };
-        fixture.node.people(PeopleCommand::PutGroup { group }).await;
+        fixture.node.people(UserCommand::PutGroup { group }).await;
         fixture
             .sign_in(json!({ "groups": ["post", "it"] }))
             .await
@@ -161,7 +161,7 @@ impl Fixture {
     }
 
     fn user(&self) -> Option<Person> {
-        let find = |catalog: &Catalog| catalog.person_called("ida@studio.example").cloned();
+        let find = |catalog: &Catalog| catalog.user_by_name("ida@studio.example").cloned();
         self.node.catalog.read(find)
     }
 
@@ -217,17 +217,14 @@ async fn a_missing_claim_revokes_groups_when_all_users_are_allowed() {
 #[tokio::test]
 async fn the_last_administrator_keeps_the_role_and_password_sessions() {
     let fixture = Fixture::with_admin(&["post"]).await;
-    let demote = ChangePerson {
+    let demote = ChangeUser {
         person: person("admin"),
         name: None,
         full_name: None,
         is_admin: Some(false),
         is_disabled: None,
     };
-    fixture
-        .node
-        .people(PeopleCommand::ChangePerson(demote))
-        .await;
+    fixture.node.people(UserCommand::ChangeUser(demote)).await;
     let credential = BlobHash::of(b"password session");
     let session = SignIn {
         credential,
@@ -237,7 +234,7 @@ async fn the_last_administrator_keeps_the_role_and_password_sessions() {
         is_by_directory: false,
         sso_session: protocol::cluster::format_level::Since(None),
     };
-    fixture.node.people(PeopleCommand::SignIn(session)).await;
+    fixture.node.people(UserCommand::SignIn(session)).await;
     fixture.sign_in(json!({})).await.unwrap_err();
     assert_eq!(fixture.access(), (true, 0, 1));
     assert!(

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use catalog::access::users::{EnterByDirectory, Identity, PeopleCommand, SignIn};
+use catalog::access::users::{Identity, SignIn, SsoSignIn, UserCommand};
 use node_base::config::{Oidc, WebOrigin};
 use node_core::auth::oidc::{Account, Flow, Groups, Provider};
 use protocol::api_token::Secret;
@@ -69,7 +69,7 @@ fn state(answer: &Answer) -> String {
 
 /// Regression: while the identity provider was down, the browser never reached the password form.
 #[tokio::test]
-async fn whoever_comes_back_from_the_directory_can_use_a_password() {
+async fn the_password_form_is_reachable_after_automatic_sso() {
     let node = company(None).await;
     let with = [("cookie", "reelmesh_usual=oidc")];
     let sent = node.get_with("/api/v1/sign-in?next=/jobs", &with).await;
@@ -138,7 +138,7 @@ fn account(subject: &str) -> Account {
 }
 
 #[tokio::test]
-async fn an_account_is_connected_only_with_whoever_is_signed_in() {
+async fn an_identity_is_linked_only_to_the_signed_in_user() {
     let node = company(None).await;
     let provider = node.api.oidc.clone().unwrap();
     let connect = async |role: Option<&str>, subject: &str| {
@@ -148,7 +148,7 @@ async fn an_account_is_connected_only_with_whoever_is_signed_in() {
                 let account = catalog.authenticate(&credential, Timestamp::default());
                 catalog.rights(&account.unwrap())
             }
-            None => catalog::access::users::Rights::NONE,
+            None => catalog::access::users::Permissions::NONE,
         });
         let flow = Flow {
             connects: true,
@@ -175,13 +175,13 @@ async fn an_account_is_connected_only_with_whoever_is_signed_in() {
 
 /// Regression: the CLI stayed signed in for 90 days, even after the single sign-on session ended.
 #[tokio::test]
-async fn a_terminal_is_signed_out_together_with_the_directory() {
+async fn a_cli_token_ends_with_its_sso_session() {
     let node = company(None).await;
     let identity = Identity {
         issuer: "https://login.example".to_owned(),
         subject: "ida".to_owned(),
     };
-    node.people(PeopleCommand::EnterByDirectory(EnterByDirectory {
+    node.people(UserCommand::SsoSignIn(SsoSignIn {
         identity: identity.clone(),
         join: None,
         invitation: None,
@@ -194,7 +194,7 @@ async fn a_terminal_is_signed_out_together_with_the_directory() {
     .await;
     let (browser, terminal) = (Secret::from_bytes([88; 32]), Secret::from_bytes([89; 32]));
     let valid_until = node.catalog.now() + Span::from_secs(3600);
-    node.people(PeopleCommand::SignIn(SignIn {
+    node.people(UserCommand::SignIn(SignIn {
         credential: browser.hash(),
         person: PersonId::derived(Timestamp::from_millis(1), 99, 1),
         label: "browser".to_owned(),
@@ -216,8 +216,7 @@ async fn a_terminal_is_signed_out_together_with_the_directory() {
     let signed_in = credential().unwrap();
     assert!(signed_in.is_by_directory);
     assert!(signed_in.valid_until <= valid_until + Span::from_secs(1));
-    node.people(PeopleCommand::LeaveByDirectory { identity })
-        .await;
+    node.people(UserCommand::SsoSignOut { identity }).await;
     assert_eq!(credential(), None);
     // A token authorised from a password session lasts longer.
     let token = format!("Bearer {}", secret("viewer"));

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::access::users::{
-    ChangeProject, CreateProject, Member, MoveVideos, PeopleCommand, SetMember, account_of,
+    ChangeProject, CreateProject, Member, MoveVideos, SetMember, UserCommand, account_of,
 };
 use protocol::id::{BlobHash, ProjectId};
 use protocol::role::AccessLevel;
@@ -14,7 +14,7 @@ use protocol::time::Timestamp;
 use serde_json::{Value, json};
 
 use super::users::person;
-use crate::route::{Declaration, Permission};
+use crate::route::{Declaration, RouteAccess};
 use crate::routes;
 use crate::tests::*;
 
@@ -42,16 +42,13 @@ impl Walk {
         let (node, _) = Node::studio().await;
         let project = ProjectId::derived(Timestamp::from_millis(1), 2, 2);
         let name = "Sealed".to_owned();
-        node.people(PeopleCommand::CreateProject(CreateProject {
-            project,
-            name,
-        }))
-        .await;
+        node.people(UserCommand::CreateProject(CreateProject { project, name }))
+            .await;
         let (member, level) = (
             Member::Person(person("manager")),
             Some(AccessLevel::Manager),
         );
-        node.people(PeopleCommand::SetMember(SetMember {
+        node.people(UserCommand::SetMember(SetMember {
             project,
             member,
             level,
@@ -62,7 +59,7 @@ impl Walk {
             is_sealed: Some(true),
             ..ChangeProject::default()
         };
-        node.people(PeopleCommand::ChangeProject(sealed)).await;
+        node.people(UserCommand::ChangeProject(sealed)).await;
         for number in 2..8_u8 {
             let name = format!("video{number}x.mov");
             let (video, _) = fixture::probed(&node.catalog, number.into(), &name, &[number]).await;
@@ -71,7 +68,7 @@ impl Walk {
             } else {
                 access::users::film()
             };
-            node.people(PeopleCommand::MoveVideos(MoveVideos {
+            node.people(UserCommand::MoveVideos(MoveVideos {
                 videos: vec![video],
                 to,
             }))
@@ -251,7 +248,7 @@ impl Walk {
             // Changes to a user's own email preferences are not audited.
             let is_audited = !path.ends_with("/me");
             assert!(
-                !is_audited || after.history_len() > before.history_len(),
+                !is_audited || after.audit_log_len() > before.audit_log_len(),
                 "no entry: {step}"
             );
         }
@@ -265,7 +262,7 @@ async fn no_request_reveals_hidden_names_or_changes_anything_when_refused() {
     all.retain(|route| {
         route.operation.is_some()
             && !route.permission.is_public()
-            && route.permission != Permission::Machine
+            && route.permission != RouteAccess::Machine
             && !SKIPPED.iter().any(|part| route.path.contains(part))
     });
     let mut succeeded = BTreeSet::new();

@@ -25,7 +25,7 @@ async fn listed(node: &Node, query: &str) -> Vec<SyncedSound> {
 }
 
 #[tokio::test]
-async fn a_video_plays_with_a_recording_that_somebody_chose() {
+async fn a_video_plays_with_a_manually_synced_recording() {
     let (node, video, recording) = library().await;
     let path = format!("/api/v1/videos/{video}/synced-sound/{recording}");
     let put = async |body: &str| node.json(Method::PUT, &path, body).await;

@@ -7,7 +7,7 @@ use protocol::http::library::video::Video;
 use crate::tests::*;
 
 #[tokio::test]
-async fn a_look_is_chosen_for_a_clip_or_its_camera_and_saved_for_edit_software() {
+async fn a_colour_transform_is_set_and_downloaded_as_a_lut() {
     let node = Node::new().await;
     let mut probe = fixture::probe();
     probe.found.recording.log = Some("s-log3".to_owned());

@@ -8,7 +8,7 @@ use protocol::http::editing::subclip::{Clip, CutList, CutOutcome};
 use crate::tests::*;
 
 #[tokio::test]
-async fn exports_say_where_the_media_lie_and_what_is_left_out() {
+async fn exports_include_media_paths_and_warnings() {
     let node = Node::new().await;
     let (video, _) = node.ready().await;
     let at = format!("/api/v1/videos/{video}");
@@ -66,7 +66,7 @@ async fn two_videos_of_one_name_have_different_reels() {
 }
 
 #[tokio::test]
-async fn a_cut_list_becomes_subclips_once() {
+async fn a_timeline_import_is_idempotent() {
     let node = Node::new().await;
     let (video, _) = node.ready().await;
     let list = "TITLE: cut\r\n\

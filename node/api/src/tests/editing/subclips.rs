@@ -239,7 +239,7 @@ async fn a_subclip_is_rendered_and_downloaded() {
 }
 
 #[tokio::test]
-async fn subclips_are_exported_for_edit_software() {
+async fn subclips_are_exported_for_nles() {
     let node = Node::new().await;
     let (video, _) = node.ready().await;
     let path = format!("/api/v1/videos/{video}/export");

@@ -36,7 +36,7 @@ impl Node {
 }
 
 #[tokio::test]
-async fn a_list_is_shown_beside_the_videos_that_it_means() {
+async fn a_preview_matches_events_to_videos() {
     let node = Node::new().await;
     let (video, _) = node.ready().await;
     let import = node.import("", LIST).await;
@@ -205,7 +205,7 @@ async fn confirmed_cuts_become_a_new_list_in_their_order() {
 }
 
 #[tokio::test]
-async fn lists_show_and_change_only_what_an_account_may() {
+async fn imports_respect_permissions() {
     let (node, video) = Node::studio().await;
     let cut =
         serde_json::json!({ "cuts": [{ "video_id": video, "in_frame": 10, "out_frame": 40 }] });

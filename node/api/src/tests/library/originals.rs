@@ -59,7 +59,7 @@ async fn the_original_is_served_whole_or_in_ranges() {
 }
 
 #[tokio::test]
-async fn a_hash_list_describes_the_original() {
+async fn a_checksum_file_describes_the_original() {
     let node = Node::new().await;
     let (video, _) = node.ready().await;
     let path = format!("/api/v1/videos/{video}/original.mhl");

@@ -2,14 +2,14 @@
 
 mod server;
 
-use catalog::access::users::{ChangePerson, Member, PeopleCommand, SetMember};
+use catalog::access::users::{ChangeUser, Member, SetMember, UserCommand};
 use node_base::config::{Mail, MailTls, WebOrigin};
 use node_notify::Mailer;
 use node_notify::mail::Service;
 use protocol::http::access::users::{Invitation, Me};
 use protocol::role::MailChoice;
 use protocol::time::{Span, Timestamp};
-use server::{MailServer, PASSWORD, Taken, USER};
+use server::{MailServer, PASSWORD, ReceivedMail, USER};
 
 use super::access::users::{film, person};
 use super::*;
@@ -41,7 +41,7 @@ impl Studio {
     async fn new() -> Self {
         let (mut node, video) = Node::studio().await;
         for (role, name) in [("viewer", "Ana Sá"), ("reviewer", "Ben"), ("manager", "Mo")] {
-            node.people(PeopleCommand::ChangePerson(ChangePerson {
+            node.people(UserCommand::ChangeUser(ChangeUser {
                 person: person(role),
                 name: Some(format!("{role}@studio.example")),
                 full_name: Some(name.to_owned()),
@@ -71,14 +71,14 @@ impl Studio {
         assert_eq!(written.status, StatusCode::CREATED);
     }
 
-    async fn sent_at(&mut self, now: Timestamp) -> Vec<Taken> {
+    async fn sent_at(&mut self, now: Timestamp) -> Vec<ReceivedMail> {
         self.service.send_due(now).await.unwrap();
         self.server.taken()
     }
 }
 
 #[tokio::test]
-async fn what_happens_within_ten_minutes_is_one_mail() {
+async fn notifications_within_ten_minutes_are_batched() {
     let mut studio = Studio::new().await;
     studio
         .comment("reviewer", "@Ana Sá <b>too</b> bright")
@@ -86,7 +86,7 @@ async fn what_happens_within_ten_minutes_is_one_mail() {
     studio.comment("manager", "@ana sá, and here").await;
     assert_eq!(studio.sent_at(DUE - Span::from_millis(1)).await.len(), 0);
     let mails = studio.sent_at(DUE).await;
-    let [Taken { to, headers, body }] = &mails[..] else {
+    let [ReceivedMail { to, headers, body }] = &mails[..] else {
         panic!("{mails:?}");
     };
     assert_eq!(to, "viewer@studio.example");
@@ -100,12 +100,12 @@ async fn what_happens_within_ten_minutes_is_one_mail() {
 }
 
 #[tokio::test]
-async fn rights_are_asked_when_a_mail_is_sent() {
+async fn permissions_are_checked_when_an_email_is_sent() {
     let mut studio = Studio::new().await;
     studio.comment("reviewer", "@Ana Sá @Mo").await;
     studio
         .node
-        .people(PeopleCommand::SetMember(SetMember {
+        .people(UserCommand::SetMember(SetMember {
             project: film(),
             member: Member::Person(person("viewer")),
             level: None,
@@ -129,7 +129,7 @@ async fn the_next_leader_sends_what_the_last_one_did_not_record() {
     let mailer = mailer(studio.server.port, PASSWORD);
     studio.service = Service::new(studio.node.catalog.clone(), Some(mailer));
     let second = &studio.sent_at(DUE).await[0];
-    let id = |mail: &Taken| {
+    let id = |mail: &ReceivedMail| {
         let mut lines = mail.headers.lines();
         let id = lines.find(|line| line.starts_with("Message-ID"));
         id.unwrap().to_owned()
@@ -139,7 +139,7 @@ async fn the_next_leader_sends_what_the_last_one_did_not_record() {
 }
 
 #[tokio::test]
-async fn an_address_that_is_refused_holds_up_nobody_else() {
+async fn a_rejected_address_does_not_block_other_recipients() {
     let mut studio = Studio::new().await;
     let ana = "viewer@studio.example".to_owned();
     studio.server.refuses.lock().unwrap().insert(ana.clone());
@@ -163,7 +163,7 @@ async fn an_address_that_is_refused_holds_up_nobody_else() {
 }
 
 #[tokio::test]
-async fn mail_waits_until_the_server_lets_the_cluster_in() {
+async fn email_stays_queued_until_smtp_authentication_succeeds() {
     let mut studio = Studio::new().await;
     studio.comment("reviewer", "@Ana Sá").await;
     let wrong = mailer(studio.server.port, "wrong");
@@ -243,7 +243,7 @@ async fn invitations_are_sent_to_names_that_are_addresses() {
 }
 
 #[tokio::test]
-async fn the_people_of_a_video_are_those_who_may_watch_it() {
+async fn a_video_lists_the_users_who_can_view_it() {
     let studio = Studio::new().await;
     let path = format!("/api/v1/videos/{}/people", studio.video);
     let page: protocol::http::Page<protocol::http::access::users::Person> =

@@ -18,12 +18,12 @@ pub(super) struct MailServer {
     pub(super) port: u16,
     /// Recipient addresses that the server rejects.
     pub(super) refuses: Arc<Mutex<BTreeSet<String>>>,
-    taken: mpsc::UnboundedReceiver<Taken>,
+    taken: mpsc::UnboundedReceiver<ReceivedMail>,
 }
 
 /// An email that the server has accepted.
 #[derive(Debug)]
-pub(super) struct Taken {
+pub(super) struct ReceivedMail {
     pub(super) to: String,
     pub(super) headers: String,
     pub(super) body: String,
@@ -50,12 +50,12 @@ impl MailServer {
     }
 
     /// Waits for the next email, and returns it before the client learns that it was accepted.
-    pub(super) async fn next(&mut self) -> Taken {
+    pub(super) async fn next(&mut self) -> ReceivedMail {
         self.taken.recv().await.unwrap()
     }
 
     /// Returns the emails received since the last call.
-    pub(super) fn taken(&mut self) -> Vec<Taken> {
+    pub(super) fn taken(&mut self) -> Vec<ReceivedMail> {
         std::iter::from_fn(|| self.taken.try_recv().ok()).collect()
     }
 }
@@ -64,7 +64,7 @@ impl MailServer {
 async fn serve(
     stream: TcpStream,
     refuses: &Mutex<BTreeSet<String>>,
-    taken: &mpsc::UnboundedSender<Taken>,
+    taken: &mpsc::UnboundedSender<ReceivedMail>,
 ) -> io::Result<()> {
     let mut stream = BufReader::new(stream);
     let login = STANDARD.encode(format!("\0{USER}\0{PASSWORD}"));
@@ -99,7 +99,7 @@ async fn serve(
                 stream.write_all(b"354 go on\r\n").await?;
                 let mail = data(&mut stream).await?;
                 let (headers, body) = mail.split_once("\r\n\r\n").unwrap_or((&mail, ""));
-                drop(taken.send(Taken {
+                drop(taken.send(ReceivedMail {
                     to: to.clone(),
                     // Unfold long header lines.
                     headers: headers.replace("\r\n ", " "),

@@ -142,16 +142,19 @@ async fn watching_a_growing_video_prioritises_its_next_piece() {
         .await;
     assert_eq!(hint.status, StatusCode::ACCEPTED);
     let mut changes = node.catalog.changes();
-    while node.catalog.read(|c| c.wishes().is_empty()) {
+    while node.catalog.read(|c| c.piece_requests().is_empty()) {
         changes.changed().await.unwrap();
     }
-    assert_eq!(node.catalog.read(|c| c.wishes()[0].unit), Unit::Piece(4));
+    assert_eq!(
+        node.catalog.read(|c| c.piece_requests()[0].unit),
+        Unit::Piece(4)
+    );
     // A second hint within the rate limit is accepted but dropped.
     let hint = node
         .call(Method::POST, &want, &json, "{\"frame\": 0}")
         .await;
     assert_eq!(hint.status, StatusCode::ACCEPTED);
-    assert_eq!(node.catalog.read(|c| c.wishes().len()), 1);
+    assert_eq!(node.catalog.read(|c| c.piece_requests().len()), 1);
     node.call(Method::POST, &want, &json, "{\"frame\": -1}")
         .await
         .check_problem(422, "bad_body");

@@ -42,8 +42,8 @@ async fn a_video_plays_while_it_is_rendered() {
         (VideoStatus::Rendering, false, StatusCode::NOT_FOUND)
     );
 
-    let sound = |unit| unit == Unit::Audio(0);
-    fixture::render_some(&node.catalog, id, &outbox, sound).await;
+    let audio = |unit| unit == Unit::Audio(0);
+    fixture::render_some(&node.catalog, id, &outbox, audio).await;
     node.publish_until(published(Unit::Audio(0))).await;
     let (status, plays, found, text) = texts().await;
     assert_eq!(

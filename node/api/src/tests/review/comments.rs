@@ -250,7 +250,7 @@ async fn a_tag_or_bin_has_one_spelling_however_its_letters_are_composed() {
 }
 
 #[tokio::test]
-async fn nobody_replaces_a_text_without_having_seen_it() {
+async fn concurrent_edits_of_a_comment_conflict() {
     let node = Node::new().await;
     let (video, _) = node.ready().await;
     let path = format!("/api/v1/videos/{video}/markers");

@@ -68,7 +68,7 @@ impl Node {
 }
 
 /// Requests for the routes of a review link, each with a valid body.
-fn behind_a_link(video: VideoId, note: &str, comment: &str) -> Vec<(Method, String, String)> {
+fn guest_requests(video: VideoId, note: &str, comment: &str) -> Vec<(Method, String, String)> {
     let text = r#"{"text":"x","name":"Guest"}"#;
     let requests = [
         ("GET", "/review".to_owned(), ""),
@@ -117,7 +117,7 @@ async fn check_all(browser: &Browser<'_>, paths: &[(Method, String, String)], ex
 }
 
 #[tokio::test]
-async fn nothing_behind_a_link_opens_without_its_passphrase_or_after_its_end() {
+async fn review_routes_need_the_password_and_an_active_link() {
     let (node, video) = Node::studio().await;
     let share = node
         .share(serde_json::json!({
@@ -128,7 +128,7 @@ async fn nothing_behind_a_link_opens_without_its_passphrase_or_after_its_end() {
     assert!(share.has_passphrase && share.is_open);
     let guest = Browser::new(&node, &share);
     let none = "01a20fe8-28c5-7254-b34b-0c5202948d8f";
-    check_all(&guest, &behind_a_link(video, none, none), 401).await;
+    check_all(&guest, &guest_requests(video, none, none), 401).await;
     let page = guest.get("").await;
     let text = String::from_utf8_lossy(&page.body).into_owned();
     assert!(!text.contains("Reel é"), "the page tells nothing before");
@@ -151,7 +151,7 @@ async fn nothing_behind_a_link_opens_without_its_passphrase_or_after_its_end() {
     let reply = serde_json::json!({ "text": "very", "name": "Guest" });
     let path = format!("/notes/{}/comments", note.id);
     let note: ReviewNote = guest.ask(Method::POST, &path, &reply).await.json();
-    let paths = behind_a_link(
+    let paths = guest_requests(
         video,
         &note.id.to_string(),
         &note.comments[0].id.to_string(),
@@ -185,7 +185,7 @@ async fn nothing_behind_a_link_opens_without_its_passphrase_or_after_its_end() {
 }
 
 #[tokio::test]
-async fn guests_are_told_nothing_of_the_team() {
+async fn guests_see_no_internal_data() {
     let (node, video) = Node::studio().await;
     let note = |text: &str, shared: bool| {
         serde_json::json!({ "in_frame": 1, "text": text, "shared": shared }).to_string()
@@ -244,7 +244,7 @@ async fn guests_are_told_nothing_of_the_team() {
 }
 
 #[tokio::test]
-async fn what_guests_do_reaches_the_team_and_only_the_author_changes_it() {
+async fn guest_comments_reach_the_team_and_only_the_author_can_edit_them() {
     let (node, video) = Node::studio().await;
     let share = node
         .share(serde_json::json!({ "items": [{ "video": video }], "title": "Cut 3" }))
@@ -309,7 +309,7 @@ async fn what_guests_do_reaches_the_team_and_only_the_author_changes_it() {
 }
 
 #[tokio::test]
-async fn guests_follow_who_leads_and_hear_of_the_end() {
+async fn guests_get_presenter_and_link_ended_events() {
     let (node, video) = Node::studio().await;
     let share = node
         .share(serde_json::json!({ "items": [{ "video": video }] }))
@@ -343,7 +343,7 @@ async fn guests_follow_who_leads_and_hear_of_the_end() {
 }
 
 #[tokio::test]
-async fn links_are_for_those_who_may_make_them() {
+async fn review_links_need_the_share_permission() {
     let (node, video) = Node::studio().await;
     let new = serde_json::json!({ "items": [{ "video": video }] }).to_string();
     for (role, status) in [("viewer", 403), ("reviewer", 403), ("outsider", 404)] {

@@ -11,7 +11,7 @@ use protocol::id::{ProjectId, UploadId};
 use super::handlers;
 use super::headers::{self, Creation, Metadata};
 use super::problem::Error;
-use super::transfer::{self, Piece};
+use super::transfer::{self, DataHeaders};
 use crate::access::permissions::Access;
 
 /// The file name to use if the client sends none.
@@ -94,7 +94,7 @@ async fn create_in(
     };
     // Validate everything before creating the upload.
     let piece = headers::is_chunk(request.headers())
-        .then(|| Piece::read(request.headers(), 0))
+        .then(|| DataHeaders::read(request.headers(), 0))
         .transpose()?;
     let opened = handle.begin(caller, begin).await?;
     let mut response = StatusCode::CREATED.into_response();
@@ -103,7 +103,7 @@ async fn create_in(
     }
     let answer = response.headers_mut();
     locate(path, opened.live.upload(), answer)?;
-    transfer::promises(handle, &opened, answer);
+    transfer::add_upload_headers(handle, &opened, answer);
     Ok(response)
 }
 

@@ -25,17 +25,20 @@ const ANY_ORIGIN: &str = "*";
 /// The routes for uploads.
 pub fn router(handle: Handle) -> Router {
     route::router(super::routes(), "")
-        .layer(middleware::from_fn_with_state(handle.clone(), dress))
+        .layer(middleware::from_fn_with_state(
+            handle.clone(),
+            tus_middleware,
+        ))
         .with_state(handle)
 }
 
 /// Middleware: checks the protocol version, and adds the headers that every response needs.
-async fn dress(State(handle): State<Handle>, request: Request, next: Next) -> Response {
+async fn tus_middleware(State(handle): State<Handle>, request: Request, next: Next) -> Response {
     let origin = request.headers().get(header::ORIGIN).cloned();
     let method = headers::effective_method(request.method(), request.headers());
     let mut response = if method == Method::OPTIONS {
         options(&handle)
-    } else if method == Method::GET || headers::is_version_right(request.headers()) {
+    } else if method == Method::GET || headers::is_version_supported(request.headers()) {
         next.run(request).await
     } else {
         Error::Version.into_response()
@@ -111,12 +114,12 @@ pub(super) async fn one(
     request: Request,
 ) -> Result<Response, Error> {
     let method = headers::effective_method(request.method(), request.headers());
-    let upload = known(&handle, upload, owner(&request)).await?;
+    let upload = visible_upload(&handle, upload, owner(&request)).await?;
     match method {
         Method::HEAD => transfer::head(&handle, base(path.as_str()), upload).await,
         Method::PATCH => transfer::patch(&handle, upload, request).await,
         Method::DELETE => {
-            let is_finished = terminated::give_up(handle.catalogue(), upload)
+            let is_finished = terminated::terminate_finished(handle.catalogue(), upload)
                 .await
                 .map_err(upload::Error::from)?;
             match handle.abort(upload).await {
@@ -136,7 +139,7 @@ pub(super) async fn chunk(
     Path((upload, chunk)): Path<(String, u32)>,
     request: Request,
 ) -> Result<Response, Error> {
-    let upload = known(&handle, upload, owner(&request)).await?;
+    let upload = visible_upload(&handle, upload, owner(&request)).await?;
     match *request.method() {
         Method::PUT => transfer::put_chunk(&handle, upload, chunk, request).await,
         _ => Err(Error::Method),
@@ -144,7 +147,7 @@ pub(super) async fn chunk(
 }
 
 /// Parses an upload id and checks that the upload is visible to the client.
-async fn known(
+async fn visible_upload(
     handle: &Handle,
     upload: String,
     owner: Option<BlobHash>,
@@ -152,7 +155,7 @@ async fn known(
     let upload: UploadId = upload.parse().map_err(|_| Error::NoUpload(upload))?;
     // An upload that belongs to a token is hidden from all other clients.
     let is_theirs = handle.owner_of(upload).await? == owner;
-    if !is_theirs || terminated::is_given_up(handle.catalogue(), upload) {
+    if !is_theirs || terminated::is_terminated(handle.catalogue(), upload) {
         return Err(Error::NoUpload(upload.to_string()));
     }
     Ok(upload)

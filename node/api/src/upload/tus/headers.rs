@@ -118,7 +118,7 @@ pub fn effective_method(method: &Method, headers: &HeaderMap) -> Method {
 }
 
 /// Whether the client uses the supported protocol version.
-pub fn is_version_right(headers: &HeaderMap) -> bool {
+pub fn is_version_supported(headers: &HeaderMap) -> bool {
     headers
         .get(TUS_RESUMABLE)
         .is_some_and(|version| version.as_bytes() == VERSION.as_bytes())

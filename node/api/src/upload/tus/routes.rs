@@ -14,7 +14,7 @@ use protocol::id::UploadId;
 
 use super::handlers::{chunk, collection, one};
 use crate::route::Idempotency::{self, Ignored, Safe};
-use crate::route::Permission::CheckedByHandler;
+use crate::route::RouteAccess::CheckedByHandler;
 use crate::route::{Route, route};
 
 const RESUMABLE: Idempotency = Ignored("tus resumes an upload from its offset");

@@ -9,14 +9,14 @@ use catalog::access::caller::Caller;
 use catalog::command::CompleteUpload;
 use catalog::upload::resume::IngestCommand;
 use coordinator::raft::{Error, Handle as Catalogue, idempotency};
-use protocol::cluster::format_level::{Level, Only};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{BlobHash, UploadId};
 
 /// Key derivation context, so that these keys cannot collide with a client's idempotency key.
 const CONTEXT: &str = "reelmesh 2026 address of a finished upload given up v1";
 
 /// Whether a finished upload was terminated, on any node.
-pub(super) fn is_given_up(catalogue: &Catalogue, upload: UploadId) -> bool {
+pub(super) fn is_terminated(catalogue: &Catalogue, upload: UploadId) -> bool {
     let key = key(upload);
     catalogue.read(|state| {
         let video = state.video_of_upload(upload);
@@ -25,12 +25,15 @@ pub(super) fn is_given_up(catalogue: &Catalogue, upload: UploadId) -> bool {
 }
 
 /// Terminates an upload that has become a video; returns false if it has not.
-pub(super) async fn give_up(catalogue: &Catalogue, upload: UploadId) -> Result<bool, Error> {
+pub(super) async fn terminate_finished(
+    catalogue: &Catalogue,
+    upload: UploadId,
+) -> Result<bool, Error> {
     let blob = catalogue.read(|state| state.video_of_upload(upload)?.blob);
     let Some(blob) = blob else {
         return Ok(false);
     };
-    if catalogue.level() > Level::FIRST {
+    if catalogue.level() > FormatLevel::FIRST {
         let terminate = IngestCommand::Terminate {
             upload: Only(upload),
         };

@@ -24,7 +24,7 @@ pub(super) struct Fixture {
 /// Stands in for authentication, which the server adds.
 pub(super) fn as_node(router: Router) -> Router {
     let access = crate::access::permissions::Access(std::sync::Arc::new(
-        catalog::access::users::Rights::ALL,
+        catalog::access::users::Permissions::ALL,
     ));
     router
         .layer(axum::Extension(access))
@@ -181,7 +181,7 @@ async fn a_file_sent_in_parts_of_any_size_becomes_a_video() {
 }
 
 #[tokio::test]
-async fn a_chunk_may_come_ahead_of_its_turn() {
+async fn a_chunk_can_arrive_out_of_order() {
     let f = Fixture::new();
     let chunk = CHUNK_SIZE as usize;
     let file = bytes(chunk * 2 + 77);

@@ -19,7 +19,7 @@ use super::headers::{TICKET, effective_method};
 
 /// Lifetime of a ticket. Every response carries a new ticket, so one only has to outlast the
 /// transfer of a chunk or a connection outage.
-const LIFE: Span = Span::from_secs(3600);
+const LIFETIME: Span = Span::from_secs(3600);
 
 /// Key derivation context, which separates ticket keys from other keys derived from the token.
 const CONTEXT: &str = "reelmesh 2026 ticket of an upload v1";
@@ -39,19 +39,19 @@ pub fn owner(catalogue: &Catalogue, request: &Request) -> Option<BlobHash> {
     catalogue.read(|state| {
         let owner = state.owner(state.video_of_upload(upload)?.id)?;
         let is_known = state.api_token(&owner).is_some();
-        (is_known && opens(given, &owner, upload, now())).then_some(owner)
+        (is_known && is_valid(given, &owner, upload, now())).then_some(owner)
     })
 }
 
 /// Signs a ticket for `upload`, which belongs to the API token with the hash `owner`.
 pub(super) fn sign(owner: &BlobHash, upload: UploadId, now: Timestamp) -> String {
-    let expiry = (now + LIFE).as_millis().div_euclid(1000).to_string();
+    let expiry = (now + LIFETIME).as_millis().div_euclid(1000).to_string();
     let signature = hmac::sign(&key(owner), text(&expiry, upload).as_bytes());
     format!("{expiry}.{}", URL_SAFE_NO_PAD.encode(signature))
 }
 
 /// Whether `ticket` is valid for `upload` of `owner` at `now`.
-fn opens(ticket: &str, owner: &BlobHash, upload: UploadId, now: Timestamp) -> bool {
+fn is_valid(ticket: &str, owner: &BlobHash, upload: UploadId, now: Timestamp) -> bool {
     let Some((expiry, signature)) = ticket.split_once('.') else {
         return false;
     };
@@ -87,7 +87,7 @@ mod tests {
         let now = Timestamp::from_millis(1_800_000_000_000);
         let ticket = sign(&ana, upload('1'), now);
         let check = |ticket: &str, owner, of, after_s| {
-            opens(ticket, owner, upload(of), now + Span::from_secs(after_s))
+            is_valid(ticket, owner, upload(of), now + Span::from_secs(after_s))
         };
         assert!(check(&ticket, &ana, '1', 0) && check(&ticket, &ana, '1', 3599));
         assert!(!check(&ticket, &ana, '1', 3600), "expired");

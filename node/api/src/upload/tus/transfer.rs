@@ -34,7 +34,7 @@ pub(super) async fn head(handle: &Handle, base: &str, upload: UploadId) -> Resul
     {
         return Ok(head_of_joined(handle, base, &live, &parts));
     }
-    if let Some(response) = head_of_known(handle, upload) {
+    if let Some(response) = head_of_completed(handle, upload) {
         return Ok(response);
     }
     let mut opened = handle.take_over(upload).await?;
@@ -66,13 +66,13 @@ pub(super) async fn head(handle: &Handle, base: &str, upload: UploadId) -> Resul
     } else if opened.finished.is_some() {
         video(&opened.live, answer);
     }
-    give_metadata(meta.metadata, answer);
-    promises(handle, &opened, answer);
+    add_metadata_header(meta.metadata, answer);
+    add_upload_headers(handle, &opened, answer);
     Ok(response)
 }
 
 /// The `HEAD` response for an upload that was completed on another node.
-fn head_of_known(handle: &Handle, upload: UploadId) -> Option<Response> {
+fn head_of_completed(handle: &Handle, upload: UploadId) -> Option<Response> {
     if let Ok(live) = handle.find(upload)
         && live.meta().stage != Stage::Receiving
     {
@@ -120,13 +120,13 @@ fn head_of_joined(
         video(live, answer);
     } else {
         // The request that started the concatenation may have been cancelled.
-        handle.join_behind(live);
+        handle.join_in_background(live);
     }
-    give_metadata(meta.metadata, answer);
+    add_metadata_header(meta.metadata, answer);
     response
 }
 
-fn give_metadata(metadata: Option<String>, answer: &mut HeaderMap) {
+fn add_metadata_header(metadata: Option<String>, answer: &mut HeaderMap) {
     if let Some(metadata) = metadata
         && let Ok(metadata) = HeaderValue::try_from(metadata)
     {
@@ -143,7 +143,7 @@ pub(super) async fn patch(
         return Err(Error::ContentType);
     }
     let offset = headers::offset(request.headers())?;
-    let piece = Piece::read(request.headers(), offset)?;
+    let piece = DataHeaders::read(request.headers(), offset)?;
     let length = headers::length(request.headers())?;
     if let Ok(live) = handle.find(upload)
         && matches!(live.meta().shape, Shape::Joined { .. })
@@ -165,7 +165,7 @@ pub(super) async fn patch(
     };
     let mut response = StatusCode::NO_CONTENT.into_response();
     receive(handle, &opened, piece, request, response.headers_mut()).await?;
-    promises(handle, &opened, response.headers_mut());
+    add_upload_headers(handle, &opened, response.headers_mut());
     Ok(response)
 }
 
@@ -191,26 +191,26 @@ pub(super) async fn put_chunk(
         let body = pieces(request.into_body(), Trailers::default());
         writer::put(&live, &ticket, chunk, None, body).await?;
     }
-    promises(handle, &opened, response.headers_mut());
+    add_upload_headers(handle, &opened, response.headers_mut());
     Ok(response)
 }
 
 /// The headers of a request with upload data.
 #[derive(Debug)]
-pub(super) struct Piece {
+pub(super) struct DataHeaders {
     offset: u64,
     length: Option<u64>,
     checksum: Option<Checksum>,
-    is_checked_behind: bool,
+    has_checksum_in_trailer: bool,
 }
 
-impl Piece {
+impl DataHeaders {
     pub(super) fn read(headers: &HeaderMap, offset: u64) -> Result<Self, headers::Error> {
         Ok(Self {
             offset,
             length: headers::content_length(headers),
             checksum: headers::checksum(headers)?,
-            is_checked_behind: headers::has_checksum_trailer(headers),
+            has_checksum_in_trailer: headers::has_checksum_trailer(headers),
         })
     }
 }
@@ -219,7 +219,7 @@ impl Piece {
 pub(super) async fn receive(
     handle: &Handle,
     opened: &Opened,
-    piece: Piece,
+    piece: DataHeaders,
     request: Request<Body>,
     answer: &mut HeaderMap,
 ) -> Result<(), Error> {
@@ -286,38 +286,38 @@ fn pieces(body: Body, trailers: Trailers) -> impl Stream<Item = Result<Bytes, ax
     })
 }
 
-fn check(piece: Piece, trailers: &Trailers) -> Option<Box<dyn Check>> {
+fn check(piece: DataHeaders, trailers: &Trailers) -> Option<Box<dyn Check>> {
     if let Some(Checksum { algorithm, hash }) = piece.checksum {
         let hashers = vec![(algorithm, Hasher::new(algorithm))];
-        let wanted = Wanted::Known(Checksum { algorithm, hash });
-        return Some(Box::new(Checking { wanted, hashers }));
+        let wanted = ExpectedChecksum::Known(Checksum { algorithm, hash });
+        return Some(Box::new(ChecksumVerifier { wanted, hashers }));
     }
-    if !piece.is_checked_behind {
+    if !piece.has_checksum_in_trailer {
         return None;
     }
     // The algorithm is only known from the trailer, so all of them are computed.
     let all = headers::CHECKSUMS.iter();
     let hashers = all.map(|&(_, algorithm)| (algorithm, Hasher::new(algorithm)));
-    let wanted = Wanted::Behind(Arc::clone(trailers));
-    Some(Box::new(Checking {
+    let wanted = ExpectedChecksum::Behind(Arc::clone(trailers));
+    Some(Box::new(ChecksumVerifier {
         wanted,
         hashers: hashers.collect(),
     }))
 }
 
 #[derive(Debug)]
-struct Checking {
-    wanted: Wanted,
+struct ChecksumVerifier {
+    wanted: ExpectedChecksum,
     hashers: Vec<(Algorithm, Hasher)>,
 }
 
 #[derive(Debug)]
-enum Wanted {
+enum ExpectedChecksum {
     Known(Checksum),
     Behind(Trailers),
 }
 
-impl Check for Checking {
+impl Check for ChecksumVerifier {
     fn update(&mut self, bytes: &[u8]) {
         for (_, hasher) in &mut self.hashers {
             hasher.update(bytes);
@@ -326,8 +326,8 @@ impl Check for Checking {
 
     fn finish(&mut self) -> Result<(), upload::Error> {
         let wanted = match &self.wanted {
-            Wanted::Known(checksum) => checksum.clone(),
-            Wanted::Behind(trailers) => {
+            ExpectedChecksum::Known(checksum) => checksum.clone(),
+            ExpectedChecksum::Behind(trailers) => {
                 let behind = trailers.lock().expect("no holder panics").take();
                 let read = headers::checksum(&behind.unwrap_or_default());
                 let read = read.map_err(|error| upload::Error::Invalid(error.to_string()))?;
@@ -353,9 +353,9 @@ pub(super) fn video(live: &ActiveUpload, answer: &mut HeaderMap) {
 }
 
 /// Adds the headers with the expiry, the number of copies and the upload ticket.
-pub(super) fn promises(handle: &Handle, opened: &Opened, answer: &mut HeaderMap) {
+pub(super) fn add_upload_headers(handle: &Handle, opened: &Opened, answer: &mut HeaderMap) {
     if opened.finished.is_none() && !opened.live.is_private() {
-        let copies = handle.copies_ahead(&opened.live);
+        let copies = handle.expected_copies(&opened.live);
         answer.insert(COPIES, HeaderValue::from(u16::from(copies)));
         let owner = opened.live.meta().owner;
         let ticket = owner.map(|owner| ticket::sign(&owner, opened.live.upload(), now()));

@@ -61,7 +61,7 @@ pub(super) fn list(handle: &Handle, base: &str, request: &Request) -> Response {
         let is_shown = is_wanted(&meta.filename, meta.size_bytes)
             && meta.owner == owner
             && !meta.shape.is_private()
-            && handle.is_at_home(meta.upload);
+            && handle.is_held_locally(meta.upload);
         let session = live.session();
         is_shown.then(|| Upload {
             id: meta.upload,
@@ -78,7 +78,7 @@ pub(super) fn list(handle: &Handle, base: &str, request: &Request) -> Response {
             is_here: true,
         })
     });
-    let there = handle.elsewhere_uploads().into_iter().filter_map(|away| {
+    let there = handle.remote_uploads().into_iter().filter_map(|away| {
         let is_shown = is_wanted(&away.filename, away.size_bytes) && away.owner == owner;
         is_shown.then(|| Upload {
             id: away.upload,

@@ -6,7 +6,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use node_base::config::{Config, Node};
 
 use super::template::Values;
-use super::{answering, machine};
+use super::{machine, serving_nodes};
 use crate::{Error, Kind};
 
 /// Returns the configuration for the machine of `me`. If `addresses` is empty, the IP address in
@@ -16,9 +16,13 @@ pub(super) fn configuration(
     me: &Node,
     addresses: &[IpAddr],
 ) -> Result<String, Error> {
-    let moving = moving(config, addresses)?;
-    let nodes: Vec<&Node> = answering(config).collect();
-    let is_taken = |node: &&&Node| machine(node).parse().is_ok_and(|ip| moving.contains(&ip));
+    let virtual_ips = virtual_ips(config, addresses)?;
+    let nodes: Vec<&Node> = serving_nodes(config).collect();
+    let is_taken = |node: &&&Node| {
+        machine(node)
+            .parse()
+            .is_ok_and(|ip| virtual_ips.contains(&ip))
+    };
     if let Some(owner) = nodes.iter().find(is_taken) {
         let message = format!("the machine of {} always has this address", owner.name);
         return Err(Error::new(Kind::Usage, message).hint(FREE));
@@ -46,7 +50,7 @@ pub(super) fn configuration(
     // VRRP advertisements can only carry addresses of the IP family that they are sent over.
     let is_ipv6 = machine(me).parse::<Ipv6Addr>().is_ok();
     let (told, others): (Vec<IpAddr>, Vec<IpAddr>) =
-        moving.iter().partition(|ip| ip.is_ipv6() == is_ipv6);
+        virtual_ips.iter().partition(|ip| ip.is_ipv6() == is_ipv6);
     values.keep("told", !told.is_empty());
     values.set("address", told.iter().map(ToString::to_string));
     values.keep("others", !others.is_empty());
@@ -59,7 +63,7 @@ const FREE: &str =
     "choose one of the machines' network that none of them has, such as --address 10.0.0.100";
 
 /// Returns the virtual IP addresses; at least one.
-fn moving(config: &Config, given: &[IpAddr]) -> Result<Vec<IpAddr>, Error> {
+fn virtual_ips(config: &Config, given: &[IpAddr]) -> Result<Vec<IpAddr>, Error> {
     if !given.is_empty() {
         return Ok(given.to_vec());
     }

@@ -68,7 +68,7 @@ pub(crate) fn run(shared: &Shared, args: &Args) -> Result<(), Error> {
 
 /// Returns the nodes that serve browsers. Workers are excluded: they only render, and may be
 /// laptops.
-fn answering(config: &Config) -> impl Iterator<Item = &Node> {
+fn serving_nodes(config: &Config) -> impl Iterator<Item = &Node> {
     let nodes = config.nodes.iter();
     nodes.filter(|node| node.role != Role::Worker)
 }

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use node_base::config::{Config, Node, WebOrigin};
 
 use super::template::Values;
-use super::{answering, machine};
+use super::{machine, serving_nodes};
 use crate::{Error, Kind};
 
 /// Returns the haproxy configuration. It listens on `addresses`, or on all addresses if that is
@@ -53,7 +53,7 @@ fn common(config: &Config) -> Result<(Values, Vec<Server<'_>>), Error> {
         let message = "the file does not say at which address browsers will open the page";
         Error::new(Kind::Usage, message).hint("add it to the section [http] on every node, such as public_url = \"https://reels.example\", and restart the nodes one by one")
     })?;
-    let nodes: Vec<&Node> = answering(config).collect();
+    let nodes: Vec<&Node> = serving_nodes(config).collect();
     check(&nodes)?;
     let (name, port) = host_and_port(public);
     let own = nodes.iter().find(|node| has_certificate(node));

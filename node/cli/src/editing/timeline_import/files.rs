@@ -9,7 +9,7 @@ use protocol::name;
 
 use crate::client::Client;
 use crate::output::{Folder, Part};
-use crate::progress::{Bars, print_note};
+use crate::progress::{Bars, print_notice};
 use crate::{Error, Kind, Shared};
 
 /// Downloads the file of each subclip once it is rendered. The caller commits the files.
@@ -33,7 +33,7 @@ pub(super) async fn download(
         match client.rendered(clip).await {
             Ok(_) => {}
             Err(error) if error.kind() == Kind::Failed => {
-                print_note(&format!("{name}: {error}"));
+                print_notice(&format!("{name}: {error}"));
                 failed += 1;
                 continue;
             }

@@ -14,7 +14,7 @@ use super::export;
 use super::subclip::ModeArg;
 use crate::client::Client;
 use crate::output::{self, Folder, Interrupt};
-use crate::progress::print_note;
+use crate::progress::print_notice;
 use crate::{Error, Shared, table};
 use media::interchange::Format;
 
@@ -92,7 +92,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         files = paths;
         made = Some(clips);
     }
-    tell(shared, &args, &import, made.as_ref(), &files);
+    print_summary(shared, &args, &import, made.as_ref(), &files);
     Ok(())
 }
 
@@ -225,7 +225,7 @@ async fn write(
         .post_for_document("/imports/list", &query, wanted, export::REMARKS)
         .await?;
     if let Some(remarks) = remarks {
-        print_note(&export::decoded(&remarks));
+        print_notice(&export::decoded(&remarks));
     }
     output::write(file, &document)
 }
@@ -271,12 +271,12 @@ fn show(args: &Args, import: &Import) {
         }
     }
     for remark in &import.remarks {
-        print_note(remark);
+        print_notice(remark);
     }
 }
 
 /// Prints what was created and how many events were skipped.
-fn tell(
+fn print_summary(
     shared: &Shared,
     args: &Args,
     import: &Import,
@@ -294,7 +294,7 @@ fn tell(
         .zip(import.lines.iter().filter(|line| sure(line).is_some()))
     {
         if let Some(reason) = &clip.reason {
-            print_note(&format!("line {}: {reason}", line.line));
+            print_notice(&format!("line {}: {reason}", line.line));
         }
     }
     let cuts = import.lines.iter().filter(|line| sure(line).is_some());

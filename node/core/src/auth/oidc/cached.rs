@@ -9,14 +9,14 @@ use tracing::warn;
 use super::Error;
 
 /// Time to live of a cached response.
-const KNOWN_FOR: Duration = Duration::from_hours(1);
+const TTL: Duration = Duration::from_hours(1);
 /// Minimum time between refreshes caused by lookups that the cached response cannot satisfy.
 const EVERY: Duration = Duration::from_mins(1);
 /// Pause after a request that failed.
 const PAUSE: Duration = Duration::from_secs(10);
 
 #[derive(Debug)]
-pub(super) struct Known<T> {
+pub(super) struct Cached<T> {
     state: Mutex<State<T>>,
     /// Held during a request, so that there is one at a time.
     asking: tokio::sync::Mutex<()>,
@@ -29,7 +29,7 @@ struct State<T> {
     failed: Option<(Error, Instant)>,
 }
 
-impl<T> Default for Known<T> {
+impl<T> Default for Cached<T> {
     fn default() -> Self {
         Self {
             state: Mutex::new(State {
@@ -41,7 +41,7 @@ impl<T> Default for Known<T> {
     }
 }
 
-impl<T> Known<T> {
+impl<T> Cached<T> {
     /// Returns the cached response, refreshing it if it has expired or does not satisfy
     /// `is_enough`.
     ///
@@ -94,7 +94,7 @@ impl<T> State<T> {
     /// The cached result; `None` if a refresh is due.
     fn known(&self, is_enough: &impl Fn(&T) -> bool) -> Option<Result<Arc<T>, Error>> {
         if let Some((answer, at)) = &self.answer {
-            let life = if is_enough(answer) { KNOWN_FOR } else { EVERY };
+            let life = if is_enough(answer) { TTL } else { EVERY };
             if at.elapsed() < life {
                 return Some(Ok(Arc::clone(answer)));
             }
@@ -120,7 +120,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_provider_that_fails_is_asked_rarely_and_its_last_answer_is_used() {
-        let known = Known::default();
+        let known = Cached::default();
         let ask = async |answer: Result<u8, Error>| {
             let mut is_asked = false;
             let read = async || {
@@ -135,7 +135,7 @@ mod tests {
         tokio::time::advance(PAUSE).await;
         assert_eq!(ask(Ok(1)).await, (Ok(1), true));
         assert_eq!(ask(Ok(2)).await, (Ok(1), false));
-        tokio::time::advance(KNOWN_FOR).await;
+        tokio::time::advance(TTL).await;
         assert_eq!(ask(Err(lost())).await, (Ok(1), true));
         assert_eq!(ask(Ok(2)).await, (Ok(1), false));
         tokio::time::advance(PAUSE).await;
@@ -144,7 +144,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_new_key_is_read_soon_after_a_failure() {
-        let known = Known::default();
+        let known = Cached::default();
         let ask = async |key: u8, answer: Result<Vec<u8>, Error>| {
             let got = known.get(|keys: &Vec<u8>| keys.contains(&key), async || answer);
             got.await.map(|keys| keys.to_vec())
@@ -161,9 +161,9 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_slow_provider_delays_only_the_request_that_asks_it() {
-        let known = Known::default();
+        let known = Cached::default();
         known.get(|_| true, async || Ok(1)).await.unwrap();
-        tokio::time::advance(KNOWN_FOR).await;
+        tokio::time::advance(TTL).await;
         let slow = known.get(
             |_| true,
             async || {

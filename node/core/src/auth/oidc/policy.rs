@@ -9,7 +9,7 @@
 use std::collections::BTreeSet;
 
 use catalog::Catalog;
-use catalog::access::users::{EnterByDirectory, Identity, PeopleCommand, Person};
+use catalog::access::users::{Identity, Person, SsoSignIn, UserCommand};
 use node_base::config::Oidc;
 use protocol::api_token::Secret;
 use protocol::id::{BlobHash, PersonId};
@@ -31,11 +31,11 @@ pub struct Attempt<'a> {
 
 #[derive(Debug)]
 pub enum Decision {
-    Allow(EnterByDirectory),
+    Allow(SsoSignIn),
     Deny {
         reason: Denial,
         /// Commands that revoke the access that the identity provider granted earlier.
-        revoke: Vec<PeopleCommand>,
+        revoke: Vec<UserCommand>,
     },
 }
 
@@ -52,8 +52,8 @@ pub enum Denial {
 pub fn decide(catalog: &Catalog, settings: &Oidc, attempt: &Attempt<'_>) -> Decision {
     let account = attempt.account;
     let identity = account.identity();
-    let known = catalog.person_with(&identity);
-    let mapped = catalog.directory_groups();
+    let known = catalog.user_by_identity(&identity);
+    let mapped = catalog.sso_groups();
     let deny = |reason| Decision::Deny {
         reason,
         revoke: Vec::new(),
@@ -86,7 +86,7 @@ pub fn decide(catalog: &Catalog, settings: &Oidc, attempt: &Attempt<'_>) -> Deci
         return deny(Denial::UserInfoUnavailable);
     }
     let is_mapped = |group: &&String| mapped.contains(group.as_str());
-    Decision::Allow(EnterByDirectory {
+    Decision::Allow(SsoSignIn {
         identity,
         join,
         invitation,
@@ -122,12 +122,12 @@ fn user_to_connect(
 
 /// Revokes the sessions, CLI tokens, groups and administrator role that came from the identity
 /// provider. The catalog keeps the role of the last administrator, and anything granted locally.
-fn revoke_all(user: &Person, identity: &Identity) -> Vec<PeopleCommand> {
-    // A disabled user has no sessions, and the catalog rejects `EnterByDirectory` for them.
+fn revoke_all(user: &Person, identity: &Identity) -> Vec<UserCommand> {
+    // A disabled user has no sessions, and the catalog rejects `SsoSignIn` for them.
     if user.is_disabled {
         return Vec::new();
     }
-    let remove_grants = EnterByDirectory {
+    let remove_grants = SsoSignIn {
         identity: identity.clone(),
         join: None,
         invitation: None,
@@ -140,7 +140,7 @@ fn revoke_all(user: &Person, identity: &Identity) -> Vec<PeopleCommand> {
     };
     let identity = identity.clone();
     vec![
-        PeopleCommand::LeaveByDirectory { identity },
-        PeopleCommand::EnterByDirectory(remove_grants),
+        UserCommand::SsoSignOut { identity },
+        UserCommand::SsoSignIn(remove_grants),
     ]
 }

@@ -13,12 +13,12 @@ use serde_json::Value;
 use tokio::sync::OnceCell;
 use tracing::{info, warn};
 
-use super::cached::Known;
+use super::cached::Cached;
 use super::token::{self, Expected, Jwk, Refusal};
 use super::{Account, Flow, Groups, form_encoded};
 
 /// Timeout for one request to the provider.
-const ANSWER_WITHIN: Duration = Duration::from_secs(10);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum response size in bytes.
 const ANSWER_MAX_BYTES: usize = 1 << 20;
 /// Longest description of a failed connection in characters.
@@ -38,7 +38,7 @@ pub enum Error {
 
 /// The provider's metadata (OpenID Connect Discovery 1.0, 3).
 #[derive(Debug, Clone, Deserialize)]
-struct Description {
+struct Metadata {
     issuer: String,
     authorization_endpoint: String,
     token_endpoint: String,
@@ -70,8 +70,8 @@ struct Keys {
 pub struct Provider {
     pub settings: Arc<Oidc>,
     client: Arc<OnceCell<Client>>,
-    description: Arc<Known<Description>>,
-    keys: Arc<Known<Vec<Jwk>>>,
+    description: Arc<Cached<Metadata>>,
+    keys: Arc<Cached<Vec<Jwk>>>,
 }
 
 impl Provider {
@@ -178,7 +178,7 @@ impl Provider {
 
     async fn exchange(
         &self,
-        description: &Description,
+        description: &Metadata,
         flow: &Flow,
         code: &str,
         redirect_uri: &str,
@@ -290,7 +290,7 @@ impl Provider {
         }
     }
 
-    async fn describe(&self) -> Result<Arc<Description>, Error> {
+    async fn describe(&self) -> Result<Arc<Metadata>, Error> {
         let read = async || {
             let issuer = &self.settings.issuer;
             let address = format!(
@@ -302,7 +302,7 @@ impl Provider {
                 problem,
             };
             let request = self.client().await?.get(address);
-            let description: Description = answer(request).await.map_err(|error| {
+            let description: Metadata = answer(request).await.map_err(|error| {
                 wrong(format!("no provider describes itself at {issuer}: {error}"))
             })?;
             if description.issuer != *issuer {
@@ -342,7 +342,7 @@ impl Provider {
             let client = Client::builder()
                 .user_agent(concat!("reelmesh/", env!("CARGO_PKG_VERSION")))
                 .redirect(reqwest::redirect::Policy::none())
-                .timeout(ANSWER_WITHIN)
+                .timeout(REQUEST_TIMEOUT)
                 .build();
             client.map_err(unreachable)
         };

@@ -26,7 +26,7 @@ use tracing::error;
 use super::bucket::Object;
 use super::damage::Damage;
 use super::file_hash::{FileHasher, hash_file};
-use super::hash_lists::HashLists;
+use super::hash_lists::ChunkHashStore;
 use super::in_place::InPlace;
 
 /// Bytes read at once when a file is verified: enough for BLAKE3 to use wide instructions.
@@ -75,7 +75,7 @@ pub struct Store {
     root: PathBuf,
     /// Held while a blob is added, and while the garbage collector checks and removes one.
     entrance: Arc<Mutex<()>>,
-    lists: HashLists,
+    lists: ChunkHashStore,
     damage: Damage,
     /// Locates in-place media on external storage. Unset until the catalogue is open.
     in_place: Arc<OnceLock<InPlace>>,
@@ -100,7 +100,7 @@ impl Store {
         Ok(Self {
             root,
             entrance: Arc::default(),
-            lists: HashLists::new(beside),
+            lists: ChunkHashStore::new(beside),
             damage,
             in_place: Arc::default(),
         })

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use memory::Memory;
 use node_base::runtime::now;
-use protocol::cluster::node_status::Vitals;
+use protocol::cluster::node_status::StatusReport;
 use protocol::id::NodeId;
 use sysinfo::System;
 
@@ -36,7 +36,7 @@ pub struct Sampler {
     ticks: Option<Ticks>,
     /// Detectors for user input and encoder load; `None` unless the node renders only while the
     /// machine is idle.
-    manners: Option<(UserActivity, Encoders)>,
+    activity_detectors: Option<(UserActivity, Encoders)>,
 }
 
 /// Time of all processors, in kernel ticks.
@@ -78,7 +78,7 @@ impl Sampler {
             data_dir,
             system,
             ticks: None,
-            manners: polite.then(|| (UserActivity::new(), Encoders::new())),
+            activity_detectors: polite.then(|| (UserActivity::new(), Encoders::new())),
         }
     }
 
@@ -98,7 +98,7 @@ impl Sampler {
     ///
     /// # Errors
     /// The free space of the data folder's disk cannot be read.
-    pub fn sample(&mut self) -> Result<(Vitals, MachineUse), Error> {
+    pub fn sample(&mut self) -> Result<(StatusReport, MachineUse), Error> {
         self.system.refresh_cpu_usage();
         self.system.refresh_memory();
         let disk = rustix::fs::statvfs(&self.data_dir).map_err(|errno| Error {
@@ -106,7 +106,7 @@ impl Sampler {
             source: errno.into(),
         })?;
         let processors_permille = self.others_permille();
-        let others = match &mut self.manners {
+        let others = match &mut self.activity_detectors {
             None => MachineUse {
                 processors_permille,
                 ..MachineUse::default()
@@ -121,7 +121,7 @@ impl Sampler {
             total_bytes: self.system.total_memory(),
             used_bytes: self.system.used_memory(),
         });
-        let vitals = Vitals {
+        let vitals = StatusReport {
             cpu_permille: permille(self.system.global_cpu_usage()),
             memory_total_bytes: memory.total_bytes,
             memory_used_bytes: memory.used_bytes,
@@ -129,7 +129,7 @@ impl Sampler {
             // Excludes the blocks reserved for root.
             disk_free_bytes: disk.f_bavail.saturating_mul(disk.f_frsize),
             scratch_bytes: size_of(&self.data_dir.join("scratch")),
-            ..Vitals::empty(self.node, now())
+            ..StatusReport::empty(self.node, now())
         };
         Ok((vitals, others))
     }

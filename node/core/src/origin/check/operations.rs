@@ -291,7 +291,7 @@ impl Check {
             ("versions".to_owned(), String::new()),
             ("prefix".to_owned(), format!("{prefix}/")),
         ];
-        Ok(match self.origin.ask_bucket(query).await {
+        Ok(match self.origin.bucket_request(query).await {
             Err(why) => Finding::skipped(format!("the store does not list versions: {why}")),
             Ok(list) if list.contains("<Version>") => Finding::warning(
                 "the bucket keeps deleted and replaced objects as hidden versions, which cost money",

@@ -152,7 +152,7 @@ impl Folder {
 
     /// Punches a hole over the first `length` bytes to free their disk space; they read as zeros
     /// afterwards. Has no effect on file systems without hole punching.
-    pub fn give_back(&self, length: u64) {
+    pub fn punch_hole(&self, length: u64) {
         let flags = FallocateFlags::PUNCH_HOLE | FallocateFlags::KEEP_SIZE;
         if length > 0
             && let Ok(data) = self.data()

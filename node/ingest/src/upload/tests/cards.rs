@@ -6,7 +6,7 @@ use protocol::id::{CardId, ProjectId, VideoId};
 use protocol::upload::card::Place;
 
 use super::*;
-use crate::upload::card_identity::History;
+use crate::upload::card_identity::CardHistory;
 
 fn place(path: &str) -> Place {
     Place {
@@ -85,7 +85,12 @@ async fn upload_card(node: &Node, files: &[(&str, &str)], is_released: bool) -> 
     let card = if is_released {
         place("").card
     } else {
-        id_of_key(&matcher.identify(&manifest, &History::default()).await.key)
+        id_of_key(
+            &matcher
+                .identify(&manifest, &CardHistory::default())
+                .await
+                .key,
+        )
     };
     let connection = node.connect().await;
     for (path, _) in files {

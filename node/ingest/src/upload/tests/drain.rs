@@ -7,7 +7,7 @@ use catalog::access::caller::Caller;
 use catalog::cluster::membership::{ClusterCommand, DrainNode};
 use node_base::runtime::now;
 use node_core::blob::fixture::announce;
-use protocol::cluster::node_status::Vitals;
+use protocol::cluster::node_status::StatusReport;
 use protocol::id::UploadId;
 use protocol::upload::FileKey;
 use tokio::sync::watch;
@@ -17,12 +17,12 @@ use super::*;
 
 const OTHER: NodeId = NodeId(2);
 
-fn report(node: NodeId) -> Vitals {
-    Vitals {
+fn report(node: NodeId) -> StatusReport {
+    StatusReport {
         memory_total_bytes: 1 << 30,
         disk_total_bytes: 1 << 40,
         disk_free_bytes: 1 << 39,
-        ..Vitals::empty(node, now())
+        ..StatusReport::empty(node, now())
     }
 }
 
@@ -32,8 +32,8 @@ fn report(node: NodeId) -> Vitals {
 async fn a_draining_node_refuses_new_uploads_and_finishes_current_ones() {
     let world = World::new();
     let node = world.start();
-    let (fleet, reports) = watch::channel(Arc::default());
-    node.handle.watch_fleet(reports);
+    let (statuses, reports) = watch::channel(Arc::default());
+    node.handle.watch_statuses(reports);
     let drain = |draining| {
         Command::Cluster(ClusterCommand::DrainNode(DrainNode {
             node: NodeId(1),
@@ -70,7 +70,7 @@ async fn a_draining_node_refuses_new_uploads_and_finishes_current_ones() {
         .await
         .unwrap_err();
     assert!(matches!(alone, Error::Draining { elsewhere: None }));
-    fleet.send_replace(Arc::new(BTreeMap::from([(OTHER, report(OTHER))])));
+    statuses.send_replace(Arc::new(BTreeMap::from([(OTHER, report(OTHER))])));
     let refused = node
         .handle
         .begin(Caller::Node, begin("after.mov"))

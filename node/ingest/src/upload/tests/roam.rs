@@ -3,20 +3,22 @@
 use super::*;
 
 #[tokio::test]
-async fn a_file_that_the_cluster_has_is_not_sent_but_must_be_proven() {
+async fn a_known_file_is_not_sent_but_needs_proof_of_possession() {
     let world = World::new();
     let node = world.start();
     let (path, hash) = world.file("known.mov", 2 * CHUNK + 5);
     let size_bytes = 2 * CHUNK + 5;
-    let look = upload_client::look(&node.connect().await, size_bytes)
+    let node_status = upload_client::node_status(&node.connect().await, size_bytes)
         .await
         .unwrap();
-    assert!(!look.has_twin && !look.is_closed);
+    assert!(!node_status.has_same_size_file && !node_status.is_closed);
     let first = node.upload(&path).await.unwrap();
 
     let connection = node.connect().await;
-    let look = upload_client::look(&connection, size_bytes).await.unwrap();
-    assert!(look.has_twin);
+    let node_status = upload_client::node_status(&connection, size_bytes)
+        .await
+        .unwrap();
+    assert!(node_status.has_same_size_file);
     // With the same name it is the same video; with another name, a new video of the same original.
     for (name, is_new) in [("known.mov", false), ("other.mov", true)] {
         let other = world.dir.path().join(name);

@@ -2,9 +2,7 @@
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::access::users::{
-    CreatePerson, CreateProject, Member, PeopleCommand, SetMember, SignIn,
-};
+use catalog::access::users::{CreateProject, CreateUser, Member, SetMember, SignIn, UserCommand};
 use protocol::api_token::Secret;
 use protocol::cluster::format_level::Only;
 use protocol::id::{PersonId, ProjectId};
@@ -14,7 +12,7 @@ use protocol::time::Timestamp;
 use super::*;
 
 impl World {
-    async fn people(&self, command: PeopleCommand) {
+    async fn people(&self, command: UserCommand) {
         let command = Command::People(Only(command));
         self.catalogue.propose(Caller::Node, command).await.unwrap();
     }
@@ -26,23 +24,23 @@ impl World {
         let project = ProjectId::derived(at, number.into(), 2);
         let secret = Secret::from_bytes([number; 32]);
         for command in [
-            PeopleCommand::CreatePerson(CreatePerson {
+            UserCommand::CreateUser(CreateUser {
                 person,
                 name: format!("person {number}"),
                 full_name: String::new(),
                 is_admin: number == 1,
                 invitation: None,
             }),
-            PeopleCommand::CreateProject(CreateProject {
+            UserCommand::CreateProject(CreateProject {
                 project,
                 name: format!("project {number}"),
             }),
-            PeopleCommand::SetMember(SetMember {
+            UserCommand::SetMember(SetMember {
                 project,
                 member: Member::Person(person),
                 level: Some(AccessLevel::Editor),
             }),
-            PeopleCommand::SignIn(SignIn {
+            UserCommand::SignIn(SignIn {
                 credential: secret.hash(),
                 person,
                 label: "test".to_owned(),
@@ -64,7 +62,7 @@ fn source(path: &std::path::Path, secret: Option<Secret>) -> Arc<Source> {
 }
 
 #[tokio::test]
-async fn a_stranger_does_not_learn_which_files_exist() {
+async fn an_unauthenticated_client_does_not_learn_which_files_exist() {
     let world = World::new();
     let node = world.start();
     let size_bytes = CHUNK + 3;
@@ -73,10 +71,12 @@ async fn a_stranger_does_not_learn_which_files_exist() {
     let ana = world.editor(1).await;
 
     let connection = node.connect().await;
-    let look = upload_client::look(&connection, size_bytes).await.unwrap();
-    assert!(!look.has_twin);
-    let stranger = source(&path, None);
-    let known = upload_client::known(&connection, &stranger, |_| ()).await;
+    let node_status = upload_client::node_status(&connection, size_bytes)
+        .await
+        .unwrap();
+    assert!(!node_status.has_same_size_file);
+    let anonymous = source(&path, None);
+    let known = upload_client::known(&connection, &anonymous, |_| ()).await;
     assert_eq!(known.unwrap(), None);
     let open = async |secret| {
         let source = source(&path, secret);
@@ -90,7 +90,7 @@ async fn a_stranger_does_not_learn_which_files_exist() {
 }
 
 #[tokio::test]
-async fn nobody_goes_on_with_the_upload_of_somebody_else() {
+async fn a_user_cannot_resume_another_users_upload() {
     let world = World::new();
     let node = world.start();
     let (path, _) = world.file("reel.mov", 2 * CHUNK);

@@ -10,15 +10,15 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use protocol::id::{UploadId, VideoId};
-use protocol::media::isobmff::{IndexPlace, find_index};
+use protocol::media::isobmff::{IndexLocation, find_index};
 use protocol::upload::CHUNK_SIZE;
-use protocol::worker::Here;
+use protocol::worker::AvailableChunks;
 
 use super::Received;
 use crate::process::Parts;
 
 /// Interval for polling the received chunks.
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// An upload that has some of its chunks on this node.
 pub trait Upload: Debug + Send + Sync {
@@ -38,19 +38,19 @@ pub trait Upload: Debug + Send + Sync {
 pub enum State {
     Open,
     Complete,
-    GivenUp,
+    Aborted,
 }
 
 /// An upload in progress, as input for workers.
 #[derive(Debug)]
-pub(super) struct Arriving {
+pub(super) struct PartialUpload {
     pub(super) upload: Arc<dyn Upload>,
     /// A hard link to the data file, which itself is moved when the upload completes.
     pub(super) path: PathBuf,
     pub(super) received: Received,
 }
 
-impl Arriving {
+impl PartialUpload {
     pub(super) fn is_open(&self) -> bool {
         self.upload.state() == State::Open
     }
@@ -87,12 +87,12 @@ impl Arriving {
             if received != looked_at {
                 looked_at = received;
                 match find_index(size_bytes, |range| self.read(range)) {
-                    IndexPlace::Nowhere => return false,
-                    IndexPlace::At(range) if self.has(&range) && self.has(&head) => return true,
-                    IndexPlace::At(_) | IndexPlace::Behind(_) => {}
+                    IndexLocation::NotFound => return false,
+                    IndexLocation::At(range) if self.has(&range) && self.has(&head) => return true,
+                    IndexLocation::At(_) | IndexLocation::Behind(_) => {}
                 }
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         false
     }
@@ -102,9 +102,9 @@ impl Arriving {
     }
 }
 
-impl Parts for Arriving {
-    fn here(&self) -> Here {
-        let mut ranges = Here::new();
+impl Parts for PartialUpload {
+    fn here(&self) -> AvailableChunks {
+        let mut ranges = AvailableChunks::new();
         for chunk in self.upload.chunks() {
             match ranges.last_mut() {
                 Some(last) if last.end == chunk => last.end += 1,
@@ -185,7 +185,7 @@ mod tests {
 
     struct World {
         fake: Arc<Fake>,
-        file: Arriving,
+        file: PartialUpload,
         received: watch::Sender<Arc<BTreeMap<UploadId, u64>>>,
         _dir: tempfile::TempDir,
     }
@@ -208,7 +208,7 @@ mod tests {
         });
         let (received, seen) = watch::channel(Arc::default());
         World {
-            file: Arriving {
+            file: PartialUpload {
                 upload: Arc::clone(&fake) as Arc<dyn Upload>,
                 path,
                 received: seen,
@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_film_can_be_read_once_its_index_and_its_start_are_there() {
+    async fn a_video_is_readable_once_its_index_and_start_have_arrived() {
         let world = world(&[0]);
         let ready = world.file.can_be_read();
         tokio::pin!(ready);
@@ -246,7 +246,7 @@ mod tests {
         world.arrive(1);
         assert!(ready.await);
         assert_eq!(world.file.here(), [0..2, 3..4, 8..9]);
-        world.end(State::GivenUp);
+        world.end(State::Aborted);
         assert!(!world.file.can_be_read().await);
     }
 
@@ -260,7 +260,7 @@ mod tests {
         world.arrive(1);
         assert!(first.await);
         assert!(futures::poll!(&mut second).is_pending());
-        world.end(State::GivenUp);
+        world.end(State::Aborted);
         assert!(!second.await);
     }
 }

@@ -34,12 +34,12 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info};
 
-use self::arriving::Arriving;
+use self::arriving::PartialUpload;
 pub use self::arriving::{State, Upload};
-pub use self::table::{Early, Table};
+pub use self::table::{EarlyRender, Table};
 use self::table::{Found, Piece, link_files};
 use super::rendering;
-use crate::process::{self, Clocks, End, Launcher};
+use crate::process::{self, End, Launcher, TimeLimits};
 use crate::runner::Running;
 use crate::task::{self, Resources};
 
@@ -49,12 +49,12 @@ pub type Received = watch::Receiver<Arc<BTreeMap<UploadId, u64>>>;
 pub type Find = Arc<dyn Fn(UploadId) -> Option<Arc<dyn Upload>> + Send + Sync>;
 
 /// Uploads that finish within this time are not worth rendering early.
-const PATIENCE: Duration = Duration::from_secs(2);
+const START_DELAY: Duration = Duration::from_secs(2);
 /// Maximum number of uploads that are rendered concurrently. Each takes two workers, which mostly
 /// wait for data.
 const AT_ONCE: usize = 3;
 /// Interval for polling whether a slot is free, or whether enough audio has been encoded.
-const LOOK_EVERY: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// How long to keep the files once the video plays from the origin. Players may still request them.
 const KEPT_FOR: Duration = Duration::from_mins(2);
 /// How long to keep the files of a video that never plays from the origin.
@@ -134,7 +134,7 @@ struct Context {
     /// Attempts that the catalogue has assigned to this node.
     running: watch::Receiver<Running>,
     rest: watch::Receiver<Option<PauseReason>>,
-    seats: Semaphore,
+    permits: Semaphore,
     videos: watch::Sender<Table>,
 }
 
@@ -173,7 +173,7 @@ impl Service {
             disk_reserve_bytes: options.disk_reserve_bytes,
             running,
             rest: options.rest.clone(),
-            seats: Semaphore::new(AT_ONCE),
+            permits: Semaphore::new(AT_ONCE),
             videos,
         };
         Ok(Self {
@@ -215,18 +215,18 @@ impl Service {
 impl Context {
     /// Renders the video of `upload` until it plays from the origin.
     async fn follow(&self, upload: Arc<dyn Upload>, received: Received) {
-        tokio::time::sleep(PATIENCE).await;
+        tokio::time::sleep(START_DELAY).await;
         if upload.state() != State::Open {
             return;
         }
         let (video, folder) = (upload.video(), self.folder.join(upload.id().to_string()));
-        let file = Arriving {
+        let file = PartialUpload {
             path: folder.join("original"),
             upload,
             received,
         };
         match self.render(&file, &folder).await {
-            Ok(()) => self.stay(&file).await,
+            Ok(()) => self.wait_until_unused(&file).await,
             Err(error) => {
                 debug!(%video, error = %format!("{error:#}"), "not rendered during its upload");
             }
@@ -239,11 +239,11 @@ impl Context {
         }
     }
 
-    async fn render(&self, file: &Arriving, folder: &Path) -> anyhow::Result<()> {
+    async fn render(&self, file: &PartialUpload, folder: &Path) -> anyhow::Result<()> {
         if !file.can_be_read().await {
             bail!("its index does not come first");
         }
-        let _seat = self.seats.acquire().await?;
+        let _permit = self.permits.acquire().await?;
         if !self.is_free_for(file).await {
             return Ok(());
         }
@@ -259,7 +259,7 @@ impl Context {
         blocking(prepare).await.context("cannot link its data")?;
         let probe = Arc::new(self.probe(file).await?);
         let generation = Arc::new(self.plan(file, &probe)?);
-        let early = Early {
+        let early = EarlyRender {
             probe,
             generation,
             folder: folder.to_owned(),
@@ -269,21 +269,22 @@ impl Context {
         self.change(file, |videos, video| {
             videos.insert(video, Arc::new(early.clone()));
         });
-        let (pictures, sound) = tokio::join!(self.pictures(file, &early), self.sound(file, &early));
-        pictures.and(sound)
+        let (render_video, sound) =
+            tokio::join!(self.render_video(file, &early), self.sound(file, &early));
+        render_video.and(sound)
     }
 
     fn change(
         &self,
-        file: &Arriving,
-        change: impl FnOnce(&mut BTreeMap<VideoId, Arc<Early>>, VideoId),
+        file: &PartialUpload,
+        change: impl FnOnce(&mut BTreeMap<VideoId, Arc<EarlyRender>>, VideoId),
     ) {
         self.videos
             .send_modify(|videos| change(Arc::make_mut(videos), file.upload.video()));
     }
 
     /// Updates the video's entry, if it is still in the table.
-    fn note(&self, file: &Arriving, change: impl FnOnce(&mut Early)) {
+    fn note(&self, file: &PartialUpload, change: impl FnOnce(&mut EarlyRender)) {
         self.change(file, |videos, video| {
             if let Some(early) = videos.get_mut(&video) {
                 change(Arc::make_mut(early));
@@ -292,7 +293,7 @@ impl Context {
     }
 
     /// Waits until this node has a free slot; returns false if the upload ends first.
-    async fn is_free_for(&self, file: &Arriving) -> bool {
+    async fn is_free_for(&self, file: &PartialUpload) -> bool {
         loop {
             if !file.is_open() {
                 return false;
@@ -301,11 +302,11 @@ impl Context {
             if !is_busy && self.rest.borrow().is_none() {
                 return true;
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
-    async fn probe(&self, file: &Arriving) -> anyhow::Result<Probe> {
+    async fn probe(&self, file: &PartialUpload) -> anyhow::Result<Probe> {
         let output = self.run(file, Path::new(""), Task::Probe).await?;
         let Output::Probe(mut probe) = output else {
             bail!("the worker gave another answer");
@@ -319,7 +320,7 @@ impl Context {
     }
 
     /// Plans the pieces as the catalogue would, but with all audio in a single piece.
-    fn plan(&self, file: &Arriving, probe: &Probe) -> anyhow::Result<Generation> {
+    fn plan(&self, file: &PartialUpload, probe: &Probe) -> anyhow::Result<Generation> {
         let id = GenerationId::from_uuid(uuid::Uuid::now_v7());
         let video = file.upload.video();
         let planned = self.catalog.read(|catalog| {
@@ -340,7 +341,7 @@ impl Context {
         Ok(generation)
     }
 
-    async fn pictures(&self, file: &Arriving, early: &Early) -> anyhow::Result<()> {
+    async fn render_video(&self, file: &PartialUpload, early: &EarlyRender) -> anyhow::Result<()> {
         for number in 0..u32::try_from(early.generation.pieces.len())? {
             if !self.is_free_for(file).await {
                 break;
@@ -354,7 +355,8 @@ impl Context {
             let piece = self.piece(file, task, folder).await;
             let piece = piece.map(Arc::new);
             if let Ok(piece) = &piece {
-                self.sound_reaches(file, early, piece.task.frames.end).await;
+                self.wait_for_audio(file, early, piece.task.frames.end)
+                    .await;
             }
             self.note(file, |early| {
                 early.next = None;
@@ -370,7 +372,7 @@ impl Context {
 
     async fn piece(
         &self,
-        file: &Arriving,
+        file: &PartialUpload,
         task: LadderTask,
         folder: PathBuf,
     ) -> anyhow::Result<Piece> {
@@ -388,7 +390,7 @@ impl Context {
 
     /// Waits until the audio is encoded up to `frame`, so that a playlist never has video without
     /// audio.
-    async fn sound_reaches(&self, file: &Arriving, early: &Early, frame: u64) {
+    async fn wait_for_audio(&self, file: &PartialUpload, early: &EarlyRender, frame: u64) {
         let wanted_ns = early.probe.video.frame_rate.frame_to_ns(frame);
         while file.is_open() && !early.generation.sound.is_empty() {
             let folder = early.sound();
@@ -399,12 +401,12 @@ impl Context {
             if ends.min().is_some_and(|end_ns| end_ns >= wanted_ns.into()) {
                 return;
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
     /// Encodes all audio in one run. Playlists list the segments written so far.
-    async fn sound(&self, file: &Arriving, early: &Early) -> anyhow::Result<()> {
+    async fn sound(&self, file: &PartialUpload, early: &EarlyRender) -> anyhow::Result<()> {
         if early.generation.sound.is_empty() {
             return Ok(());
         }
@@ -417,7 +419,7 @@ impl Context {
         Ok(())
     }
 
-    async fn run(&self, file: &Arriving, folder: &Path, task: Task) -> anyhow::Result<Output> {
+    async fn run(&self, file: &PartialUpload, folder: &Path, task: Task) -> anyhow::Result<Output> {
         let free_bytes = rustix::fs::statvfs(&self.folder).map_err(io::Error::from)?;
         let free_bytes = free_bytes.f_bavail.saturating_mul(free_bytes.f_frsize);
         if free_bytes < self.disk_reserve_bytes {
@@ -429,7 +431,7 @@ impl Context {
             output: process::path_text(folder)?,
             task,
         };
-        let clocks = Clocks::of(&request.task);
+        let clocks = TimeLimits::of(&request.task);
         let stop = CancellationToken::new();
         let run = self
             .launcher
@@ -442,13 +444,13 @@ impl Context {
     }
 
     /// Waits until the files are no longer needed.
-    async fn stay(&self, file: &Arriving) {
+    async fn wait_until_unused(&self, file: &PartialUpload) {
         while file.is_open() {
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         let video = file.upload.video();
         let ended = Instant::now();
-        while ended.elapsed() < KEPT_MAX && file.upload.state() != State::GivenUp {
+        while ended.elapsed() < KEPT_MAX && file.upload.state() != State::Aborted {
             let table = Arc::clone(&self.videos.borrow());
             let Some(early) = table.get(&video) else {
                 return;

@@ -13,16 +13,16 @@ use protocol::id::VideoId;
 use protocol::job::Unit;
 use protocol::media::manifest::Manifest;
 use protocol::media::probe::Probe;
-use protocol::worker::{LadderTask, SO_FAR};
+use protocol::worker::{LadderTask, PROGRESS_FILE_SUFFIX};
 
 use crate::preview::rendering;
 
 /// Early renders by video.
-pub type Table = Arc<BTreeMap<VideoId, Arc<Early>>>;
+pub type Table = Arc<BTreeMap<VideoId, Arc<EarlyRender>>>;
 
 /// A video whose first pieces are rendered before its upload is complete.
 #[derive(Debug, Clone)]
-pub struct Early {
+pub struct EarlyRender {
     /// The result of probing the partial file.
     pub probe: Arc<Probe>,
     /// The generation as the catalogue would plan it.
@@ -50,7 +50,7 @@ pub(super) enum Found {
     Nothing,
 }
 
-impl Early {
+impl EarlyRender {
     /// Whether any piece is playable.
     pub fn plays(&self) -> bool {
         !self.pieces.is_empty()
@@ -120,7 +120,7 @@ impl Early {
             let has = objects.any(|object| object.name == name);
             has.then(|| is_there(&piece.folder)).flatten()
         });
-        piece.or_else(|| is_there(&self.sound()).filter(|_| !name.ends_with(SO_FAR)))
+        piece.or_else(|| is_there(&self.sound()).filter(|_| !name.ends_with(PROGRESS_FILE_SUFFIX)))
     }
 
     pub(super) fn sound(&self) -> PathBuf {
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn a_piece_counts_for_whoever_wants_the_same_pictures() {
+    fn a_piece_is_reused_for_a_task_with_the_same_frames() {
         let at = Timestamp::from_millis(1);
         let (id, video) = (GenerationId::derived(at, 1, 0), VideoId::derived(at, 1, 0));
         let plan = |probe: &Probe| Catalog::default().plan(id, video, at, probe).unwrap();
@@ -220,7 +220,7 @@ mod tests {
             };
             task::ladder(probe, &plan(probe), number, &resources).unwrap()
         };
-        let early = Early {
+        let early = EarlyRender {
             probe: Arc::new(probe()),
             generation: Arc::new(plan(&probe())),
             folder: PathBuf::from("/early"),

@@ -3,7 +3,7 @@
 //! Its columns are author, timecode, track, colour, text and length in frames, separated by tabs.
 
 use super::super::colour;
-use super::{Length, Marker, Place, is_timecode};
+use super::{Length, Marker, MarkerPosition, is_timecode};
 
 pub(super) fn read(text: &str) -> Vec<Marker> {
     let mut markers: Vec<Marker> = Vec::new();
@@ -15,7 +15,7 @@ pub(super) fn read(text: &str) -> Vec<Marker> {
                     text: (*text).to_owned(),
                     author: (*author).to_owned(),
                     colour: colour(name_of_colour),
-                    at: Place::Timecode {
+                    at: MarkerPosition::Timecode {
                         start: (*start).to_owned(),
                         length: Length::Frames(length(rest)),
                     },
@@ -26,7 +26,7 @@ pub(super) fn read(text: &str) -> Vec<Marker> {
                 if let Some(marker) = markers.last_mut() {
                     let text = format!("{}\n{more}", marker.text);
                     text.trim_end().clone_into(&mut marker.text);
-                    if let (Place::Timecode { length, .. }, false) =
+                    if let (MarkerPosition::Timecode { length, .. }, false) =
                         (&mut marker.at, rest.is_empty())
                     {
                         *length = Length::Frames(self::length(rest));

@@ -5,7 +5,7 @@ use protocol::media::{FrameRange, FrameRate};
 use roxmltree::{Document, Node};
 
 use super::super::fcp7xml::{child, files, number, rate, text};
-use super::{List, Marker, Place, Span, joined};
+use super::{List, Marker, MarkerPosition, Span, joined};
 use crate::interchange::fcp7xml::premiere_colour;
 
 pub(super) fn read(document: &Document<'_>) -> List {
@@ -27,7 +27,7 @@ pub(super) fn read(document: &Document<'_>) -> List {
                 rate,
             };
             let at = if parent.has_tag_name("sequence") {
-                Place::Timeline(span(begin(parent)))
+                MarkerPosition::Timeline(span(begin(parent)))
             } else {
                 let mut inner = parent.descendants();
                 let file = inner.find(|node| node.has_tag_name("file"));
@@ -37,7 +37,7 @@ pub(super) fn read(document: &Document<'_>) -> List {
                 let names = file.map(|file| file.names.clone());
                 let subclip = child(parent, "subclipinfo");
                 let offset = subclip.and_then(|info| number(info, "startoffset"));
-                Place::Media {
+                MarkerPosition::Media {
                     files: names.unwrap_or_else(|| own_name().into_iter().collect()),
                     in_file: span(offset.unwrap_or(0)),
                     on_timeline: on_timeline(parent, start, end, rate),

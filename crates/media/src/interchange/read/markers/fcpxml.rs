@@ -5,7 +5,7 @@ use protocol::media::{FrameRange, FrameRate};
 use roxmltree::{Document, Node};
 
 use super::super::fcpxml::{FLICKS, assets, attribute, time};
-use super::{List, Marker, Place, Span};
+use super::{List, Marker, MarkerPosition, Span};
 
 pub(super) fn read(document: &Document<'_>) -> List {
     let assets = assets(document);
@@ -24,7 +24,7 @@ pub(super) fn read(document: &Document<'_>) -> List {
         let asset = media.and_then(|id| assets.get(id));
         let on_timeline = on_timeline(clip, start).map(|start| span(start, length));
         let at = match (asset, on_timeline) {
-            (Some(asset), on_timeline) => Place::Media {
+            (Some(asset), on_timeline) => MarkerPosition::Media {
                 files: asset.names.clone(),
                 // Depending on the NLE, clip times may or may not include the media's start
                 // timecode.
@@ -32,8 +32,8 @@ pub(super) fn read(document: &Document<'_>) -> List {
                 on_timeline,
             },
             // Titles, gaps and compound clips have no file.
-            (None, Some(span)) => Place::Timeline(span),
-            (None, None) => Place::Media {
+            (None, Some(span)) => MarkerPosition::Timeline(span),
+            (None, None) => MarkerPosition::Media {
                 files: attribute(clip, "name").into_iter().collect(),
                 in_file: span(
                     start.saturating_sub(time(clip, "start").unwrap_or(0)),

@@ -8,11 +8,11 @@ use std::collections::BTreeMap;
 
 use protocol::name::folded;
 
-use crate::interchange::{Marker, Verdict};
+use crate::interchange::{Approval, Marker};
 
 /// The texts that a video's comments can have after a round trip, by first frame.
 #[derive(Debug, Clone, Default)]
-pub struct Known(BTreeMap<u64, Frame>);
+pub struct KnownComments(BTreeMap<u64, Frame>);
 
 /// The comments on one frame.
 #[derive(Debug, Clone, Default)]
@@ -23,9 +23,9 @@ struct Frame {
     together: [String; 3],
 }
 
-impl Known {
+impl KnownComments {
     /// Adds an approval, which most formats export as a marker. Add approvals before comments.
-    pub fn add_verdict(&mut self, verdict: &Verdict) {
+    pub fn add_approval(&mut self, verdict: &Approval) {
         self.add(&verdict.marker(), &[]);
     }
 

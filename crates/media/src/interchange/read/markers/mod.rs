@@ -11,7 +11,7 @@ mod place;
 mod resolve;
 mod table;
 
-pub use known::Known;
+pub use known::KnownComments;
 pub use place::{Missed, Placed, Video};
 
 use protocol::marker::Colour;
@@ -40,12 +40,12 @@ pub struct Marker {
     pub text: String,
     pub author: String,
     pub colour: Colour,
-    at: Place,
+    at: MarkerPosition,
 }
 
 /// The position of a marker.
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Place {
+enum MarkerPosition {
     /// A timecode on the timeline.
     Timecode { start: String, length: Length },
     /// A range in a media file, and on the timeline if it is used there.

@@ -6,7 +6,7 @@ use protocol::subclip::Clock;
 
 use super::super::range::converted;
 use super::super::stem;
-use super::{Error, Length, List, Marker, Place, Span};
+use super::{Error, Length, List, Marker, MarkerPosition, Span};
 
 /// The video that the markers are imported onto.
 #[derive(Debug, Clone, Copy)]
@@ -44,7 +44,7 @@ pub enum Missed {
 
 /// A marker's position, either on the timeline or directly in the video.
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Found {
+enum ResolvedPosition {
     Video(FrameRange),
     Timeline { at: Timecode, length: u64 },
     Missed(Missed),
@@ -66,9 +66,9 @@ impl List {
             .markers
             .iter()
             .map(|marker| marker.find(video, counting));
-        let found: Vec<Found> = found.collect::<Result<_, _>>()?;
+        let found: Vec<ResolvedPosition> = found.collect::<Result<_, _>>()?;
         let on_timeline = found.iter().filter_map(|found| match found {
-            Found::Timeline { at, .. } => Some(*at),
+            ResolvedPosition::Timeline { at, .. } => Some(*at),
             _ => None,
         });
         let on_timeline: Vec<Timecode> = on_timeline.collect();
@@ -85,16 +85,16 @@ impl List {
             (None, None) => Some(likely_start(video, counting, &on_timeline)?),
         };
         let frames = found.into_iter().map(|found| match (found, start) {
-            (Found::Video(frames), _) => Ok(frames),
-            (Found::Missed(why), _) => Err(why),
-            (Found::Timeline { at, length }, Some(start)) => {
+            (ResolvedPosition::Video(frames), _) => Ok(frames),
+            (ResolvedPosition::Missed(why), _) => Err(why),
+            (ResolvedPosition::Timeline { at, length }, Some(start)) => {
                 let first = after(start, at);
                 if first >= video.frames {
                     return Err(Missed::Outside(at));
                 }
                 Ok(within(first, length, video))
             }
-            (Found::Timeline { at, .. }, None) => Err(Missed::Outside(at)),
+            (ResolvedPosition::Timeline { at, .. }, None) => Err(Missed::Outside(at)),
         });
         Ok(Placed {
             start,
@@ -107,7 +107,7 @@ impl List {
     /// The timeline's timecode mode. NLEs write `;` before the frames of a drop-frame timecode.
     fn counting(&self, video: &Video<'_>) -> Result<Counting, Error> {
         let timecodes = self.markers.iter().filter_map(|marker| match &marker.at {
-            Place::Timecode { start, .. } => Some(start.as_str()),
+            MarkerPosition::Timecode { start, .. } => Some(start.as_str()),
             _ => None,
         });
         let mut timecodes = timecodes.peekable();
@@ -129,18 +129,18 @@ impl List {
 }
 
 impl Marker {
-    fn find(&self, video: &Video<'_>, counting: Counting) -> Result<Found, Error> {
+    fn find(&self, video: &Video<'_>, counting: Counting) -> Result<ResolvedPosition, Error> {
         let rate = video.clock.rate();
         let on_timeline = |span: &Span| {
             let frames = here(span, rate);
-            Found::Timeline {
+            ResolvedPosition::Timeline {
                 at: Timecode::from_frame(frames.start, counting),
                 length: frames.len(),
             }
         };
         Ok(match &self.at {
-            Place::Timeline(span) => on_timeline(span),
-            Place::Media {
+            MarkerPosition::Timeline(span) => on_timeline(span),
+            MarkerPosition::Media {
                 files,
                 in_file,
                 on_timeline: seen,
@@ -152,18 +152,18 @@ impl Marker {
                         let frames = here(in_file, rate);
                         if frames.start >= video.frames {
                             let at = video.clock.at(frames.start);
-                            return Ok(Found::Missed(Missed::Outside(at)));
+                            return Ok(ResolvedPosition::Missed(Missed::Outside(at)));
                         }
-                        Found::Video(within(frames.start, frames.len(), video))
+                        ResolvedPosition::Video(within(frames.start, frames.len(), video))
                     }
                     (false, Some(span)) => on_timeline(span),
                     (false, None) => {
                         let file = files.first().cloned().unwrap_or_default();
-                        Found::Missed(Missed::OtherFile(file))
+                        ResolvedPosition::Missed(Missed::OtherFile(file))
                     }
                 }
             }
-            Place::Timecode { start, length } => {
+            MarkerPosition::Timecode { start, length } => {
                 let at = match parse(start, counting, rate) {
                     Ok(at) => at,
                     // An out-of-range frame number means a different rate, so all other timecodes
@@ -174,7 +174,9 @@ impl Marker {
                             rate,
                         });
                     }
-                    Err(_) => return Ok(Found::Missed(Missed::NoTimecode(start.clone()))),
+                    Err(_) => {
+                        return Ok(ResolvedPosition::Missed(Missed::NoTimecode(start.clone())));
+                    }
                 };
                 let length = match length {
                     Length::Frames(frames) => *frames,
@@ -183,7 +185,7 @@ impl Marker {
                         end.map_or(1, |end| after(at, end))
                     }
                 };
-                Found::Timeline { at, length }
+                ResolvedPosition::Timeline { at, length }
             }
         })
     }

@@ -4,7 +4,7 @@
 //! optional and can span several lines.
 
 use super::super::colour;
-use super::{Length, List, Marker, Place, is_timecode, joined};
+use super::{Length, List, Marker, MarkerPosition, is_timecode, joined};
 
 pub(super) fn read(text: &str) -> List {
     let mut list = List::default();
@@ -47,7 +47,7 @@ fn marker(start: &str, note: &str, tags: &str) -> Option<Marker> {
         text: joined(name, note),
         author: String::new(),
         colour: colour(plain.unwrap_or(name_of_colour)),
-        at: Place::Timecode {
+        at: MarkerPosition::Timecode {
             start: start.to_owned(),
             length: Length::Frames(length.trim().parse().unwrap_or(1)),
         },

@@ -7,7 +7,7 @@ use protocol::media::{FrameRange, FrameRate};
 
 use super::super::colour;
 use super::super::rows::{rows, without_apostrophe};
-use super::{Length, Marker, Place, Span, is_timecode, joined};
+use super::{Length, Marker, MarkerPosition, Span, is_timecode, joined};
 
 /// The columns that identify our own CSV export.
 const NEEDED: [&str; 5] = ["video", "subclip", "in", "out", "kind"];
@@ -50,7 +50,7 @@ fn premiere(rows: impl Iterator<Item = Vec<String>>) -> Vec<Marker> {
             text: joined(without_apostrophe(name), without_apostrophe(description)),
             author: String::new(),
             colour: colour(row.get(6).map_or("", |cell| cell.trim())),
-            at: Place::Timecode {
+            at: MarkerPosition::Timecode {
                 start: start.trim().to_owned(),
                 length: Length::Until(end.trim().to_owned()),
             },
@@ -75,7 +75,7 @@ fn own(text: &str) -> Vec<Marker> {
         let frame = |name: &str| cell(name)?.parse::<u64>().ok();
         let frames = frame("in_frame").zip(frame("out_frame"));
         let at = match frames.zip(cell("frame_rate").and_then(rate)) {
-            Some(((start, end), rate)) => Place::Media {
+            Some(((start, end), rate)) => MarkerPosition::Media {
                 files: vec![cell("video")?.to_owned()],
                 in_file: Span {
                     frames: FrameRange { start, end },
@@ -83,7 +83,7 @@ fn own(text: &str) -> Vec<Marker> {
                 },
                 on_timeline: None,
             },
-            None => Place::Timecode {
+            None => MarkerPosition::Timecode {
                 start: cell("in")?.to_owned(),
                 length: Length::Until(cell("out").unwrap_or_default().to_owned()),
             },

@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use protocol::subclip::Clock;
 
 use super::*;
-use crate::interchange::{self, Format, Source, Subclip, TimecodeOrigin, Verdict};
+use crate::interchange::{self, Approval, Format, Source, Subclip, TimecodeOrigin};
 
 const PAL: (u32, u32) = (25, 1);
 const NTSC: (u32, u32) = (30_000, 1001);
@@ -211,7 +211,7 @@ fn source(drop_frame: bool) -> Source {
             ..source.markers[0].clone()
         },
     );
-    source.verdicts = vec![Verdict {
+    source.verdicts = vec![Approval {
         name: "Ana".to_owned(),
         is_approved: true,
     }];
@@ -236,9 +236,9 @@ fn what_is_exported_is_known_when_it_comes_back() {
                 has_timecode: timecode == TimecodeOrigin::Track,
                 frames: source.frames,
             };
-            let mut known = Known::default();
+            let mut known = KnownComments::default();
             for verdict in &source.verdicts {
-                known.add_verdict(verdict);
+                known.add_approval(verdict);
             }
             for marker in &source.markers {
                 known.add(marker, &[]);
@@ -260,12 +260,12 @@ fn what_is_exported_is_known_when_it_comes_back() {
 }
 
 #[test]
-fn a_reply_since_the_export_does_not_make_a_note_new() {
+fn a_reply_since_the_export_does_not_make_a_comment_new() {
     let note = interchange::Marker {
         text: "too dark".to_owned(),
         ..source(false).markers[0].clone()
     };
-    let mut known = Known::default();
+    let mut known = KnownComments::default();
     known.add(&note, &["Jan: brighter".to_owned(), "Ana: yes".to_owned()]);
     for text in [
         "too dark",
@@ -279,7 +279,7 @@ fn a_reply_since_the_export_does_not_make_a_note_new() {
 }
 
 #[test]
-fn notes_of_another_video_are_not_taken() {
+fn comments_of_another_video_are_not_imported() {
     let mut source = source(false);
     source.clips = Vec::<Subclip>::new();
     let table = interchange::write(Format::Csv, "t", std::slice::from_ref(&source)).unwrap();

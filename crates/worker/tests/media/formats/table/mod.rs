@@ -10,17 +10,17 @@ mod video;
 use self::audio::SOUNDS;
 use self::containers::{CONTAINERS, EDITS, RECORDINGS, TIMECODES, TRACKS};
 use self::video::{CODECS, COLOURS, RATES, SHAPES};
-use super::sample::Film;
+use super::sample::TestVideo;
 
 /// All test videos, grouped by the feature they cover.
-pub(crate) fn films() -> Vec<Film> {
+pub(crate) fn films() -> Vec<TestVideo> {
     let groups: [&[Row]; 10] = [
         COLOURS, TRACKS, EDITS, TIMECODES, RECORDINGS, SOUNDS, CODECS, CONTAINERS, RATES, SHAPES,
     ];
     let rows = groups.into_iter().flatten();
-    rows.map(|(core, name, make, expect)| Film {
+    rows.map(|(core, name, make, expect)| TestVideo {
         core: *core,
-        ..Film::new(name, make, expect)
+        ..TestVideo::new(name, make, expect)
     })
     .collect()
 }

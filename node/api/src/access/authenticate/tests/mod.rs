@@ -25,9 +25,9 @@ use protocol::id::NodeId;
 use serde::de::DeserializeOwned;
 use tower::ServiceExt;
 
-use super::{COOKIE, given};
+use super::{COOKIE, bearer_token};
 use crate::server;
-use crate::server::local_client::Caller;
+use crate::server::local_client::Peer;
 use crate::state::{Api, Live};
 use crate::upload::{quic, tus};
 
@@ -83,9 +83,9 @@ impl Node {
         }
         let mut request = request.body(Body::from(body.to_owned())).unwrap();
         request.extensions_mut().insert(if caller == SOCKET {
-            Caller::Socket
+            Peer::Socket
         } else {
-            Caller::Network(format!("{caller}:5555").parse().unwrap())
+            Peer::Network(format!("{caller}:5555").parse().unwrap())
         });
         self.router.clone().oneshot(request).await.unwrap()
     }
@@ -136,7 +136,7 @@ fn a_token_is_sent_in_a_header_or_a_cookie() {
     let secret = Secret::from_bytes([3; 32]);
     let check = |name: header::HeaderName, value: String, expected| {
         let headers = HeaderMap::from_iter([(name, HeaderValue::try_from(value).unwrap())]);
-        assert_eq!(given(&headers), expected);
+        assert_eq!(bearer_token(&headers), expected);
     };
     let right = Ok(Some(secret));
     check(header::AUTHORIZATION, format!("Bearer {secret}"), right);

@@ -38,7 +38,7 @@ async fn no_answer_names_a_video_of_another_project() {
 }
 
 #[tokio::test]
-async fn downloads_need_their_right_in_parts_and_without_a_body_too() {
+async fn range_and_head_requests_need_the_download_permission() {
     let (node, video) = Node::studio().await;
     let path = format!("/api/v1/videos/{video}/original");
     for (role, expected) in [

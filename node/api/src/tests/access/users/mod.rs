@@ -6,7 +6,7 @@ use catalog::Command;
 use catalog::access::api_token::{AccessCommand, CreateApiToken};
 use catalog::access::caller::Caller;
 use catalog::access::users::{
-    Act, CreatePerson, CreateProject, Member, MoveVideos, PeopleCommand, SetMember, SignIn,
+    CreateProject, CreateUser, Member, MoveVideos, Permission, SetMember, SignIn, UserCommand,
 };
 use catalog::library::trash::TrashCommand;
 use futures::StreamExt as _;
@@ -21,7 +21,7 @@ use protocol::id::{BlobHash, PersonId, ProjectId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 
-use crate::route::Permission;
+use crate::route::RouteAccess;
 use crate::routes;
 use crate::tests::*;
 
@@ -53,7 +53,7 @@ pub(crate) fn secret(role: &str) -> Secret {
 }
 
 impl Node {
-    pub(crate) async fn people(&self, command: PeopleCommand) {
+    pub(crate) async fn people(&self, command: UserCommand) {
         let command = Command::People(Only(command));
         self.catalog.propose(Caller::Node, command).await.unwrap();
     }
@@ -63,7 +63,7 @@ impl Node {
         let node = Self::new().await;
         let (video, _) = node.ready().await;
         for (role, level) in ROLES {
-            node.people(PeopleCommand::CreatePerson(CreatePerson {
+            node.people(UserCommand::CreateUser(CreateUser {
                 person: person(role),
                 name: role.to_owned(),
                 full_name: String::new(),
@@ -72,13 +72,13 @@ impl Node {
             }))
             .await;
             if role == "admin" {
-                node.people(PeopleCommand::CreateProject(CreateProject {
+                node.people(UserCommand::CreateProject(CreateProject {
                     project: film(),
                     name: "Film".to_owned(),
                 }))
                 .await;
             }
-            node.people(PeopleCommand::SignIn(SignIn {
+            node.people(UserCommand::SignIn(SignIn {
                 credential: secret(role).hash(),
                 person: person(role),
                 label: "test".to_owned(),
@@ -88,7 +88,7 @@ impl Node {
             }))
             .await;
             if let Some(level) = level {
-                node.people(PeopleCommand::SetMember(SetMember {
+                node.people(UserCommand::SetMember(SetMember {
                     project: film(),
                     member: Member::Person(person(role)),
                     level: Some(level),
@@ -96,7 +96,7 @@ impl Node {
                 .await;
             }
         }
-        node.people(PeopleCommand::MoveVideos(MoveVideos {
+        node.people(UserCommand::MoveVideos(MoveVideos {
             videos: vec![video],
             to: film(),
         }))
@@ -128,17 +128,20 @@ impl Node {
 }
 
 /// The lowest role that has the permission `act` under a new project's default settings.
-fn least(act: Act) -> AccessLevel {
+fn least(act: Permission) -> AccessLevel {
     match act {
-        Act::Watch => AccessLevel::Viewer,
-        Act::Comment => AccessLevel::Reviewer,
-        Act::DownloadFile | Act::DownloadOriginal | Act::Edit | Act::Share => AccessLevel::Editor,
-        Act::Moderate | Act::Manage => AccessLevel::Manager,
+        Permission::Watch => AccessLevel::Viewer,
+        Permission::Comment => AccessLevel::Reviewer,
+        Permission::DownloadFile
+        | Permission::DownloadOriginal
+        | Permission::Edit
+        | Permission::Share => AccessLevel::Editor,
+        Permission::Moderate | Permission::Manage => AccessLevel::Manager,
     }
 }
 
 #[tokio::test]
-async fn every_route_refuses_the_roles_that_lack_its_right() {
+async fn every_route_rejects_roles_without_its_permission() {
     let (node, video) = Node::studio().await;
     let pin = r#"{"in_frame":1,"text":"dark"}"#;
     let marker: Marker = node
@@ -179,9 +182,9 @@ async fn every_route_refuses_the_roles_that_lack_its_right() {
         assert_eq!(answer.status, StatusCode::UNAUTHORIZED, "{method} {route}");
         for (role, level) in ROLES {
             let may = match need {
-                Permission::Admin => role == "admin",
-                Permission::Machine => false,
-                Permission::On(_, act) if ["videos", "markers", "jobs"].contains(&kind) => {
+                RouteAccess::Admin => role == "admin",
+                RouteAccess::Machine => false,
+                RouteAccess::On(_, act) if ["videos", "markers", "jobs"].contains(&kind) => {
                     role == "admin" || level.is_some_and(|level| level >= least(act))
                 }
                 _ => continue,
@@ -190,7 +193,7 @@ async fn every_route_refuses_the_roles_that_lack_its_right() {
                 continue;
             }
             let answer = node.by(role, method, &path(&id), "{}").await;
-            let sees = level.is_some() || !matches!(need, Permission::On(..));
+            let sees = level.is_some() || !matches!(need, RouteAccess::On(..));
             if sees {
                 assert_eq!(
                     answer.status,
@@ -402,12 +405,12 @@ async fn ids_in_bodies_and_queries_are_checked_too() {
     }
     // Managing the project in the path gives no access to the video in the body.
     let own = ProjectId::derived(Timestamp::from_millis(1), 7, 2);
-    node.people(PeopleCommand::CreateProject(CreateProject {
+    node.people(UserCommand::CreateProject(CreateProject {
         project: own,
         name: "Own".to_owned(),
     }))
     .await;
-    node.people(PeopleCommand::SetMember(SetMember {
+    node.people(UserCommand::SetMember(SetMember {
         project: own,
         member: Member::Person(person("outsider")),
         level: Some(AccessLevel::Manager),
@@ -425,7 +428,7 @@ async fn ids_in_bodies_and_queries_are_checked_too() {
 }
 
 #[tokio::test]
-async fn no_cache_keeps_what_not_everybody_may_see() {
+async fn restricted_responses_are_not_publicly_cacheable() {
     let (node, video) = Node::studio().await;
     let shown: Video = node
         .by("viewer", "GET", &format!("/api/v1/videos/{video}"), "")
@@ -448,7 +451,7 @@ async fn no_cache_keeps_what_not_everybody_may_see() {
 }
 
 #[tokio::test]
-async fn the_first_screen_shows_only_what_one_sees() {
+async fn the_prerendered_page_respects_permissions() {
     let (node, _) = Node::studio().await;
     let page = async |role: &str| {
         let answer = node.by(role, "GET", "/", "").await;
@@ -460,7 +463,7 @@ async fn the_first_screen_shows_only_what_one_sees() {
 }
 
 #[tokio::test]
-async fn a_node_that_lost_the_others_for_too_long_answers_nobody_but_its_machine() {
+async fn a_partitioned_node_only_serves_local_clients() {
     let (node, _) = Node::studio().await;
     let api = Api {
         out_of_contact: node_base::runtime::Reading::new(|| Duration::from_secs(3601)),
@@ -479,12 +482,12 @@ async fn a_node_that_lost_the_others_for_too_long_answers_nobody_but_its_machine
         .unwrap();
     request
         .extensions_mut()
-        .insert(server::local_client::Caller::Socket);
+        .insert(server::local_client::Peer::Socket);
     assert_eq!(node.send(request).await.status, StatusCode::OK);
 }
 
 #[tokio::test]
-async fn a_page_of_another_site_does_not_upload_as_the_person() {
+async fn a_cross_site_upload_cannot_use_the_session_cookie() {
     let (node, _) = Node::studio().await;
     let cookie = format!("reelmesh_token={}", secret("editor"));
     let upload = async |origin: &str| {
@@ -573,7 +576,7 @@ async fn comments_belong_to_their_author() {
 }
 
 #[tokio::test]
-async fn events_reach_those_who_see_the_video_until_they_lose_the_right() {
+async fn events_are_filtered_by_current_permissions() {
     let (node, video) = Node::studio().await;
     let shutdown = CancellationToken::new();
     tokio::spawn(crate::events::run(node.api.clone(), shutdown.clone()));
@@ -594,7 +597,7 @@ async fn events_reach_those_who_see_the_video_until_they_lose_the_right() {
     while !text.contains("new.mov") {
         text += str::from_utf8(&viewer.next().await.unwrap().unwrap()).unwrap();
     }
-    node.people(PeopleCommand::SetMember(SetMember {
+    node.people(UserCommand::SetMember(SetMember {
         project: film(),
         member: Member::Person(person("viewer")),
         level: None,
@@ -613,7 +616,7 @@ async fn events_reach_those_who_see_the_video_until_they_lose_the_right() {
 }
 
 #[tokio::test]
-async fn a_deleted_video_comes_back_and_the_history_says_by_whom() {
+async fn restoring_a_video_is_recorded_in_the_audit_log() {
     let (node, video) = Node::studio().await;
     let path = format!("/api/v1/videos/{video}");
     assert_eq!(
@@ -678,7 +681,7 @@ async fn the_first_administrator_signs_in_by_the_link() {
         .unwrap();
     request
         .extensions_mut()
-        .insert(server::local_client::Caller::Socket);
+        .insert(server::local_client::Peer::Socket);
     let invitation: protocol::http::access::users::Invitation = node.send(request).await.json();
     node.get("/api/v1/videos")
         .await
