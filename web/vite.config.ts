@@ -88,7 +88,7 @@ const proxy = node
  * else the browser would find out one after another.
  */
 function routeFiles(): Plugin {
-  const routes = { video: "/src/pages/Video.tsx" };
+  const routes = { video: "/src/playback/video-page/VideoPage.tsx" };
   return {
     name: "route-files",
     apply: "build",
@@ -112,7 +112,7 @@ function routeFiles(): Plugin {
         ]);
         return [name, [...files, ...styles.filter((file) => file in bundle)]];
       });
-      // `src/api/scripts.ts` loads them before a node can fail.
+      // `src/app/cacheScripts.ts` loads them before a node can fail.
       written.push(["all", Object.keys(bundle).filter((file) => /\.(js|css)$/.test(file))]);
       this.emitFile({
         type: "asset",

@@ -1,11 +1,11 @@
 // The heading of the pages about the team, with links between them.
 
-import "../styles/access.css";
+import "./access.css";
 import type { ReactNode } from "react";
-import { useMe } from "../api/access";
+import { useMe } from "./api";
 import { usePageTitle } from "../lib/hooks";
 import { Link, usePath } from "../lib/router";
-import { ACCESS } from "../strings/access";
+import { ACCESS } from "./strings";
 
 const PAGES = [
   ["/account", "account"],

@@ -1,7 +1,7 @@
 // Requests for people, projects, the trash and the history.
 
 import { useQuery } from "@tanstack/react-query";
-import { encode, request } from "./client";
+import { encode, request } from "../api/client";
 import type {
   AccessLevel,
   Group,
@@ -18,7 +18,7 @@ import type {
   SignInEntry,
   TrashedVideo,
   Video,
-} from "./types";
+} from "../api/types";
 
 export function fetchMe(signal?: AbortSignal) {
   return request<Me>("GET", "/me", { signal });

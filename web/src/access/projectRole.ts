@@ -1,7 +1,7 @@
 // What the user may do in a project.
 
-import { useMe } from "./access";
-import type { AccessLevel } from "./types";
+import { useMe } from "./api";
+import type { AccessLevel } from "../api/types";
 
 const LEVELS: readonly AccessLevel[] = ["viewer", "reviewer", "editor", "manager"];
 

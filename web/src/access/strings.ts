@@ -1,6 +1,6 @@
 // Texts about people, projects, the trash and the history.
 
-import { texts } from "./language";
+import { texts } from "../i18n/language";
 
 export const ACCESS = texts("ACCESS", {
   menu: "Team",

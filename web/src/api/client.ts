@@ -1,10 +1,10 @@
 // Requests to the HTTP API. Every failure is an `ApiError` with a message for the user.
 
 import { canMove, fetchAnywhere } from "./endpoint";
-import { parametersOf, type VideoFilter } from "./filter";
-import type { PageParam } from "./places";
+import { parametersOf, type VideoFilter } from "../library/search/filter";
+import type { PageParam } from "./pagination";
 import type { Page, Problem, Video } from "./types";
-import { SHELL } from "../strings/shell";
+import { SHELL } from "../app/strings";
 
 export const BASE = "/api/v1";
 

@@ -4,14 +4,14 @@
 
 import type { QueryClient, QueryKey } from "@tanstack/react-query";
 import { EVENTS_URL } from "./client";
-import { notify } from "../lib/toasts";
-import { placeUrl } from "../player/place";
-import { SHELL } from "../strings/shell";
+import { notify } from "../ui/notify";
+import { placeUrl } from "../playback/video-page/deepLink";
+import { SHELL } from "../app/strings";
 import { setConnection, type Topic, topics } from "./connection";
 import { at, currentOrigin, leave, loadEndpoints, onEndpointChange } from "./endpoint";
-import { matches, type VideoFilter } from "./filter";
-import { shifted, type Infinite } from "./places";
-import { cacheScripts } from "./scripts";
+import { matches, type VideoFilter } from "../library/search/filter";
+import { shifted, type Infinite } from "./pagination";
+import { cacheScripts } from "../app/cacheScripts";
 import type { Bin, Clip, EventData, Facets, Job, Marker, Node, Page, EditProxy, Video } from "./types";
 
 /** Replaces an item by its id. Returns `null` if no page contains it. */

@@ -1,7 +1,7 @@
 // Reads the data that the node embedded in the page, so that the first screen needs no requests.
 
 import type { QueryClient } from "@tanstack/react-query";
-import { NO_FILTER } from "./filter";
+import { NO_FILTER } from "../library/search/filter";
 import type { Job, Marker, Me, Page, Preset, EditProxy, Video } from "./types";
 
 interface InitialData {

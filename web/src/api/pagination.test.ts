@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { firstGap, nextParam, placed, shifted, type Infinite, type PageParam } from "./places";
+import { firstGap, nextParam, placed, shifted, type Infinite, type PageParam } from "./pagination";
 
 /** A list of 100 items; each page is given by its parameter and its ids. */
 function list(...pages: [PageParam, string][]): Infinite<{ id: string }> {

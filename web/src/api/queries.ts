@@ -3,9 +3,9 @@
 import { useMemo, useRef } from "react";
 import { useInfiniteQuery, useQueryClient, type QueryKey } from "@tanstack/react-query";
 import { ApiError, listVideos } from "./client";
-import type { VideoFilter } from "./filter";
+import type { VideoFilter } from "../library/search/filter";
 import { isLive, useConnection } from "./connection";
-import { firstGap, nextParam, placed, type Infinite, type PageParam } from "./places";
+import { firstGap, nextParam, placed, type Infinite, type PageParam } from "./pagination";
 import type { Page, Video } from "./types";
 
 /** The first page fills a window and arrives fast. The others have the largest size that the API allows. */

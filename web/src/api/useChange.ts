@@ -2,7 +2,7 @@
 
 import { useLayoutEffect, useRef, useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { notify } from "../lib/toasts";
+import { notify } from "../ui/notify";
 
 export function useChange(...keys: string[]) {
   const client = useQueryClient();

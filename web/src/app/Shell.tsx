@@ -1,21 +1,21 @@
 // The frame of every page: skip link, navigation, state of the connection and the uploads, notifications.
 
 import { lazy, Suspense, useEffect, useState, type ReactNode } from "react";
-import { useMe } from "../api/access";
+import { useMe } from "../access/api";
 import { useConnection } from "../api/connection";
 import { useEndpoint } from "../api/endpoint";
 import { percent } from "../lib/format";
-import { PageBarSlot } from "../lib/pageBar";
+import { PageBarSlot } from "./pageBar";
 import { isPlainClick, Link, openedFrom, usePath } from "../lib/router";
-import { runLatestAction } from "../lib/toasts";
+import { runLatestAction } from "../ui/notify";
 import { Staged } from "../lib/stagedRender";
-import { SHELL } from "../strings/shell";
+import { SHELL } from "./strings";
 import { Icon } from "../ui/Icon";
 import { Toasts } from "../ui/Toasts";
 import { useUploadSummary } from "../upload/summary";
 import { PageDrop } from "../upload/PageDrop";
 
-const loadPalette = () => import("../palette/Palette");
+const loadPalette = () => import("./command-palette/Palette");
 const Palette = lazy(loadPalette);
 const UploadPanel = lazy(() => import("../upload/UploadPanel"));
 /** The palette is loaded before it is opened, so that letters typed right after Ctrl K are not lost. */

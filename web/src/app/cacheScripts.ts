@@ -1,7 +1,7 @@
 // Loads the scripts of all pages into the browser's cache, where they stay available when the node fails: scripts come
 // only from the node of the page.
 
-import { canMove } from "./endpoint";
+import { canMove } from "../api/endpoint";
 
 /** By then the first page is complete. */
 const AFTER_MS = 5000;

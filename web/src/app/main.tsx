@@ -3,14 +3,14 @@
 import { StrictMode } from "react";
 import { createRoot } from "react-dom/client";
 import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
-import { at, leave } from "./api/endpoint";
-import { loadInitialData } from "./api/initialData";
-import { shouldRefetch, shouldRetry } from "./api/queries";
-import { firstInteraction } from "./lib/firstInteraction";
-import { restoreScroll } from "./lib/router";
-import { renderFirst, renderLater, nextTask } from "./lib/stagedRender";
+import { at, leave } from "../api/endpoint";
+import { loadInitialData } from "../api/initialData";
+import { shouldRefetch, shouldRetry } from "../api/queries";
+import { firstInteraction } from "../lib/firstInteraction";
+import { restoreScroll } from "../lib/router";
+import { renderFirst, renderLater, nextTask } from "../lib/stagedRender";
 import { loadPage, Site } from "./routes";
-import { loadLanguage } from "./strings/language";
+import { loadLanguage } from "../i18n/language";
 
 const client = new QueryClient({
   defaultOptions: {
@@ -88,7 +88,7 @@ async function start(root: HTMLElement) {
   dispatchEvent(new Event("resize"));
   renderLater();
   // Loaded last, since rendering does not need it. Events since `eventPosition` are delivered later.
-  (await import("./api/events")).followEvents(client, eventPosition);
+  (await import("../api/events")).followEvents(client, eventPosition);
 }
 
 const root = document.getElementById("root");

@@ -1,34 +1,34 @@
 // Routes. The library is part of the first load; other pages are loaded when they are opened.
 
 import { Component, Suspense, type ReactNode } from "react";
-import { Shell } from "./components/Shell";
-import { useDelay, usePageTitle } from "./lib/hooks";
-import { lazyPage, type LazyPage } from "./lib/lazyPage";
-import { Link, usePath } from "./lib/router";
-import { Staged } from "./lib/stagedRender";
-import { Library } from "./pages/Library";
-import { loadVideoPage } from "./pages/load";
-import { SHELL } from "./strings/shell";
-import { Notice } from "./ui/states";
+import { Shell } from "./Shell";
+import { useDelay, usePageTitle } from "../lib/hooks";
+import { lazyPage, type LazyPage } from "./lazyPage";
+import { Link, usePath } from "../lib/router";
+import { Staged } from "../lib/stagedRender";
+import { Library } from "../library/LibraryPage";
+import { loadVideoPage } from "../playback/video-page/load";
+import { SHELL } from "./strings";
+import { Notice } from "../ui/states";
 
 const video = lazyPage(loadVideoPage);
-const notes = lazyPage(() => import("./notes/Notes"));
-const upload = lazyPage(() => import("./pages/Upload"));
-const jobs = lazyPage(() => import("./pages/Jobs"));
-const nodes = lazyPage(() => import("./pages/Nodes"));
+const notes = lazyPage(() => import("../review/print/PrintPage"));
+const upload = lazyPage(() => import("../upload/UploadPage"));
+const jobs = lazyPage(() => import("../render/JobsPage"));
+const nodes = lazyPage(() => import("../cluster/NodesPage"));
 
 /** Pages that need no preloading: nobody begins there. */
 const OTHERS: Readonly<Record<string, LazyPage<object>>> = {
-  "/account": lazyPage(() => import("./access/Account")),
-  "/people": lazyPage(() => import("./access/People")),
-  "/projects": lazyPage(() => import("./access/Projects")),
-  "/trash": lazyPage(() => import("./access/Trash")),
-  "/links": lazyPage(() => import("./share/Links")),
-  "/history": lazyPage(() => import("./access/History")),
-  "/import": lazyPage(() => import("./import/Import")),
-  "/rules": lazyPage(() => import("./rules/Rules")),
-  "/sound": lazyPage(() => import("./synced/Doubts")),
-  "/webhooks": lazyPage(() => import("./access/Webhooks")),
+  "/account": lazyPage(() => import("../access/account/AccountPage")),
+  "/people": lazyPage(() => import("../access/users/UsersPage")),
+  "/projects": lazyPage(() => import("../access/projects/ProjectsPage")),
+  "/trash": lazyPage(() => import("../library/trash/TrashPage")),
+  "/links": lazyPage(() => import("../review/links/LinksPage")),
+  "/history": lazyPage(() => import("../access/audit-log/AuditLogPage")),
+  "/import": lazyPage(() => import("../editing/timeline-import/ImportPage")),
+  "/rules": lazyPage(() => import("../editing/proxy-rules/RulesPage")),
+  "/sound": lazyPage(() => import("../editing/audio-sync/UncertainMatchesPage")),
+  "/webhooks": lazyPage(() => import("../access/webhooks/WebhooksPage")),
 };
 
 const NOTES_OF = /^\/videos\/([^/]+)\/notes\/?$/;

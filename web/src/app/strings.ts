@@ -1,6 +1,6 @@
 // Texts around every page: navigation, connection, notifications, missing pages.
 
-import { texts } from "./language";
+import { texts } from "../i18n/language";
 
 export const SHELL = texts("SHELL", {
   skip: "Skip to content",

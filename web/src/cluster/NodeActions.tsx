@@ -2,15 +2,15 @@
 
 import { useState } from "react";
 import { useQuery, useQueryClient } from "@tanstack/react-query";
-import { createToken, drainNode, fetchNode, removeNode } from "../api/work";
+import { createToken, drainNode, fetchNode, removeNode } from "../render/api";
 import type { JoinToken, Node } from "../api/types";
-import { notify } from "../lib/toasts";
-import { ADD_NODE, NODE_ACTIONS as A } from "../strings/nodes";
-import { SHELL } from "../strings/shell";
+import { notify } from "../ui/notify";
+import { ADD_NODE, NODE_ACTIONS as A } from "./strings";
+import { SHELL } from "../app/strings";
 import { Dialog } from "../ui/Dialog";
 import { Icon } from "../ui/Icon";
 import { quorumWithout } from "./removal";
-import { Snippet } from "./Snippet";
+import { Snippet } from "../ui/Snippet";
 
 export function NodeActions({ node, nodes }: { node: Node; nodes: readonly Node[] }) {
   const client = useQueryClient();

@@ -1,21 +1,21 @@
 // The nodes of the cluster by site, alerts, connections, and how to add a node.
 
 import { useMemo } from "react";
-import "../styles/work.css";
+import "../render/work.css";
 import { useTopic } from "../api/connection";
-import { useLevel, useNodes } from "../api/useWork";
+import { useLevel, useNodes } from "../render/queries";
 import { UNNAMED_SITE, type ClusterLevel, type Node } from "../api/types";
-import { alertsFor, bySite } from "../cluster/alerts";
-import { roundTrip, siteLinks, type SiteLink } from "../cluster/links";
-import { NodeActions, TokenForm } from "../cluster/NodeActions";
-import { Snippet } from "../cluster/Snippet";
-import { unchangedSince } from "../cluster/unchanged";
-import { upgradeOf, upgradeState } from "../cluster/upgrade";
-import { Chip } from "../components/StateChip";
-import { ProgressBar } from "../components/ProgressBar";
+import { alertsFor, bySite } from "./alerts";
+import { roundTrip, siteLinks, type SiteLink } from "./networkLinks";
+import { NodeActions, TokenForm } from "./NodeActions";
+import { Snippet } from "../ui/Snippet";
+import { unchangedSince } from "./unchanged";
+import { upgradeOf, upgradeState } from "./upgrade";
+import { Chip } from "../ui/StateChip";
+import { ProgressBar } from "../ui/ProgressBar";
 import { ago, byteRate, bytes, percent } from "../lib/format";
 import { useNow, usePageTitle } from "../lib/hooks";
-import { ADD_NODE, NODES } from "../strings/nodes";
+import { ADD_NODE, NODES } from "./strings";
 import { Icon } from "../ui/Icon";
 import { Failed } from "../ui/states";
 

@@ -2,8 +2,8 @@
 
 import type { Node } from "../api/types";
 import { ago, bytes, percent, timeOfDay } from "../lib/format";
-import { ALERTS } from "../strings/nodes";
-import { siteLinks } from "./links";
+import { ALERTS } from "./strings";
+import { siteLinks } from "./networkLinks";
 import type { Upgrade } from "./upgrade";
 
 export interface Alert {

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { Node } from "../api/types";
-import { roundTrip, siteLinks } from "./links";
+import { roundTrip, siteLinks } from "./networkLinks";
 
 type Link = [to: string, site: string, rtt: number | null, rate?: number];
 const node = (name: string, site: string, links: Link[], state = "up") =>

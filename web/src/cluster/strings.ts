@@ -1,6 +1,6 @@
 // Texts about the cluster. Advice that also belongs to an alert of Prometheus comes from there.
 
-import { texts } from "./language";
+import { texts } from "../i18n/language";
 import {
   ReelmeshDiskNearlyFull,
   ReelmeshMajorityAtRisk,

@@ -2,7 +2,7 @@
 
 import type { ClusterLevel, Node } from "../api/types";
 import { dayAndTime, timeOfDay } from "../lib/format";
-import { UPGRADE } from "../strings/nodes";
+import { UPGRADE } from "./strings";
 
 export interface Upgrade {
   progress: string;

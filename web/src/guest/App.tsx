@@ -8,7 +8,7 @@ import type { Session } from "./session";
 import { readName, saveName } from "./storage";
 import { tell, Toasts } from "./toast";
 import { useValue } from "./cell";
-import { W } from "./words";
+import { W } from "./i18n";
 
 export function App({ session }: { session: Session }) {
   const state = useValue(session);

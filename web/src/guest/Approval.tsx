@@ -5,7 +5,7 @@ import { withName } from "./name";
 import type { Session } from "./session";
 import { tell } from "./toast";
 import type { Decision, ReviewVideo } from "./types";
-import { W } from "./words";
+import { W } from "./i18n";
 
 interface VerdictProps {
   session: Session;

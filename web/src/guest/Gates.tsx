@@ -2,7 +2,7 @@
 
 import { useState } from "react";
 import { Refusal, type Session, type State } from "./session";
-import { W } from "./words";
+import { W } from "./i18n";
 
 export function PassphraseForm({ session }: { session: Session }) {
   const [passphrase, setPassphrase] = useState("");

@@ -2,25 +2,25 @@
 
 import { useCallback, useEffect, useRef, useState } from "react";
 import { bytes } from "../lib/format";
-import type { Action } from "../player/keys";
-import { Layer, Tools, usePen } from "./Board";
+import type { Action } from "../playback/shortcuts/keys";
+import { Layer, Tools, usePen } from "./comments/DrawingBoard";
 import { Cell } from "./cell";
-import { Composer } from "./Composer";
-import { EMPTY, useDraft } from "./draft";
-import { filmOf, inOrder, permille, type Film } from "./film";
-import { Films } from "./Films";
+import { Composer } from "./comments/Composer";
+import { EMPTY, useDraft } from "./comments/draft";
+import { filmOf, inOrder, permille, type Film } from "./video";
+import { Films } from "./VideoList";
 import { withName } from "./name";
-import { Notes } from "./Notes";
-import { Player, Poster } from "./Player";
+import { Notes } from "./comments/Comments";
+import { Player, Poster } from "./player/Player";
 import type { Session, State } from "./session";
 import { load, store } from "./storage";
-import { Together } from "./Together";
+import { Together } from "./live-review/LiveReview";
 import type { Review, ReviewNote, ReviewVideo } from "./types";
-import type { PlayerHandle } from "./usePlayer";
-import { useTogether } from "./useTogether";
+import type { PlayerHandle } from "./player/usePlayer";
+import { useTogether } from "./live-review/useTogether";
 import { isNewFilm, nextVisit, type Visit } from "./visit";
-import { Verdict } from "./Verdict";
-import { W } from "./words";
+import { Verdict } from "./Approval";
+import { W } from "./i18n";
 
 interface ReviewPageProps {
   session: Session;

@@ -1,9 +1,9 @@
 // The films behind one link, to choose from.
 
-import { StillLook } from "../looks/StillLook";
-import { filmOf } from "./film";
+import { StillLook } from "../editing/luts/StillLut";
+import { filmOf } from "./video";
 import type { ReviewVideo } from "./types";
-import { W } from "./words";
+import { W } from "./i18n";
 
 interface FilmsProps {
   /** The path of the link. */

@@ -1,10 +1,10 @@
 // Mounts the page of a link.
 
-import "./review.css";
+import "./guest.css";
 import { h, render } from "preact";
 import { App } from "./App";
 import { Session, type First } from "./session";
-import { loadWords } from "./words";
+import { loadWords } from "./i18n";
 
 function first(): First {
   try {

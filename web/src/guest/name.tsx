@@ -3,7 +3,7 @@
 import { useLayoutEffect, useRef, useState } from "react";
 import { Cell, useValue } from "./cell";
 import { readName, saveName } from "./storage";
-import { W } from "./words";
+import { W } from "./i18n";
 
 const NAME_MAX = 80;
 

@@ -3,7 +3,7 @@
 
 import { requestOf, withAnswer, withIds, withPending, type Change, type Pending } from "./changes";
 import { load, store } from "./storage";
-import { clockOffset } from "./together";
+import { clockOffset } from "./live-review/sync";
 import type { Leading, Review } from "./types";
 
 /** The data that the node writes into the page. */

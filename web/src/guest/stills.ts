@@ -1,7 +1,7 @@
 // Pictures of films with a look. Loaded for the first film that has one.
 
-import { follow, type ShowStill } from "../looks/stills";
-import { lutOf } from "./look";
+import { follow, type ShowStill } from "../editing/luts/stills";
+import { lutOf } from "./player/lut";
 
 export const showStillOf =
   (link: string, video: string): ShowStill =>

@@ -2,7 +2,7 @@
 
 import { useEffect } from "react";
 import { Cell, useValue } from "./cell";
-import { W } from "./words";
+import { W } from "./i18n";
 
 interface Toast {
   text: string;

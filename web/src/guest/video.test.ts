@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { filmOf, inOrder, isOnWhole, notesAt, permille, placeOf } from "./film";
+import { filmOf, inOrder, isOnWhole, notesAt, permille, placeOf } from "./video";
 import type { ReviewNote, ReviewVideo } from "./types";
 
 const VIDEO = {

@@ -1,8 +1,8 @@
 // Pure: what the player needs to know of a film behind a link.
 
 import type { ChosenLook, FrameRate, Thumbnail } from "../api/types";
-import type { Aspect } from "../drawing/strokes";
-import { timecodeAt } from "../player/timecode";
+import type { Aspect } from "../review/drawings/strokes";
+import { timecodeAt } from "../playback/timecode";
 import type { ReviewNote, ReviewVideo } from "./types";
 
 /** A film, or the part of it that the link shows. Frames count from the beginning of the whole film. */

@@ -1,32 +1,51 @@
 // What a language has to translate: every text of every object that is registered with `texts`.
 
-import type { ACCESS, ACCOUNT, GROUPS, HISTORY, PEOPLE, PROJECTS, SEALING, SETTINGS, TRASH } from "./access";
-import type { BINS } from "./bins";
-import type { CARD } from "./card";
-import type { COMMENTS } from "./comments";
-import type { FILTERS, LABELS } from "./filters";
-import type { IMPORT } from "./import";
-import type { KEY_NAMES, KEY_TEXTS } from "./keys";
-import type { ADVICE, JOB_NAMES, JOBS } from "./jobs";
-import type { LIBRARY } from "./library";
-import type { MOVE } from "./move";
-import type { ADD_NODE, ALERTS, NODE_ACTIONS, NODES, UPGRADE } from "./nodes";
-import type { NOTES } from "./notes";
-import type { PALETTE } from "./palette";
-import type { PLACES, SEARCHES } from "./places";
-import type { CLIPS, COMMAND_NAMES, LOOK, MARKS, PLAYER, PROBLEMS, TIMELINE, TRACKS } from "./player";
-import type { PROXIES, REPORT, RULES } from "./proxies";
-import type { PROXY_RULES } from "./rules";
-import type { FORMATS, SELECTION } from "./selection";
-import type { SHARES } from "./share";
-import type { SHELL } from "./shell";
-import type { JOB_WORDS, STATUS_WORDS, VERDICT_WORDS } from "./states";
-import type { SYNCED } from "./synced";
+import type {
+  ACCESS,
+  ACCOUNT,
+  GROUPS,
+  HISTORY,
+  PEOPLE,
+  PROJECTS,
+  SEALING,
+  SETTINGS,
+  TRASH,
+} from "../access/strings";
+import type { BINS } from "../library/bins/strings";
+import type { CARD } from "../library/video-info/cardStrings";
+import type { COMMENTS } from "../review/comments/strings";
+import type { FILTERS, LABELS } from "../library/search/strings";
+import type { IMPORT } from "../editing/timeline-import/strings";
+import type { KEY_NAMES, KEY_TEXTS } from "../playback/shortcuts/strings";
+import type { ADVICE, JOB_NAMES, JOBS } from "../render/strings";
+import type { LIBRARY } from "../library/strings";
+import type { MOVE } from "../library/move/strings";
+import type { ADD_NODE, ALERTS, NODE_ACTIONS, NODES, UPGRADE } from "../cluster/strings";
+import type { NOTES } from "../review/print/strings";
+import type { PALETTE } from "../app/command-palette/strings";
+import type { PLACES, SEARCHES } from "../library/sidebar/strings";
+import type {
+  CLIPS,
+  COMMAND_NAMES,
+  LOOK,
+  MARKS,
+  PLAYER,
+  PROBLEMS,
+  TIMELINE,
+  TRACKS,
+} from "../playback/strings";
+import type { PROXIES, REPORT, RULES } from "../editing/edit-proxies/strings";
+import type { PROXY_RULES } from "../editing/proxy-rules/strings";
+import type { FORMATS, SELECTION } from "../library/selection/strings";
+import type { SHARES } from "../review/links/strings";
+import type { SHELL } from "../app/strings";
+import type { JOB_WORDS, STATUS_WORDS, VERDICT_WORDS } from "../ui/statusStrings";
+import type { SYNCED } from "../editing/audio-sync/strings";
 import type { TIME } from "./time";
-import type { UPLOAD } from "./upload";
-import type { COMPARE, REVIEWERS, VERDICTS, VERSIONS } from "./versions";
-import type { FACTS, LINKS, RENDER_AGAIN, TABS, VIDEO, WALK } from "./video";
-import type { WEBHOOKS } from "./webhooks";
+import type { UPLOAD } from "../upload/strings";
+import type { COMPARE, REVIEWERS, VERDICTS, VERSIONS } from "../review/versions/strings";
+import type { FACTS, LINKS, RENDER_AGAIN, TABS, VIDEO, WALK } from "../playback/video-page/strings";
+import type { WEBHOOKS } from "../access/webhooks/strings";
 
 type Text<T> = T extends string
   ? string

@@ -1,7 +1,7 @@
 // Pure: formats sizes, rates, times and codec names. Times are integers, never floats.
 
 import type { FrameRate } from "../api/types";
-import { TIME } from "../strings/time";
+import { TIME } from "../i18n/time";
 
 const SIZES = ["B", "kB", "MB", "GB", "TB", "PB"] as const;
 

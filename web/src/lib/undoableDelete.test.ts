@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { deleteWithUndo, keep } from "./undoableDelete";
-import { pauseToasts, runLatestAction } from "./toasts";
+import { pauseToasts, runLatestAction } from "../ui/notify";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => {

@@ -1,7 +1,7 @@
 // Deletion with undo: items are hidden at once, and deleted on the node when the notification disappears.
 
 import { useSyncExternalStore } from "react";
-import { notify } from "./toasts";
+import { notify } from "../ui/notify";
 
 interface Deletion {
   /** Without those that are kept after all. */

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { gridLayout, visibleRows } from "./rows";
+import { gridLayout, visibleRows } from "./virtualRows";
 
 it("fits as many columns as possible", () => {
   expect(gridLayout(1352, 250, 24, 68, 28)).toEqual({ columns: 5, rowHeight: 237 });

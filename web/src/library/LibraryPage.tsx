@@ -4,30 +4,30 @@ import { lazy, Suspense, useCallback, useMemo, useRef, useState, type CSSPropert
 import { deleteVideo } from "../api/client";
 import { useVideos } from "../api/queries";
 import type { Video } from "../api/types";
-import { CardSkeleton } from "../components/VideoCard";
+import { CardSkeleton } from "./video-list/VideoCard";
 import { useDelay, useMedia, usePageTitle } from "../lib/hooks";
 import { deleteWithUndo, useDeletedIds } from "../lib/undoableDelete";
 import { navigate, useSearch } from "../lib/router";
 import { Staged } from "../lib/stagedRender";
-import { allSelected, restrictedTo, EMPTY_SELECTION, type Selection } from "../lib/selection";
-import { useShown } from "../lib/shown";
-import { urlOf, countFilters, parseView, withoutFilters, type View } from "../library/viewUrl";
-import { Browser } from "../library/Browser";
-import { Filters } from "../library/Filters";
-import { ListHead } from "../library/ListHead";
-import { useColumns } from "../library/useColumns";
-import { LIBRARY } from "../strings/library";
-import { PLACES } from "../strings/places";
-import { SHELL } from "../strings/shell";
+import { allSelected, restrictedTo, EMPTY_SELECTION, type Selection } from "./selection/selection";
+import { useShown } from "../app/shown";
+import { urlOf, countFilters, parseView, withoutFilters, type View } from "./search/viewUrl";
+import { Browser } from "./video-list/Browser";
+import { Filters } from "./search/Filters";
+import { ListHead } from "./video-list/ListHead";
+import { useColumns } from "./video-list/useColumns";
+import { LIBRARY } from "./strings";
+import { PLACES } from "./sidebar/strings";
+import { SHELL } from "../app/strings";
 import { Icon } from "../ui/Icon";
 import { Failed, Notice } from "../ui/states";
 import { uploadFiles } from "../upload/summary";
 
-const SelectionBar = lazy(() => import("../library/SelectionBar"));
-const FilterPanel = lazy(() => import("../library/FilterPanel"));
-const Chips = lazy(() => import("../library/Chips"));
-const Places = lazy(() => import("../library/Places"));
-const PlacesDialog = lazy(() => import("../library/PlacesDialog"));
+const SelectionBar = lazy(() => import("./selection/SelectionBar"));
+const FilterPanel = lazy(() => import("./search/FilterPanel"));
+const Chips = lazy(() => import("./search/FilterChips"));
+const Places = lazy(() => import("./sidebar/Sidebar"));
+const PlacesDialog = lazy(() => import("./sidebar/SidebarDialog"));
 
 /** Must match `.places` in `library.css`. */
 const PLACES_QUERY = "(min-width: 1100px)";

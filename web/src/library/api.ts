@@ -1,9 +1,9 @@
 // Requests for one video and its subclips, and exports.
 
-import { BASE, encode, request, send } from "./client";
-import { at } from "./endpoint";
+import { BASE, encode, request, send } from "../api/client";
+import { at } from "../api/endpoint";
 import { downloadPosted } from "../lib/download";
-import type { ArchiveSummary, Clip, ClipMode, ExportFormat, RenderedAgain, Video } from "./types";
+import type { ArchiveSummary, Clip, ClipMode, ExportFormat, RenderedAgain, Video } from "../api/types";
 
 export function fetchVideo(id: string, signal?: AbortSignal) {
   return request<Video>("GET", `/videos/${encode(id)}`, { signal });

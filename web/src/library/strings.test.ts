@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { LIBRARY } from "./library";
+import { LIBRARY } from "./strings";
 
 // Must match `node/src/http/prerender.rs`.
 it("names up to two active nodes", () => {

@@ -1,6 +1,6 @@
 // Texts of the library.
 
-import { texts } from "./language";
+import { texts } from "../i18n/language";
 import { count } from "../lib/format";
 
 const videos = (number: number) => count(number, "video");

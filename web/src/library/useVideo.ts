@@ -1,8 +1,8 @@
 // The query for one video.
 
 import { useQuery } from "@tanstack/react-query";
-import { usePolling } from "./queries";
-import { fetchVideo } from "./videos";
+import { usePolling } from "../api/queries";
+import { fetchVideo } from "./api";
 
 export function useVideo(id: string) {
   return useQuery({ ...videoQuery(id), refetchInterval: usePolling() });

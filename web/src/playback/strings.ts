@@ -1,6 +1,6 @@
 // Texts of the player, the timeline and the list of subclips.
 
-import { texts } from "./language";
+import { texts } from "../i18n/language";
 import { bytes, count } from "../lib/format";
 
 export const PLAYER = texts("PLAYER", {

@@ -1,10 +1,10 @@
 // The buttons of a job: retry or cancel, and a menu for priority and log.
 
 import { lazy, Suspense, useState } from "react";
-import { useCancelJob, usePrioritiseJob, useRetryJobs } from "../api/useWork";
+import { useCancelJob, usePrioritiseJob, useRetryJobs } from "./queries";
 import type { Job, Priority } from "../api/types";
-import { notify } from "../lib/toasts";
-import { JOBS, jobName } from "../strings/jobs";
+import { notify } from "../ui/notify";
+import { JOBS, jobName } from "./strings";
 import { ActionMenu } from "../ui/ActionMenu";
 
 const JobLog = lazy(() => import("./JobLog"));

@@ -1,9 +1,9 @@
 // The log of a job's last attempt, live while it runs.
 
 import { useEffect, useRef } from "react";
-import { useJobLog } from "../api/useWork";
+import { useJobLog } from "./queries";
 import type { Job } from "../api/types";
-import { JOBS, jobName } from "../strings/jobs";
+import { JOBS, jobName } from "./strings";
 import { Dialog } from "../ui/Dialog";
 import { Failed } from "../ui/states";
 

@@ -2,7 +2,7 @@
 
 import type { Job } from "../api/types";
 import { withLocalTimes } from "../lib/format";
-import { ADVICE, JOBS } from "../strings/jobs";
+import { ADVICE, JOBS } from "./strings";
 
 export function JobReason({ job }: { job: Job }) {
   const { state, failure } = job;

@@ -1,15 +1,15 @@
 // One job in the list on a video's page.
 
-import "../styles/work.css";
+import "./work.css";
 import type { Job } from "../api/types";
 import { useNow } from "../lib/hooks";
-import { JOBS, jobName } from "../strings/jobs";
+import { JOBS, jobName } from "./strings";
 import { JobActions } from "./JobActions";
 import { JobReason } from "./JobReason";
 import { PriorityTag } from "./PriorityTag";
 import { timeOf } from "./jobTime";
-import { ProgressBar } from "./ProgressBar";
-import { JobChip } from "./StateChip";
+import { ProgressBar } from "../ui/ProgressBar";
+import { JobChip } from "../ui/StateChip";
 
 export function JobRow({ job }: { job: Job }) {
   const now = useNow(5000);

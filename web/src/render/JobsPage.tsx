@@ -1,19 +1,19 @@
 // The work of the cluster, a row for each video: what failed first, then the newest.
 
-import "../styles/work.css";
+import "./work.css";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "react";
 import { useWindowVirtualizer } from "@tanstack/react-virtual";
 import { useTopic } from "../api/connection";
-import { useJobs, useRetryJobs } from "../api/useWork";
+import { useJobs, useRetryJobs } from "./queries";
 import type { JobState } from "../api/types";
-import { isRetryable } from "../components/JobActions";
+import { isRetryable } from "./JobActions";
 import { useNow, usePageTitle } from "../lib/hooks";
 import { Link, navigate, useSearch } from "../lib/router";
-import { JOBS } from "../strings/jobs";
+import { JOBS } from "./strings";
 import { Icon } from "../ui/Icon";
 import { Failed, Notice } from "../ui/states";
-import { groupsOf, type Group } from "../work/groups";
-import { WorkRow } from "../work/WorkRow";
+import { groupsOf, type Group } from "./groups";
+import { WorkRow } from "./WorkRow";
 
 const STATES: readonly (JobState | null)[] = [null, "running", "waiting", "failed", "done", "cancelled"];
 

@@ -1,7 +1,7 @@
 // The priority of an open job, unless it is normal.
 
 import type { Job } from "../api/types";
-import { JOBS } from "../strings/jobs";
+import { JOBS } from "./strings";
 
 export function PriorityTag({ job }: { job: Job }) {
   const isOpen = job.state === "waiting" || job.state === "running";

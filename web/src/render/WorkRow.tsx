@@ -1,18 +1,18 @@
 // The work on one video: one bar, what to do about it, and its jobs when it is unfolded.
 
 import { useState } from "react";
-import { useCancelJob, usePrioritiseJob, useRetryJobs } from "../api/useWork";
+import { useCancelJob, usePrioritiseJob, useRetryJobs } from "./queries";
 import type { Priority } from "../api/types";
-import { isRetryable } from "../components/JobActions";
-import { JobReason } from "../components/JobReason";
-import { JobRow } from "../components/JobRow";
-import { PriorityTag } from "../components/PriorityTag";
-import { ProgressBar } from "../components/ProgressBar";
-import { JobChip } from "../components/StateChip";
+import { isRetryable } from "./JobActions";
+import { JobReason } from "./JobReason";
+import { JobRow } from "./JobRow";
+import { PriorityTag } from "./PriorityTag";
+import { ProgressBar } from "../ui/ProgressBar";
+import { JobChip } from "../ui/StateChip";
 import { span } from "../lib/format";
 import { Link } from "../lib/router";
-import { notify } from "../lib/toasts";
-import { JOBS, jobName } from "../strings/jobs";
+import { notify } from "../ui/notify";
+import { JOBS, jobName } from "./strings";
 import { ActionMenu } from "../ui/ActionMenu";
 import { Icon } from "../ui/Icon";
 import type { Group } from "./groups";

@@ -1,7 +1,7 @@
 // Requests for jobs, nodes and join tokens.
 
-import { encode, request } from "./client";
-import type { ClusterLevel, Job, JobLog, JobState, JoinToken, Node, Page, Priority } from "./types";
+import { encode, request } from "../api/client";
+import type { ClusterLevel, Job, JobLog, JobState, JoinToken, Node, Page, Priority } from "../api/types";
 
 export interface JobFilter {
   video?: string;

@@ -2,8 +2,8 @@
 
 import type { Job } from "../api/types";
 import { span } from "../lib/format";
-import { JOBS } from "../strings/jobs";
-import { timingOf } from "../work/timing";
+import { JOBS } from "./strings";
+import { timingOf } from "./timing";
 
 export function timeOf(job: Job, nowMs: number): string {
   const { seconds, leftSeconds } = timingOf(job, nowMs);

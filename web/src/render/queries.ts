@@ -1,7 +1,7 @@
 // Queries for jobs and nodes, and mutations of jobs.
 
 import { useInfiniteQuery, useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
-import { usePolling } from "./queries";
+import { usePolling } from "../api/queries";
 import {
   cancelJob,
   fetchJobLog,
@@ -11,9 +11,9 @@ import {
   prioritiseJob,
   retryJob,
   type JobFilter,
-} from "./work";
-import type { Priority } from "./types";
-import { renderVideo } from "./videos";
+} from "./api";
+import type { Priority } from "../api/types";
+import { renderVideo } from "../library/api";
 
 /** How often a video's page asks for its unfinished jobs: it gets no events of them. */
 const UNFINISHED_MS = 2000;

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { jobName } from "./jobs";
+import { jobName } from "./strings";
 
 it("names jobs by their kind", () => {
   expect(["probe", "piece-0003", "audio-0000", "stills", "other"].map(jobName)).toEqual([

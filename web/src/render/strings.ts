@@ -1,9 +1,9 @@
 // Texts about jobs.
 
-import { texts } from "./language";
+import { texts } from "../i18n/language";
 import type { Failure, Priority } from "../api/types";
 import { count } from "../lib/format";
-import { JOB_WORDS } from "./states";
+import { JOB_WORDS } from "../ui/statusStrings";
 
 export const JOBS = texts("JOBS", {
   title: "Jobs",

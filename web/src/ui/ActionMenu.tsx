@@ -1,6 +1,6 @@
 // A button that opens a menu of actions.
 
-import "../styles/menu.css";
+import "./styles/menu.css";
 import { useId, useLayoutEffect, useRef, useState, type KeyboardEvent, type RefObject } from "react";
 import { Icon, type IconName } from "./Icon";
 

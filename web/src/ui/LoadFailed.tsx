@@ -1,8 +1,8 @@
 // In place of a list that could not be loaded.
 
 import type { UseQueryResult } from "@tanstack/react-query";
-import { ACCESS } from "../strings/access";
-import { Failed } from "../ui/states";
+import { ACCESS } from "../access/strings";
+import { Failed } from "./states";
 
 /** Nothing while there is something to show. */
 export function LoadFailed({ query }: { query: Pick<UseQueryResult, "data" | "error" | "refetch"> }) {

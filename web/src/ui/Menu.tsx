@@ -1,6 +1,6 @@
 // A button that opens a menu with one selected option, and perhaps a second menu behind its last entry.
 
-import "../styles/menu.css";
+import "./styles/menu.css";
 import { useId, useLayoutEffect, useRef, useState, type KeyboardEvent, type ReactNode } from "react";
 import { Icon, type IconName } from "./Icon";
 

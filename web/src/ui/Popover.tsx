@@ -1,6 +1,6 @@
 // A button that opens a small panel below itself, for content that is no plain menu.
 
-import "../styles/menu.css";
+import "./styles/menu.css";
 import { useId, useLayoutEffect, useRef, useState, type ReactNode } from "react";
 import { Icon, type IconName } from "./Icon";
 

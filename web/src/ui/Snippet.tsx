@@ -2,7 +2,7 @@
 
 import { useState } from "react";
 import { copyText } from "../lib/copy";
-import { ADD_NODE } from "../strings/nodes";
+import { ADD_NODE } from "../cluster/strings";
 
 export function Snippet({ text }: { text: string }) {
   const [copied, setCopied] = useState(false);

@@ -2,10 +2,10 @@
 
 import type { JobState, ReviewState, Video, VideoStatus } from "../api/types";
 import { percent } from "../lib/format";
-import { isListed } from "../lib/listed";
-import { JOB_WORDS, STATUS_WORDS } from "../strings/states";
-import { Icon, type IconName } from "../ui/Icon";
-import { reviewText } from "../versions/reviewText";
+import { isListed } from "../library/inPlace";
+import { JOB_WORDS, STATUS_WORDS } from "./statusStrings";
+import { Icon, type IconName } from "./Icon";
+import { reviewText } from "../review/approvals/reviewText";
 
 export type Tone = "good" | "busy" | "idle" | "warn" | "bad";
 

@@ -1,8 +1,8 @@
 // The notifications in the corner.
 
 import { Link } from "../lib/router";
-import { dismiss, pauseToasts, runAction, useToasts } from "../lib/toasts";
-import { SHELL } from "../strings/shell";
+import { dismiss, pauseToasts, runAction, useToasts } from "./notify";
+import { SHELL } from "../app/strings";
 import { Icon } from "./Icon";
 
 export function Toasts() {

@@ -1,7 +1,7 @@
 // Notices in place of missing content, with a way to continue.
 
 import type { ReactNode, RefObject } from "react";
-import { SHELL } from "../strings/shell";
+import { SHELL } from "../app/strings";
 import { Icon, type IconName } from "./Icon";
 
 interface NoticeProps {

@@ -1,6 +1,6 @@
 // The status of a video and of a job in words.
 
-import { texts } from "./language";
+import { texts } from "../i18n/language";
 import type { JobState, VideoStatus } from "../api/types";
 
 export const STATUS_WORDS: Record<VideoStatus, string> = texts("STATUS_WORDS", {

@@ -1,7 +1,7 @@
 // Makes the whole page a drop zone, for videos and cut lists.
 
 import { useEffect, useState } from "react";
-import { SHELL } from "../strings/shell";
+import { SHELL } from "../app/strings";
 import { Icon } from "../ui/Icon";
 import { uploadFiles } from "./summary";
 

@@ -1,11 +1,11 @@
 // The uploads of this tab: those that need somebody first, then running ones; queued and finished ones are folded.
 
-import { UPLOAD } from "../strings/upload";
-import { grouped } from "./progress";
+import { UPLOAD } from "./strings";
+import { grouped } from "./queue/progress";
 import { SessionRow } from "./SessionRow";
 import type { Session } from "./session";
 import { SkippedList } from "./SkippedList";
-import { useActiveUploads } from "./targetNode";
+import { useActiveUploads } from "./queue/targetNode";
 
 /** A card can have hundreds of files. These many of each kind are enough to see what happens. */
 const ROWS_MAX = 100;

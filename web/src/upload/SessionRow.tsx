@@ -1,16 +1,16 @@
 // One upload: its progress, what went wrong, and its buttons.
 
 import type { Video } from "../api/types";
-import { useVideo } from "../api/useVideo";
-import { ProgressBar } from "../components/ProgressBar";
-import { VideoChip } from "../components/StateChip";
+import { useVideo } from "../library/useVideo";
+import { ProgressBar } from "../ui/ProgressBar";
+import { VideoChip } from "../ui/StateChip";
 import { byteRate, bytes, percent, span } from "../lib/format";
 import { useNow } from "../lib/hooks";
 import { Link } from "../lib/router";
-import { UPLOAD } from "../strings/upload";
+import { UPLOAD } from "./strings";
 import { Icon } from "../ui/Icon";
-import { NextVersion } from "../versions/NextVersion";
-import { pause, remove, resume } from "./queue";
+import { NextVersion } from "../review/versions/NextVersion";
+import { pause, remove, resume } from "./queue/queue";
 import { isSent, permille, rate, secondsLeft, type Session } from "./session";
 
 interface SessionRowProps {

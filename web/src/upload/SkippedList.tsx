@@ -1,6 +1,6 @@
 // Lists the files that were not uploaded, each with the reason.
 
-import { UPLOAD } from "../strings/upload";
+import { UPLOAD } from "./strings";
 import { useSkipped } from "./skipped";
 
 export function SkippedList() {

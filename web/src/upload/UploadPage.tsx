@@ -1,14 +1,14 @@
 // The upload page: choose or drop files, and follow their progress.
 
-import "../styles/upload.css";
+import "./upload.css";
 import { useEffect, useRef, useState } from "react";
-import { ProgressBar } from "../components/ProgressBar";
+import { ProgressBar } from "../ui/ProgressBar";
 import { bytes, percent } from "../lib/format";
 import { usePageTitle } from "../lib/hooks";
-import { UPLOAD } from "../strings/upload";
+import { UPLOAD } from "./strings";
 import { Icon } from "../ui/Icon";
-import { takeFiles } from "../upload/dropped";
-import { filesOfChosen } from "../upload/folders";
+import { takeFiles } from "./dropped";
+import { filesOfChosen } from "./folders";
 import {
   addFiles,
   clearDone,
@@ -17,11 +17,11 @@ import {
   resumeWith,
   useQueue,
   type Unfinished,
-} from "../upload/queue";
-import { SessionList } from "../upload/SessionList";
-import { isActive } from "../upload/session";
-import { useSkipped } from "../upload/skipped";
-import { useTargetNode } from "../upload/targetNode";
+} from "./queue/queue";
+import { SessionList } from "./SessionList";
+import { isActive } from "./session";
+import { useSkipped } from "./skipped";
+import { useTargetNode } from "./queue/targetNode";
 
 export default function Upload() {
   const heading = usePageTitle(UPLOAD.title);

@@ -1,15 +1,15 @@
 // The uploads at the lower edge of every page, so that a drop leaves one where one was.
 
-import "../styles/upload.css";
+import "./upload.css";
 import { useState } from "react";
-import { ProgressBar } from "../components/ProgressBar";
+import { ProgressBar } from "../ui/ProgressBar";
 import { percent, span } from "../lib/format";
 import { Link } from "../lib/router";
-import { useShown } from "../lib/shown";
-import { UPLOAD } from "../strings/upload";
+import { useShown } from "../app/shown";
+import { UPLOAD } from "./strings";
 import { Icon } from "../ui/Icon";
-import { grouped, totalOf } from "./progress";
-import { clearAll, useQueue } from "./queue";
+import { grouped, totalOf } from "./queue/progress";
+import { clearAll, useQueue } from "./queue/queue";
 import { SessionList } from "./SessionList";
 import { useSkipped } from "./skipped";
 

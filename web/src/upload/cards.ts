@@ -2,7 +2,7 @@
 
 import { request } from "../api/client";
 import type { components } from "../api/generated";
-import { hashOf } from "./duplicates";
+import { hashOf } from "./queue/duplicates";
 
 /** Bytes that are sampled at each end of a file, as the API prescribes. */
 const SAMPLE_BYTES = 32 * 1024;

@@ -10,7 +10,7 @@ const namesOf = (files: Iterable<File>) => [...files].map(({ name }) => name);
 vi.mock("./summary", () => ({
   uploadFiles: (files: Iterable<File>) => void seen.uploads.push(...namesOf(files)),
 }));
-vi.mock("../import/lists", () => ({
+vi.mock("../editing/timeline-import/lists", () => ({
   openLists: (files: Iterable<File>, video: string | null) => {
     seen.lists.push(...namesOf(files));
     seen.video = video;

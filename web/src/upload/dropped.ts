@@ -1,7 +1,7 @@
 // Sends dropped and chosen files where they belong: cut lists to their page, all others to the uploads.
 
-import { openLists } from "../import/lists";
-import { isCutList } from "../import/recognise";
+import { openLists } from "../editing/timeline-import/lists";
+import { isCutList } from "../editing/timeline-import/recognise";
 import { navigate } from "../lib/router";
 import { placeOf } from "./cards";
 import { filesOf } from "./folders";

@@ -1,6 +1,6 @@
 // Texts of the upload page.
 
-import { texts } from "./language";
+import { texts } from "../i18n/language";
 import { count, grouped } from "../lib/format";
 
 export const UPLOAD = texts("UPLOAD", {

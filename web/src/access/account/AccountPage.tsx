@@ -2,18 +2,18 @@
 
 import { useState, type FormEvent } from "react";
 import { useQuery } from "@tanstack/react-query";
-import { changeMe, endSession, listSessions, signOut, useMe } from "../api/access";
-import { ApiError } from "../api/client";
-import type { MailChoice, Me } from "../api/types";
-import { Snippet } from "../cluster/Snippet";
-import { dayText } from "../lib/format";
-import { Link } from "../lib/router";
-import { notify } from "../lib/toasts";
-import { ACCESS, ACCOUNT as A } from "../strings/access";
-import { Select } from "../ui/Select";
-import { LoadFailed } from "./LoadFailed";
-import { Team } from "./Team";
-import { useChange } from "./useChange";
+import { changeMe, endSession, listSessions, signOut, useMe } from "../api";
+import { ApiError } from "../../api/client";
+import type { MailChoice, Me } from "../../api/types";
+import { Snippet } from "../../ui/Snippet";
+import { dayText } from "../../lib/format";
+import { Link } from "../../lib/router";
+import { notify } from "../../ui/notify";
+import { ACCESS, ACCOUNT as A } from "../strings";
+import { Select } from "../../ui/Select";
+import { LoadFailed } from "../../ui/LoadFailed";
+import { Team } from "../Team";
+import { useChange } from "../../api/useChange";
 
 const MAIL: readonly MailChoice[] = ["soon", "daily", "never"];
 

@@ -1,14 +1,14 @@
 // Who changed what, newest first.
 
 import { useInfiniteQuery } from "@tanstack/react-query";
-import { listHistory } from "../api/access";
-import { ago } from "../lib/format";
-import { useNow } from "../lib/hooks";
-import { Link } from "../lib/router";
-import { ACCESS, HISTORY as H } from "../strings/access";
-import { Notice } from "../ui/states";
-import { LoadFailed } from "./LoadFailed";
-import { Team } from "./Team";
+import { listHistory } from "../api";
+import { ago } from "../../lib/format";
+import { useNow } from "../../lib/hooks";
+import { Link } from "../../lib/router";
+import { ACCESS, HISTORY as H } from "../strings";
+import { Notice } from "../../ui/states";
+import { LoadFailed } from "../../ui/LoadFailed";
+import { Team } from "../Team";
 
 export default function History() {
   const now = useNow(60_000);

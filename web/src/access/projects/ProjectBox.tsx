@@ -1,15 +1,15 @@
 // A project: its size, its members and its settings.
 
 import { useId } from "react";
-import { changeProject } from "../api/access";
-import type { Project } from "../api/types";
-import { bytes } from "../lib/format";
-import { Link } from "../lib/router";
-import { PROJECTS as P, SEALING } from "../strings/access";
+import { changeProject } from "../api";
+import type { Project } from "../../api/types";
+import { bytes } from "../../lib/format";
+import { Link } from "../../lib/router";
+import { PROJECTS as P, SEALING } from "../strings";
 import { ProjectMembers } from "./ProjectMembers";
 import { ProjectSettings } from "./ProjectSettings";
 import { SealButton } from "./Sealing";
-import { useChange } from "./useChange";
+import { useChange } from "../../api/useChange";
 
 /** Who may download what, each with the name of its text. */
 const DOWNLOADS = [

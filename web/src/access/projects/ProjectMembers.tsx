@@ -1,17 +1,17 @@
 // The members of a project and what they may do there, with a form to add one.
 
 import { useState, type FormEvent } from "react";
-import { setMember, useGroups, usePeople } from "../api/access";
-import type { AccessLevel, Project } from "../api/types";
-import { notify } from "../lib/toasts";
-import { useDeletedIds } from "../lib/undoableDelete";
-import { ACCESS, GROUPS, PROJECTS as P, SEALING } from "../strings/access";
-import { SHELL } from "../strings/shell";
-import { Icon } from "../ui/Icon";
-import { Select } from "../ui/Select";
+import { setMember, useGroups, usePeople } from "../api";
+import type { AccessLevel, Project } from "../../api/types";
+import { notify } from "../../ui/notify";
+import { useDeletedIds } from "../../lib/undoableDelete";
+import { ACCESS, GROUPS, PROJECTS as P, SEALING } from "../strings";
+import { SHELL } from "../../app/strings";
+import { Icon } from "../../ui/Icon";
+import { Select } from "../../ui/Select";
 import { lockoutOf, type Lockout } from "./lockout";
 import { LockoutDialog, useAccounts } from "./Sealing";
-import { useChange } from "./useChange";
+import { useChange } from "../../api/useChange";
 
 const LEVELS: readonly AccessLevel[] = ["viewer", "reviewer", "editor", "manager"];
 

@@ -1,15 +1,15 @@
 // The settings of a project for storage and rendering, folded at first.
 
 import { useState, type FormEvent, type ReactNode } from "react";
-import { changeProject } from "../api/access";
-import { usePresets } from "../api/proxies";
-import type { Project } from "../api/types";
-import { dayText } from "../lib/format";
-import { notify } from "../lib/toasts";
-import { ACCESS, SETTINGS as S } from "../strings/access";
-import { Select } from "../ui/Select";
+import { changeProject } from "../api";
+import { usePresets } from "../../editing/edit-proxies/api";
+import type { Project } from "../../api/types";
+import { dayText } from "../../lib/format";
+import { notify } from "../../ui/notify";
+import { ACCESS, SETTINGS as S } from "../strings";
+import { Select } from "../../ui/Select";
 import { changeOf, fieldsOf, type SettingsFields } from "./settingsChange";
-import { useChange } from "./useChange";
+import { useChange } from "../../api/useChange";
 
 export function ProjectSettings({ project }: { project: Project }) {
   const [isOpen, setOpen] = useState(false);

@@ -1,12 +1,12 @@
 // The projects that one sees, and a field for new ones.
 
 import type { FormEvent } from "react";
-import { createProject, useMe, useProjects } from "../api/access";
-import { ACCESS, PROJECTS as P } from "../strings/access";
-import { LoadFailed } from "./LoadFailed";
+import { createProject, useMe, useProjects } from "../api";
+import { ACCESS, PROJECTS as P } from "../strings";
+import { LoadFailed } from "../../ui/LoadFailed";
 import { ProjectBox } from "./ProjectBox";
-import { Team } from "./Team";
-import { useChange } from "./useChange";
+import { Team } from "../Team";
+import { useChange } from "../../api/useChange";
 
 export default function Projects() {
   const me = useMe().data;

@@ -1,13 +1,13 @@
 // Seals and unseals a project, and warns before a change locks users out of a sealed one.
 
 import { useState, type ReactNode } from "react";
-import { changeProject, useGroups, useMe, usePeople } from "../api/access";
-import type { Project } from "../api/types";
-import { notify } from "../lib/toasts";
-import { ACCESS, SEALING as S } from "../strings/access";
-import { Dialog } from "../ui/Dialog";
+import { changeProject, useGroups, useMe, usePeople } from "../api";
+import type { Project } from "../../api/types";
+import { notify } from "../../ui/notify";
+import { ACCESS, SEALING as S } from "../strings";
+import { Dialog } from "../../ui/Dialog";
 import { lockoutOf, type Accounts, type Lockout } from "./lockout";
-import { useChange } from "./useChange";
+import { useChange } from "../../api/useChange";
 
 /** `null` until users and groups are loaded. */
 export function useAccounts(): Accounts | null {

@@ -1,10 +1,10 @@
 // Who can see the video: the members of its project, and what they may do.
 
-import { useMe, useProjects } from "../api/access";
-import type { Video } from "../api/types";
-import { Link } from "../lib/router";
-import { PROJECTS } from "../strings/access";
-import { VIDEO } from "../strings/video";
+import { useMe, useProjects } from "../api";
+import type { Video } from "../../api/types";
+import { Link } from "../../lib/router";
+import { PROJECTS } from "../strings";
+import { VIDEO } from "../../playback/video-page/strings";
 
 export function WhoSees({ video }: { video: Video }) {
   const hasPeople = useMe().data?.has_people ?? false;

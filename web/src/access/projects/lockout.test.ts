@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { AccessLevel } from "../api/types";
+import type { AccessLevel } from "../../api/types";
 import { lockoutOf } from "./lockout";
 
 const accounts = {

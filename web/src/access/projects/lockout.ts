@@ -1,6 +1,6 @@
 // Pure: finds out who could still open and manage a sealed project that has these members.
 
-import type { Group, Person, Project } from "../api/types";
+import type { Group, Person, Project } from "../../api/types";
 
 export interface Lockout {
   /** The signed-in user would lose access. */

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { Project } from "../api/types";
-import { dayText } from "../lib/format";
+import type { Project } from "../../api/types";
+import { dayText } from "../../lib/format";
 import { changeOf, fieldsOf } from "./settingsChange";
 
 const project = {

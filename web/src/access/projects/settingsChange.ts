@@ -1,8 +1,8 @@
 // Pure: reads the form with the settings of a project, and finds what was changed in it.
 
-import { dayStart } from "../api/filter";
-import type { Project, ProjectChange } from "../api/types";
-import { dayText } from "../lib/format";
+import { dayStart } from "../../library/search/filter";
+import type { Project, ProjectChange } from "../../api/types";
+import { dayText } from "../../lib/format";
 
 const BYTES_PER_GB = 1_000_000_000;
 

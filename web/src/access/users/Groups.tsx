@@ -1,15 +1,15 @@
 // The groups of people, and the dialog for the name and members of one.
 
 import { useState, type FormEvent } from "react";
-import { deleteGroup, putGroup, useGroups, useMe } from "../api/access";
-import type { Group, Person } from "../api/types";
-import { deleteWithUndo, useDeletedIds } from "../lib/undoableDelete";
-import { ACCESS, GROUPS as G, PEOPLE } from "../strings/access";
-import { SHELL } from "../strings/shell";
-import { ActionMenu } from "../ui/ActionMenu";
-import { Dialog } from "../ui/Dialog";
-import { LoadFailed } from "./LoadFailed";
-import { useChange } from "./useChange";
+import { deleteGroup, putGroup, useGroups, useMe } from "../api";
+import type { Group, Person } from "../../api/types";
+import { deleteWithUndo, useDeletedIds } from "../../lib/undoableDelete";
+import { ACCESS, GROUPS as G, PEOPLE } from "../strings";
+import { SHELL } from "../../app/strings";
+import { ActionMenu } from "../../ui/ActionMenu";
+import { Dialog } from "../../ui/Dialog";
+import { LoadFailed } from "../../ui/LoadFailed";
+import { useChange } from "../../api/useChange";
 
 export function Groups({ people }: { people: readonly Person[] }) {
   const groups = useGroups();

@@ -1,15 +1,15 @@
 // The people who sign in, links for new ones, and groups.
 
 import { useState, type FormEvent } from "react";
-import { changePerson, invitePerson, newLink, usePeople } from "../api/access";
-import type { Invitation, Person } from "../api/types";
-import { Snippet } from "../cluster/Snippet";
-import { ACCESS, PEOPLE as P } from "../strings/access";
-import { ActionMenu } from "../ui/ActionMenu";
+import { changePerson, invitePerson, newLink, usePeople } from "../api";
+import type { Invitation, Person } from "../../api/types";
+import { Snippet } from "../../ui/Snippet";
+import { ACCESS, PEOPLE as P } from "../strings";
+import { ActionMenu } from "../../ui/ActionMenu";
 import { Groups } from "./Groups";
-import { LoadFailed } from "./LoadFailed";
-import { Team } from "./Team";
-import { useChange } from "./useChange";
+import { LoadFailed } from "../../ui/LoadFailed";
+import { Team } from "../Team";
+import { useChange } from "../../api/useChange";
 
 export default function People() {
   const people = usePeople();

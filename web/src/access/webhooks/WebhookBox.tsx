@@ -1,7 +1,7 @@
 // A webhook: its state, its messages, and what can be done with it.
 
 import { useId, useState } from "react";
-import { useMe } from "../api/access";
+import { useMe } from "../api";
 import {
   changeWebhook,
   deleteWebhook,
@@ -9,16 +9,16 @@ import {
   sendAgain,
   testWebhook,
   useDeliveries,
-} from "../api/webhooks";
-import type { Webhook, WebhookSecret } from "../api/types";
-import { dayAndTime } from "../lib/format";
-import { deleteWithUndo } from "../lib/undoableDelete";
-import { ACCESS } from "../strings/access";
-import { SHELL } from "../strings/shell";
-import { WEBHOOKS as W } from "../strings/webhooks";
-import { ActionMenu } from "../ui/ActionMenu";
-import { LoadFailed } from "./LoadFailed";
-import { useChange } from "./useChange";
+} from "./api";
+import type { Webhook, WebhookSecret } from "../../api/types";
+import { dayAndTime } from "../../lib/format";
+import { deleteWithUndo } from "../../lib/undoableDelete";
+import { ACCESS } from "../strings";
+import { SHELL } from "../../app/strings";
+import { WEBHOOKS as W } from "./strings";
+import { ActionMenu } from "../../ui/ActionMenu";
+import { LoadFailed } from "../../ui/LoadFailed";
+import { useChange } from "../../api/useChange";
 
 /** The rest of the address may be a secret. */
 export const hostOf = ({ url }: Webhook) => (URL.canParse(url) ? new URL(url).host : url);

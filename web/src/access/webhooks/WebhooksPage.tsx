@@ -1,17 +1,17 @@
 // Webhooks: addresses that are told what happens, with a form for new ones.
 
 import { useState, type FormEvent } from "react";
-import { useMe } from "../api/access";
-import { createWebhook, useWebhooks } from "../api/webhooks";
-import type { EventKind, WebhookSecret } from "../api/types";
-import { Snippet } from "../cluster/Snippet";
-import { useDeletedIds } from "../lib/undoableDelete";
-import { ACCESS } from "../strings/access";
-import { WEBHOOKS as W } from "../strings/webhooks";
-import { Select } from "../ui/Select";
-import { LoadFailed } from "./LoadFailed";
-import { Team } from "./Team";
-import { useChange } from "./useChange";
+import { useMe } from "../api";
+import { createWebhook, useWebhooks } from "./api";
+import type { EventKind, WebhookSecret } from "../../api/types";
+import { Snippet } from "../../ui/Snippet";
+import { useDeletedIds } from "../../lib/undoableDelete";
+import { ACCESS } from "../strings";
+import { WEBHOOKS as W } from "./strings";
+import { Select } from "../../ui/Select";
+import { LoadFailed } from "../../ui/LoadFailed";
+import { Team } from "../Team";
+import { useChange } from "../../api/useChange";
 import { hostOf, WebhookBox } from "./WebhookBox";
 
 const KINDS: readonly EventKind[] = [

@@ -1,8 +1,15 @@
 // Requests for webhooks and their messages.
 
 import { useQuery } from "@tanstack/react-query";
-import { encode, request } from "./client";
-import type { NewWebhook, Page, Webhook, WebhookChange, WebhookDelivery, WebhookSecret } from "./types";
+import { encode, request } from "../../api/client";
+import type {
+  NewWebhook,
+  Page,
+  Webhook,
+  WebhookChange,
+  WebhookDelivery,
+  WebhookSecret,
+} from "../../api/types";
 
 /** While messages wait, the lists change by themselves. */
 const REFRESH_MS = 3000;

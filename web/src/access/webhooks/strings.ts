@@ -1,6 +1,6 @@
 // Texts about webhooks.
 
-import { texts } from "./language";
+import { texts } from "../../i18n/language";
 
 export const WEBHOOKS = texts("WEBHOOKS", {
   hint: "Other programs can be told what happens here: each message is sent to the address that you enter, and signed.",

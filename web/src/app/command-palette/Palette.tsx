@@ -1,16 +1,16 @@
 // The command palette: commands of the open page, other pages, and videos by name.
 
-import "../styles/palette.css";
+import "./palette.css";
 import { useId, useLayoutEffect, useMemo, useRef, useState, type KeyboardEvent } from "react";
 import { useQuery } from "@tanstack/react-query";
-import { listVideos } from "../api/client";
-import { NO_FILTER } from "../api/filter";
-import { useDebounced } from "../lib/hooks";
-import { navigate } from "../lib/router";
-import { urlOf, DEFAULT_VIEW } from "../library/viewUrl";
-import { PALETTE } from "../strings/palette";
-import { STATUS_WORDS } from "../strings/states";
-import { Icon, type IconName } from "../ui/Icon";
+import { listVideos } from "../../api/client";
+import { NO_FILTER } from "../../library/search/filter";
+import { useDebounced } from "../../lib/hooks";
+import { navigate } from "../../lib/router";
+import { urlOf, DEFAULT_VIEW } from "../../library/search/viewUrl";
+import { PALETTE } from "./strings";
+import { STATUS_WORDS } from "../../ui/statusStrings";
+import { Icon, type IconName } from "../../ui/Icon";
 import { commandsOfPage, type Command } from "./commands";
 import { matching } from "./match";
 

@@ -1,6 +1,6 @@
 // Texts of the command palette.
 
-import { texts } from "./language";
+import { texts } from "../../i18n/language";
 
 export const PALETTE = texts("PALETTE", {
   title: "Search or run a command",

@@ -1,9 +1,9 @@
 // A dialog that plays a video with a recording that was found for it.
 
-import type { SyncedSound } from "../api/types";
-import { SYNCED as S } from "../strings/synced";
-import { Dialog } from "../ui/Dialog";
-import { Doubt } from "./Doubt";
+import type { SyncedSound } from "../../api/types";
+import { SYNCED as S } from "./strings";
+import { Dialog } from "../../ui/Dialog";
+import { Doubt } from "./UncertainMatch";
 
 interface ListenDialogProps {
   item: SyncedSound;

@@ -2,10 +2,10 @@
 
 import { useEffect, useRef, useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { useChange } from "../access/useChange";
-import { confirmSound, putSyncedSound } from "../api/syncedSound";
-import type { FrameRate, SyncedSound } from "../api/types";
-import { SYNCED as S } from "../strings/synced";
+import { useChange } from "../../api/useChange";
+import { confirmSound, putSyncedSound } from "./api";
+import type { FrameRate, SyncedSound } from "../../api/types";
+import { SYNCED as S } from "./strings";
 import { foundText } from "./foundText";
 import { movedBy } from "./start";
 

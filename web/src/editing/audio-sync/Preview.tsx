@@ -1,17 +1,17 @@
 // Plays a video with the sound of a recording, before the cluster has put the two together.
 
 import { useEffect, useLayoutEffect, useRef, useState, type RefObject } from "react";
-import { at } from "../api/endpoint";
-import { fetchMedia } from "../api/grants";
-import type { FrameRate, Video } from "../api/types";
-import type { Mixer } from "../player/mixer";
-import { firstSound } from "../player/segments";
-import { middleOf, timecodeAt } from "../player/timecode";
-import { useHls } from "../player/useHls";
-import { play } from "../player/useShuttle";
-import { useVideoState } from "../player/useVideoState";
-import { SYNCED as S } from "../strings/synced";
-import { Icon } from "../ui/Icon";
+import { at } from "../../api/endpoint";
+import { fetchMedia } from "../../playback/streaming/api";
+import type { FrameRate, Video } from "../../api/types";
+import type { Mixer } from "../../playback/audio/mixer";
+import { firstSound } from "../../playback/audio/segments";
+import { middleOf, timecodeAt } from "../../playback/timecode";
+import { useHls } from "../../playback/streaming/useHls";
+import { play } from "../../playback/player/useShuttle";
+import { useVideoState } from "../../playback/player/useVideoState";
+import { SYNCED as S } from "./strings";
+import { Icon } from "../../ui/Icon";
 
 const SOUNDS = ["recording", "now", "both"] as const;
 type Sound = (typeof SOUNDS)[number];
@@ -118,7 +118,7 @@ function useRecording(
     const load = (media: string) => fetchMedia(media, privateId);
     const start = async () => {
       const base = new URL(url, location.href).href;
-      const [{ Mixer }, playlist] = await Promise.all([import("../player/mixer"), load(base)]);
+      const [{ Mixer }, playlist] = await Promise.all([import("../../playback/audio/mixer"), load(base)]);
       const track = firstSound(await playlist.text(), base);
       if (isOver) return;
       if (track === null) return setFailed(true);

@@ -1,17 +1,17 @@
 // Above the tabs of a video: a recording was found, and somebody has to say whether it is right.
 
-import "../versions/versions.css";
-import "./synced.css";
+import "../../review/versions/versions.css";
+import "./audio-sync.css";
 import { lazy, Suspense, useState } from "react";
-import { useHasLevel } from "../api/level";
-import { confirmSound, useSyncedSound } from "../api/syncedSound";
-import type { SyncedSound, Video } from "../api/types";
-import { useVideo } from "../api/useVideo";
-import { useChange } from "../access/useChange";
-import { Link } from "../lib/router";
-import { notify } from "../lib/toasts";
-import { useDeletedIds } from "../lib/undoableDelete";
-import { SYNCED as S } from "../strings/synced";
+import { useHasLevel } from "../../access/projectRole";
+import { confirmSound, useSyncedSound } from "./api";
+import type { SyncedSound, Video } from "../../api/types";
+import { useVideo } from "../../library/useVideo";
+import { useChange } from "../../api/useChange";
+import { Link } from "../../lib/router";
+import { notify } from "../../ui/notify";
+import { useDeletedIds } from "../../lib/undoableDelete";
+import { SYNCED as S } from "./strings";
 import { pairOf, settle } from "./settle";
 
 const ListenDialog = lazy(() => import("./ListenDialog"));

@@ -1,12 +1,12 @@
 // Finds a recording by its name, to make it the sound of a video.
 
 import { useQueryClient } from "@tanstack/react-query";
-import { probeQuery } from "../api/useProbe";
-import type { Video } from "../api/types";
-import { VideoFinder } from "../components/VideoFinder";
-import { clock, durationSeconds } from "../lib/format";
-import { SYNCED as S } from "../strings/synced";
-import { Dialog } from "../ui/Dialog";
+import { probeQuery } from "../../library/video-info/useProbe";
+import type { Video } from "../../api/types";
+import { VideoFinder } from "../../library/search/VideoFinder";
+import { clock, durationSeconds } from "../../lib/format";
+import { SYNCED as S } from "./strings";
+import { Dialog } from "../../ui/Dialog";
 import { firstSampleNs, startByTimecode } from "./start";
 
 /** The API cannot list recordings alone. */

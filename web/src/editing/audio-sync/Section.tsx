@@ -1,19 +1,19 @@
 // Beside the facts of a video: which recording it plays with, and those that were found. For a recording: its videos.
 
-import "./synced.css";
+import "./audio-sync.css";
 import { lazy, Suspense, useState } from "react";
-import { useChange } from "../access/useChange";
-import { useHasLevel } from "../api/level";
-import { confirmSound, leaveSound, useSyncedSound } from "../api/syncedSound";
-import type { SyncedSound, Video } from "../api/types";
-import { Link } from "../lib/router";
-import { notify } from "../lib/toasts";
-import { keep } from "../lib/undoableDelete";
-import { SHELL } from "../strings/shell";
-import { SYNCED as S } from "../strings/synced";
-import { Icon } from "../ui/Icon";
+import { useChange } from "../../api/useChange";
+import { useHasLevel } from "../../access/projectRole";
+import { confirmSound, leaveSound, useSyncedSound } from "./api";
+import type { SyncedSound, Video } from "../../api/types";
+import { Link } from "../../lib/router";
+import { notify } from "../../ui/notify";
+import { keep } from "../../lib/undoableDelete";
+import { SHELL } from "../../app/strings";
+import { SYNCED as S } from "./strings";
+import { Icon } from "../../ui/Icon";
 import { foundText } from "./foundText";
-import { Mover } from "./Mover";
+import { Mover } from "./OffsetControl";
 import { pairOf } from "./settle";
 
 const RecordingDialog = lazy(() => import("./RecordingDialog"));

@@ -1,15 +1,15 @@
 // Asks whether a recording is the sound of a video, with a way to listen to both.
 
-import "./synced.css";
+import "./audio-sync.css";
 import type { KeyboardEvent } from "react";
-import { useHasLevel } from "../api/level";
-import type { SyncedSound, Video } from "../api/types";
-import { useVideo } from "../api/useVideo";
-import { Poster } from "../components/Poster";
-import { takeFocus } from "../lib/hooks";
-import { Link } from "../lib/router";
-import { SYNCED as S } from "../strings/synced";
-import { Icon } from "../ui/Icon";
+import { useHasLevel } from "../../access/projectRole";
+import type { SyncedSound, Video } from "../../api/types";
+import { useVideo } from "../../library/useVideo";
+import { Poster } from "../../library/video-list/Poster";
+import { takeFocus } from "../../lib/hooks";
+import { Link } from "../../lib/router";
+import { SYNCED as S } from "./strings";
+import { Icon } from "../../ui/Icon";
 import { Preview } from "./Preview";
 import { foundText } from "./foundText";
 

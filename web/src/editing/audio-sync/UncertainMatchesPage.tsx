@@ -1,16 +1,16 @@
 // All recordings of which somebody has to say whether they are the sound of a video, one after another.
 
-import "./synced.css";
+import "./audio-sync.css";
 import { useEffect, useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { LoadFailed } from "../access/LoadFailed";
-import { useDoubtfulSound } from "../api/syncedSound";
-import { videoQuery } from "../api/useVideo";
-import { usePageTitle } from "../lib/hooks";
-import { useDeletedIds } from "../lib/undoableDelete";
-import { SYNCED as S } from "../strings/synced";
-import { Notice } from "../ui/states";
-import { Doubt } from "./Doubt";
+import { LoadFailed } from "../../ui/LoadFailed";
+import { useDoubtfulSound } from "./api";
+import { videoQuery } from "../../library/useVideo";
+import { usePageTitle } from "../../lib/hooks";
+import { useDeletedIds } from "../../lib/undoableDelete";
+import { SYNCED as S } from "./strings";
+import { Notice } from "../../ui/states";
+import { Doubt } from "./UncertainMatch";
 import { pairOf, settle } from "./settle";
 
 export default function Doubts() {

@@ -1,9 +1,9 @@
 // Requests and queries for sound that was recorded apart from its pictures.
 
 import { useQuery, type QueryClient } from "@tanstack/react-query";
-import { encode, request } from "./client";
-import { usePolling } from "./queries";
-import type { SyncedSound } from "./types";
+import { encode, request } from "../../api/client";
+import { usePolling } from "../../api/queries";
+import type { SyncedSound } from "../../api/types";
 
 interface Items {
   items: SyncedSound[];

@@ -1,10 +1,10 @@
 // Answers to the question whether a recording is the sound of a video, with undo.
 
-import { confirmSound, rejectSound } from "../api/syncedSound";
-import type { SyncedSound } from "../api/types";
-import { deleteWithUndo } from "../lib/undoableDelete";
-import { SHELL } from "../strings/shell";
-import { SYNCED as S } from "../strings/synced";
+import { confirmSound, rejectSound } from "./api";
+import type { SyncedSound } from "../../api/types";
+import { deleteWithUndo } from "../../lib/undoableDelete";
+import { SHELL } from "../../app/strings";
+import { SYNCED as S } from "./strings";
 
 /** The id under which an answered question is hidden. */
 export const pairOf = ({ video, recording }: Pick<SyncedSound, "video" | "recording">) =>

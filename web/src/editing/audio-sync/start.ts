@@ -1,9 +1,9 @@
 // Pure: where a recording begins on the timeline of a video, in nanoseconds.
 
-import type { FrameRate, Probe } from "../api/types";
-import { clock } from "../lib/format";
-import { nominalRate, parseTimecode } from "../player/timecode";
-import { TIME } from "../strings/time";
+import type { FrameRate, Probe } from "../../api/types";
+import { clock } from "../../lib/format";
+import { nominalRate, parseTimecode } from "../../playback/timecode";
+import { TIME } from "../../i18n/time";
 
 /** Moves a recording by frames of the video; negative is earlier. */
 export function movedBy(startNs: number, frames: number, rate: FrameRate): number {

@@ -1,7 +1,7 @@
 // Texts about sound that was recorded apart from its pictures.
 
-import { count } from "../lib/format";
-import { texts } from "./language";
+import { count } from "../../lib/format";
+import { texts } from "../../i18n/language";
 
 export const SYNCED = texts("SYNCED", {
   title: "Sound",

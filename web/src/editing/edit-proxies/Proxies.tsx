@@ -1,20 +1,20 @@
 // The list of edit proxies: create, download, delete, retry, and the relink report.
 
-import "../styles/proxies.css";
+import "./proxies.css";
 import { lazy, Suspense, useState } from "react";
-import { deleteProxy, proxyUrl } from "../api/proxies";
-import type { Preset, EditProxy, ProxyStatus } from "../api/types";
-import { ProgressBar } from "../components/ProgressBar";
-import { Chip, type Tone } from "../components/StateChip";
-import { bytes, percent } from "../lib/format";
-import { deleteWithUndo } from "../lib/undoableDelete";
-import { PROXIES } from "../strings/proxies";
-import { SHELL } from "../strings/shell";
-import { ActionMenu } from "../ui/ActionMenu";
-import { Icon, type IconName } from "../ui/Icon";
+import { deleteProxy, proxyUrl } from "./api";
+import type { Preset, EditProxy, ProxyStatus } from "../../api/types";
+import { ProgressBar } from "../../ui/ProgressBar";
+import { Chip, type Tone } from "../../ui/StateChip";
+import { bytes, percent } from "../../lib/format";
+import { deleteWithUndo } from "../../lib/undoableDelete";
+import { PROXIES } from "./strings";
+import { SHELL } from "../../app/strings";
+import { ActionMenu } from "../../ui/ActionMenu";
+import { Icon, type IconName } from "../../ui/Icon";
 import type { EditProxies } from "./useEditProxies";
 
-const Report = lazy(() => import("./Report"));
+const Report = lazy(() => import("./RelinkReport"));
 
 const STATUS_STYLES: Record<ProxyStatus, [Tone, IconName]> = {
   queued: ["idle", "clock"],

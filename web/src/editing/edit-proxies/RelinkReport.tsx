@@ -1,13 +1,13 @@
 // The relink report: compares a proxy with its original, and lists the result for each program.
 
-import { useReport } from "../api/proxies";
-import type { Report as ReportBody } from "../api/types";
-import { Chip } from "../components/StateChip";
-import { REPORT } from "../strings/proxies";
-import { Dialog } from "../ui/Dialog";
-import { colourSpace } from "../video/colour";
-import { Icon } from "../ui/Icon";
-import { Failed } from "../ui/states";
+import { useReport } from "./api";
+import type { Report as ReportBody } from "../../api/types";
+import { Chip } from "../../ui/StateChip";
+import { REPORT } from "./strings";
+import { Dialog } from "../../ui/Dialog";
+import { colourSpace } from "../../library/video-info/colour";
+import { Icon } from "../../ui/Icon";
+import { Failed } from "../../ui/states";
 
 export default function Report({ id, name, onClose }: { id: string; name: string; onClose: () => void }) {
   const query = useReport(id);

@@ -1,9 +1,9 @@
 // Requests and queries for edit proxies, their presets and relink reports.
 
 import { useQuery } from "@tanstack/react-query";
-import { BASE, encode, request } from "./client";
-import { usePolling } from "./queries";
-import type { Page, Preset, EditProxy, Report } from "./types";
+import { BASE, encode, request } from "../../api/client";
+import { usePolling } from "../../api/queries";
+import type { Page, Preset, EditProxy, Report } from "../../api/types";
 
 export function createProxy(video: string, preset: string) {
   return request<EditProxy>("POST", `/videos/${encode(video)}/proxies`, { body: { preset } });

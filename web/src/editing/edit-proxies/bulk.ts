@@ -1,7 +1,7 @@
 // Edit proxies of many videos. Requests run one after the other, to limit the load on the node.
 
-import { createProxy } from "../api/proxies";
-import type { Video } from "../api/types";
+import { createProxy } from "./api";
+import type { Video } from "../../api/types";
 
 /** Returns how many were requested, and the first refusal. */
 export async function createProxies(videos: readonly Video[], preset: string) {

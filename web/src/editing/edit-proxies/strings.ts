@@ -1,7 +1,7 @@
 // Texts about edit proxies.
 
-import { texts } from "./language";
-import type { BurnIn, EditCodec, ProxyStatus } from "../api/types";
+import { texts } from "../../i18n/language";
+import type { BurnIn, EditCodec, ProxyStatus } from "../../api/types";
 
 const CODECS: Record<EditCodec, string> = texts("CODECS", {
   prores_proxy: "ProRes 422 Proxy",

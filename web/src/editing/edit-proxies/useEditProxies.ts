@@ -2,12 +2,12 @@
 
 import { useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { changeProxies, withProxy } from "../api/events";
-import { createProxy, useProxies } from "../api/proxies";
-import type { EditProxy, Preset, Video } from "../api/types";
-import { useDeletedIds } from "../lib/undoableDelete";
-import { notify } from "../lib/toasts";
-import { PROXIES } from "../strings/proxies";
+import { changeProxies, withProxy } from "../../api/events";
+import { createProxy, useProxies } from "./api";
+import type { EditProxy, Preset, Video } from "../../api/types";
+import { useDeletedIds } from "../../lib/undoableDelete";
+import { notify } from "../../ui/notify";
+import { PROXIES } from "./strings";
 import { usePresetsFor } from "./usePresetsFor";
 
 export interface EditProxies {

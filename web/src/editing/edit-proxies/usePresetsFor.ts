@@ -1,8 +1,8 @@
 // The presets of edit proxies, with the one of the project first: a menu begins there.
 
-import { useProjects } from "../api/access";
-import { usePresets } from "../api/proxies";
-import type { Preset } from "../api/types";
+import { useProjects } from "../../access/api";
+import { usePresets } from "./api";
+import type { Preset } from "../../api/types";
 
 const NONE: readonly Preset[] = [];
 

@@ -1,9 +1,9 @@
 // The canvas with the look of a film. It comes after the video and its poster, in the same element.
 
 import { useEffect, useRef, type CSSProperties, type RefObject } from "react";
-import { isCurve } from "./footage";
-import type { LookView, Problem } from "./LookView";
-import { tableOfLut, type FetchLut } from "./luts";
+import { isCurve } from "./selection";
+import type { LookView, Problem } from "./LutView";
+import { tableOfLut, type FetchLut } from "./cache";
 
 interface LookLayerProps {
   video: RefObject<HTMLVideoElement | null>;
@@ -31,7 +31,7 @@ export function LookLayer({ video, look, fetchLut, covered, onProblem, view, sty
     // At the same time as the script, so that the first picture has its look soon.
     const first = latest.current.look;
     if (first !== null && !isCurve(first)) tableOfLut(first, load).catch(() => undefined);
-    void import("./LookView").then(
+    void import("./LutView").then(
       ({ LookView }) => {
         if (isOver || !canvas.current || !video.current || !texts.current) return;
         shown.current = new LookView(canvas.current, video.current, texts.current, load, (problem) =>

@@ -2,14 +2,14 @@
 
 import { useQueryClient } from "@tanstack/react-query";
 import { useEffect, useLayoutEffect, useRef, useState } from "react";
-import { useMe } from "../api/access";
-import { addLut, chooseLook, cubeUrl, useLuts } from "../api/looks";
-import type { ChosenFor } from "../api/types";
-import { notify } from "../lib/toasts";
-import { LOOK } from "../strings/player";
-import { Icon } from "../ui/Icon";
-import { focusChosen, Options, type MenuControls } from "../ui/Menu";
-import { CURVES, isCurve, OFF, type Footage } from "./footage";
+import { useMe } from "../../access/api";
+import { addLut, chooseLook, cubeUrl, useLuts } from "./api";
+import type { ChosenFor } from "../../api/types";
+import { notify } from "../../ui/notify";
+import { LOOK } from "../../playback/strings";
+import { Icon } from "../../ui/Icon";
+import { focusChosen, Options, type MenuControls } from "../../ui/Menu";
+import { CURVES, isCurve, OFF, type Footage } from "./selection";
 import { ScopeMenu } from "./ScopeMenu";
 import type { Look } from "./useLook";
 

@@ -1,7 +1,7 @@
 // Keeps the canvas over a video in step with it: one drawing for each picture that the browser shows, and none between them.
 
-import { isCurve } from "./footage";
-import { tableOfLut, type FetchLut } from "./luts";
+import { isCurve } from "./selection";
+import { tableOfLut, type FetchLut } from "./cache";
 import { Painter, type Picture } from "./Painter";
 import { Subtitles } from "./Subtitles";
 import { tableOf, type Table } from "./table";

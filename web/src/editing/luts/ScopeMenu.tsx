@@ -1,9 +1,9 @@
 // The menu that asks for which clips a look counts.
 
 import { useLayoutEffect, useRef } from "react";
-import type { ChosenFor } from "../api/types";
-import { LOOK } from "../strings/player";
-import { focusChosen, Options, type MenuControls } from "../ui/Menu";
+import type { ChosenFor } from "../../api/types";
+import { LOOK } from "../../playback/strings";
+import { focusChosen, Options, type MenuControls } from "../../ui/Menu";
 
 interface ScopeMenuProps extends MenuControls {
   /** Its name. */

@@ -1,9 +1,9 @@
 // Requests for the looks of videos, and for LUTs.
 
 import { useQuery, type QueryClient } from "@tanstack/react-query";
-import { BASE, encode, request, send } from "./client";
-import { changeVideo } from "./events";
-import type { ChosenFor, ChosenLook, Lut } from "./types";
+import { BASE, encode, request, send } from "../../api/client";
+import { changeVideo } from "../../api/events";
+import type { ChosenFor, ChosenLook, Lut } from "../../api/types";
 
 /** As many as edit software and monitors take. */
 const POINTS = 33;

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { applied, levelOfCode, lightOf, toBt709 } from "./curves";
-import { CURVES, type Curve } from "./footage";
+import { CURVES, type Curve } from "./selection";
 
 const ALL = Object.keys(CURVES) as Curve[];
 

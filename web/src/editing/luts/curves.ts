@@ -4,7 +4,7 @@
 // (github.com/colour-science/colour) and OpenColorIO, which cite these papers, and for N-Log in the paper itself.
 // Light is relative: 0.18 is a grey card.
 
-import type { Curve } from "./footage";
+import type { Curve } from "./selection";
 
 export type Rgb = readonly [red: number, green: number, blue: number];
 type Matrix = readonly [Rgb, Rgb, Rgb];

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { parseMemory, recall, remember, withChoice } from "./memory";
+import { parseMemory, recall, remember, withChoice } from "./preferences";
 
 it("remembers a choice until everybody gets another look", () => {
   const before = { look: "s-log3", chosen_for: null };

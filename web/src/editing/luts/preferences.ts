@@ -1,6 +1,6 @@
 // What this browser remembers of looks: the choices of people who may not choose for everybody.
 
-import type { ChosenLook } from "../api/types";
+import type { ChosenLook } from "../../api/types";
 
 /** A look, or "off", by `keyOf`. The newest come last. */
 export type Memory = Readonly<Record<string, string>>;

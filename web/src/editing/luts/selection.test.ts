@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { ChosenFor, Video } from "../api/types";
-import { footageOf, shownWith, type Shown } from "./footage";
+import type { ChosenFor, Video } from "../../api/types";
+import { footageOf, shownWith, type Shown } from "./selection";
 
 const LUT = "5f".repeat(32);
 const chosen = (look: string, chosen_for: ChosenFor | null = "video") => ({ look, chosen_for });

@@ -1,6 +1,6 @@
 // Pure: the looks that a video can have, and the one with which it is shown.
 
-import type { ChosenLook, Video } from "../api/types";
+import type { ChosenLook, Video } from "../../api/types";
 
 /** The log curves that can be shown, by the names that the API has for them. */
 export const CURVES = {

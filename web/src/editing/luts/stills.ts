@@ -1,7 +1,7 @@
 // Paints posters and sprites with the look of their video: all by one WebGL context, since browsers allow only a few.
 
-import { isCurve, isLook, type Curve } from "./footage";
-import { tableOfLut, type FetchLut } from "./luts";
+import { isCurve, isLook, type Curve } from "./selection";
+import { tableOfLut, type FetchLut } from "./cache";
 import { Painter } from "./Painter";
 import { tableOf } from "./table";
 

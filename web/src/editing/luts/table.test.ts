@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { applied, levelOf, lightOf, toBt709, type Rgb } from "./curves";
-import { CURVES, type Curve } from "./footage";
+import { CURVES, type Curve } from "./selection";
 import { lookedUp, POINTS, shown, tableOf } from "./table";
 
 const ALL = Object.keys(CURVES) as Curve[];

@@ -4,7 +4,7 @@
 // three channels, and the others follow: a lamp that gets brighter turns pale, but keeps its hue.
 
 import { applied, levelOf, lightOf, toBt709, type Rgb } from "./curves.ts";
-import type { Curve } from "./footage";
+import type { Curve } from "./selection";
 
 /** Points along each axis of the tables that are computed here, as in those of edit software. */
 export const POINTS = 33;

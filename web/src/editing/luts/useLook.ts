@@ -1,12 +1,12 @@
 // The look of the film in the player: which one, and whether it is on.
 
 import { useCallback, useMemo, useState } from "react";
-import { useHasLevel } from "../api/level";
-import { useLuts } from "../api/looks";
-import { LOOK } from "../strings/player";
-import { CURVES, isCurve, shownWith, type Footage, type Shown } from "./footage";
-import type { Problem } from "./LookView";
-import { recall, remember } from "./memory";
+import { useHasLevel } from "../../access/projectRole";
+import { useLuts } from "./api";
+import { LOOK } from "../../playback/strings";
+import { CURVES, isCurve, shownWith, type Footage, type Shown } from "./selection";
+import type { Problem } from "./LutView";
+import { recall, remember } from "./preferences";
 
 export interface Look extends Shown {
   /** `null` if the film can have no look. */

@@ -1,15 +1,15 @@
 // A rule: what it concerns, what has come of it, and what can be done with it.
 
 import { useId } from "react";
-import { useMe } from "../api/access";
-import { changeRule, deleteRule } from "../api/rules";
-import type { ProxyRule } from "../api/types";
-import { useChange } from "../access/useChange";
-import { deleteWithUndo } from "../lib/undoableDelete";
-import { ACCESS } from "../strings/access";
-import { PROXY_RULES as R } from "../strings/rules";
-import { SHELL } from "../strings/shell";
-import { ActionMenu } from "../ui/ActionMenu";
+import { useMe } from "../../access/api";
+import { changeRule, deleteRule } from "./api";
+import type { ProxyRule } from "../../api/types";
+import { useChange } from "../../api/useChange";
+import { deleteWithUndo } from "../../lib/undoableDelete";
+import { ACCESS } from "../../access/strings";
+import { PROXY_RULES as R } from "./strings";
+import { SHELL } from "../../app/strings";
+import { ActionMenu } from "../../ui/ActionMenu";
 import { inOrder, nameOfFilter, valueOfFilter } from "./filter";
 import { usePlaceNames } from "./usePlaceNames";
 

@@ -1,17 +1,17 @@
 // The form for a new rule, or for another version of one.
 
 import { useId, useState, type FormEvent } from "react";
-import { useMe } from "../api/access";
-import { changeRule, createRule, useEstimate } from "../api/rules";
-import type { NewProxyRule, Priority } from "../api/types";
-import { useFacets } from "../api/useNotes";
-import { useChange } from "../access/useChange";
-import { useDebounced } from "../lib/hooks";
-import { bytes, span } from "../lib/format";
-import { usePresetsFor } from "../proxies/usePresetsFor";
-import { ACCESS } from "../strings/access";
-import { PROXY_RULES as R } from "../strings/rules";
-import { Select } from "../ui/Select";
+import { useMe } from "../../access/api";
+import { changeRule, createRule, useEstimate } from "./api";
+import type { NewProxyRule, Priority } from "../../api/types";
+import { useFacets } from "../../library/tags/queries";
+import { useChange } from "../../api/useChange";
+import { useDebounced } from "../../lib/hooks";
+import { bytes, span } from "../../lib/format";
+import { usePresetsFor } from "../edit-proxies/usePresetsFor";
+import { ACCESS } from "../../access/strings";
+import { PROXY_RULES as R } from "./strings";
+import { Select } from "../../ui/Select";
 import { FIELDS, nameOfFilter, valueOfFilter, type Field, type RuleFilter } from "./filter";
 import { usePlaceNames } from "./usePlaceNames";
 

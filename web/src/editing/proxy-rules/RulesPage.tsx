@@ -1,14 +1,14 @@
 // Rules by which edit proxies are made, with a form for new ones.
 
-import "../styles/rules.css";
+import "./rules.css";
 import { useState } from "react";
-import { useRules } from "../api/rules";
-import type { ProxyRule } from "../api/types";
-import { LoadFailed } from "../access/LoadFailed";
-import { Team } from "../access/Team";
-import { useDeletedIds } from "../lib/undoableDelete";
-import { PROXY_RULES as R } from "../strings/rules";
-import { Icon } from "../ui/Icon";
+import { useRules } from "./api";
+import type { ProxyRule } from "../../api/types";
+import { LoadFailed } from "../../ui/LoadFailed";
+import { Team } from "../../access/Team";
+import { useDeletedIds } from "../../lib/undoableDelete";
+import { PROXY_RULES as R } from "./strings";
+import { Icon } from "../../ui/Icon";
 import { RuleBox } from "./RuleBox";
 import { RuleForm, type Draft } from "./RuleForm";
 

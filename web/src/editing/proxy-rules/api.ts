@@ -1,8 +1,8 @@
 // Requests for rules by which edit proxies are made.
 
 import { useQuery } from "@tanstack/react-query";
-import { encode, request } from "./client";
-import type { NewProxyRule, Page, ProxyRule, ProxyRuleChange, ProxyRuleEstimate } from "./types";
+import { encode, request } from "../../api/client";
+import type { NewProxyRule, Page, ProxyRule, ProxyRuleChange, ProxyRuleEstimate } from "../../api/types";
 
 /** While edit proxies are made, the numbers change by themselves. */
 const REFRESH_MS = 3000;

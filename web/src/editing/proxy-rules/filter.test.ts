@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { NO_FILTER } from "../api/filter";
+import { NO_FILTER } from "../../library/search/filter";
 import { filterOf, ruleUrl, valueOfFilter } from "./filter";
 
 test("a rule has the filters of a search that a rule can have", () => {

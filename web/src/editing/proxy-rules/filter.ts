@@ -1,8 +1,8 @@
 // Pure: which videos a rule concerns.
 
-import type { VideoFilter } from "../api/filter";
-import { FILTERS as F } from "../strings/filters";
-import { PROXY_RULES as R } from "../strings/rules";
+import type { VideoFilter } from "../../library/search/filter";
+import { FILTERS as F } from "../../library/search/strings";
+import { PROXY_RULES as R } from "./strings";
 
 /** The filters of a rule, by name. */
 export type RuleFilter = Readonly<Record<string, string>>;

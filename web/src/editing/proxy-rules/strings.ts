@@ -1,7 +1,7 @@
 // Texts about rules by which edit proxies are made.
 
-import { count } from "../lib/format";
-import { texts } from "./language";
+import { count } from "../../lib/format";
+import { texts } from "../../i18n/language";
 
 export const PROXY_RULES = texts("PROXY_RULES", {
   title: "Edit proxies by rule",

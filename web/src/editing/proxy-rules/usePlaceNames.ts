@@ -1,8 +1,8 @@
 // The names of bins and cards, by id.
 
 import { useMemo } from "react";
-import { useFacets } from "../api/useNotes";
-import { useBins } from "../library/useBins";
+import { useFacets } from "../../library/tags/queries";
+import { useBins } from "../../library/bins/useBins";
 
 export function usePlaceNames(): ReadonlyMap<string, string> {
   const cards = useFacets().data?.cards;

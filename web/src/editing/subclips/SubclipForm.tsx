@@ -1,12 +1,12 @@
 // The field below the list of subclips, which saves the marked range as one.
 
 import { useLayoutEffect, useRef, useState, type FormEvent, type RefObject } from "react";
-import type { ClipMode } from "../api/types";
-import { MARKS, PLAYER } from "../strings/player";
-import { Select } from "../ui/Select";
-import { nameFor, rangeOf } from "./marks";
-import type { PlayerHandle } from "./Player";
-import type { Editor } from "./useEditor";
+import type { ClipMode } from "../../api/types";
+import { MARKS, PLAYER } from "../../playback/strings";
+import { Select } from "../../ui/Select";
+import { nameFor, rangeOf } from "../../playback/timeline/marks";
+import type { PlayerHandle } from "../../playback/player/Player";
+import type { Editor } from "../../playback/video-page/useEditor";
 
 interface SubclipFormProps {
   filename: string;

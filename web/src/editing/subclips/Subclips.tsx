@@ -1,26 +1,26 @@
 // The list of subclips: play, sort, rename, render, download, delete, export.
 
-import "../styles/subclips.css";
+import "./subclips.css";
 import { useState, type DragEvent, type KeyboardEvent, type RefObject } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { changeVideo, withClip } from "../api/events";
-import { orderClips } from "../api/notes";
-import type { Clip, ClipStatus, Video } from "../api/types";
-import { clipUrl, deleteClip, renameClip, renderClip } from "../api/videos";
-import { Chip, type Tone } from "../components/StateChip";
-import { bytes, percent } from "../lib/format";
-import { deleteWithUndo } from "../lib/undoableDelete";
-import { notify } from "../lib/toasts";
-import { LazyShareDialog } from "../share/LazyShareDialog";
-import { CLIPS, PLAYER } from "../strings/player";
-import { SHELL } from "../strings/shell";
-import { LINKS } from "../strings/video";
-import { Icon, type IconName } from "../ui/Icon";
-import { NameField } from "../ui/NameField";
-import { copyLink } from "../video/copyLink";
-import type { PlayerHandle } from "./Player";
+import { changeVideo, withClip } from "../../api/events";
+import { orderClips } from "../../review/comments/api";
+import type { Clip, ClipStatus, Video } from "../../api/types";
+import { clipUrl, deleteClip, renameClip, renderClip } from "../../library/api";
+import { Chip, type Tone } from "../../ui/StateChip";
+import { bytes, percent } from "../../lib/format";
+import { deleteWithUndo } from "../../lib/undoableDelete";
+import { notify } from "../../ui/notify";
+import { LazyShareDialog } from "../../review/links/LazyShareDialog";
+import { CLIPS, PLAYER } from "../../playback/strings";
+import { SHELL } from "../../app/strings";
+import { LINKS } from "../../playback/video-page/strings";
+import { Icon, type IconName } from "../../ui/Icon";
+import { NameField } from "../../ui/NameField";
+import { copyLink } from "../../playback/video-page/copyLink";
+import type { PlayerHandle } from "../../playback/player/Player";
 import { SubclipForm } from "./SubclipForm";
-import type { Editor } from "./useEditor";
+import type { Editor } from "../../playback/video-page/useEditor";
 
 const STATUS_STYLES: Record<ClipStatus, [Tone, IconName]> = {
   virtual: ["idle", "film"],

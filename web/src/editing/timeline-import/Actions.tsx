@@ -1,12 +1,12 @@
 // The bar below a cut list: handles, and what is made of the chosen lines.
 
 import { useState } from "react";
-import type { ClipMode } from "../api/types";
-import { useShown } from "../lib/shown";
-import { notify } from "../lib/toasts";
-import { IMPORT as I } from "../strings/import";
-import { MARKS } from "../strings/player";
-import { ActionMenu } from "../ui/ActionMenu";
+import type { ClipMode } from "../../api/types";
+import { useShown } from "../../app/shown";
+import { notify } from "../../ui/notify";
+import { IMPORT as I } from "./strings";
+import { MARKS } from "../../playback/strings";
+import { ActionMenu } from "../../ui/ActionMenu";
 import type { OpenList } from "./lists";
 import { makeChosen } from "./make";
 import { Result } from "./Result";

@@ -1,11 +1,11 @@
 // The picture of a video at an in point.
 
-import type { Video } from "../api/types";
-import { useSprites } from "../api/useSprites";
-import { useVideo } from "../api/useVideo";
-import { Poster } from "../components/Poster";
-import { SpritePicture } from "../components/SpritePicture";
-import { useScrollSettled } from "../lib/fastScroll";
+import type { Video } from "../../api/types";
+import { useSprites } from "../../playback/sprites/useSprites";
+import { useVideo } from "../../library/useVideo";
+import { Poster } from "../../library/video-list/Poster";
+import { SpritePicture } from "../../playback/sprites/SpritePicture";
+import { useScrollSettled } from "../../library/video-list/fastScroll";
 
 /** Must match `.cut-picture` in `import.css`. */
 const HEIGHT_PX = 54;

@@ -1,12 +1,12 @@
 // A line of a cut list beside the video that it means, or the videos among which a person chooses.
 
 import { memo } from "react";
-import type { Candidate, CutLine, CutMatch } from "../api/types";
-import { Chip, type Tone } from "../components/StateChip";
-import { Link } from "../lib/router";
-import { placeUrl } from "../player/place";
-import { IMPORT as I } from "../strings/import";
-import { Icon, type IconName } from "../ui/Icon";
+import type { Candidate, CutLine, CutMatch } from "../../api/types";
+import { Chip, type Tone } from "../../ui/StateChip";
+import { Link } from "../../lib/router";
+import { placeUrl } from "../../playback/video-page/deepLink";
+import { IMPORT as I } from "./strings";
+import { Icon, type IconName } from "../../ui/Icon";
 import { chosenOf, matchOf, type Choice } from "./choices";
 import { CutPicture } from "./CutPicture";
 import type { Made } from "./lists";

@@ -2,8 +2,8 @@
 
 import { useCallback, useLayoutEffect, useRef, useState, type KeyboardEvent } from "react";
 import { useWindowVirtualizer } from "@tanstack/react-virtual";
-import { restoreScroll } from "../lib/router";
-import { indexAfterKey } from "../lib/selection";
+import { restoreScroll } from "../../lib/router";
+import { indexAfterKey } from "../../library/selection/selection";
 import { isOpen, withCandidate, withIncluded } from "./choices";
 import { CutRow } from "./CutRow";
 import { changeList, type OpenList } from "./lists";

@@ -1,14 +1,14 @@
 // Cut lists of edit software: each line beside the video that it means, and what can be made of them.
 
-import "../styles/upload.css";
+import "../../upload/upload.css";
 import "./import.css";
 import type { ReactNode } from "react";
-import { usePageTitle } from "../lib/hooks";
-import { IMPORT as I } from "../strings/import";
-import { FORMATS } from "../strings/selection";
-import { Icon } from "../ui/Icon";
-import { Select } from "../ui/Select";
-import { Failed, Notice } from "../ui/states";
+import { usePageTitle } from "../../lib/hooks";
+import { IMPORT as I } from "./strings";
+import { FORMATS } from "../../library/selection/strings";
+import { Icon } from "../../ui/Icon";
+import { Select } from "../../ui/Select";
+import { Failed, Notice } from "../../ui/states";
 import { focusHeading, Lines, summaryOf } from "./Lines";
 import { closeList, openLists, readList, showList, useLists, type OpenList } from "./lists";
 

@@ -1,10 +1,10 @@
 // The lines of an open list: which of them are shown and included, and what is made of them.
 
 import { useMemo } from "react";
-import type { CutLine } from "../api/types";
-import { Poster } from "../components/Poster";
-import { VideoFinder } from "../components/VideoFinder";
-import { IMPORT as I } from "../strings/import";
+import type { CutLine } from "../../api/types";
+import { Poster } from "../../library/video-list/Poster";
+import { VideoFinder } from "../../library/search/VideoFinder";
+import { IMPORT as I } from "./strings";
 import { Actions } from "./Actions";
 import { countsOf, shownIn, VIEWS, withAll, withSuggestions, type Choices } from "./choices";
 import { CutTable } from "./CutTable";

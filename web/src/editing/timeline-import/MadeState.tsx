@@ -1,14 +1,14 @@
 // What became of a line: its subclip, and the file of it.
 
-import { useVideo } from "../api/useVideo";
-import { clipUrl } from "../api/videos";
-import { Chip } from "../components/StateChip";
-import { bytes, percent } from "../lib/format";
-import { Link } from "../lib/router";
-import { placeUrl } from "../player/place";
-import { IMPORT as I } from "../strings/import";
-import { CLIPS } from "../strings/player";
-import { Icon } from "../ui/Icon";
+import { useVideo } from "../../library/useVideo";
+import { clipUrl } from "../../library/api";
+import { Chip } from "../../ui/StateChip";
+import { bytes, percent } from "../../lib/format";
+import { Link } from "../../lib/router";
+import { placeUrl } from "../../playback/video-page/deepLink";
+import { IMPORT as I } from "./strings";
+import { CLIPS } from "../../playback/strings";
+import { Icon } from "../../ui/Icon";
 import type { Made } from "./lists";
 
 export function MadeState({ made, tabIndex }: { made: Made; tabIndex: number }) {

@@ -1,16 +1,16 @@
 // What was made of a cut list, and the files of its subclips.
 
 import { useMemo, useState } from "react";
-import type { Clip } from "../api/types";
-import { clipUrl } from "../api/videos";
-import { ProgressBar } from "../components/ProgressBar";
-import { Link } from "../lib/router";
-import { notify } from "../lib/toasts";
-import { canDownloadFolder, downloadEach, downloadInto } from "../library/downloads";
-import { placeUrl } from "../player/place";
-import { IMPORT as I } from "../strings/import";
-import { SELECTION } from "../strings/selection";
-import { ActionMenu } from "../ui/ActionMenu";
+import type { Clip } from "../../api/types";
+import { clipUrl } from "../../library/api";
+import { ProgressBar } from "../../ui/ProgressBar";
+import { Link } from "../../lib/router";
+import { notify } from "../../ui/notify";
+import { canDownloadFolder, downloadEach, downloadInto } from "../../library/downloads/downloads";
+import { placeUrl } from "../../playback/video-page/deepLink";
+import { IMPORT as I } from "./strings";
+import { SELECTION } from "../../library/selection/strings";
+import { ActionMenu } from "../../ui/ActionMenu";
 import type { Made, OpenList } from "./lists";
 import { useClips } from "./useClips";
 

@@ -1,13 +1,13 @@
 // The dialog that saves the chosen lines as a new cut list.
 
 import { useId, useState, type FormEvent } from "react";
-import type { ListWish } from "../api/imports";
-import { EXPORT_FORMATS, type ExportFormat } from "../api/types";
-import { notify } from "../lib/toasts";
-import { IMPORT as I } from "../strings/import";
-import { FORMATS } from "../strings/selection";
-import { Dialog } from "../ui/Dialog";
-import { Select } from "../ui/Select";
+import type { ListWish } from "./api";
+import { EXPORT_FORMATS, type ExportFormat } from "../../api/types";
+import { notify } from "../../ui/notify";
+import { IMPORT as I } from "./strings";
+import { FORMATS } from "../../library/selection/strings";
+import { Dialog } from "../../ui/Dialog";
+import { Select } from "../../ui/Select";
 import type { OpenList } from "./lists";
 import { saveList } from "./make";
 import type { Settings } from "./settings";

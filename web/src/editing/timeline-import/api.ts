@@ -1,8 +1,8 @@
 // Requests for cut lists of edit software: what their lines mean, and what is made of them.
 
-import { request, send } from "./client";
-import type { ConfirmedCuts, CutList, ExportFormat, MadeClips } from "./types";
-import { attached, type Exported } from "./videos";
+import { request, send } from "../../api/client";
+import type { ConfirmedCuts, CutList, ExportFormat, MadeClips } from "../../api/types";
+import { attached, type Exported } from "../../library/api";
 
 /** Only reads the list. `video`: the one that the whole list is for, if it names none. */
 export async function readCutList(list: Blob, video: string | null): Promise<CutList> {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Candidate, CutLine, CutMatch } from "../api/types";
+import type { Candidate, CutLine, CutMatch } from "../../api/types";
 import {
   carriedOver,
   chosenOf,

@@ -1,6 +1,6 @@
 // Pure: what was chosen for the lines of a cut list, and what is sent of it.
 
-import type { Candidate, ConfirmedCut, CutLine, CutMarker, CutMatch, MadeClip } from "../api/types";
+import type { Candidate, ConfirmedCut, CutLine, CutMarker, CutMatch, MadeClip } from "../../api/types";
 
 export interface Choice {
   /** Index of the candidate. */

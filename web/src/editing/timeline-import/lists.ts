@@ -1,11 +1,11 @@
 // The cut lists that are open in this tab. They outlast their page, so that a person can look at a video and come back.
 
 import { useSyncExternalStore } from "react";
-import { readCutList } from "../api/imports";
-import type { CutList, MadeClip } from "../api/types";
-import { bytes } from "../lib/format";
-import { notify } from "../lib/toasts";
-import { IMPORT } from "../strings/import";
+import { readCutList } from "./api";
+import type { CutList, MadeClip } from "../../api/types";
+import { bytes } from "../../lib/format";
+import { notify } from "../../ui/notify";
+import { IMPORT } from "./strings";
 import { carriedOver, type Choices, type View } from "./choices";
 
 /** What became of a line. */

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test, vi } from "vitest";
-import type { ConfirmedCuts, CutLine, CutList } from "../api/types";
+import type { ConfirmedCuts, CutLine, CutList } from "../../api/types";
 
 const LINES = Array.from({ length: 450 }, (_, index): CutLine => ({
   line: index + 1,
@@ -27,7 +27,7 @@ const LINES = Array.from({ length: 450 }, (_, index): CutLine => ({
 }));
 const sent: ConfirmedCuts[] = [];
 let failsAt = Infinity;
-vi.mock("../api/imports", () => ({
+vi.mock("./api", () => ({
   readCutList: (): Promise<CutList> =>
     Promise.resolve({ format: "edl", title: null, lines: LINES, remarks: [] }),
   makeClips: async (cuts: ConfirmedCuts) => {

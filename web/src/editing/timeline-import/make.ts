@@ -1,9 +1,9 @@
 // Makes subclips of the chosen lines of a cut list, and writes them as a new list.
 
-import { makeClips, writeCutList, type ListWish } from "../api/imports";
-import type { MadeClip } from "../api/types";
-import type { ClipMode } from "../api/types";
-import { download } from "../lib/download";
+import { makeClips, writeCutList, type ListWish } from "./api";
+import type { MadeClip } from "../../api/types";
+import type { ClipMode } from "../../api/types";
+import { download } from "../../lib/download";
 import { cutsOf, type ChosenCut } from "./choices";
 import { changeList, type OpenList } from "./lists";
 

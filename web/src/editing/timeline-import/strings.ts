@@ -1,7 +1,7 @@
 // Texts of the page that imports cut lists.
 
-import { count, grouped } from "../lib/format";
-import { texts } from "./language";
+import { count, grouped } from "../../lib/format";
+import { texts } from "../../i18n/language";
 
 const subclips = (number: number) => count(number, "subclip");
 

@@ -2,9 +2,9 @@
 
 import { useEffect, useState } from "react";
 import { QueryObserver, useQueryClient } from "@tanstack/react-query";
-import { usePolling } from "../api/queries";
-import type { Clip } from "../api/types";
-import { videoQuery } from "../api/useVideo";
+import { usePolling } from "../../api/queries";
+import type { Clip } from "../../api/types";
+import { videoQuery } from "../../library/useVideo";
 
 /** Not `useQueries`, whose code would come with the first load of the page. */
 export function useClips(videos: readonly string[]): readonly Clip[] {

@@ -1,18 +1,18 @@
 // The notes of a film with their replies.
 
 import { useState, type ReactNode } from "react";
-import { ago, dayAndTime } from "../lib/format";
-import { Icon } from "../ui/Icon";
-import { useValue, type Cell } from "./cell";
-import type { Pending } from "./changes";
-import { inOrder, isOnWhole, notesAt, placeOf, type Film } from "./film";
-import { withName } from "./name";
-import type { Session } from "./session";
-import { load, store } from "./storage";
-import { tell, UNDO_MS } from "./toast";
-import type { ReviewComment, ReviewNote } from "./types";
-import { isNewText, type Visit } from "./visit";
-import { W } from "./words";
+import { ago, dayAndTime } from "../../lib/format";
+import { Icon } from "../../ui/Icon";
+import { useValue, type Cell } from "../cell";
+import type { Pending } from "../changes";
+import { inOrder, isOnWhole, notesAt, placeOf, type Film } from "../video";
+import { withName } from "../name";
+import type { Session } from "../session";
+import { load, store } from "../storage";
+import { tell, UNDO_MS } from "../toast";
+import type { ReviewComment, ReviewNote } from "../types";
+import { isNewText, type Visit } from "../visit";
+import { W } from "../i18n";
 
 interface NotesProps {
   session: Session;

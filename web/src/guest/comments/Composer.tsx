@@ -1,11 +1,11 @@
 // The box to write a note in. To write pauses the film, and the first letter pins the note to the frame on the screen.
 
 import { useLayoutEffect, type RefObject } from "react";
-import { Icon } from "../ui/Icon";
-import { useValue, type Cell } from "./cell";
+import { Icon } from "../../ui/Icon";
+import { useValue, type Cell } from "../cell";
 import { isEmpty, type Draft, type Pin } from "./draft";
-import { isOnWhole, placeOf, type Film } from "./film";
-import { W } from "./words";
+import { isOnWhole, placeOf, type Film } from "../video";
+import { W } from "../i18n";
 
 interface ComposerProps {
   film: Film;

@@ -1,12 +1,12 @@
 // Drawing on the frame of a note. Loaded when somebody wants to draw.
 
 import { useState } from "react";
-import type { Colour } from "../api/types";
-import { DrawingBoard } from "../drawing/DrawingBoard";
-import { DrawingTools } from "../drawing/DrawingTools";
-import type { Aspect, Shape } from "../drawing/strokes";
-import type { NewStroke } from "./types";
-import { W } from "./words";
+import type { Colour } from "../../api/types";
+import { DrawingBoard } from "../../review/drawings/DrawingBoard";
+import { DrawingTools } from "../../review/drawings/DrawingTools";
+import type { Aspect, Shape } from "../../review/drawings/strokes";
+import type { NewStroke } from "../types";
+import { W } from "../i18n";
 
 export interface Pen {
   shape: Shape;

@@ -1,8 +1,8 @@
 // A note that is being written. It survives a reload.
 
 import { useCallback, useState } from "react";
-import { load, store } from "./storage";
-import type { NewStroke } from "./types";
+import { load, store } from "../storage";
+import type { NewStroke } from "../types";
 
 /** Frames that a note is about; `out` is the first one after them. */
 export interface Pin {

@@ -1,7 +1,7 @@
 // The words of a guest's page, in the language of the browser. Each language is one small file.
 
-import { languageFor, replace } from "../../strings/language";
-import { TIME } from "../../strings/time";
+import { languageFor, replace } from "../../i18n/language";
+import { TIME } from "../../i18n/time";
 import { en } from "./en";
 
 /** The same texts in another language. */

@@ -1,9 +1,9 @@
 // Who shows the film to everybody, and the buttons to lead and to follow.
 
-import { withName } from "./name";
-import type { Leading } from "./types";
+import { withName } from "../name";
+import type { Leading } from "../types";
 import type { useTogether } from "./useTogether";
-import { W } from "./words";
+import { W } from "../i18n";
 
 interface TogetherProps {
   leading: Leading | null;

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { clockOffset, correction, ledFrame, Pace } from "./together";
-import type { Leading } from "./types";
+import { clockOffset, correction, ledFrame, Pace } from "./sync";
+import type { Leading } from "../types";
 
 const RATE = { num: 25, den: 1 };
 const AT = "2026-01-01T12:00:00.000Z";

@@ -1,7 +1,7 @@
 // Pure: watching together. Where the one who leads is now, and how a follower gets there.
 
-import type { FrameRate } from "../api/types";
-import type { Leading } from "./types";
+import type { FrameRate } from "../../api/types";
+import type { Leading } from "../types";
 
 /** A larger distance is closed by a seek, a smaller one by playing a little faster or slower. */
 const SEEK_MS = 500;

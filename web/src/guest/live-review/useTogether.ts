@@ -1,12 +1,12 @@
 // Watching together: shows others what one sees, or follows the one who leads.
 
 import { useCallback, useEffect, useRef, useState } from "react";
-import type { Cell } from "./cell";
-import type { Film } from "./film";
-import type { Session } from "./session";
-import { correction, ledFrame, Pace } from "./together";
-import type { Lead, Leading } from "./types";
-import type { PlayerHandle } from "./usePlayer";
+import type { Cell } from "../cell";
+import type { Film } from "../video";
+import type { Session } from "../session";
+import { correction, ledFrame, Pace } from "./sync";
+import type { Lead, Leading } from "../types";
+import type { PlayerHandle } from "../player/usePlayer";
 
 const LEAD_EVERY_MS = 500;
 const CHECK_EVERY_MS = 1000;

@@ -1,13 +1,13 @@
 // The film: the picture with what is drawn on it, a line to scrub, and the buttons.
 
 import { useEffect, useRef, useState, type ReactNode } from "react";
-import { Drawings } from "../drawing/Drawings";
-import { Icon } from "../ui/Icon";
-import { isOnWhole, notesAt, placeOf } from "./film";
+import { Drawings } from "../../review/drawings/Drawings";
+import { Icon } from "../../ui/Icon";
+import { isOnWhole, notesAt, placeOf } from "../video";
 import { Scrubber } from "./Scrubber";
-import type { ReviewNote } from "./types";
+import type { ReviewNote } from "../types";
 import { usePlayer, type PlayerOptions } from "./usePlayer";
-import { W } from "./words";
+import { W } from "../i18n";
 
 interface PlayerProps extends Omit<PlayerOptions, "root"> {
   /** The path of the link. */
@@ -160,14 +160,14 @@ export function Player({ link, notes, board, onPlayed, ...options }: PlayerProps
 
 /** The look that the team has chosen; `null` for other films, and until it is loaded. */
 function useLook({ id, look }: PlayerOptions["film"], link: string) {
-  const [loaded, setLoaded] = useState<typeof import("./look") | null>(null);
+  const [loaded, setLoaded] = useState<typeof import("./lut") | null>(null);
   const [isOn, setOn] = useState(true);
   const [works, setWorks] = useState(true);
   const name = look?.look;
   // biome-ignore lint/correctness/useExhaustiveDependencies: each answer of the node has another object.
   useEffect(() => {
     if (!name) return;
-    import("./look").then(
+    import("./lut").then(
       (module) => {
         setOn(module.recall(id, look) === null);
         setLoaded(module);

@@ -1,9 +1,9 @@
 // The line below the picture: where the film is, and where the notes are. A finger takes it anywhere.
 
 import { useRef, type PointerEvent } from "react";
-import { placeOf, type Film } from "./film";
-import type { ReviewNote } from "./types";
-import { W } from "./words";
+import { placeOf, type Film } from "../video";
+import type { ReviewNote } from "../types";
+import { W } from "../i18n";
 
 interface ScrubberProps {
   film: Film;

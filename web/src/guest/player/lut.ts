@@ -1,10 +1,10 @@
 // What the page of a guest loads for footage with a look only.
 
-import type { FetchLut } from "../looks/luts";
+import type { FetchLut } from "../../editing/luts/cache";
 
-export { isLook } from "../looks/footage";
-export { LookLayer } from "../looks/LookLayer";
-export { recall, remember } from "../looks/memory";
+export { isLook } from "../../editing/luts/selection";
+export { LookLayer } from "../../editing/luts/LutLayer";
+export { recall, remember } from "../../editing/luts/preferences";
 
 /** Guests get the LUT of a video, and no other. */
 export const lutOf =

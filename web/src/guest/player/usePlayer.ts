@@ -1,16 +1,16 @@
 // What the player of a guest does: it plays, seeks to the frame, and answers keys.
 
 import { useCallback, useEffect, useLayoutEffect, useRef, useState, type RefObject } from "react";
-import { firstInteraction } from "../lib/firstInteraction";
-import { useFullscreen, useKeys } from "../player/controls";
-import type { Action } from "../player/keys";
-import { framesPerSecond } from "../player/timecode";
-import { useSeek } from "../player/useSeek";
-import { useShuttle } from "../player/useShuttle";
-import { useVideoState } from "../player/useVideoState";
-import type { Cell } from "./cell";
+import { firstInteraction } from "../../lib/firstInteraction";
+import { useFullscreen, useKeys } from "../../playback/player/hooks";
+import type { Action } from "../../playback/shortcuts/keys";
+import { framesPerSecond } from "../../playback/timecode";
+import { useSeek } from "../../playback/player/useSeek";
+import { useShuttle } from "../../playback/player/useShuttle";
+import { useVideoState } from "../../playback/player/useVideoState";
+import type { Cell } from "../cell";
 import type { Engine } from "./engine";
-import type { Film } from "./film";
+import type { Film } from "../video";
 
 /** What the rest of the page can ask of the player. */
 export interface PlayerHandle {

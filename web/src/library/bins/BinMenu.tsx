@@ -1,11 +1,11 @@
 // The menu of a bin: a new bin inside it, rename, move and delete.
 
 import { useState, type RefObject } from "react";
-import { isWithin } from "../api/filter";
-import { BINS as B } from "../strings/bins";
-import { LazyShareDialog } from "../share/LazyShareDialog";
-import { ActionMenu } from "../ui/ActionMenu";
-import { Dialog } from "../ui/Dialog";
+import { isWithin } from "../search/filter";
+import { BINS as B } from "./strings";
+import { LazyShareDialog } from "../../review/links/LazyShareDialog";
+import { ActionMenu } from "../../ui/ActionMenu";
+import { Dialog } from "../../ui/Dialog";
 import { targetsOf, type PlacedBin } from "./binTree";
 import { useBinActions } from "./useBins";
 

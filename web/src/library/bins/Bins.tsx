@@ -1,14 +1,14 @@
 // The tree of bins in the column of places. Videos and bins can be dragged onto a bin.
 
 import { useId, useRef, useState, type RefObject } from "react";
-import { BINS as B } from "../strings/bins";
-import { PLACES as P } from "../strings/places";
-import { Icon } from "../ui/Icon";
-import { NameField } from "../ui/NameField";
+import { BINS as B } from "./strings";
+import { PLACES as P } from "../sidebar/strings";
+import { Icon } from "../../ui/Icon";
+import { NameField } from "../../ui/NameField";
 import { BinMenu } from "./BinMenu";
 import { targetsOf, type PlacedBin } from "./binTree";
-import { DRAGGED_BIN, DRAGGED_VIDEOS, useDrop } from "./drag";
-import { PlaceLink } from "./PlaceLink";
+import { DRAGGED_BIN, DRAGGED_VIDEOS, useDrop } from "../sidebar/drag";
+import { PlaceLink } from "../sidebar/SidebarLink";
 import { useBinActions, useBins } from "./useBins";
 
 interface BinsProps {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { Bin } from "../api/types";
+import type { Bin } from "../../api/types";
 import { binTree, flat, targetsOf } from "./binTree";
 
 const bin = (id: string, name: string, parent: string | null = null, project = "p") =>

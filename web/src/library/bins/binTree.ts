@@ -1,6 +1,6 @@
 // Pure: arranges bins as a tree, and names each by its path, such as `Day 1 / A cam`.
 
-import type { Bin } from "../api/types";
+import type { Bin } from "../../api/types";
 
 export interface PlacedBin extends Bin {
   /** Names it among all bins, not only beside its neighbours. */

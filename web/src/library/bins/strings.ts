@@ -1,6 +1,6 @@
 // Texts about bins: their menu, and what is done with them.
 
-import { texts } from "./language";
+import { texts } from "../../i18n/language";
 
 export const BINS = texts("BINS", {
   new: "New bin",

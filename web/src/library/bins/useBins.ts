@@ -2,13 +2,13 @@
 
 import { useMemo } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { useMe } from "../api/access";
-import { createBin, deleteBin, moveBin, renameBin } from "../api/notes";
-import { useFacets } from "../api/useNotes";
-import { notify } from "../lib/toasts";
-import { deleteWithUndo, useDeletedIds } from "../lib/undoableDelete";
-import { BINS } from "../strings/bins";
-import { SHELL } from "../strings/shell";
+import { useMe } from "../../access/api";
+import { createBin, deleteBin, moveBin, renameBin } from "../../review/comments/api";
+import { useFacets } from "../tags/queries";
+import { notify } from "../../ui/notify";
+import { deleteWithUndo, useDeletedIds } from "../../lib/undoableDelete";
+import { BINS } from "./strings";
+import { SHELL } from "../../app/strings";
 import { binTree, flat, type PlacedBin } from "./binTree";
 
 /** `all` has each bin followed by those in it. */

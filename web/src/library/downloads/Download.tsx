@@ -1,17 +1,17 @@
 // The downloads of a video: the original, its hash list, and edit proxies.
 
 import { lazy, Suspense } from "react";
-import type { Video } from "../api/types";
-import { originalUrl } from "../api/videos";
-import { bytes } from "../lib/format";
-import { useCommands } from "../palette/commands";
-import { useEditProxies } from "../proxies/useEditProxies";
-import { PROXIES } from "../strings/proxies";
-import { VIDEO } from "../strings/video";
-import { Icon } from "../ui/Icon";
-import { Popover } from "../ui/Popover";
+import type { Video } from "../../api/types";
+import { originalUrl } from "../api";
+import { bytes } from "../../lib/format";
+import { useCommands } from "../../app/command-palette/commands";
+import { useEditProxies } from "../../editing/edit-proxies/useEditProxies";
+import { PROXIES } from "../../editing/edit-proxies/strings";
+import { VIDEO } from "../../playback/video-page/strings";
+import { Icon } from "../../ui/Icon";
+import { Popover } from "../../ui/Popover";
 
-const Proxies = lazy(() => import("../proxies/Proxies"));
+const Proxies = lazy(() => import("../../editing/edit-proxies/Proxies"));
 
 export function Download({ video }: { video: Video }) {
   const hasFrames = video.duration_frames !== null;

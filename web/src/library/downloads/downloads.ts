@@ -1,9 +1,9 @@
 // Downloads the originals of many videos: one after another, or into a folder where the browser can write to one.
 
-import type { Video } from "../api/types";
-import { attachedName, originalUrl } from "../api/videos";
-import { SELECTION } from "../strings/selection";
-import { uniqueName } from "./bulk";
+import type { Video } from "../../api/types";
+import { attachedName, originalUrl } from "../api";
+import { SELECTION } from "../selection/strings";
+import { uniqueName } from "../selection/bulk";
 
 /** Browsers drop downloads that begin at the same moment. */
 const PAUSE_MS = 500;

@@ -1,12 +1,12 @@
 import { QueryClient } from "@tanstack/react-query";
 import { beforeEach, expect, test, vi } from "vitest";
-import { moveVideos, previewMove } from "../api/access";
-import type { MovePreview } from "../api/types";
-import { notify } from "../lib/toasts";
+import { moveVideos, previewMove } from "../../access/api";
+import type { MovePreview } from "../../api/types";
+import { notify } from "../../ui/notify";
 import { needsConfirmation, planMove, runMove } from "./moveVideos";
 
-vi.mock("../api/access");
-vi.mock("../lib/toasts");
+vi.mock("../../access/api");
+vi.mock("../../ui/notify");
 beforeEach(() => void vi.resetAllMocks());
 
 const TARGET = { id: "coast", name: "Coast", level: "manager" } as const;

@@ -1,12 +1,12 @@
 // Moves videos into another project, with a preview of the consequences and with undo.
 
 import type { QueryClient } from "@tanstack/react-query";
-import { moveVideos, previewMove } from "../api/access";
-import { changeVideo } from "../api/events";
-import type { Me, MovePreview, Video } from "../api/types";
-import { notify } from "../lib/toasts";
-import { SELECTION } from "../strings/selection";
-import { SHELL } from "../strings/shell";
+import { moveVideos, previewMove } from "../../access/api";
+import { changeVideo } from "../../api/events";
+import type { Me, MovePreview, Video } from "../../api/types";
+import { notify } from "../../ui/notify";
+import { SELECTION } from "../selection/strings";
+import { SHELL } from "../../app/strings";
 
 /** The node takes no more videos in one request. */
 const AT_ONCE = 200;

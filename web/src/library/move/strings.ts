@@ -1,7 +1,7 @@
 // Texts of the dialog that confirms a move to another project.
 
-import { count } from "../lib/format";
-import { texts } from "./language";
+import { count } from "../../lib/format";
+import { texts } from "../../i18n/language";
 
 export const MOVE = texts("MOVE", {
   title: (number: number, project: string) => `Move ${count(number, "video")} to ${project}?`,

@@ -2,11 +2,11 @@
 
 import { useState, type ReactNode } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import type { Video } from "../api/types";
-import { dayText } from "../lib/format";
-import { notify } from "../lib/toasts";
-import { MOVE } from "../strings/move";
-import { Dialog } from "../ui/Dialog";
+import type { Video } from "../../api/types";
+import { dayText } from "../../lib/format";
+import { notify } from "../../ui/notify";
+import { MOVE } from "./strings";
+import { Dialog } from "../../ui/Dialog";
 import { needsConfirmation, planMove, runMove, type MovePlan, type MyProject } from "./moveVideos";
 
 interface Move {

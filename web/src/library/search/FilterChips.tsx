@@ -1,17 +1,17 @@
 // What the library is filtered by, each with a button that removes it.
 
-import "../styles/labels.css";
-import { useMe } from "../api/access";
-import { rateText } from "../api/filter";
-import { useFacets } from "../api/useNotes";
-import { cardArchiveUrl } from "../api/videos";
-import { frameRate } from "../lib/format";
-import { Link } from "../lib/router";
-import { ruleUrl } from "../rules/filter";
-import { FILTERS as F } from "../strings/filters";
-import { STATUS_WORDS, VERDICT_WORDS } from "../strings/states";
-import { Icon } from "../ui/Icon";
-import { useBins } from "./useBins";
+import "../tags/labels.css";
+import { useMe } from "../../access/api";
+import { rateText } from "./filter";
+import { useFacets } from "../tags/queries";
+import { cardArchiveUrl } from "../api";
+import { frameRate } from "../../lib/format";
+import { Link } from "../../lib/router";
+import { ruleUrl } from "../../editing/proxy-rules/filter";
+import { FILTERS as F } from "./strings";
+import { STATUS_WORDS, VERDICT_WORDS } from "../../ui/statusStrings";
+import { Icon } from "../../ui/Icon";
+import { useBins } from "../bins/useBins";
 import { NO_FILTERS, type View } from "./viewUrl";
 
 interface ChipsProps {

@@ -1,20 +1,20 @@
 // The filters for bin, tags, card, recording, frame rate, site and dates. The URL contains them.
 
-import "../styles/labels.css";
+import "../tags/labels.css";
 import { useRef, useState } from "react";
 import { flushSync } from "react-dom";
-import { rateText, REVIEW_STATES, VIDEO_STATUSES } from "../api/filter";
-import type { ReviewState, VideoStatus } from "../api/types";
-import { useFacets } from "../api/useNotes";
-import { frameRate } from "../lib/format";
-import { BINS } from "../strings/bins";
-import { FILTERS as F } from "../strings/filters";
-import { STATUS_WORDS, VERDICT_WORDS } from "../strings/states";
-import { Icon } from "../ui/Icon";
-import { BinMenu } from "./BinMenu";
-import type { PlacedBin } from "./binTree";
-import { NameForm } from "./NameForm";
-import { useBinActions, useBins } from "./useBins";
+import { rateText, REVIEW_STATES, VIDEO_STATUSES } from "./filter";
+import type { ReviewState, VideoStatus } from "../../api/types";
+import { useFacets } from "../tags/queries";
+import { frameRate } from "../../lib/format";
+import { BINS } from "../bins/strings";
+import { FILTERS as F } from "./strings";
+import { STATUS_WORDS, VERDICT_WORDS } from "../../ui/statusStrings";
+import { Icon } from "../../ui/Icon";
+import { BinMenu } from "../bins/BinMenu";
+import type { PlacedBin } from "../bins/binTree";
+import { NameForm } from "../sidebar/NameForm";
+import { useBinActions, useBins } from "../bins/useBins";
 import type { View } from "./viewUrl";
 
 interface FilterPanelProps {

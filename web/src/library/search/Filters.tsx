@@ -1,10 +1,10 @@
 // The row above the videos: search, order, filters and layout.
 
 import { lazy, Suspense, useEffect, useLayoutEffect, useRef, useState } from "react";
-import { VIDEO_SORTS, type VideoSort } from "../api/filter";
-import { keysEverywhere } from "../lib/singleKeys";
-import { LIBRARY } from "../strings/library";
-import { Icon } from "../ui/Icon";
+import { VIDEO_SORTS, type VideoSort } from "./filter";
+import { keysEverywhere } from "../../lib/singleKeys";
+import { LIBRARY } from "../strings";
+import { Icon } from "../../ui/Icon";
 import type { View } from "./viewUrl";
 
 /** Shorter than the time between two keys, so that each word is searched while it is typed. */

@@ -2,16 +2,16 @@
 
 import { useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { useMe } from "../api/access";
-import { deleteSearch, saveSearch } from "../api/notes";
-import type { SavedSearch } from "../api/types";
-import { notify } from "../lib/toasts";
-import { deleteWithUndo, useDeletedIds } from "../lib/undoableDelete";
-import { SEARCHES as S } from "../strings/places";
-import { SHELL } from "../strings/shell";
-import { Icon } from "../ui/Icon";
-import { NameForm } from "./NameForm";
-import { PlaceLink } from "./PlaceLink";
+import { useMe } from "../../access/api";
+import { deleteSearch, saveSearch } from "../../review/comments/api";
+import type { SavedSearch } from "../../api/types";
+import { notify } from "../../ui/notify";
+import { deleteWithUndo, useDeletedIds } from "../../lib/undoableDelete";
+import { SEARCHES as S } from "../sidebar/strings";
+import { SHELL } from "../../app/strings";
+import { Icon } from "../../ui/Icon";
+import { NameForm } from "../sidebar/NameForm";
+import { PlaceLink } from "../sidebar/SidebarLink";
 import { countFilters, DEFAULT_VIEW, parseView, urlOf, type View } from "./viewUrl";
 
 interface SavedSearchesProps {

@@ -2,11 +2,11 @@
 // filter by them instead.
 
 import type { View } from "./viewUrl";
-import { useFacets } from "../api/useNotes";
-import { FILTERS as F } from "../strings/filters";
-import { Icon, type IconName } from "../ui/Icon";
-import { matching } from "../palette/match";
-import { useBins } from "./useBins";
+import { useFacets } from "../tags/queries";
+import { FILTERS as F } from "./strings";
+import { Icon, type IconName } from "../../ui/Icon";
+import { matching } from "../../app/command-palette/match";
+import { useBins } from "../bins/useBins";
 
 /** More would cover the videos. */
 const SUGGESTIONS_MAX = 6;

@@ -1,13 +1,13 @@
 // Finds one video by its name, while that is typed.
 
-import "../styles/finder.css";
-import "../styles/labels.css";
+import "./finder.css";
+import "../tags/labels.css";
 import { useState, type ReactNode } from "react";
 import { useQuery } from "@tanstack/react-query";
-import { listVideos } from "../api/client";
-import { NO_FILTER } from "../api/filter";
-import type { Video } from "../api/types";
-import { useDebounced } from "../lib/hooks";
+import { listVideos } from "../../api/client";
+import { NO_FILTER } from "./filter";
+import type { Video } from "../../api/types";
+import { useDebounced } from "../../lib/hooks";
 
 const VIDEOS_MAX = 6;
 const TYPING_MS = 120;

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { matches, dayStart, NO_FILTER, parametersOf, type VideoFilter } from "./filter";
-import type { Video } from "./types";
+import type { Video } from "../../api/types";
 
 const video = {
   filename: "Harbour Caf\u00e9.mov",

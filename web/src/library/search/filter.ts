@@ -1,7 +1,7 @@
 // Pure: the filter of a list of videos.
 
-import { folded, searched } from "../lib/folded.ts";
-import type { Bin, FrameRate, ReviewState, Video, VideoStatus } from "./types";
+import { folded, searched } from "../../lib/folded.ts";
+import type { Bin, FrameRate, ReviewState, Video, VideoStatus } from "../../api/types";
 
 export const VIDEO_SORTS = [
   "-created_at",

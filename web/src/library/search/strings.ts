@@ -1,7 +1,7 @@
 // Texts of the filter panel, and of the dialog for tags and bins.
 
-import { texts } from "./language";
-import { count } from "../lib/format";
+import { texts } from "../../i18n/language";
+import { count } from "../../lib/format";
 
 const videos = (number: number) => count(number, "video");
 

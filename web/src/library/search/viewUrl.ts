@@ -1,6 +1,6 @@
 // Pure: converts the view of the library to a URL and back, so that it can be shared.
 
-import { NO_FILTER, REVIEW_STATES, VIDEO_SORTS, VIDEO_STATUSES, type VideoFilter } from "../api/filter";
+import { NO_FILTER, REVIEW_STATES, VIDEO_SORTS, VIDEO_STATUSES, type VideoFilter } from "./filter";
 
 export interface View extends VideoFilter {
   layout: "grid" | "list";

@@ -1,22 +1,22 @@
 // The toolbar for the selected videos.
 
-import "../styles/menu.css";
+import "../../ui/styles/menu.css";
 import { lazy, Suspense, useEffect, useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { useMe } from "../api/access";
-import { EXPORT_FORMATS, type ExportFormat, type Video } from "../api/types";
-import { downloadArchive, originalUrl } from "../api/videos";
-import { bytes } from "../lib/format";
-import { useShown } from "../lib/shown";
-import { keysEverywhere } from "../lib/singleKeys";
-import { notify } from "../lib/toasts";
-import { usePresetsFor } from "../proxies/usePresetsFor";
-import { PROXIES } from "../strings/proxies";
-import { LazyShareDialog } from "../share/LazyShareDialog";
-import { FORMATS, SELECTION } from "../strings/selection";
-import { ActionMenu } from "../ui/ActionMenu";
-import { Icon } from "../ui/Icon";
-import { stackSelected } from "../versions/stack";
+import { useMe } from "../../access/api";
+import { EXPORT_FORMATS, type ExportFormat, type Video } from "../../api/types";
+import { downloadArchive, originalUrl } from "../api";
+import { bytes } from "../../lib/format";
+import { useShown } from "../../app/shown";
+import { keysEverywhere } from "../../lib/singleKeys";
+import { notify } from "../../ui/notify";
+import { usePresetsFor } from "../../editing/edit-proxies/usePresetsFor";
+import { PROXIES } from "../../editing/edit-proxies/strings";
+import { LazyShareDialog } from "../../review/links/LazyShareDialog";
+import { FORMATS, SELECTION } from "./strings";
+import { ActionMenu } from "../../ui/ActionMenu";
+import { Icon } from "../../ui/Icon";
+import { stackSelected } from "../../review/versions/stack";
 import { exportSubclips, retryFailedJobs } from "./bulk";
 import {
   archiveName,
@@ -25,12 +25,12 @@ import {
   downloadInto,
   originalsOf,
   pathsOf,
-} from "./downloads";
-import { createProxies } from "./manyProxies";
-import { managed } from "./moveVideos";
-import { useMove } from "./useMove";
+} from "../downloads/downloads";
+import { createProxies } from "../../editing/edit-proxies/bulk";
+import { managed } from "../move/moveVideos";
+import { useMove } from "../move/useMove";
 
-const loadLabels = () => import("./LabelDialog");
+const loadLabels = () => import("../tags/LabelDialog");
 const LabelDialog = lazy(loadLabels);
 
 interface SelectionBarProps {

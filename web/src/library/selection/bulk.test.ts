@@ -1,12 +1,12 @@
 import { unzipSync } from "fflate";
 import { expect, it, vi } from "vitest";
-import type { Video } from "../api/types";
-import { exportVideo, exportVideos } from "../api/videos";
-import { download } from "../lib/download";
+import type { Video } from "../../api/types";
+import { exportVideo, exportVideos } from "../api";
+import { download } from "../../lib/download";
 import { exportSubclips, uniqueName } from "./bulk";
 
-vi.mock("../lib/download");
-vi.mock("../api/videos", () => ({
+vi.mock("../../lib/download");
+vi.mock("../api", () => ({
   EXPORT_VIDEOS_MAX: 2,
   exportVideo: vi.fn(async (id: string) => ({ name: `${id}.edl`, blob: new Blob([id]), remarks: "" })),
   exportVideos: vi.fn(async () => ({

@@ -1,10 +1,10 @@
 // Actions on many videos. Requests run one after the other, to limit the load on the node.
 
 import { zipSync } from "fflate";
-import type { ExportFormat, Video } from "../api/types";
-import { EXPORT_VIDEOS_MAX, exportVideo, exportVideos } from "../api/videos";
-import { listJobs, retryJob } from "../api/work";
-import { download } from "../lib/download";
+import type { ExportFormat, Video } from "../../api/types";
+import { EXPORT_VIDEOS_MAX, exportVideo, exportVideos } from "../api";
+import { listJobs, retryJob } from "../../render/api";
+import { download } from "../../lib/download";
 
 /**
  * Exports subclips as one file, or as an archive if there are too many videos for one file.

@@ -1,7 +1,7 @@
 // Texts of the selection bar, and the names of the export formats.
 
-import { texts } from "./language";
-import { count, grouped } from "../lib/format";
+import { texts } from "../../i18n/language";
+import { count, grouped } from "../../lib/format";
 
 export const SELECTION = texts("SELECTION", {
   label: "Selection",

@@ -2,11 +2,11 @@
 
 import { useId, useState } from "react";
 import { useQuery } from "@tanstack/react-query";
-import { listFolders } from "../api/folders";
-import type { FolderCount } from "../api/types";
-import { PLACES as P } from "../strings/places";
-import { Icon } from "../ui/Icon";
-import { PlaceLink } from "./PlaceLink";
+import { listFolders } from "./folders";
+import type { FolderCount } from "../../api/types";
+import { PLACES as P } from "./strings";
+import { Icon } from "../../ui/Icon";
+import { PlaceLink } from "./SidebarLink";
 
 interface StoragesProps {
   /** The address of the current view. */

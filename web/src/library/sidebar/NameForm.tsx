@@ -1,8 +1,8 @@
 // A form for one name, which it keeps until that is accepted.
 
 import { useState, type FormEvent } from "react";
-import { BINS } from "../strings/bins";
-import { takeFocus } from "../lib/hooks";
+import { BINS } from "../bins/strings";
+import { takeFocus } from "../../lib/hooks";
 
 interface NameFormProps {
   label: string;

@@ -1,22 +1,22 @@
 // The column with the places of the library: everything, what is new, saved searches, projects, bins, storages and
 // cards. Videos can be dragged onto a project or a bin.
 
-import "../styles/places.css";
+import "./sidebar.css";
 import { useQueryClient } from "@tanstack/react-query";
-import { useMe } from "../api/access";
-import type { Video } from "../api/types";
-import { useFacets } from "../api/useNotes";
-import { ACCESS } from "../strings/access";
-import { LABELS } from "../strings/filters";
-import { PLACES as P } from "../strings/places";
-import { Bins } from "./Bins";
+import { useMe } from "../../access/api";
+import type { Video } from "../../api/types";
+import { useFacets } from "../tags/queries";
+import { ACCESS } from "../../access/strings";
+import { LABELS } from "../search/strings";
+import { PLACES as P } from "./strings";
+import { Bins } from "../bins/Bins";
 import { DRAGGED_VIDEOS } from "./drag";
-import { changeLabels } from "./labels";
-import { PlaceLink } from "./PlaceLink";
-import { SavedSearches } from "./SavedSearches";
-import { Storages } from "./Storages";
-import { useMove } from "./useMove";
-import { daysAgo, DEFAULT_VIEW, urlOf, type View } from "./viewUrl";
+import { changeLabels } from "../tags/labels";
+import { PlaceLink } from "./SidebarLink";
+import { SavedSearches } from "../search/SavedSearches";
+import { Storages } from "./ExternalStorage";
+import { useMove } from "../move/useMove";
+import { daysAgo, DEFAULT_VIEW, urlOf, type View } from "../search/viewUrl";
 
 export interface PlacesProps {
   view: View;

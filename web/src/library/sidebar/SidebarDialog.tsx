@@ -1,10 +1,10 @@
 // The places of the library on small screens, where they have no column.
 
 import { useEffect } from "react";
-import { onNavigate } from "../lib/router";
-import { PLACES } from "../strings/places";
-import { Dialog } from "../ui/Dialog";
-import Places, { type PlacesProps } from "./Places";
+import { onNavigate } from "../../lib/router";
+import { PLACES } from "./strings";
+import { Dialog } from "../../ui/Dialog";
+import Places, { type PlacesProps } from "./Sidebar";
 
 export default function PlacesDialog({ onClose, ...props }: PlacesProps & { onClose: () => void }) {
   useEffect(() => onNavigate(onClose), [onClose]);

@@ -1,9 +1,9 @@
 // A link to a place of the library, on which something may be dropped.
 
 import type { DragEvent } from "react";
-import { grouped } from "../lib/format";
-import { Link } from "../lib/router";
-import { Icon, type IconName } from "../ui/Icon";
+import { grouped } from "../../lib/format";
+import { Link } from "../../lib/router";
+import { Icon, type IconName } from "../../ui/Icon";
 import { useDrop, type Drop } from "./drag";
 
 interface PlaceLinkProps {

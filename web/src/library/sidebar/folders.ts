@@ -1,7 +1,7 @@
 // The folders of a studio's storage.
 
-import { encode, request } from "./client";
-import type { Folders } from "./types";
+import { encode, request } from "../../api/client";
+import type { Folders } from "../../api/types";
 
 /** The folders in a folder such as `san/Day 4`; all storages for `null`. */
 export function listFolders(within: string | null, signal: AbortSignal): Promise<Folders> {

@@ -1,6 +1,6 @@
 // Texts of the library's column with places.
 
-import { texts } from "./language";
+import { texts } from "../../i18n/language";
 
 export const PLACES = texts("PLACES", {
   label: "Places",

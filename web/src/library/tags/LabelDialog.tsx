@@ -1,16 +1,16 @@
 // The dialog for the tags and bins of one or more videos.
 
-import "../styles/labels.css";
+import "./labels.css";
 import { useQueryClient } from "@tanstack/react-query";
-import type { Video } from "../api/types";
-import { useFacets } from "../api/useNotes";
-import { folded } from "../lib/folded";
-import { LABELS } from "../strings/filters";
-import { Dialog } from "../ui/Dialog";
-import { Icon } from "../ui/Icon";
+import type { Video } from "../../api/types";
+import { useFacets } from "./queries";
+import { folded } from "../../lib/folded";
+import { LABELS } from "../search/strings";
+import { Dialog } from "../../ui/Dialog";
+import { Icon } from "../../ui/Icon";
 import { changeLabels, hasLabel, type Change } from "./labels";
-import { NameForm } from "./NameForm";
-import { useBinActions, useBins } from "./useBins";
+import { NameForm } from "../sidebar/NameForm";
+import { useBinActions, useBins } from "../bins/useBins";
 
 interface LabelDialogProps {
   videos: readonly Video[];

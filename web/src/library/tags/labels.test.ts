@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { Video } from "../api/types";
+import type { Video } from "../../api/types";
 import { hasLabel, labelRequest, withChange } from "./labels";
 
 const video = { tags: ["Day 4"], bins: ["a"] } as unknown as Video;

@@ -1,12 +1,12 @@
 // Changes tags and bins of many videos: optimistic, rolled back if the node rejects the request, and with undo.
 
 import type { QueryClient } from "@tanstack/react-query";
-import { changeVideo } from "../api/events";
-import { label } from "../api/notes";
-import type { Labelling, Video } from "../api/types";
-import { folded } from "../lib/folded";
-import { notify } from "../lib/toasts";
-import { SHELL } from "../strings/shell";
+import { changeVideo } from "../../api/events";
+import { label } from "../../review/comments/api";
+import type { Labelling, Video } from "../../api/types";
+import { folded } from "../../lib/folded";
+import { notify } from "../../ui/notify";
+import { SHELL } from "../../app/strings";
 
 export interface Change {
   kind: "tag" | "bin";

@@ -1,8 +1,8 @@
 // Queries for tags, bins and markers.
 
 import { useQuery } from "@tanstack/react-query";
-import { fetchFacets, listMarkers } from "./notes";
-import { usePolling } from "./queries";
+import { fetchFacets, listMarkers } from "../../review/comments/api";
+import { usePolling } from "../../api/queries";
 
 export function useFacets(enabled = true) {
   return useQuery({

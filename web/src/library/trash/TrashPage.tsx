@@ -1,16 +1,16 @@
 // Deleted videos and comments, which can be restored.
 
 import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
-import { deleteForGood, listTrash, restoreVideo } from "../api/access";
-import { listTrashedComments, purgeComment, restoreComment } from "../api/notes";
-import type { TrashedComment } from "../api/types";
-import { bytes } from "../lib/format";
-import { Link } from "../lib/router";
-import { ACCESS, TRASH as T } from "../strings/access";
-import { COMMENTS } from "../strings/comments";
-import { Notice } from "../ui/states";
-import { LoadFailed } from "./LoadFailed";
-import { Team } from "./Team";
+import { deleteForGood, listTrash, restoreVideo } from "../../access/api";
+import { listTrashedComments, purgeComment, restoreComment } from "../../review/comments/api";
+import type { TrashedComment } from "../../api/types";
+import { bytes } from "../../lib/format";
+import { Link } from "../../lib/router";
+import { ACCESS, TRASH as T } from "../../access/strings";
+import { COMMENTS } from "../../review/comments/strings";
+import { Notice } from "../../ui/states";
+import { LoadFailed } from "../../ui/LoadFailed";
+import { Team } from "../../access/Team";
 import { TrashRow } from "./TrashRow";
 
 const EXCERPT_LENGTH = 100;

@@ -1,15 +1,15 @@
 // One item in the trash, which can be restored or deleted permanently.
 
 import { useState, type ReactNode } from "react";
-import { useHasLevel } from "../api/level";
-import type { TrashedVideo } from "../api/types";
-import { ago, dayText } from "../lib/format";
-import { useNow } from "../lib/hooks";
-import { notify } from "../lib/toasts";
-import { unhide } from "../lib/undoableDelete";
-import { ACCESS, TRASH as T } from "../strings/access";
-import { Dialog } from "../ui/Dialog";
-import { useChange } from "./useChange";
+import { useHasLevel } from "../../access/projectRole";
+import type { TrashedVideo } from "../../api/types";
+import { ago, dayText } from "../../lib/format";
+import { useNow } from "../../lib/hooks";
+import { notify } from "../../ui/notify";
+import { unhide } from "../../lib/undoableDelete";
+import { ACCESS, TRASH as T } from "../../access/strings";
+import { Dialog } from "../../ui/Dialog";
+import { useChange } from "../../api/useChange";
 
 interface TrashRowProps {
   item: Pick<TrashedVideo, "id" | "project" | "deleted_at" | "deleted_by" | "kept_until">;

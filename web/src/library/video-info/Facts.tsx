@@ -1,11 +1,11 @@
 // What is known of the original: format, colour, sound, size, copies and place on its card.
 
 import { useState, type ReactNode } from "react";
-import { useProbe } from "../api/useProbe";
-import { UNNAMED_SITE, type AudioTrack, type Probe, type Video } from "../api/types";
-import { OnCard } from "../components/OnCard";
-import { OnStorage } from "../components/OnStorage";
-import { copyText } from "../lib/copy";
+import { useProbe } from "./useProbe";
+import { UNNAMED_SITE, type AudioTrack, type Probe, type Video } from "../../api/types";
+import { OnCard } from "./OnCard";
+import { OnStorage } from "./OnStorage";
+import { copyText } from "../../lib/copy";
 import {
   ago,
   bytes,
@@ -16,11 +16,11 @@ import {
   durationSeconds,
   frameRate,
   grouped,
-} from "../lib/format";
-import { useNow } from "../lib/hooks";
-import { CARD } from "../strings/card";
-import { PLAYER } from "../strings/player";
-import { FACTS as F, VIDEO } from "../strings/video";
+} from "../../lib/format";
+import { useNow } from "../../lib/hooks";
+import { CARD } from "./cardStrings";
+import { PLAYER } from "../../playback/strings";
+import { FACTS as F, VIDEO } from "../../playback/video-page/strings";
 import { describeColour } from "./colour";
 
 export function Facts({ video }: { video: Video }) {

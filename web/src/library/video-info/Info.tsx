@@ -1,19 +1,19 @@
 // The tab with tags and bins, the facts of the original, and the jobs of the video.
 
 import { lazy, Suspense, useState } from "react";
-import type { Job, Video } from "../api/types";
-import { useJobs } from "../api/useWork";
-import { JobRow } from "../components/JobRow";
-import { useBins } from "../library/useBins";
-import { Link } from "../lib/router";
-import { VIDEO } from "../strings/video";
-import { Section as SyncedSound } from "../synced/Section";
-import { Icon } from "../ui/Icon";
+import type { Job, Video } from "../../api/types";
+import { useJobs } from "../../render/queries";
+import { JobRow } from "../../render/JobRow";
+import { useBins } from "../bins/useBins";
+import { Link } from "../../lib/router";
+import { VIDEO } from "../../playback/video-page/strings";
+import { Section as SyncedSound } from "../../editing/audio-sync/Section";
+import { Icon } from "../../ui/Icon";
 import { Facts } from "./Facts";
-import { FailureNote } from "./Stage";
-import { WhoSees } from "./WhoSees";
+import { FailureNote } from "../../playback/video-page/Stage";
+import { WhoSees } from "../../access/projects/VideoAccess";
 
-const LabelDialog = lazy(() => import("../library/LabelDialog"));
+const LabelDialog = lazy(() => import("../tags/LabelDialog"));
 
 export default function Info({ video }: { video: Video }) {
   return (

@@ -1,12 +1,12 @@
 // A video's place on its card, with the other parts and the sidecar files of the same recording.
 
 import { useQuery } from "@tanstack/react-query";
-import { encode, request } from "../api/client";
-import type { CardContents, CardFile, Video } from "../api/types";
-import { originalUrl } from "../api/videos";
-import { bytes } from "../lib/format";
-import { Link } from "../lib/router";
-import { CARD } from "../strings/card";
+import { encode, request } from "../../api/client";
+import type { CardContents, CardFile, Video } from "../../api/types";
+import { originalUrl } from "../api";
+import { bytes } from "../../lib/format";
+import { Link } from "../../lib/router";
+import { CARD } from "./cardStrings";
 
 export function OnCard({ video, place }: { video: string; place: Video["cards"][number] }) {
   const { data } = useQuery({

@@ -1,8 +1,8 @@
 // Where an original lies that stays on a studio's storage, and what is wrong there.
 
-import type { Video } from "../api/types";
-import { dayAndTime } from "../lib/format";
-import { FACTS as F } from "../strings/video";
+import type { Video } from "../../api/types";
+import { dayAndTime } from "../../lib/format";
+import { FACTS as F } from "../../playback/video-page/strings";
 
 export function OnStorage({ place }: { place: NonNullable<Video["in_place"]> }) {
   const { folder, path, state, missing_since: since } = place;

@@ -1,6 +1,6 @@
 // Texts about cards.
 
-import { texts } from "./language";
+import { texts } from "../../i18n/language";
 
 export const CARD = texts("CARD", {
   title: "Card",

@@ -1,6 +1,6 @@
 // Pure: the colour of a video in words, from the code points of ITU-T H.273.
 
-import type { Probe } from "../api/types";
+import type { Probe } from "../../api/types";
 
 const PRIMARIES: Record<number, string> = {
   1: "BT.709",

@@ -1,8 +1,8 @@
 // The query for the analysis of an original.
 
 import { useQuery } from "@tanstack/react-query";
-import { encode, request } from "./client";
-import type { Probe } from "./types";
+import { encode, request } from "../../api/client";
+import type { Probe } from "../../api/types";
 
 export function useProbe(video: string, enabled: boolean) {
   return useQuery({ ...probeQuery(video), enabled });

@@ -10,13 +10,13 @@ import {
   type KeyboardEvent,
   type MouseEvent,
 } from "react";
-import { firstGap } from "../api/places";
-import type { Video } from "../api/types";
-import { CardSkeleton, VideoCard } from "../components/VideoCard";
-import { useNow } from "../lib/hooks";
-import { restoreScroll } from "../lib/router";
-import { gridLayout, useRows } from "../lib/rows";
-import { isPrerendered, useStaged } from "../lib/stagedRender";
+import { firstGap } from "../../api/pagination";
+import type { Video } from "../../api/types";
+import { CardSkeleton, VideoCard } from "./VideoCard";
+import { useNow } from "../../lib/hooks";
+import { restoreScroll } from "../../lib/router";
+import { gridLayout, useRows } from "../../lib/virtualRows";
+import { isPrerendered, useStaged } from "../../lib/stagedRender";
 import {
   allSelected,
   extended,
@@ -24,10 +24,10 @@ import {
   EMPTY_SELECTION,
   toggled,
   type Selection,
-} from "../lib/selection";
-import { LIBRARY } from "../strings/library";
+} from "../selection/selection";
+import { LIBRARY } from "../strings";
 import type { Column } from "./columns";
-import { DRAGGED_VIDEOS } from "./drag";
+import { DRAGGED_VIDEOS } from "../sidebar/drag";
 import { RowSkeleton, VideoRow } from "./VideoRow";
 
 /** Videos below the window that are loaded in advance once the list is scrolled. */

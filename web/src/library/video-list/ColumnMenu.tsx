@@ -1,7 +1,7 @@
 // The menu in the head of the list that chooses its columns.
 
-import { LIBRARY } from "../strings/library";
-import { ActionMenu } from "../ui/ActionMenu";
+import { LIBRARY } from "../strings";
+import { ActionMenu } from "../../ui/ActionMenu";
 import { COLUMNS, type Column } from "./columns";
 import { toggleColumn, useChosenColumns } from "./useColumns";
 

@@ -1,9 +1,9 @@
 // The column headers of the list, with the menu that chooses them; three of them sort it.
 
 import { lazy, Suspense } from "react";
-import type { VideoSort } from "../api/filter";
-import { LIBRARY } from "../strings/library";
-import { Icon } from "../ui/Icon";
+import type { VideoSort } from "../search/filter";
+import { LIBRARY } from "../strings";
+import { Icon } from "../../ui/Icon";
 import type { Column } from "./columns";
 
 const ColumnMenu = lazy(() => import("./ColumnMenu"));

@@ -1,10 +1,10 @@
 // The poster of a video in the size that the layout needs, or a placeholder.
 
-import { at, useEndpoint } from "../api/endpoint";
-import type { Video } from "../api/types";
-import { useScrollSettled } from "../lib/fastScroll";
-import { StillLook } from "../looks/StillLook";
-import { Icon } from "../ui/Icon";
+import { at, useEndpoint } from "../../api/endpoint";
+import type { Video } from "../../api/types";
+import { useScrollSettled } from "./fastScroll";
+import { StillLook } from "../../editing/luts/StillLut";
+import { Icon } from "../../ui/Icon";
 
 interface PosterProps {
   video: Video;
@@ -48,4 +48,4 @@ export function Poster({ video, sizes, eager = false }: PosterProps) {
   );
 }
 
-const loadStills = () => import("../library/stills").then(({ showStill }) => showStill);
+const loadStills = () => import("./stills").then(({ showStill }) => showStill);

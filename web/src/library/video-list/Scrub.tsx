@@ -1,10 +1,10 @@
 // Hover scrubbing: shows the thumbnail at the position of the pointer.
 
 import { useEffect, useLayoutEffect, useRef, useState } from "react";
-import { useEndpoint } from "../api/endpoint";
-import { cellAt, type Sprites } from "../api/sprites";
-import { useSprites } from "../api/useSprites";
-import type { Part } from "../looks/stills";
+import { useEndpoint } from "../../api/endpoint";
+import { cellAt, type Sprites } from "../../playback/sprites/sprites";
+import { useSprites } from "../../playback/sprites/useSprites";
+import type { Part } from "../../editing/luts/stills";
 
 interface ScrubProps {
   url: string;

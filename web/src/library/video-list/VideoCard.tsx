@@ -1,15 +1,15 @@
 // One video in the grid.
 
 import { lazy, Suspense, useState, type PointerEvent } from "react";
-import type { Video } from "../api/types";
-import { ago, bytes, clock, codec, durationSeconds, frameRate, grouped } from "../lib/format";
-import { Link } from "../lib/router";
-import { loadVideoPage } from "../pages/load";
-import { LIBRARY } from "../strings/library";
-import { STATUS_WORDS } from "../strings/states";
+import type { Video } from "../../api/types";
+import { ago, bytes, clock, codec, durationSeconds, frameRate, grouped } from "../../lib/format";
+import { Link } from "../../lib/router";
+import { loadVideoPage } from "../../playback/video-page/load";
+import { LIBRARY } from "../strings";
+import { STATUS_WORDS } from "../../ui/statusStrings";
 import { Poster } from "./Poster";
-import { ProgressBar } from "./ProgressBar";
-import { VerdictChip, VideoChip } from "./StateChip";
+import { ProgressBar } from "../../ui/ProgressBar";
+import { VerdictChip, VideoChip } from "../../ui/StateChip";
 
 interface VideoCardProps {
   video: Video;
@@ -18,7 +18,7 @@ interface VideoCardProps {
   tabIndex: number;
 }
 
-const Scrub = lazy(() => import("../library/Scrub"));
+const Scrub = lazy(() => import("./Scrub"));
 
 /** Slightly less than the real width on phones: a few more pixels would select an image of twice the size. */
 const SIZES = "(max-width: 560px) calc(92vw - 32px), (max-width: 1000px) 45vw, 320px";

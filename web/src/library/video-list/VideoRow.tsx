@@ -1,14 +1,14 @@
 // One video in the list view.
 
-import { shotOn } from "../api/filter";
-import type { Video } from "../api/types";
-import { Poster } from "../components/Poster";
-import { VideoChip } from "../components/StateChip";
-import { durationOf, facts, preload } from "../components/VideoCard";
-import { ago, bytes, grouped } from "../lib/format";
-import { Link } from "../lib/router";
-import { LIBRARY } from "../strings/library";
-import { reviewText } from "../versions/reviewText";
+import { shotOn } from "../search/filter";
+import type { Video } from "../../api/types";
+import { Poster } from "./Poster";
+import { VideoChip } from "../../ui/StateChip";
+import { durationOf, facts, preload } from "./VideoCard";
+import { ago, bytes, grouped } from "../../lib/format";
+import { Link } from "../../lib/router";
+import { LIBRARY } from "../strings";
+import { reviewText } from "../../review/approvals/reviewText";
 import type { Column } from "./columns";
 
 interface VideoRowProps {

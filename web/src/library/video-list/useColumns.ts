@@ -1,8 +1,8 @@
 // The columns that the user has chosen for the list, kept in the browser.
 
 import { useEffect, useMemo, useState, useSyncExternalStore } from "react";
-import { useMedia } from "../lib/hooks";
-import { pageWidth, textScale } from "../lib/rows";
+import { useMedia } from "../../lib/hooks";
+import { pageWidth, textScale } from "../../lib/virtualRows";
 import { fitting, parseColumns, templateOf, toggledColumn, type Column } from "./columns";
 
 const KEY = "reelmesh-columns";

@@ -1,13 +1,13 @@
 // The sound tracks below the timeline, each with solo, mute and its waveform.
 
-import "../styles/tracks.css";
+import "./tracks.css";
 import type { PointerEvent } from "react";
-import type { FrameRate } from "../api/types";
-import { useCommands } from "../palette/commands";
-import { TRACKS } from "../strings/player";
-import { frameUnder, type View } from "./timeline";
+import type { FrameRate } from "../../api/types";
+import { useCommands } from "../../app/command-palette/commands";
+import { TRACKS } from "../strings";
+import { frameUnder, type View } from "../timeline/zoom";
 import type { Tracks } from "./useTracks";
-import { Waveform } from "./Waveform";
+import { Waveform } from "../timeline/Waveform";
 
 const WAVEFORM_PX = 26;
 

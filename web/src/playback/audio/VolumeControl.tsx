@@ -1,8 +1,8 @@
 // The volume: a mute button, a slider, and the mouse wheel over both.
 
 import { useEffect, useLayoutEffect, useRef } from "react";
-import { PLAYER } from "../strings/player";
-import { Icon } from "../ui/Icon";
+import { PLAYER } from "../strings";
+import { Icon } from "../../ui/Icon";
 
 interface VolumeControlProps {
   volume: number;

@@ -2,10 +2,10 @@
 // silent, and the mixer plays them.
 
 import { useCallback, useEffect, useMemo, useRef, useState, type RefObject } from "react";
-import { fetchMedia } from "../api/grants";
+import { fetchMedia } from "../streaming/api";
 import type { Mixer } from "./mixer";
 import { ALL_ON, hasMix, heardTracks, switched, type TrackSwitches } from "./tracks";
-import type { Stream } from "./useHls";
+import type { Stream } from "../streaming/useHls";
 
 export type Tracks = ReturnType<typeof useTracks>;
 

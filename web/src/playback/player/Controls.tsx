@@ -1,16 +1,16 @@
 // The row of controls below the timeline.
 
-import type { FrameRate } from "../api/types";
-import { clock, durationSeconds, grouped } from "../lib/format";
-import { LookMenu } from "../looks/LookMenu";
-import type { Look } from "../looks/useLook";
-import { LOOK, MARKS, PLAYER, TIMELINE, TRACKS } from "../strings/player";
-import { Icon, type IconName } from "../ui/Icon";
-import { Menu, type More } from "../ui/Menu";
-import { secondsAt } from "./timecode";
+import type { FrameRate } from "../../api/types";
+import { clock, durationSeconds, grouped } from "../../lib/format";
+import { LookMenu } from "../../editing/luts/LutMenu";
+import type { Look } from "../../editing/luts/useLook";
+import { LOOK, MARKS, PLAYER, TIMELINE, TRACKS } from "../strings";
+import { Icon, type IconName } from "../../ui/Icon";
+import { Menu, type More } from "../../ui/Menu";
+import { secondsAt } from "../timecode";
 import { TimecodeField } from "./TimecodeField";
 import type { Playback } from "./usePlayback";
-import { VolumeControl } from "./VolumeControl";
+import { VolumeControl } from "../audio/VolumeControl";
 
 const SPEEDS = [0.25, 0.5, 1, 1.5, 2, 4] as const;
 

@@ -1,25 +1,25 @@
 // The player: the picture, one timeline and one row of controls.
 
 import { lazy, Suspense, useCallback, useId, useImperativeHandle, useRef, useState, type Ref } from "react";
-import { at, useEndpoint } from "../api/endpoint";
-import { fetchLut } from "../api/looks";
-import type { Thumbnail } from "../api/types";
-import { Staged } from "../lib/stagedRender";
-import { LookLayer } from "../looks/LookLayer";
-import { useCommands } from "../palette/commands";
-import { COMMAND_NAMES, PLAYER } from "../strings/player";
-import { Icon } from "../ui/Icon";
+import { at, useEndpoint } from "../../api/endpoint";
+import { fetchLut } from "../../editing/luts/api";
+import type { Thumbnail } from "../../api/types";
+import { Staged } from "../../lib/stagedRender";
+import { LookLayer } from "../../editing/luts/LutLayer";
+import { useCommands } from "../../app/command-palette/commands";
+import { COMMAND_NAMES, PLAYER } from "../strings";
+import { Icon } from "../../ui/Icon";
 import { Controls } from "./Controls";
-import type { Action } from "./keys";
-import type { Range } from "./marks";
-import { NoteDrawings } from "./NoteDrawings";
-import { Timeline } from "./Timeline";
-import type { View } from "./timeline";
+import type { Action } from "../shortcuts/keys";
+import type { Range } from "../timeline/marks";
+import { NoteDrawings } from "../../review/drawings/CommentDrawings";
+import { Timeline } from "../timeline/Timeline";
+import type { View } from "../timeline/zoom";
 import { usePlayback, type Source } from "./usePlayback";
 
-const KeySheet = lazy(() => import("./KeySheet"));
-const OtherVersion = lazy(() => import("../versions/OtherVersion"));
-const TrackList = lazy(() => import("./TrackList"));
+const KeySheet = lazy(() => import("../shortcuts/KeySheet"));
+const OtherVersion = lazy(() => import("../../review/versions/Compare"));
+const TrackList = lazy(() => import("../audio/TrackList"));
 
 /** Methods for the lists beside the player. */
 export interface PlayerHandle {

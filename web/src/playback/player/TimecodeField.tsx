@@ -1,7 +1,7 @@
 // The source timecode of the current frame. A click or T turns it into a field to go to another.
 
 import { useLayoutEffect, useRef, useState } from "react";
-import { PLAYER } from "../strings/player";
+import { PLAYER } from "../strings";
 
 interface TimecodeFieldProps {
   timecode: string;

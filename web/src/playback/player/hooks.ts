@@ -1,9 +1,9 @@
 // Hooks of the player: full screen, hiding controls, keyboard shortcuts.
 
 import { useCallback, useEffect, useLayoutEffect, useRef, useState, type RefObject } from "react";
-import { hasPointerFocus } from "../lib/pointerFocus";
-import { keysEverywhere } from "../lib/singleKeys";
-import { actionFor, repeats, type Action } from "./keys";
+import { hasPointerFocus } from "../../lib/pointerFocus";
+import { keysEverywhere } from "../../lib/singleKeys";
+import { actionFor, repeats, type Action } from "../shortcuts/keys";
 
 /** On phones, Safari can fill the screen with a video only, and with its own controls. */
 interface PhoneVideo extends HTMLVideoElement {

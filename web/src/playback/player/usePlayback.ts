@@ -1,16 +1,16 @@
 // Everything that the player does: playback, seeking, marks, and the action of each key and button.
 
 import { useCallback, useEffect, useLayoutEffect, useRef, useState, type RefObject } from "react";
-import type { FrameRate, Rendition } from "../api/types";
-import { prioritiseFrame } from "../api/videos";
-import { notify } from "../lib/toasts";
-import type { Footage } from "../looks/footage";
-import { useLook } from "../looks/useLook";
-import { LOOK, MARKS } from "../strings/player";
-import { copyLink } from "../video/copyLink";
-import { useFullscreen, useIdle, useKeys } from "./controls";
+import type { FrameRate, Rendition } from "../../api/types";
+import { prioritiseFrame } from "../../library/api";
+import { notify } from "../../ui/notify";
+import type { Footage } from "../../editing/luts/selection";
+import { useLook } from "../../editing/luts/useLook";
+import { LOOK, MARKS } from "../strings";
+import { copyLink } from "../video-page/copyLink";
+import { useFullscreen, useIdle, useKeys } from "./hooks";
 import { takeKeepPlaying } from "./keepPlaying";
-import type { Action } from "./keys";
+import type { Action } from "../shortcuts/keys";
 import {
   editPoint,
   isAtEnd,
@@ -21,16 +21,16 @@ import {
   withIn,
   withOut,
   type Range,
-} from "./marks";
-import { parsePlace, type Place } from "./place";
-import type { TimelineHandle } from "./Timeline";
-import { framesPerSecond, middleOf, timecodeAt, typedFrame } from "./timecode";
-import { useAddress } from "./useAddress";
-import type { Editor } from "./useEditor";
-import { useHls } from "./useHls";
+} from "../timeline/marks";
+import { parsePlace, type Place } from "../video-page/deepLink";
+import type { TimelineHandle } from "../timeline/Timeline";
+import { framesPerSecond, middleOf, timecodeAt, typedFrame } from "../timecode";
+import { useAddress } from "../video-page/useAddress";
+import type { Editor } from "../video-page/useEditor";
+import { useHls } from "../streaming/useHls";
 import { useSeek } from "./useSeek";
 import { play, useShuttle } from "./useShuttle";
-import { useTracks } from "./useTracks";
+import { useTracks } from "../audio/useTracks";
 import { useVideoState } from "./useVideoState";
 
 export interface Source {

@@ -1,8 +1,8 @@
 // Frame-accurate seeking.
 
 import { useCallback, useEffect, useRef, type RefObject } from "react";
-import type { FrameRate } from "../api/types";
-import { middleOf } from "./timecode";
+import type { FrameRate } from "../../api/types";
+import { middleOf } from "../timecode";
 
 /** Retries if the browser stops at another frame. Each delay is longer than the one before by this. */
 const RETRIES_MAX = 8;

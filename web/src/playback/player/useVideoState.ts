@@ -1,8 +1,8 @@
 // The state of the video element, with times in frames.
 
 import { useEffect, useState, type RefObject } from "react";
-import type { FrameRate } from "../api/types";
-import { frameAt, microseconds } from "./timecode";
+import type { FrameRate } from "../../api/types";
+import { frameAt, microseconds } from "../timecode";
 
 export interface VideoState {
   frame: number;

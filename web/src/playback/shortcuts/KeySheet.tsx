@@ -1,11 +1,11 @@
 // The sheet of keyboard shortcuts.
 
-import "../styles/keys.css";
+import "./keys.css";
 import { useState } from "react";
-import { keysEverywhere, setKeysEverywhere } from "../lib/singleKeys";
-import { KEY_NAMES, KEY_TEXTS, KEYS } from "../strings/keys";
-import { PLAYER } from "../strings/player";
-import { Dialog } from "../ui/Dialog";
+import { keysEverywhere, setKeysEverywhere } from "../../lib/singleKeys";
+import { KEY_NAMES, KEY_TEXTS, KEYS } from "./strings";
+import { PLAYER } from "../strings";
+import { Dialog } from "../../ui/Dialog";
 
 export default function KeySheet({ onClose }: { onClose: () => void }) {
   const [everywhere, setEverywhere] = useState(keysEverywhere);

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { KEYS } from "../strings/keys";
+import { KEYS } from "./strings";
 import { actionFor, repeats, type Key } from "./keys";
 
 const plain = (key: string) => actionFor({ key, shift: false });

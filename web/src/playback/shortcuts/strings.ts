@@ -1,6 +1,6 @@
 // The keyboard shortcuts and what they do.
 
-import { texts } from "./language";
+import { texts } from "../../i18n/language";
 
 /** What the shortcuts do. */
 export const KEY_TEXTS = texts("KEY_TEXTS", {

@@ -1,6 +1,6 @@
 // The small picture of a sprite sheet that is nearest to a frame.
 
-import { cellNear, type Sprites } from "../api/sprites";
+import { cellNear, type Sprites } from "./sprites";
 
 export function SpritePicture({
   sprites,

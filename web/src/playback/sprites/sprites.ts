@@ -1,6 +1,6 @@
 // Pure: finds thumbnails in sprite sheets.
 
-import type { components } from "./generated";
+import type { components } from "../../api/generated";
 
 export type Sprites = components["schemas"]["Sprites"];
 export type Sprite = components["schemas"]["Sprite"];

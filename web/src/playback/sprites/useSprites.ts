@@ -2,8 +2,8 @@
 
 import { useCallback } from "react";
 import { useQuery } from "@tanstack/react-query";
-import { fetchAnywhere, movedTo, useEndpoint } from "./endpoint";
-import { mediaUrl } from "./grants";
+import { fetchAnywhere, movedTo, useEndpoint } from "../../api/endpoint";
+import { mediaUrl } from "../streaming/api";
 import type { Sprites } from "./sprites";
 
 /** Polling interval during rendering. */

@@ -1,7 +1,7 @@
 // Grants for the thumbnails and waveforms of private videos. The player renews its own.
 
-import { fetchAnywhere } from "./endpoint";
-import { requestGrant, withGrant, type Grant } from "../player/grant";
+import { fetchAnywhere } from "../../api/endpoint";
+import { requestGrant, withGrant, type Grant } from "./grant";
 
 interface Known {
   grant: Promise<Grant>;

@@ -1,7 +1,7 @@
 // Private playback: signed URL prefixes that expire, and are renewed during playback.
 
-import { encode, request } from "../api/client";
-import type { components } from "../api/generated";
+import { encode, request } from "../../api/client";
+import type { components } from "../../api/generated";
 
 export type Grant = components["schemas"]["Grant"];
 

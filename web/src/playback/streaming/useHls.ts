@@ -3,11 +3,11 @@
 import { useCallback, useEffect, useLayoutEffect, useRef, useState, type RefObject } from "react";
 import type Hls from "hls.js";
 import type { Level as HlsLevel } from "hls.js";
-import { at, currentOrigin, leave } from "../api/endpoint";
-import type { Rendition } from "../api/types";
-import { firstInteraction } from "../lib/firstInteraction";
-import { PLAYER, PROBLEMS } from "../strings/player";
-import { play } from "./useShuttle";
+import { at, currentOrigin, leave } from "../../api/endpoint";
+import type { Rendition } from "../../api/types";
+import { firstInteraction } from "../../lib/firstInteraction";
+import { PLAYER, PROBLEMS } from "../strings";
+import { play } from "../player/useShuttle";
 import { requestGrant, GrantRenewal } from "./grant";
 
 export interface Level {

@@ -1,7 +1,7 @@
 // The timeline: position, what is loaded and rendered, subclips, comments and the marked range on one scale, with one
 // playhead. It zooms, and the filmstrip and the waveform come when they are loaded.
 
-import "../styles/timeline.css";
+import "./timeline.css";
 import {
   lazy,
   Suspense,
@@ -14,10 +14,10 @@ import {
   type PointerEvent,
   type Ref,
 } from "react";
-import type { Clip, FrameRate, Marker } from "../api/types";
-import { PLAYER } from "../strings/player";
+import type { Clip, FrameRate, Marker } from "../../api/types";
+import { PLAYER } from "../strings";
 import { withIn, withOut, type Marks, type Range } from "./marks";
-import { frameUnder, nearest, pinched, scrolled, withFrame, zoomed, type View } from "./timeline";
+import { frameUnder, nearest, pinched, scrolled, withFrame, zoomed, type View } from "./zoom";
 
 const TimelineMedia = lazy(() => import("./TimelineMedia"));
 

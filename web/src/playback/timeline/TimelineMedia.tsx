@@ -1,10 +1,10 @@
 // The filmstrip and the waveform of the timeline, and the picture at the pointer.
 
-import type { FrameRate } from "../api/types";
-import { useSprites } from "../api/useSprites";
-import { SpritePicture } from "../components/SpritePicture";
-import { Staged } from "../lib/stagedRender";
-import type { View } from "./timeline";
+import type { FrameRate } from "../../api/types";
+import { useSprites } from "../sprites/useSprites";
+import { SpritePicture } from "../sprites/SpritePicture";
+import { Staged } from "../../lib/stagedRender";
+import type { View } from "./zoom";
 import { Waveform } from "./Waveform";
 
 /** Must match `.timeline-strip` in `timeline.css`. */

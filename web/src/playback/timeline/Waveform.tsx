@@ -2,10 +2,10 @@
 
 import { useEffect, useRef } from "react";
 import { useQuery } from "@tanstack/react-query";
-import { mediaUrl } from "../api/grants";
-import type { FrameRate } from "../api/types";
-import { fetchLevel, fetchWaveforms } from "../api/waveform";
-import { levelFor, peaksPerPixel, sampleAt, type View } from "./timeline";
+import { mediaUrl } from "../streaming/api";
+import type { FrameRate } from "../../api/types";
+import { fetchLevel, fetchWaveforms } from "./waveformApi";
+import { levelFor, peaksPerPixel, sampleAt, type View } from "./zoom";
 
 interface WaveformProps {
   /** Of the index of all waveforms. */

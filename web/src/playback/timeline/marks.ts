@@ -1,6 +1,6 @@
 // Pure: in and out points. The out point is the first frame after the range.
 
-import type { Clip } from "../api/types";
+import type { Clip } from "../../api/types";
 
 export interface Marks {
   in: number | null;

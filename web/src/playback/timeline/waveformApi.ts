@@ -1,8 +1,8 @@
 // Requests for the waveform of a video, which has several levels of detail.
 
-import { fetchAnywhere } from "./endpoint";
-import type { components } from "./generated";
-import { HEADER_BYTES, type Level } from "../player/timeline";
+import { fetchAnywhere } from "../../api/endpoint";
+import type { components } from "../../api/generated";
+import { HEADER_BYTES, type Level } from "./zoom";
 
 export type Waveform = components["schemas"]["Outline"];
 

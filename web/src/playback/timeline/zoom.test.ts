@@ -9,7 +9,7 @@ import {
   scrolled,
   withFrame,
   zoomed,
-} from "./timeline";
+} from "./zoom";
 
 const ALL = { from: 0, to: 1000 };
 

@@ -1,6 +1,6 @@
 // Pure: zooming and scrolling of the timeline, and its waveform.
 
-import type { FrameRate } from "../api/types";
+import type { FrameRate } from "../../api/types";
 
 /** The visible frames; `to` is the first one after them. */
 export interface View {

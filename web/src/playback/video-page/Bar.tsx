@@ -1,29 +1,29 @@
 // The part of the top bar that belongs to a video: name, status, other videos, links, downloads and actions.
 
 import { lazy, Suspense, useState, type RefObject } from "react";
-import { deleteVideo } from "../api/client";
-import { useHasLevel } from "../api/level";
-import type { Video } from "../api/types";
-import { useRenderVideo } from "../api/useWork";
-import { VideoChip } from "../components/StateChip";
-import { PageBar } from "../lib/pageBar";
-import { navigate } from "../lib/router";
-import { notify } from "../lib/toasts";
-import { deleteWithUndo } from "../lib/undoableDelete";
-import type { Editor } from "../player/useEditor";
-import { useCommands } from "../palette/commands";
-import { LazyShareDialog } from "../share/LazyShareDialog";
-import { LIBRARY } from "../strings/library";
-import { SHELL } from "../strings/shell";
-import { LINKS, RENDER_AGAIN, VIDEO } from "../strings/video";
-import { ActionMenu } from "../ui/ActionMenu";
-import { VersionMenu } from "../versions/VersionMenu";
+import { deleteVideo } from "../../api/client";
+import { useHasLevel } from "../../access/projectRole";
+import type { Video } from "../../api/types";
+import { useRenderVideo } from "../../render/queries";
+import { VideoChip } from "../../ui/StateChip";
+import { PageBar } from "../../app/pageBar";
+import { navigate } from "../../lib/router";
+import { notify } from "../../ui/notify";
+import { deleteWithUndo } from "../../lib/undoableDelete";
+import type { Editor } from "./useEditor";
+import { useCommands } from "../../app/command-palette/commands";
+import { LazyShareDialog } from "../../review/links/LazyShareDialog";
+import { LIBRARY } from "../../library/strings";
+import { SHELL } from "../../app/strings";
+import { LINKS, RENDER_AGAIN, VIDEO } from "./strings";
+import { ActionMenu } from "../../ui/ActionMenu";
+import { VersionMenu } from "../../review/versions/VersionMenu";
 import { copyLink } from "./copyLink";
-import { Download } from "./Download";
+import { Download } from "../../library/downloads/Download";
 import { Name } from "./Name";
 import { Neighbours } from "./Neighbours";
 
-const LabelDialog = lazy(() => import("../library/LabelDialog"));
+const LabelDialog = lazy(() => import("../../library/tags/LabelDialog"));
 
 interface BarProps {
   video: Video;

@@ -2,15 +2,15 @@
 
 import { useState, type RefObject } from "react";
 import { useQuery, useQueryClient } from "@tanstack/react-query";
-import { listTrash, restoreVideo } from "../api/access";
-import { ago } from "../lib/format";
-import { Link } from "../lib/router";
-import { notify } from "../lib/toasts";
-import { unhide } from "../lib/undoableDelete";
-import { SHELL } from "../strings/shell";
-import { VIDEO } from "../strings/video";
-import { Icon } from "../ui/Icon";
-import { Notice } from "../ui/states";
+import { listTrash, restoreVideo } from "../../access/api";
+import { ago } from "../../lib/format";
+import { Link } from "../../lib/router";
+import { notify } from "../../ui/notify";
+import { unhide } from "../../lib/undoableDelete";
+import { SHELL } from "../../app/strings";
+import { VIDEO } from "./strings";
+import { Icon } from "../../ui/Icon";
+import { Notice } from "../../ui/states";
 
 interface MissingProps {
   id: string;

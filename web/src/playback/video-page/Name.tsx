@@ -2,12 +2,12 @@
 
 import type { RefObject } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { changeVideo } from "../api/events";
-import { renameVideo } from "../api/notes";
-import type { Video } from "../api/types";
-import { notify } from "../lib/toasts";
-import { VIDEO } from "../strings/video";
-import { NameField } from "../ui/NameField";
+import { changeVideo } from "../../api/events";
+import { renameVideo } from "../../review/comments/api";
+import type { Video } from "../../api/types";
+import { notify } from "../../ui/notify";
+import { VIDEO } from "./strings";
+import { NameField } from "../../ui/NameField";
 
 interface NameProps {
   video: Video;

@@ -1,10 +1,10 @@
 // The buttons and keys for the previous and next video.
 
 import { useLayoutEffect, useRef } from "react";
-import { keysEverywhere } from "../lib/singleKeys";
-import { useCommands } from "../palette/commands";
-import { WALK } from "../strings/video";
-import { Icon } from "../ui/Icon";
+import { keysEverywhere } from "../../lib/singleKeys";
+import { useCommands } from "../../app/command-palette/commands";
+import { WALK } from "./strings";
+import { Icon } from "../../ui/Icon";
 import { useNeighbours } from "./useNeighbours";
 
 export function Neighbours({ video }: { video: string }) {

@@ -1,30 +1,30 @@
 // The tabs beside the player: comments, subclips and information.
 
-import "../styles/panel.css";
+import "./panel.css";
 import { lazy, Suspense, type KeyboardEvent, type RefObject } from "react";
-import { useHasLevel } from "../api/level";
-import { EXPORT_FORMATS, type ExportFormat, type Video } from "../api/types";
-import { exportVideo } from "../api/videos";
-import { download } from "../lib/download";
-import { hasPointerFocus } from "../lib/pointerFocus";
-import { Later } from "../lib/stagedRender";
-import { notify } from "../lib/toasts";
-import { Comments } from "../player/Comments";
+import { useHasLevel } from "../../access/projectRole";
+import { EXPORT_FORMATS, type ExportFormat, type Video } from "../../api/types";
+import { exportVideo } from "../../library/api";
+import { download } from "../../lib/download";
+import { hasPointerFocus } from "../../lib/pointerFocus";
+import { Later } from "../../lib/stagedRender";
+import { notify } from "../../ui/notify";
+import { Comments } from "../../review/comments/Comments";
 import type { PlayerHandle } from "../player/Player";
-import { Subclips } from "../player/Subclips";
-import { timecodeAt } from "../player/timecode";
-import type { Editor, Tab } from "../player/useEditor";
-import { CLIPS } from "../strings/player";
-import { FORMATS } from "../strings/selection";
-import { TABS } from "../strings/video";
-import { ActionMenu } from "../ui/ActionMenu";
-import { Question as SoundQuestion } from "../synced/Question";
-import { LeftNotes } from "../versions/LeftNotes";
-import { NextVersion } from "../versions/NextVersion";
-import { Verdicts } from "../versions/Verdicts";
+import { Subclips } from "../../editing/subclips/Subclips";
+import { timecodeAt } from "../timecode";
+import type { Editor, Tab } from "./useEditor";
+import { CLIPS } from "../strings";
+import { FORMATS } from "../../library/selection/strings";
+import { TABS } from "./strings";
+import { ActionMenu } from "../../ui/ActionMenu";
+import { Question as SoundQuestion } from "../../editing/audio-sync/Question";
+import { LeftNotes } from "../../review/versions/EarlierComments";
+import { NextVersion } from "../../review/versions/NextVersion";
+import { Verdicts } from "../../review/approvals/Approvals";
 import { isPlayable } from "./Stage";
 
-const Info = lazy(() => import("./Info"));
+const Info = lazy(() => import("../../library/video-info/Info"));
 
 export interface PanelProps {
   video: Video;

@@ -1,19 +1,19 @@
 // The player, or a poster with the status until the video is playable.
 
 import { useEffect, type RefObject } from "react";
-import type { Video } from "../api/types";
-import { useJobs, useRetryJobs } from "../api/useWork";
-import { Poster } from "../components/Poster";
-import { ProgressBar } from "../components/ProgressBar";
-import { VideoChip } from "../components/StateChip";
-import { firstInteraction } from "../lib/firstInteraction";
-import { isListed } from "../lib/listed";
-import { footageOf } from "../looks/footage";
-import type { Place } from "../player/place";
+import type { Video } from "../../api/types";
+import { useJobs, useRetryJobs } from "../../render/queries";
+import { Poster } from "../../library/video-list/Poster";
+import { ProgressBar } from "../../ui/ProgressBar";
+import { VideoChip } from "../../ui/StateChip";
+import { firstInteraction } from "../../lib/firstInteraction";
+import { isListed } from "../../library/inPlace";
+import { footageOf } from "../../editing/luts/selection";
+import type { Place } from "./deepLink";
 import { Player, type PlayerHandle } from "../player/Player";
-import type { Editor } from "../player/useEditor";
-import { FACTS, VIDEO } from "../strings/video";
-import { Icon } from "../ui/Icon";
+import type { Editor } from "./useEditor";
+import { FACTS, VIDEO } from "./strings";
+import { Icon } from "../../ui/Icon";
 
 interface StageProps {
   video: Video;

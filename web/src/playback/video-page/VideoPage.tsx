@@ -1,24 +1,24 @@
 // The page of a video: the top bar, the player, and the tabs beside it.
 
-import "../styles/player.css";
-import "../styles/video.css";
+import "../player/player.css";
+import "./video.css";
 import { useEffect, useRef, type RefObject } from "react";
-import { ApiError } from "../api/client";
-import type { Video } from "../api/types";
-import { useVideo } from "../api/useVideo";
-import { cleanDrafts } from "../lib/drafts";
-import { useDelay, useLater, usePageTitle } from "../lib/hooks";
-import { useShown } from "../lib/shown";
-import { Staged, useStaged } from "../lib/stagedRender";
+import { ApiError } from "../../api/client";
+import type { Video } from "../../api/types";
+import { useVideo } from "../../library/useVideo";
+import { cleanDrafts } from "../../lib/drafts";
+import { useDelay, useLater, usePageTitle } from "../../lib/hooks";
+import { useShown } from "../../app/shown";
+import { Staged, useStaged } from "../../lib/stagedRender";
 import type { PlayerHandle } from "../player/Player";
-import { useEditor } from "../player/useEditor";
-import { VIDEO } from "../strings/video";
-import { Failed } from "../ui/states";
-import { Bar } from "../video/Bar";
-import { Missing } from "../video/Missing";
-import { openPlace } from "../video/openPlace";
-import { Panel, type PanelProps } from "../video/Panel";
-import { Stage } from "../video/Stage";
+import { useEditor } from "./useEditor";
+import { VIDEO } from "./strings";
+import { Failed } from "../../ui/states";
+import { Bar } from "./Bar";
+import { Missing } from "./Missing";
+import { openPlace } from "./openPlace";
+import { Panel, type PanelProps } from "./Panel";
+import { Stage } from "./Stage";
 
 export default function VideoPage({ id }: { id: string }) {
   const query = useVideo(id);

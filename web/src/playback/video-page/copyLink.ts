@@ -1,9 +1,9 @@
 // Copies the address of a place in a video.
 
-import { copyText } from "../lib/copy";
-import { notify } from "../lib/toasts";
-import { placeUrl, type Place } from "../player/place";
-import { LINKS } from "../strings/video";
+import { copyText } from "../../lib/copy";
+import { notify } from "../../ui/notify";
+import { placeUrl, type Place } from "./deepLink";
+import { LINKS } from "./strings";
 
 export async function copyLink(video: string, place: Place | null) {
   const url = location.origin + placeUrl(video, place);

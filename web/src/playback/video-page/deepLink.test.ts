@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { parsePlace, placeUrl, type Place } from "./place";
+import { parsePlace, placeUrl, type Place } from "./deepLink";
 
 it("finds every place again that it wrote into an address", () => {
   const places: Place[] = [

@@ -1,7 +1,7 @@
 // Pure: places within a video, as its address names them: a frame, a range, a subclip or a comment. Times are frame
 // numbers, which are exact at every frame rate.
 
-import type { Range } from "./marks";
+import type { Range } from "../timeline/marks";
 
 export type Place =
   | { kind: "frame"; frame: number }

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { neighboursOf } from "./neighbours";
+import { neighboursOf } from "./findNeighbours";
 
 const videos = ["a", "b", "c"].map((id) => ({ id }));
 const ids = (id: string, lastIndex: number | null = null) => {

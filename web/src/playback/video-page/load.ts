@@ -1,3 +1,3 @@
 // Imports of pages that are also preloaded by other modules.
 
-export const loadVideoPage = () => import("./Video");
+export const loadVideoPage = () => import("./VideoPage");

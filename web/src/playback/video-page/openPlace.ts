@@ -1,10 +1,10 @@
 // Shows the place in a video that its address names.
 
-import { notify } from "../lib/toasts";
-import type { Place } from "../player/place";
+import { notify } from "../../ui/notify";
+import type { Place } from "./deepLink";
 import type { PlayerHandle } from "../player/Player";
-import type { Editor } from "../player/useEditor";
-import { LINKS } from "../strings/video";
+import type { Editor } from "./useEditor";
+import { LINKS } from "./strings";
 
 /** Returns the frame of the place; `null` if it was deleted. */
 export function openPlace(place: Place, editor: Editor, player: PlayerHandle | null): number | null {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { RENDER_AGAIN } from "./video";
+import { RENDER_AGAIN } from "./strings";
 
 it("lists what is rendered again", () => {
   const started = (renditions: boolean, clips: number, proxies: number) =>

@@ -1,8 +1,8 @@
 // Texts of a video's page.
 
-import { texts } from "./language";
-import type { RenderedAgain } from "../api/types";
-import { count, grouped } from "../lib/format";
+import { texts } from "../../i18n/language";
+import type { RenderedAgain } from "../../api/types";
+import { count, grouped } from "../../lib/format";
 
 export const VIDEO = texts("VIDEO", {
   whoSees: "Who can see this",

@@ -2,8 +2,8 @@
 // names.
 
 import { useEffect, useLayoutEffect, useRef } from "react";
-import { onNavigate, replaceAddress } from "../lib/router";
-import { parsePlace, placeUrl, withCompared, type Place } from "./place";
+import { onNavigate, replaceAddress } from "../../lib/router";
+import { parsePlace, placeUrl, withCompared, type Place } from "./deepLink";
 
 /** Browsers refuse more than a hundred changes in half a minute. */
 const SETTLED_MS = 400;

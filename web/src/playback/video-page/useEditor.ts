@@ -2,20 +2,20 @@
 
 import { useRef, useState, type RefObject } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { changeMarkers, changeVideo, withClip, withMarker } from "../api/events";
-import { createMarker } from "../api/notes";
-import type { Clip, ClipMode, Colour, Marker, Video } from "../api/types";
-import { useMarkers } from "../api/useNotes";
-import { createClip, trimClip } from "../api/videos";
-import { readDraft, saveDraftMarks } from "../lib/drafts";
-import { useDeletedIds } from "../lib/undoableDelete";
-import { notify } from "../lib/toasts";
-import { MARKS } from "../strings/player";
-import { SHELL } from "../strings/shell";
-import { useDrawing, type Drawing, type NoteStroke } from "./useDrawing";
-import { usePlayhead, type Playhead } from "./playhead";
-import { trimmed, UNMARKED, type Marks, type Range } from "./marks";
-import { parseCompared } from "./place";
+import { changeMarkers, changeVideo, withClip, withMarker } from "../../api/events";
+import { createMarker } from "../../review/comments/api";
+import type { Clip, ClipMode, Colour, Marker, Video } from "../../api/types";
+import { useMarkers } from "../../library/tags/queries";
+import { createClip, trimClip } from "../../library/api";
+import { readDraft, saveDraftMarks } from "../../lib/drafts";
+import { useDeletedIds } from "../../lib/undoableDelete";
+import { notify } from "../../ui/notify";
+import { MARKS } from "../strings";
+import { SHELL } from "../../app/strings";
+import { useDrawing, type Drawing, type NoteStroke } from "../../review/drawings/useDrawing";
+import { usePlayhead, type Playhead } from "../player/playhead";
+import { trimmed, UNMARKED, type Marks, type Range } from "../timeline/marks";
+import { parseCompared } from "./deepLink";
 
 export interface ClipOptions {
   name: string;

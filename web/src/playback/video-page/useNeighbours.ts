@@ -2,15 +2,15 @@
 
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { firstGap } from "../api/places";
-import { useVideos } from "../api/queries";
-import type { Video } from "../api/types";
-import { firstInteraction } from "../lib/firstInteraction";
-import { navigate, openedFrom } from "../lib/router";
-import { useDeletedIds } from "../lib/undoableDelete";
-import { parseView, type View } from "../library/viewUrl";
+import { firstGap } from "../../api/pagination";
+import { useVideos } from "../../api/queries";
+import type { Video } from "../../api/types";
+import { firstInteraction } from "../../lib/firstInteraction";
+import { navigate, openedFrom } from "../../lib/router";
+import { useDeletedIds } from "../../lib/undoableDelete";
+import { parseView, type View } from "../../library/search/viewUrl";
 import { keepPlaying } from "../player/keepPlaying";
-import { neighboursOf, type Neighbours } from "./neighbours";
+import { neighboursOf, type Neighbours } from "./findNeighbours";
 
 /** The API has no "around this video", so the list is loaded up to it: up to 2000 videos of a search. */
 const PAGES_MAX = 10;

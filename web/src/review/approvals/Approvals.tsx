@@ -1,21 +1,21 @@
 // Approves a version or requests changes, and shows what everybody else decided.
 
-import "./versions.css";
+import "../versions/versions.css";
 import { useState, type FormEvent } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { useMe } from "../api/access";
-import { changeVideo } from "../api/events";
-import { useHasLevel } from "../api/level";
-import type { Decision, Verdict, Video } from "../api/types";
-import { author, setAuthor } from "../lib/author";
-import { dayAndTime } from "../lib/format";
-import { takeFocus } from "../lib/hooks";
-import { notify } from "../lib/toasts";
-import { VERDICT_WORDS } from "../strings/states";
-import { VERDICTS as V } from "../strings/versions";
-import { Icon } from "../ui/Icon";
+import { useMe } from "../../access/api";
+import { changeVideo } from "../../api/events";
+import { useHasLevel } from "../../access/projectRole";
+import type { Decision, Verdict, Video } from "../../api/types";
+import { author, setAuthor } from "../comments/author";
+import { dayAndTime } from "../../lib/format";
+import { takeFocus } from "../../lib/hooks";
+import { notify } from "../../ui/notify";
+import { VERDICT_WORDS } from "../../ui/statusStrings";
+import { VERDICTS as V } from "../versions/strings";
+import { Icon } from "../../ui/Icon";
 import { Reviewers } from "./Reviewers";
-import { decide } from "./versions";
+import { decide } from "../versions/versions";
 
 const DECISIONS = ["approved", "needs_changes"] as const;
 

@@ -2,16 +2,16 @@
 
 import { useState, type FormEvent } from "react";
 import { useQuery, useQueryClient } from "@tanstack/react-query";
-import { useMe } from "../api/access";
-import { changeVideo } from "../api/events";
-import { useHasLevel } from "../api/level";
-import type { Awaited, Video } from "../api/types";
-import { takeFocus } from "../lib/hooks";
-import { notify } from "../lib/toasts";
-import { REVIEWERS as R } from "../strings/versions";
-import { ActionMenu } from "../ui/ActionMenu";
-import { Icon } from "../ui/Icon";
-import { ask, fetchReviewers } from "./versions";
+import { useMe } from "../../access/api";
+import { changeVideo } from "../../api/events";
+import { useHasLevel } from "../../access/projectRole";
+import type { Awaited, Video } from "../../api/types";
+import { takeFocus } from "../../lib/hooks";
+import { notify } from "../../ui/notify";
+import { REVIEWERS as R } from "../versions/strings";
+import { ActionMenu } from "../../ui/ActionMenu";
+import { Icon } from "../../ui/Icon";
+import { ask, fetchReviewers } from "../versions/versions";
 
 export function Reviewers({ video }: { video: Video }) {
   const client = useQueryClient();

@@ -1,7 +1,7 @@
 // Pure: what all verdicts on a video come to, in words.
 
-import type { Video } from "../api/types";
-import { VERDICT_WORDS } from "../strings/states";
+import type { Video } from "../../api/types";
+import { VERDICT_WORDS } from "../../ui/statusStrings";
 
 /** `null` if nobody gave a verdict or is asked for one. */
 export function reviewText({ review, waits_for = [] }: Pick<Video, "review" | "waits_for">): string | null {

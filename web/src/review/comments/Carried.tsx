@@ -1,10 +1,10 @@
 // Says that the frame of a comment from an older version is uncertain, and settles it.
 
-import type { Marker } from "../api/types";
-import { COMMENTS as M } from "../strings/comments";
-import { Icon } from "../ui/Icon";
-import type { Playhead } from "./playhead";
-import { useRestingFrame } from "./playhead";
+import type { Marker } from "../../api/types";
+import { COMMENTS as M } from "./strings";
+import { Icon } from "../../ui/Icon";
+import type { Playhead } from "../../playback/player/playhead";
+import { useRestingFrame } from "../../playback/player/playhead";
 
 interface CarriedProps {
   marker: Marker;

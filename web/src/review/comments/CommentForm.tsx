@@ -1,16 +1,16 @@
 // The field for a new comment, on the frame at which the video rests or on the marked range.
 
 import { useLayoutEffect, useRef, useState, type FormEvent, type RefObject } from "react";
-import { COLOURS, type Colour } from "../api/types";
-import { author, setAuthor } from "../lib/author";
-import { useDraftText } from "../lib/drafts";
+import { COLOURS, type Colour } from "../../api/types";
+import { author, setAuthor } from "./author";
+import { useDraftText } from "../../lib/drafts";
 import { MentionField } from "../mentions/MentionField";
-import { COMMENTS as M } from "../strings/comments";
-import { Icon } from "../ui/Icon";
-import type { Range } from "./marks";
-import type { PlayerHandle } from "./Player";
-import { useRestingFrame } from "./playhead";
-import type { Editor } from "./useEditor";
+import { COMMENTS as M } from "./strings";
+import { Icon } from "../../ui/Icon";
+import type { Range } from "../../playback/timeline/marks";
+import type { PlayerHandle } from "../../playback/player/Player";
+import { useRestingFrame } from "../../playback/player/playhead";
+import type { Editor } from "../../playback/video-page/useEditor";
 import { useWriter } from "./useWriter";
 
 interface CommentFormProps {

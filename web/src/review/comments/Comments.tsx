@@ -1,19 +1,19 @@
 // The comments on a video, with the field for a new one below them.
 
-import "../styles/comments.css";
+import "./comments.css";
 import { useLayoutEffect, useRef, useState, type RefObject } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { changeMarkers, withMarker } from "../api/events";
-import { useHasLevel } from "../api/level";
-import type { Marker } from "../api/types";
-import { useNow } from "../lib/hooks";
-import { notify } from "../lib/toasts";
-import { COMMENTS as M } from "../strings/comments";
-import { Icon } from "../ui/Icon";
+import { changeMarkers, withMarker } from "../../api/events";
+import { useHasLevel } from "../../access/projectRole";
+import type { Marker } from "../../api/types";
+import { useNow } from "../../lib/hooks";
+import { notify } from "../../ui/notify";
+import { COMMENTS as M } from "./strings";
+import { Icon } from "../../ui/Icon";
 import { CommentForm } from "./CommentForm";
-import type { PlayerHandle } from "./Player";
+import type { PlayerHandle } from "../../playback/player/Player";
 import { Thread } from "./Thread";
-import type { Editor } from "./useEditor";
+import type { Editor } from "../../playback/video-page/useEditor";
 import { useWriter } from "./useWriter";
 
 /** Whose comments are listed: all, those that only the team sees, or those that guests see too. */

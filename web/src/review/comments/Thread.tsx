@@ -9,18 +9,18 @@ import {
   deleteComment,
   deleteMarker,
   setCommentShared,
-} from "../api/notes";
-import type { Marker } from "../api/types";
-import { author } from "../lib/author";
-import { readDraft, saveDraftText } from "../lib/drafts";
-import { ago, dayAndTime } from "../lib/format";
-import { deleteWithUndo, unhide, useDeletedIds } from "../lib/undoableDelete";
+} from "./api";
+import type { Marker } from "../../api/types";
+import { author } from "./author";
+import { readDraft, saveDraftText } from "../../lib/drafts";
+import { ago, dayAndTime } from "../../lib/format";
+import { deleteWithUndo, unhide, useDeletedIds } from "../../lib/undoableDelete";
 import { MentionText } from "../mentions/MentionText";
-import { COMMENTS as M } from "../strings/comments";
-import { SHELL } from "../strings/shell";
-import { LINKS } from "../strings/video";
-import { Icon, type IconName } from "../ui/Icon";
-import { copyLink } from "../video/copyLink";
+import { COMMENTS as M } from "./strings";
+import { SHELL } from "../../app/strings";
+import { LINKS } from "../../playback/video-page/strings";
+import { Icon, type IconName } from "../../ui/Icon";
+import { copyLink } from "../../playback/video-page/copyLink";
 import { Carried } from "./Carried";
 import {
   canEditText,
@@ -29,7 +29,7 @@ import {
   sharesReplyByDefault,
   type CommentUser,
 } from "./commentRules";
-import type { Playhead } from "./playhead";
+import type { Playhead } from "../../playback/player/playhead";
 import { ReplyForm, TextForm } from "./ThreadForms";
 
 type Reply = Marker["comments"][number];

@@ -1,11 +1,11 @@
 // The fields that edit a comment and reply to it. What was typed is kept until it is saved.
 
 import { useId, useState, type FormEvent } from "react";
-import { author, setAuthor } from "../lib/author";
-import { useDraftText } from "../lib/drafts";
-import { takeFocus, useOnce } from "../lib/hooks";
+import { author, setAuthor } from "./author";
+import { useDraftText } from "../../lib/drafts";
+import { takeFocus, useOnce } from "../../lib/hooks";
 import { MentionField } from "../mentions/MentionField";
-import { COMMENTS as M } from "../strings/comments";
+import { COMMENTS as M } from "./strings";
 import { useWriter } from "./useWriter";
 
 interface TextFormProps {

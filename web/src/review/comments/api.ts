@@ -1,6 +1,6 @@
 // Requests for tags, bins, saved searches, markers and comments.
 
-import { encode, request } from "./client";
+import { encode, request } from "../../api/client";
 import type {
   Bin,
   Clip,
@@ -14,7 +14,7 @@ import type {
   SavedSearch,
   TrashedComment,
   Video,
-} from "./types";
+} from "../../api/types";
 
 export function fetchFacets(signal?: AbortSignal) {
   return request<Facets>("GET", "/facets", { signal });

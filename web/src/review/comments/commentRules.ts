@@ -1,6 +1,6 @@
 // Pure: who can change a comment or reply, and who sees a new reply. The node enforces the permissions.
 
-import type { Marker } from "../api/types";
+import type { Marker } from "../../api/types";
 
 type Authored = Pick<Marker, "guest" | "author_id">;
 

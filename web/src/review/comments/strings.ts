@@ -1,8 +1,8 @@
 // Texts of comments and their replies. The API calls a comment a marker, and a reply a comment.
 
-import { texts } from "./language";
-import { count } from "../lib/format";
-import type { Colour } from "../api/types";
+import { texts } from "../../i18n/language";
+import { count } from "../../lib/format";
+import type { Colour } from "../../api/types";
 
 export const COMMENTS = texts("COMMENTS", {
   title: "Comments",

@@ -1,6 +1,6 @@
 // Who writes comments here: the person who has signed in, or a name that the browser remembers.
 
-import { useMe } from "../api/access";
+import { useMe } from "../../access/api";
 
 export interface Writer {
   /** `null` without sign-in: then anybody types a name. */

@@ -1,12 +1,12 @@
 // The board on the picture, with its tools, while one draws for a comment.
 
 import { useState } from "react";
-import type { Colour } from "../api/types";
-import { DrawingBoard } from "../drawing/DrawingBoard";
-import { DrawingTools } from "../drawing/DrawingTools";
-import type { Aspect, Shape } from "../drawing/strokes";
-import { COMMENTS as M } from "../strings/comments";
-import { Icon } from "../ui/Icon";
+import type { Colour } from "../../api/types";
+import { DrawingBoard } from "./DrawingBoard";
+import { DrawingTools } from "./DrawingTools";
+import type { Aspect, Shape } from "./strokes";
+import { COMMENTS as M } from "../comments/strings";
+import { Icon } from "../../ui/Icon";
 import type { Drawing } from "./useDrawing";
 
 export default function NoteBoard({ drawing, aspect }: { drawing: Drawing; aspect: Aspect }) {

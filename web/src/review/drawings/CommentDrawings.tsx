@@ -1,11 +1,11 @@
 // The drawings of the comments on the visible frame, or the board while one draws.
 
 import { lazy, Suspense } from "react";
-import { Drawings } from "../drawing/Drawings";
-import type { Aspect } from "../drawing/strokes";
-import type { Editor } from "./useEditor";
+import { Drawings } from "./Drawings";
+import type { Aspect } from "./strokes";
+import type { Editor } from "../../playback/video-page/useEditor";
 
-const NoteBoard = lazy(() => import("./NoteBoard"));
+const NoteBoard = lazy(() => import("./CommentBoard"));
 
 interface NoteDrawingsProps {
   editor: Editor;

@@ -1,9 +1,9 @@
 // The drawing that belongs to the comment that is being written: its frames, and what was drawn so far.
 
 import { useState } from "react";
-import type { Colour } from "../api/types";
-import type { Stroke } from "../drawing/strokes";
-import type { Range } from "./marks";
+import type { Colour } from "../../api/types";
+import type { Stroke } from "./strokes";
+import type { Range } from "../../playback/timeline/marks";
 
 export type NoteStroke = Stroke & { colour: Colour };
 

@@ -1,7 +1,7 @@
 // Loads the dialog for a new link when it is opened.
 
 import { lazy, Suspense } from "react";
-import type { ShareItem } from "../api/types";
+import type { ShareItem } from "../../api/types";
 
 const ShareDialog = lazy(() => import("./ShareDialog"));
 

@@ -1,13 +1,13 @@
 // All links for guests: who opened them, and how far they watched.
 
 import "./share.css";
-import { LoadFailed } from "../access/LoadFailed";
-import { Team } from "../access/Team";
-import { useDeletedIds } from "../lib/undoableDelete";
-import { SHARES as S } from "../strings/share";
-import { Notice } from "../ui/states";
+import { LoadFailed } from "../../ui/LoadFailed";
+import { Team } from "../../access/Team";
+import { useDeletedIds } from "../../lib/undoableDelete";
+import { SHARES as S } from "./strings";
+import { Notice } from "../../ui/states";
 import { ShareRow } from "./ShareRow";
-import { useShares } from "./shares";
+import { useShares } from "./api";
 
 export default function Links() {
   const query = useShares();

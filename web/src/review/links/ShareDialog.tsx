@@ -2,15 +2,15 @@
 
 import "./share.css";
 import { useState, type FormEvent } from "react";
-import { useChange } from "../access/useChange";
-import type { Share, ShareItem } from "../api/types";
-import { copyText } from "../lib/copy";
-import { Link } from "../lib/router";
-import { SHARES as S } from "../strings/share";
-import { Dialog } from "../ui/Dialog";
+import { useChange } from "../../api/useChange";
+import type { Share, ShareItem } from "../../api/types";
+import { copyText } from "../../lib/copy";
+import { Link } from "../../lib/router";
+import { SHARES as S } from "./strings";
+import { Dialog } from "../../ui/Dialog";
 import { copyShare } from "./copyShare";
 import { enteredShare, ShareFields } from "./ShareFields";
-import { createShare } from "./shares";
+import { createShare } from "./api";
 
 interface ShareDialogProps {
   /** Name of what the link shows. */

@@ -1,7 +1,7 @@
 // The fields of a link, for a new one and for one that is changed.
 
-import type { NewShare, Share, ShareDownload, ShareItem } from "../api/types";
-import { SHARES as S } from "../strings/share";
+import type { NewShare, Share, ShareDownload, ShareItem } from "../../api/types";
+import { SHARES as S } from "./strings";
 import { endOf, lastDay } from "./endDay";
 
 const DOWNLOADS: readonly ShareDownload[] = ["proxy", "subclip", "original"];

@@ -1,20 +1,20 @@
 // One link: what it allows, who used it; copied, ended, opened again, changed and deleted.
 
 import { useState, type FormEvent } from "react";
-import { useChange } from "../access/useChange";
-import type { Share } from "../api/types";
-import { ago, percent } from "../lib/format";
-import { useNow } from "../lib/hooks";
-import { notify } from "../lib/toasts";
-import { deleteWithUndo } from "../lib/undoableDelete";
-import { SHARES as S } from "../strings/share";
-import { SHELL } from "../strings/shell";
-import { ActionMenu } from "../ui/ActionMenu";
-import { Dialog } from "../ui/Dialog";
+import { useChange } from "../../api/useChange";
+import type { Share } from "../../api/types";
+import { ago, percent } from "../../lib/format";
+import { useNow } from "../../lib/hooks";
+import { notify } from "../../ui/notify";
+import { deleteWithUndo } from "../../lib/undoableDelete";
+import { SHARES as S } from "./strings";
+import { SHELL } from "../../app/strings";
+import { ActionMenu } from "../../ui/ActionMenu";
+import { Dialog } from "../../ui/Dialog";
 import { copyShare } from "./copyShare";
 import { lastDay } from "./endDay";
 import { enteredShare, ShareFields } from "./ShareFields";
-import { changeShare, deleteShare } from "./shares";
+import { changeShare, deleteShare } from "./api";
 
 export function ShareRow({ share }: { share: Share }) {
   const { id, title, is_open, ended_at } = share;

@@ -1,9 +1,9 @@
 // Requests for links that open videos without an account.
 
 import { useQuery } from "@tanstack/react-query";
-import { encode, request } from "../api/client";
-import { usePolling } from "../api/queries";
-import type { NewShare, Page, Share, ShareChange } from "../api/types";
+import { encode, request } from "../../api/client";
+import { usePolling } from "../../api/queries";
+import type { NewShare, Page, Share, ShareChange } from "../../api/types";
 
 export function useShares() {
   return useQuery({

@@ -1,9 +1,9 @@
 // Copies the address of a link for guests.
 
-import type { Share } from "../api/types";
-import { copyText } from "../lib/copy";
-import { notify } from "../lib/toasts";
-import { SHARES as S } from "../strings/share";
+import type { Share } from "../../api/types";
+import { copyText } from "../../lib/copy";
+import { notify } from "../../ui/notify";
+import { SHARES as S } from "./strings";
 
 export async function copyShare({ url }: Share) {
   if (await copyText(url)) notify(S.copied);

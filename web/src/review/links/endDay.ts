@@ -1,7 +1,7 @@
 // Pure: the last day of a link as a field for dates has it, and as the moment at which the link ends.
 
-import { dayStart } from "../api/filter";
-import { dayText } from "../lib/format";
+import { dayStart } from "../../library/search/filter";
+import { dayText } from "../../lib/format";
 
 /** The end of that day here. An empty text, or one that is no day, has no end. */
 export function endOf(day: string): string | null {

@@ -1,7 +1,7 @@
 // Texts about links for people without an account.
 
-import { count } from "../lib/format";
-import { texts } from "./language";
+import { count } from "../../lib/format";
+import { texts } from "../../i18n/language";
 
 export const SHARES = texts("SHARES", {
   title: "Links",

@@ -3,9 +3,9 @@
 import "./mentions.css";
 import { useId, useLayoutEffect, useRef, useState, type KeyboardEvent, type Ref } from "react";
 import type { TextareaHTMLAttributes } from "react";
-import { useMe } from "../api/access";
-import type { Person } from "../api/types";
-import { COMMENTS as M } from "../strings/comments";
+import { useMe } from "../../access/api";
+import type { Person } from "../../api/types";
+import { COMMENTS as M } from "../comments/strings";
 import { offered, shownName } from "./find";
 import { useMentionable } from "./useMentionable";
 

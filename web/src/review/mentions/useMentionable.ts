@@ -1,9 +1,9 @@
 // The people who may watch a video, and so can be mentioned in its comments.
 
 import { useQuery } from "@tanstack/react-query";
-import { useMe } from "../api/access";
-import { encode, request } from "../api/client";
-import type { Page, Person } from "../api/types";
+import { useMe } from "../../access/api";
+import { encode, request } from "../../api/client";
+import type { Page, Person } from "../../api/types";
 
 const NOBODY: readonly Person[] = [];
 

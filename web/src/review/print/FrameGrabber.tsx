@@ -1,8 +1,8 @@
 // Plays the video in small, frame by frame, to take the pictures that are missing.
 
 import { useEffect, useRef, useState } from "react";
-import type { FrameRate, Video } from "../api/types";
-import { useHls } from "../player/useHls";
+import type { FrameRate, Video } from "../../api/types";
+import { useHls } from "../../playback/streaming/useHls";
 import { capture } from "./capture";
 
 /** Lines of the rendition from which pictures are taken: more than fits on paper costs only time. */

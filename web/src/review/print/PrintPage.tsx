@@ -1,20 +1,20 @@
 // All notes and verdicts on a video with pictures, made to be printed or saved as PDF by the browser.
 
-import "../styles/comments.css";
-import "./notes.css";
+import "../comments/comments.css";
+import "./print.css";
 import { useState, type RefObject } from "react";
-import type { Marker, Video } from "../api/types";
-import { useMarkers } from "../api/useNotes";
-import { useVideo } from "../api/useVideo";
-import { dayAndTime, frameRate } from "../lib/format";
-import { usePageTitle } from "../lib/hooks";
-import { Link } from "../lib/router";
-import { COMMENTS } from "../strings/comments";
-import { NOTES } from "../strings/notes";
-import { Icon } from "../ui/Icon";
-import { Failed, Notice } from "../ui/states";
-import { Camera } from "./Camera";
-import { Note } from "./Note";
+import type { Marker, Video } from "../../api/types";
+import { useMarkers } from "../../library/tags/queries";
+import { useVideo } from "../../library/useVideo";
+import { dayAndTime, frameRate } from "../../lib/format";
+import { usePageTitle } from "../../lib/hooks";
+import { Link } from "../../lib/router";
+import { COMMENTS } from "../comments/strings";
+import { NOTES } from "./strings";
+import { Icon } from "../../ui/Icon";
+import { Failed, Notice } from "../../ui/states";
+import { Camera } from "./FrameGrabber";
+import { Note } from "./PrintedComment";
 import { printedComments } from "./printed";
 import { usePictures } from "./usePictures";
 

@@ -1,11 +1,11 @@
 // One note as it is printed: its frame with the drawings, its text, and the replies.
 
-import type { Marker, Video } from "../api/types";
-import { Drawings } from "../drawing/Drawings";
-import { dayAndTime } from "../lib/format";
-import { COMMENTS } from "../strings/comments";
-import { NOTES } from "../strings/notes";
-import { Icon } from "../ui/Icon";
+import type { Marker, Video } from "../../api/types";
+import { Drawings } from "../drawings/Drawings";
+import { dayAndTime } from "../../lib/format";
+import { COMMENTS } from "../comments/strings";
+import { NOTES } from "./strings";
+import { Icon } from "../../ui/Icon";
 
 interface NoteProps {
   note: Marker;

@@ -1,7 +1,7 @@
 // Takes pictures of single frames from a video element, and only of those that were asked for.
 
-import type { FrameRate } from "../api/types";
-import { frameAt, microseconds, middleOf } from "../player/timecode";
+import type { FrameRate } from "../../api/types";
+import { frameAt, microseconds, middleOf } from "../../playback/timecode";
 
 /** Wide enough for half a page at 200 dots per inch. */
 const WIDTH_MAX = 1280;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Marker } from "../api/types";
+import type { Marker } from "../../api/types";
 import { printedComments, type PrintOptions } from "./printed";
 
 const replies = [

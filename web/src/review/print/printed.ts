@@ -1,6 +1,6 @@
 // Pure: selects the comments and replies to print.
 
-import type { Marker } from "../api/types";
+import type { Marker } from "../../api/types";
 
 export interface PrintOptions {
   withResolved: boolean;

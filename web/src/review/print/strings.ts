@@ -1,7 +1,7 @@
 // Texts of the page with all notes on a video, for printing.
 
-import { texts } from "./language";
-import { count } from "../lib/format";
+import { texts } from "../../i18n/language";
+import { count } from "../../lib/format";
 
 export const NOTES = texts("NOTES", {
   title: (video: string) => `Notes on ${video}`,

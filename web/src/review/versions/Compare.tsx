@@ -2,16 +2,16 @@
 
 import "./versions.css";
 import { useEffect, useState, type CSSProperties } from "react";
-import { fetchLut } from "../api/looks";
-import type { FrameRate, Video } from "../api/types";
-import { useVideo } from "../api/useVideo";
-import { grouped } from "../lib/format";
-import { footageOf } from "../looks/footage";
-import { LookLayer } from "../looks/LookLayer";
-import { useLook } from "../looks/useLook";
-import { PLAYER } from "../strings/player";
-import { COMPARE as C, VERSIONS as V } from "../strings/versions";
-import { Icon } from "../ui/Icon";
+import { fetchLut } from "../../editing/luts/api";
+import type { FrameRate, Video } from "../../api/types";
+import { useVideo } from "../../library/useVideo";
+import { grouped } from "../../lib/format";
+import { footageOf } from "../../editing/luts/selection";
+import { LookLayer } from "../../editing/luts/LutLayer";
+import { useLook } from "../../editing/luts/useLook";
+import { PLAYER } from "../../playback/strings";
+import { COMPARE as C, VERSIONS as V } from "./strings";
+import { Icon } from "../../ui/Icon";
 import { useFollower, type Main } from "./useFollower";
 import { useVersions } from "./versions";
 

@@ -1,9 +1,9 @@
 // Open notes of the last version whose picture is not in this one, or that are still looked for.
 
 import "./versions.css";
-import type { Video } from "../api/types";
-import { Link } from "../lib/router";
-import { VERSIONS as V } from "../strings/versions";
+import type { Video } from "../../api/types";
+import { Link } from "../../lib/router";
+import { VERSIONS as V } from "./strings";
 import { useVersions } from "./versions";
 
 export function LeftNotes({ video }: { video: Video }) {

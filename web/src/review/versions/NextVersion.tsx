@@ -3,8 +3,8 @@
 import "./versions.css";
 import { useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import type { Video } from "../api/types";
-import { VERSIONS as V } from "../strings/versions";
+import type { Video } from "../../api/types";
+import { VERSIONS as V } from "./strings";
 import { decline, isDeclined } from "./declined";
 import { hasVersionNumber } from "./order";
 import { stack } from "./stack";

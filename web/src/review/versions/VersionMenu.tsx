@@ -2,12 +2,12 @@
 
 import "./versions.css";
 import { useQueryClient } from "@tanstack/react-query";
-import { useHasLevel } from "../api/level";
-import type { Video } from "../api/types";
-import { navigate } from "../lib/router";
-import { useCommands } from "../palette/commands";
-import { VERSIONS as V } from "../strings/versions";
-import { ActionMenu } from "../ui/ActionMenu";
+import { useHasLevel } from "../../access/projectRole";
+import type { Video } from "../../api/types";
+import { navigate } from "../../lib/router";
+import { useCommands } from "../../app/command-palette/commands";
+import { VERSIONS as V } from "./strings";
+import { ActionMenu } from "../../ui/ActionMenu";
 import { takeOut } from "./stack";
 import { useVersions } from "./versions";
 

@@ -1,7 +1,7 @@
 // Pure: which moment of one version belongs to a moment of another one.
 
-import type { FrameRate } from "../api/types";
-import { frameAt, middleOf } from "../player/timecode";
+import type { FrameRate } from "../../api/types";
+import { frameAt, middleOf } from "../../playback/timecode";
 
 export interface Side {
   rate: FrameRate;

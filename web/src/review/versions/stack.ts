@@ -1,10 +1,10 @@
 // Stacks videos as versions of one film and takes them apart, with undo.
 
 import type { QueryClient } from "@tanstack/react-query";
-import type { Video } from "../api/types";
-import { notify } from "../lib/toasts";
-import { SHELL } from "../strings/shell";
-import { VERSIONS as V } from "../strings/versions";
+import type { Video } from "../../api/types";
+import { notify } from "../../ui/notify";
+import { SHELL } from "../../app/strings";
+import { VERSIONS as V } from "./strings";
 import { inOrder } from "./order";
 import { addVersion, fetchVersions, removeVersion } from "./versions";
 

@@ -1,7 +1,7 @@
 // Texts about versions of a film, verdicts on them, and their comparison.
 
-import { count } from "../lib/format";
-import { texts } from "./language";
+import { count } from "../../lib/format";
+import { texts } from "../../i18n/language";
 
 export const VERSIONS = texts("VERSIONS", {
   label: "Versions",

@@ -1,11 +1,11 @@
 // A second video element that stays in step with that of the player, and on the same frame while it rests.
 
 import { useEffect, useLayoutEffect, useRef, type RefObject } from "react";
-import type { Video } from "../api/types";
-import { useHls } from "../player/useHls";
-import { useSeek } from "../player/useSeek";
-import { play } from "../player/useShuttle";
-import { useVideoState } from "../player/useVideoState";
+import type { Video } from "../../api/types";
+import { useHls } from "../../playback/streaming/useHls";
+import { useSeek } from "../../playback/player/useSeek";
+import { play } from "../../playback/player/useShuttle";
+import { useVideoState } from "../../playback/player/useVideoState";
 import { frameBeside, speedToFollow, type Side } from "./alignment";
 
 /** What the player shows. */

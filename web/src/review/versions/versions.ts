@@ -1,8 +1,17 @@
 // Requests for versions of a film and verdicts on them.
 
 import { useQuery } from "@tanstack/react-query";
-import { encode, request } from "../api/client";
-import type { Awaited, Decision, NewReviewer, Page, Reviewer, Verdict, Versions, Video } from "../api/types";
+import { encode, request } from "../../api/client";
+import type {
+  Awaited,
+  Decision,
+  NewReviewer,
+  Page,
+  Reviewer,
+  Verdict,
+  Versions,
+  Video,
+} from "../../api/types";
 
 /** The key has what the events of a video tell, so that a changed stack is fetched anew. */
 export function useVersions({ id, version, versions, filename }: Video, enabled = true) {

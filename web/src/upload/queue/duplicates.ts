@@ -4,8 +4,8 @@
 // head start and then runs during the upload: duplicates are found before small files are sent, and early for large
 // ones.
 
-import { request } from "../api/client";
-import type { Page, Video } from "../api/types";
+import { request } from "../../api/client";
+import type { Page, Video } from "../../api/types";
 import type { HashRequest, HashResult } from "./hash.worker";
 
 /** Longest wait for the hash before the upload starts. */

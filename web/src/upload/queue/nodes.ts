@@ -1,6 +1,6 @@
 // The node at which an upload continues if its own stops responding.
 
-import { otherEndpoints, type Endpoint } from "../api/endpoint";
+import { otherEndpoints, type Endpoint } from "../../api/endpoint";
 
 /** The endpoint to try after `origin`; `null` if there is no other. */
 export function nextEndpoint(origin: string): Endpoint | null {

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { grouped, totalOf } from "./progress";
-import { openSession, type Session } from "./session";
+import { openSession, type Session } from "../session";
 
 const session = (key: string, part: Partial<Session>): Session => ({
   ...openSession(key, `${key}.mov`, 1000),

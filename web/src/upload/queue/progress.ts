@@ -1,6 +1,6 @@
 // Pure: the order and the total progress of the uploads of this tab.
 
-import { isActive, rate, type Session } from "./session";
+import { isActive, rate, type Session } from "../session";
 
 export interface Groups {
   /** What needs somebody: failed ones, and files that the library already has. */

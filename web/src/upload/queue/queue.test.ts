@@ -1,10 +1,13 @@
 // Interrupted uploads with the real tus client and mocked nodes, in virtual time.
 
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import type { Session } from "./session";
+import type { Session } from "../session";
 
 // In Node.js, the package would resolve to its non-browser build.
-vi.mock("tus-js-client", () => import("../../node_modules/tus-js-client/lib.esm/browser/index.js" as string));
+vi.mock(
+  "tus-js-client",
+  () => import("../../../node_modules/tus-js-client/lib.esm/browser/index.js" as string),
+);
 vi.mock("./duplicates", () => ({
   findDuplicate: () => ({
     found: Promise.resolve(null),

@@ -4,11 +4,11 @@
 
 import { useSyncExternalStore } from "react";
 import { defaultOptions, DetailedError, Upload, type HttpResponse, type PreviousUpload } from "tus-js-client";
-import { UPLOADS_URL } from "../api/client";
-import { at, loadEndpoints } from "../api/endpoint";
-import type { Problem } from "../api/types";
-import { UPLOAD } from "../strings/upload";
-import { addToCard, placeOf } from "./cards";
+import { UPLOADS_URL } from "../../api/client";
+import { at, loadEndpoints } from "../../api/endpoint";
+import type { Problem } from "../../api/types";
+import { UPLOAD } from "../strings";
+import { addToCard, placeOf } from "../cards";
 import { sendAhead } from "./indexFirst";
 import { findResumable } from "./resumable";
 import { withOrigin, nextEndpoint } from "./nodes";
@@ -22,10 +22,10 @@ import {
   step,
   type Event,
   type Session,
-} from "./session";
+} from "../session";
 import { findDuplicate, type Search } from "./duplicates";
-import { clearSkipped, reportSkipped } from "./skipped";
-import { onPendingFiles, publishSummary, takePendingFiles } from "./summary";
+import { clearSkipped, reportSkipped } from "../skipped";
+import { onPendingFiles, publishSummary, takePendingFiles } from "../summary";
 
 /** One upload can fill the connection; the second one keeps it busy while the first one finishes. */
 const PARALLEL_UPLOADS = 2;

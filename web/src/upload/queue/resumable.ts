@@ -1,6 +1,6 @@
 // Finds an unfinished upload of the same file, started by another browser or by the command line.
 
-import { UPLOADS_URL } from "../api/client";
+import { UPLOADS_URL } from "../../api/client";
 
 /** An item of `GET /api/v1/uploads`. */
 interface OpenUpload {

@@ -1,9 +1,9 @@
 // The node that receives the uploads of this page, with its latency, and the state of active uploads.
 
 import { useQuery } from "@tanstack/react-query";
-import { request } from "../api/client";
-import type { Page, Video } from "../api/types";
-import { useNodes } from "../api/useWork";
+import { request } from "../../api/client";
+import type { Page, Video } from "../../api/types";
+import { useNodes } from "../../render/queries";
 
 const SAMPLES = 3;
 
