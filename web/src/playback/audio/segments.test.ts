@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { aacConfig, codedFrames, firstSound, parsePlaylist, withHeaders } from "./segments";
 
-const FOLDER = new URL("../../mock-api/reel/audio/", import.meta.url);
+const FOLDER = new URL("./fixtures/audio/", import.meta.url);
 const read = (name: string) => new Uint8Array(readFileSync(new URL(name, FOLDER)));
 
 it("reads a playlist", () => {
@@ -28,8 +28,8 @@ it("finds every frame of the sound", () => {
   expect([...(aacConfig(read(header)) ?? [])].slice(0, 2)).toEqual([0x11, 0x90]);
   const segments = names.filter((name) => name.endsWith(".m4s")).map(read);
   const frames = segments.map(codedFrames);
-  // 8 seconds of 1024 samples each.
-  expect(frames.map(({ length }) => length)).toEqual([281, 94]);
+  // Only the last segment is a fixture: 2 seconds, at 1024 samples per frame.
+  expect(frames.map(({ length }) => length)).toEqual([94]);
   for (const [index, segment] of segments.entries()) {
     const bytes = frames[index]?.reduce((sum, { length }) => sum + length, 0) ?? 0;
     expect(segment.length - bytes).toBeLessThan(segment.length / 10);
