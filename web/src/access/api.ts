@@ -1,4 +1,4 @@
-// Requests for people, projects, the trash and the history.
+// Requests for the account, users, groups, projects and the audit log.
 
 import { useQuery } from "@tanstack/react-query";
 import { encode, request } from "../api/client";
@@ -16,8 +16,6 @@ import type {
   Project,
   ProjectChange,
   SignInEntry,
-  TrashedVideo,
-  Video,
 } from "../api/types";
 
 export function fetchMe(signal?: AbortSignal) {
@@ -119,18 +117,6 @@ export function moveVideos(project: string, videos: readonly string[]) {
 
 export function previewMove(project: string, videos: readonly string[]) {
   return request<MovePreview>("POST", `/projects/${encode(project)}/videos/preview`, { body: { videos } });
-}
-
-export function listTrash(signal?: AbortSignal) {
-  return request<Page<TrashedVideo>>("GET", "/trash", { signal });
-}
-
-export function restoreVideo(id: string) {
-  return request<Video>("POST", `/videos/${encode(id)}/restore`);
-}
-
-export function deleteForGood(id: string) {
-  return request<void>("DELETE", `/trash/${encode(id)}`);
 }
 
 export function listHistory(cursor: string | null, signal?: AbortSignal) {

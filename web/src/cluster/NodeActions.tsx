@@ -2,7 +2,7 @@
 
 import { useState } from "react";
 import { useQuery, useQueryClient } from "@tanstack/react-query";
-import { createToken, drainNode, fetchNode, removeNode } from "../render/api";
+import { createToken, drainNode, fetchNode, removeNode } from "./api";
 import type { JoinToken, Node } from "../api/types";
 import { notify } from "../ui/notify";
 import { ADD_NODE, NODE_ACTIONS as A } from "./strings";

@@ -3,7 +3,7 @@
 import { useMemo } from "react";
 import "../render/work.css";
 import { useTopic } from "../api/connection";
-import { useLevel, useNodes } from "../render/queries";
+import { useLevel, useNodes } from "./queries";
 import { UNNAMED_SITE, type ClusterLevel, type Node } from "../api/types";
 import { alertsFor, bySite } from "./alerts";
 import { roundTrip, siteLinks, type SiteLink } from "./networkLinks";

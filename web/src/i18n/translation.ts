@@ -9,12 +9,13 @@ import type {
   PROJECTS,
   SEALING,
   SETTINGS,
-  TRASH,
 } from "../access/strings";
+import type { TRASH } from "../library/trash/strings";
 import type { BINS } from "../library/bins/strings";
 import type { CARD } from "../library/video-info/cardStrings";
 import type { COMMENTS } from "../review/comments/strings";
-import type { FILTERS, LABELS } from "../library/search/strings";
+import type { FILTERS } from "../library/search/strings";
+import type { LABELS } from "../library/tags/strings";
 import type { IMPORT } from "../editing/timeline-import/strings";
 import type { KEY_NAMES, KEY_TEXTS } from "../playback/shortcuts/strings";
 import type { ADVICE, JOB_NAMES, JOBS } from "../render/strings";
@@ -24,26 +25,21 @@ import type { ADD_NODE, ALERTS, NODE_ACTIONS, NODES, UPGRADE } from "../cluster/
 import type { NOTES } from "../review/print/strings";
 import type { PALETTE } from "../app/command-palette/strings";
 import type { PLACES, SEARCHES } from "../library/sidebar/strings";
-import type {
-  CLIPS,
-  COMMAND_NAMES,
-  LOOK,
-  MARKS,
-  PLAYER,
-  PROBLEMS,
-  TIMELINE,
-  TRACKS,
-} from "../playback/strings";
+import type { CLIPS } from "../editing/subclips/strings";
+import type { COMMAND_NAMES, MARKS, PLAYER, PROBLEMS, TIMELINE, TRACKS } from "../playback/strings";
+import type { LOOK } from "../editing/luts/strings";
 import type { PROXIES, REPORT, RULES } from "../editing/edit-proxies/strings";
 import type { PROXY_RULES } from "../editing/proxy-rules/strings";
-import type { FORMATS, SELECTION } from "../library/selection/strings";
+import type { FORMATS } from "../editing/timeline-export/strings";
+import type { SELECTION } from "../library/selection/strings";
 import type { SHARES } from "../review/links/strings";
 import type { SHELL } from "../app/strings";
 import type { JOB_WORDS, STATUS_WORDS, VERDICT_WORDS } from "../ui/statusStrings";
 import type { SYNCED } from "../editing/audio-sync/strings";
 import type { TIME } from "./time";
 import type { UPLOAD } from "../upload/strings";
-import type { COMPARE, REVIEWERS, VERDICTS, VERSIONS } from "../review/versions/strings";
+import type { COMPARE, VERSIONS } from "../review/versions/strings";
+import type { REVIEWERS, VERDICTS } from "../review/approvals/strings";
 import type { FACTS, LINKS, RENDER_AGAIN, TABS, VIDEO, WALK } from "../playback/video-page/strings";
 import type { WEBHOOKS } from "../access/webhooks/strings";
 

@@ -1,9 +1,9 @@
-// Requests for one video and its subclips, and exports.
+// Requests for videos and their downloads.
 
 import { BASE, encode, request, send } from "../api/client";
 import { at } from "../api/endpoint";
 import { downloadPosted } from "../lib/download";
-import type { ArchiveSummary, Clip, ClipMode, ExportFormat, RenderedAgain, Video } from "../api/types";
+import type { ArchiveSummary, RenderedAgain, Video } from "../api/types";
 
 export function fetchVideo(id: string, signal?: AbortSignal) {
   return request<Video>("GET", `/videos/${encode(id)}`, { signal });
@@ -43,85 +43,6 @@ export function prioritiseFrame(id: string, frame: number) {
   request<void>("POST", `/videos/${encode(id)}/want`, { body: { frame } }).catch(() => undefined);
 }
 
-/** `out_frame` is the first frame after the subclip. */
-export interface NewClip {
-  name: string;
-  in_frame: number;
-  out_frame: number;
-  mode?: ClipMode;
-  render?: boolean;
-}
-
-export function createClip(video: string, clip: NewClip) {
-  return request<Clip>("POST", `/videos/${encode(video)}/clips`, { body: clip });
-}
-
-export function renameClip(id: string, name: string) {
-  return request<Clip>("PATCH", `/clips/${encode(id)}`, { body: { name } });
-}
-
-export function trimClip(id: string, range: { in: number; out: number }) {
-  return request<Clip>("PATCH", `/clips/${encode(id)}`, {
-    body: { in_frame: range.in, out_frame: range.out },
-  });
-}
-
-export function deleteClip(id: string, keepalive = false) {
-  return request<void>("DELETE", `/clips/${encode(id)}`, { keepalive });
-}
-
-export function renderClip(id: string) {
-  return request<Clip | undefined>("POST", `/clips/${encode(id)}/render`);
-}
-
-export function clipUrl(id: string): string {
-  return `${BASE}/clips/${encode(id)}/download`;
-}
-
-/** A document for edit software. */
-export interface Exported {
-  name: string | null;
-  blob: Blob;
-  /** What the format could not hold, in full sentences. */
-  remarks: string;
-}
-
-/** Exports the subclips and markers of a video for edit software. */
-export function exportVideo(id: string, format: ExportFormat): Promise<Exported> {
-  return exported(`/videos/${encode(id)}/export`, format);
-}
-
-/** Limit of the API for one file. */
-export const EXPORT_VIDEOS_MAX = 100;
-
-/** Exports the subclips and markers of several videos as one file. */
-export function exportVideos(ids: readonly string[], format: ExportFormat): Promise<Exported> {
-  return exported("/export", format, { videos: ids.join(",") });
-}
-
-async function exported(path: string, format: ExportFormat, query: Record<string, string> = {}) {
-  // Excel recognises UTF-8 by the mark only.
-  const bom = format === "csv" ? { bom: "true" } : {};
-  return attached(await send("GET", path, { format, ...bom, ...query }, {}));
-}
-
-/** The document that a response contains. */
-export async function attached(response: Response): Promise<Exported> {
-  const { headers } = response;
-  return {
-    name: attachedName(headers.get("content-disposition")),
-    blob: await response.blob(),
-    remarks: decodeURIComponent(headers.get("reelmesh-remarks") ?? ""),
-  };
-}
-
-/** The file name in a `Content-Disposition` header (RFC 6266). */
-export function attachedName(header: string | null): string | null {
-  const extended = /filename\*=utf-8''([^;\s]+)/i.exec(header ?? "")?.[1];
-  try {
-    if (extended) return decodeURIComponent(extended);
-  } catch {
-    // Malformed: fall back to the plain name.
-  }
-  return /filename="([^"]+)"/i.exec(header ?? "")?.[1] ?? null;
+export function renameVideo(id: string, filename: string) {
+  return request<Video>("PATCH", `/videos/${encode(id)}`, { body: { filename } });
 }

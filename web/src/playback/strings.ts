@@ -1,7 +1,7 @@
-// Texts of the player, the timeline and the list of subclips.
+// Texts of the player and the timeline.
 
 import { texts } from "../i18n/language";
-import { bytes, count } from "../lib/format";
+import { count } from "../lib/format";
 
 export const PLAYER = texts("PLAYER", {
   label: (title: string) => `Player: ${title}`,
@@ -79,73 +79,9 @@ export const TRACKS = texts("TRACKS", {
   muteSign: "M",
 } as const);
 
-/** The look of log footage. */
-export const LOOK = texts("LOOK", {
-  label: "Look",
-  button: (look: string) => `Look: ${look}`,
-  off: "Off",
-  lut: "LUT",
-  none: "This video has no look yet. Choose one under Quality, Look.",
-  hdr: "HDR videos and sound have no look.",
-  /** Above the clips for which a look can be chosen. */
-  countsFor: (look: string) => `${look} for`,
-  video: "This clip",
-  camera: (camera: string) => `All clips of ${camera}`,
-  project: (project: string) => (project ? `Project ${project}` : "The whole project"),
-  forEverybody: "Everybody sees this choice, guests too.",
-  chosenFor: (what: string) => `Chosen for: ${what}.`,
-  byFile: "The file names this curve.",
-  byNobody: "No look has been chosen yet.",
-  own: "Only you see what you choose here.",
-  everybodys: "for everybody",
-  originals: "Originals stay as recorded.",
-  takeBack: "Take back this choice",
-  cube: "Download as .cube",
-  add: "Add a LUT…",
-  /** When a look for more clips leaves this one as it is. */
-  narrower: (what: string) => `This clip keeps its look, which was chosen for: ${what}.`,
-  problems: {
-    unsupported: "This browser cannot show looks, so you see the picture as it was recorded.",
-    lost: "The graphics card stopped, so you see the picture as it was recorded. Reload the page to try again.",
-    missing: "The LUT could not be loaded. Choose it again to try once more.",
-  },
-} as const);
-
 export const TIMELINE = texts("TIMELINE", {
   zoomIn: "Zoom in",
   zoomOut: "Zoom out",
-} as const);
-
-export const CLIPS = texts("CLIPS", {
-  title: "Subclips",
-  none: "No subclips yet. Mark in with I and out with O, then press Enter to name and save.",
-  export: "Export",
-  exportLabel: "Export subclips and comments",
-  exportNone: "Nothing to export yet. Save a subclip or add a comment first.",
-  move: (name: string) => `Move ${name}: drag it, or press Alt and an arrow key`,
-  moved: (name: string, place: number, total: number) => `${name} is now ${place} of ${total}.`,
-  orderFailed: "Could not save the order.",
-  sortByTime: "Sort by time",
-  sorted: "Subclips sorted by in point.",
-  play: (name: string) => `Play ${name}`,
-  render: "Create file",
-  renderLabel: (name: string) => `Create file from ${name}`,
-  download: "Download",
-  downloadLabel: (name: string, size: number | null) =>
-    size === null ? `Download ${name}` : `Download ${name}, ${bytes(size)}`,
-  rename: (name: string) => `Rename ${name}`,
-  delete: (name: string) => `Delete ${name}`,
-  deleted: (name: string) => `${name} deleted.`,
-  deleteFailed: "Could not delete.",
-  nameLabel: "New name",
-  frame: (frame: number) => `frame ${frame}`,
-  states: {
-    virtual: "No file",
-    queued: "Queued",
-    rendering: "Rendering",
-    ready: "Ready",
-    failed: "Failed",
-  },
 } as const);
 
 /** The player's commands in the palette. */

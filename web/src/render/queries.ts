@@ -1,17 +1,8 @@
-// Queries for jobs and nodes, and mutations of jobs.
+// Queries and mutations for jobs.
 
 import { useInfiniteQuery, useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { usePolling } from "../api/queries";
-import {
-  cancelJob,
-  fetchJobLog,
-  fetchLevel,
-  listJobs,
-  listNodes,
-  prioritiseJob,
-  retryJob,
-  type JobFilter,
-} from "./api";
+import { cancelJob, fetchJobLog, listJobs, prioritiseJob, retryJob, type JobFilter } from "./api";
 import type { Priority } from "../api/types";
 import { renderVideo } from "../library/api";
 
@@ -31,27 +22,6 @@ export function useJobs(filter: JobFilter, enabled = true) {
       const jobs = (filter.video && state.data?.pages[0]?.items) || [];
       return jobs.some((job) => job.state === "waiting" || job.state === "running") ? UNFINISHED_MS : polling;
     },
-  });
-}
-
-export function useNodes() {
-  const polling = usePolling();
-  return useQuery({
-    queryKey: ["nodes"],
-    queryFn: ({ signal }) => listNodes(signal),
-    // Also with events: load and free disk space change all the time.
-    refetchInterval: polling || 10_000,
-  });
-}
-
-/** The level of the cluster. Fails on nodes of older versions, which do not have this route. */
-export function useLevel() {
-  const polling = usePolling();
-  return useQuery({
-    queryKey: ["level"],
-    queryFn: ({ signal }) => fetchLevel(signal),
-    // Also with events: they do not say when a node has caught up.
-    refetchInterval: polling || 10_000,
   });
 }
 

@@ -6,7 +6,7 @@ import { useMe } from "../../access/api";
 import { addLut, chooseLook, cubeUrl, useLuts } from "./api";
 import type { ChosenFor } from "../../api/types";
 import { notify } from "../../ui/notify";
-import { LOOK } from "../../playback/strings";
+import { LOOK } from "./strings";
 import { Icon } from "../../ui/Icon";
 import { focusChosen, Options, type MenuControls } from "../../ui/Menu";
 import { CURVES, isCurve, OFF, type Footage } from "./selection";

@@ -2,7 +2,7 @@
 
 import { useLayoutEffect, useRef } from "react";
 import type { ChosenFor } from "../../api/types";
-import { LOOK } from "../../playback/strings";
+import { LOOK } from "./strings";
 import { focusChosen, Options, type MenuControls } from "../../ui/Menu";
 
 interface ScopeMenuProps extends MenuControls {

@@ -3,7 +3,7 @@
 import { useCallback, useMemo, useState } from "react";
 import { useHasLevel } from "../../access/projectRole";
 import { useLuts } from "./api";
-import { LOOK } from "../../playback/strings";
+import { LOOK } from "./strings";
 import { CURVES, isCurve, shownWith, type Footage, type Shown } from "./selection";
 import type { Problem } from "./LutView";
 import { recall, remember } from "./preferences";

@@ -5,7 +5,7 @@ import "./import.css";
 import type { ReactNode } from "react";
 import { usePageTitle } from "../../lib/hooks";
 import { IMPORT as I } from "./strings";
-import { FORMATS } from "../../library/selection/strings";
+import { FORMATS } from "../timeline-export/strings";
 import { Icon } from "../../ui/Icon";
 import { Select } from "../../ui/Select";
 import { Failed, Notice } from "../../ui/states";

@@ -1,13 +1,13 @@
 // What became of a line: its subclip, and the file of it.
 
 import { useVideo } from "../../library/useVideo";
-import { clipUrl } from "../../library/api";
+import { clipUrl } from "../subclips/api";
 import { Chip } from "../../ui/StateChip";
 import { bytes, percent } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { placeUrl } from "../../playback/video-page/deepLink";
 import { IMPORT as I } from "./strings";
-import { CLIPS } from "../../playback/strings";
+import { CLIPS } from "../subclips/strings";
 import { Icon } from "../../ui/Icon";
 import type { Made } from "./lists";
 

@@ -2,7 +2,7 @@
 
 import { useMemo, useState } from "react";
 import type { Clip } from "../../api/types";
-import { clipUrl } from "../../library/api";
+import { clipUrl } from "../subclips/api";
 import { ProgressBar } from "../../ui/ProgressBar";
 import { Link } from "../../lib/router";
 import { notify } from "../../ui/notify";

@@ -5,7 +5,7 @@ import type { ListWish } from "./api";
 import { EXPORT_FORMATS, type ExportFormat } from "../../api/types";
 import { notify } from "../../ui/notify";
 import { IMPORT as I } from "./strings";
-import { FORMATS } from "../../library/selection/strings";
+import { FORMATS } from "../timeline-export/strings";
 import { Dialog } from "../../ui/Dialog";
 import { Select } from "../../ui/Select";
 import type { OpenList } from "./lists";

@@ -2,7 +2,7 @@
 
 import { request, send } from "../../api/client";
 import type { ConfirmedCuts, CutList, ExportFormat, MadeClips } from "../../api/types";
-import { attached, type Exported } from "../../library/api";
+import { attached, type Exported } from "../timeline-export/api";
 
 /** Only reads the list. `video`: the one that the whole list is for, if it names none. */
 export async function readCutList(list: Blob, video: string | null): Promise<CutList> {

@@ -3,7 +3,7 @@
 import { useMemo } from "react";
 import { useQueryClient } from "@tanstack/react-query";
 import { useMe } from "../../access/api";
-import { createBin, deleteBin, moveBin, renameBin } from "../../review/comments/api";
+import { createBin, deleteBin, moveBin, renameBin } from "./api";
 import { useFacets } from "../tags/queries";
 import { notify } from "../../ui/notify";
 import { deleteWithUndo, useDeletedIds } from "../../lib/undoableDelete";

@@ -1,7 +1,8 @@
 // Downloads the originals of many videos: one after another, or into a folder where the browser can write to one.
 
 import type { Video } from "../../api/types";
-import { attachedName, originalUrl } from "../api";
+import { attachedName } from "../../editing/timeline-export/api";
+import { originalUrl } from "../api";
 import { SELECTION } from "../selection/strings";
 import { uniqueName } from "../selection/bulk";
 

@@ -3,7 +3,7 @@
 import { useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
 import { useMe } from "../../access/api";
-import { deleteSearch, saveSearch } from "../../review/comments/api";
+import { deleteSearch, saveSearch } from "./api";
 import type { SavedSearch } from "../../api/types";
 import { notify } from "../../ui/notify";
 import { deleteWithUndo, useDeletedIds } from "../../lib/undoableDelete";

@@ -1,9 +1,6 @@
-// Texts of the filter panel, and of the dialog for tags and bins.
+// Texts of the filter panel.
 
 import { texts } from "../../i18n/language";
-import { count } from "../../lib/format";
-
-const videos = (number: number) => count(number, "video");
 
 export const FILTERS = texts("FILTERS", {
   label: "Filters",
@@ -51,20 +48,4 @@ export const FILTERS = texts("FILTERS", {
   clear: "Clear filters",
   rule: "Edit proxies by rule…",
   counted: (name: string, number: number) => `${name} (${number})`,
-} as const);
-
-export const LABELS = texts("LABELS", {
-  title: (number: number, name: string) => `Edit tags and bins (${number === 1 ? name : videos(number)})`,
-  tags: "Tags",
-  bins: "Bins",
-  noBins: "No bins yet.",
-  add: "Add",
-  addTag: "Add a tag",
-  newBin: "New bin",
-  some: (number: number, total: number) => `${number} of ${total}`,
-  done: "Done",
-  tagAdded: (number: number, tag: string) => `Tag ${tag} added to ${videos(number)}.`,
-  tagRemoved: (number: number, tag: string) => `Tag ${tag} removed from ${videos(number)}.`,
-  binAdded: (number: number, bin: string) => `${videos(number)} added to ${bin}.`,
-  binRemoved: (number: number, bin: string) => `${videos(number)} removed from ${bin}.`,
 } as const);

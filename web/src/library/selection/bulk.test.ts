@@ -1,12 +1,12 @@
 import { unzipSync } from "fflate";
 import { expect, it, vi } from "vitest";
 import type { Video } from "../../api/types";
-import { exportVideo, exportVideos } from "../api";
+import { exportVideo, exportVideos } from "../../editing/timeline-export/api";
 import { download } from "../../lib/download";
 import { exportSubclips, uniqueName } from "./bulk";
 
 vi.mock("../../lib/download");
-vi.mock("../api", () => ({
+vi.mock("../../editing/timeline-export/api", () => ({
   EXPORT_VIDEOS_MAX: 2,
   exportVideo: vi.fn(async (id: string) => ({ name: `${id}.edl`, blob: new Blob([id]), remarks: "" })),
   exportVideos: vi.fn(async () => ({

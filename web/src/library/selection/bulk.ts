@@ -2,7 +2,7 @@
 
 import { zipSync } from "fflate";
 import type { ExportFormat, Video } from "../../api/types";
-import { EXPORT_VIDEOS_MAX, exportVideo, exportVideos } from "../api";
+import { EXPORT_VIDEOS_MAX, exportVideo, exportVideos } from "../../editing/timeline-export/api";
 import { listJobs, retryJob } from "../../render/api";
 import { download } from "../../lib/download";
 

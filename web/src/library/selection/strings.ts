@@ -1,4 +1,4 @@
-// Texts of the selection bar, and the names of the export formats.
+// Texts of the selection bar.
 
 import { texts } from "../../i18n/language";
 import { count, grouped } from "../../lib/format";
@@ -48,16 +48,4 @@ export const SELECTION = texts("SELECTION", {
   moved: (number: number, project: string) => `${count(number, "video")} moved to ${project}.`,
   delete: "Delete",
   clear: "Clear selection",
-} as const);
-
-export const FORMATS = texts("FORMATS", {
-  edl: { name: "EDL", note: "CMX 3600" },
-  fcpxml: { name: "FCPXML", note: "Final Cut Pro" },
-  "fcpxml-resolve": { name: "FCPXML", note: "Resolve" },
-  fcp7xml: { name: "FCP 7 XML", note: "Premiere, Resolve" },
-  otio: { name: "OTIO", note: "OpenTimelineIO" },
-  csv: { name: "CSV", note: "Spreadsheets" },
-  "resolve-markers": { name: "Markers", note: "Resolve" },
-  "premiere-markers": { name: "Markers", note: "Premiere" },
-  "avid-markers": { name: "Markers", note: "Media Composer" },
 } as const);

@@ -7,7 +7,7 @@ import { useMe } from "../../access/api";
 import type { Video } from "../../api/types";
 import { useFacets } from "../tags/queries";
 import { ACCESS } from "../../access/strings";
-import { LABELS } from "../search/strings";
+import { LABELS } from "../tags/strings";
 import { PLACES as P } from "./strings";
 import { Bins } from "../bins/Bins";
 import { DRAGGED_VIDEOS } from "./drag";

@@ -5,7 +5,7 @@ import { useQueryClient } from "@tanstack/react-query";
 import type { Video } from "../../api/types";
 import { useFacets } from "./queries";
 import { folded } from "../../lib/folded";
-import { LABELS } from "../search/strings";
+import { LABELS } from "./strings";
 import { Dialog } from "../../ui/Dialog";
 import { Icon } from "../../ui/Icon";
 import { changeLabels, hasLabel, type Change } from "./labels";

@@ -2,7 +2,7 @@
 
 import type { QueryClient } from "@tanstack/react-query";
 import { changeVideo } from "../../api/events";
-import { label } from "../../review/comments/api";
+import { label } from "./api";
 import type { Labelling, Video } from "../../api/types";
 import { folded } from "../../lib/folded";
 import { notify } from "../../ui/notify";

@@ -1,7 +1,7 @@
-// Queries for tags, bins and markers.
+// The query for tags, bins and saved searches.
 
 import { useQuery } from "@tanstack/react-query";
-import { fetchFacets, listMarkers } from "../../review/comments/api";
+import { fetchFacets } from "./api";
 import { usePolling } from "../../api/queries";
 
 export function useFacets(enabled = true) {
@@ -10,13 +10,5 @@ export function useFacets(enabled = true) {
     queryFn: ({ signal }) => fetchFacets(signal),
     refetchInterval: usePolling(),
     enabled,
-  });
-}
-
-export function useMarkers(video: string) {
-  return useQuery({
-    queryKey: ["markers", video],
-    queryFn: ({ signal }) => listMarkers(video, signal),
-    refetchInterval: usePolling(),
   });
 }

@@ -1,12 +1,19 @@
 // Deleted videos and comments, which can be restored.
 
 import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
-import { deleteForGood, listTrash, restoreVideo } from "../../access/api";
-import { listTrashedComments, purgeComment, restoreComment } from "../../review/comments/api";
+import {
+  deleteForGood,
+  listTrash,
+  restoreVideo,
+  listTrashedComments,
+  purgeComment,
+  restoreComment,
+} from "./api";
 import type { TrashedComment } from "../../api/types";
 import { bytes } from "../../lib/format";
 import { Link } from "../../lib/router";
-import { ACCESS, TRASH as T } from "../../access/strings";
+import { ACCESS } from "../../access/strings";
+import { TRASH as T } from "./strings";
 import { COMMENTS } from "../../review/comments/strings";
 import { Notice } from "../../ui/states";
 import { LoadFailed } from "../../ui/LoadFailed";

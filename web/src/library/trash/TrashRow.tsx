@@ -7,7 +7,8 @@ import { ago, dayText } from "../../lib/format";
 import { useNow } from "../../lib/hooks";
 import { notify } from "../../ui/notify";
 import { unhide } from "../../lib/undoableDelete";
-import { ACCESS, TRASH as T } from "../../access/strings";
+import { ACCESS } from "../../access/strings";
+import { TRASH as T } from "./strings";
 import { Dialog } from "../../ui/Dialog";
 import { useChange } from "../../api/useChange";
 

@@ -2,7 +2,7 @@
 
 import { useState, type RefObject } from "react";
 import { useQuery, useQueryClient } from "@tanstack/react-query";
-import { listTrash, restoreVideo } from "../../access/api";
+import { listTrash, restoreVideo } from "../../library/trash/api";
 import { ago } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { notify } from "../../ui/notify";

@@ -3,7 +3,7 @@
 import type { RefObject } from "react";
 import { useQueryClient } from "@tanstack/react-query";
 import { changeVideo } from "../../api/events";
-import { renameVideo } from "../../review/comments/api";
+import { renameVideo } from "../../library/api";
 import type { Video } from "../../api/types";
 import { notify } from "../../ui/notify";
 import { VIDEO } from "./strings";

@@ -12,7 +12,7 @@ import { dayAndTime } from "../../lib/format";
 import { takeFocus } from "../../lib/hooks";
 import { notify } from "../../ui/notify";
 import { VERDICT_WORDS } from "../../ui/statusStrings";
-import { VERDICTS as V } from "../versions/strings";
+import { VERDICTS as V } from "./strings";
 import { Icon } from "../../ui/Icon";
 import { Reviewers } from "./Reviewers";
 import { decide } from "../versions/versions";

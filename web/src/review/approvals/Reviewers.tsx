@@ -8,7 +8,7 @@ import { useHasLevel } from "../../access/projectRole";
 import type { Awaited, Video } from "../../api/types";
 import { takeFocus } from "../../lib/hooks";
 import { notify } from "../../ui/notify";
-import { REVIEWERS as R } from "../versions/strings";
+import { REVIEWERS as R } from "./strings";
 import { ActionMenu } from "../../ui/ActionMenu";
 import { Icon } from "../../ui/Icon";
 import { ask, fetchReviewers } from "../versions/versions";

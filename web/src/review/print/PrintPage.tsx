@@ -4,7 +4,7 @@ import "../comments/comments.css";
 import "./print.css";
 import { useState, type RefObject } from "react";
 import type { Marker, Video } from "../../api/types";
-import { useMarkers } from "../../library/tags/queries";
+import { useMarkers } from "../comments/queries";
 import { useVideo } from "../../library/useVideo";
 import { dayAndTime, frameRate } from "../../lib/format";
 import { usePageTitle } from "../../lib/hooks";

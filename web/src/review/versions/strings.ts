@@ -1,4 +1,4 @@
-// Texts about versions of a film, verdicts on them, and their comparison.
+// Texts about versions and their comparison.
 
 import { count } from "../../lib/format";
 import { texts } from "../../i18n/language";
@@ -19,25 +19,6 @@ export const VERSIONS = texts("VERSIONS", {
   yes: "Yes",
   no: "No",
   stacked: (name: string, older: string) => `${name} is now the next version of ${older}.`,
-} as const);
-
-export const VERDICTS = texts("VERDICTS", {
-  title: "Verdicts",
-  approve: "Approve",
-  requestChanges: "Request changes",
-  by: (name: string, decision: string, link: string | null) =>
-    link === null ? `${name}: ${decision}` : `${name}, by the link “${link}”: ${decision}`,
-  anonymous: "Somebody",
-  name: "Your name",
-} as const);
-
-export const REVIEWERS = texts("REVIEWERS", {
-  waitsFor: "Waiting for",
-  ask: "Ask for a verdict",
-  askThem: "Ask",
-  name: "Name of the reviewer",
-  remove: (name: string) => `Stop waiting for ${name}`,
-  byLink: (link: string) => `By the link “${link}”`,
 } as const);
 
 export const COMPARE = texts("COMPARE", {

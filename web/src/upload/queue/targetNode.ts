@@ -3,7 +3,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { request } from "../../api/client";
 import type { Page, Video } from "../../api/types";
-import { useNodes } from "../../render/queries";
+import { useNodes } from "../../cluster/queries";
 
 const SAMPLES = 3;
 

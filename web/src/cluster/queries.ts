@@ -1,0 +1,26 @@
+// Queries for nodes and the format level.
+
+import { useQuery } from "@tanstack/react-query";
+import { usePolling } from "../api/queries";
+import { fetchLevel, listNodes } from "./api";
+
+export function useNodes() {
+  const polling = usePolling();
+  return useQuery({
+    queryKey: ["nodes"],
+    queryFn: ({ signal }) => listNodes(signal),
+    // Also with events: load and free disk space change all the time.
+    refetchInterval: polling || 10_000,
+  });
+}
+
+/** The level of the cluster. Fails on nodes of older versions, which do not have this route. */
+export function useLevel() {
+  const polling = usePolling();
+  return useQuery({
+    queryKey: ["level"],
+    queryFn: ({ signal }) => fetchLevel(signal),
+    // Also with events: they do not say when a node has caught up.
+    refetchInterval: polling || 10_000,
+  });
+}

@@ -1,0 +1,28 @@
+// Requests for deleted videos and comments.
+
+import { encode, request } from "../../api/client";
+import type { Marker, Page, TrashedComment, Video, TrashedVideo } from "../../api/types";
+
+export function listTrashedComments(cursor: string | null, signal?: AbortSignal) {
+  return request<Page<TrashedComment>>("GET", "/trash/comments", { query: { cursor }, signal });
+}
+
+export function restoreComment(id: string) {
+  return request<Marker>("POST", `/trash/comments/${encode(id)}/restore`);
+}
+
+export function purgeComment(id: string) {
+  return request<void>("DELETE", `/trash/comments/${encode(id)}`);
+}
+
+export function listTrash(signal?: AbortSignal) {
+  return request<Page<TrashedVideo>>("GET", "/trash", { signal });
+}
+
+export function restoreVideo(id: string) {
+  return request<Video>("POST", `/videos/${encode(id)}/restore`);
+}
+
+export function deleteForGood(id: string) {
+  return request<void>("DELETE", `/trash/${encode(id)}`);
+}
