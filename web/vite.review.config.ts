@@ -1,8 +1,7 @@
-// Builds the page of a link beside the others. It shares no file with them: guests load nothing else, and on a phone every
-// kilobyte counts, so it runs on Preact without its layer for React.
+// Builds the guest page (`review.html`). It shares no output file with the team UI, so guests load only what they need,
+// and it runs on Preact without the React compatibility layer.
 
 import { defineConfig, type Plugin } from "vite";
-import { hlsFlags, hlsParts } from "./hls-parts.ts";
 
 /** Puts the style sheet into the page, so that nothing blocks its first paint. */
 function inlineStyles(): Plugin {
@@ -49,8 +48,7 @@ export default defineConfig({
       { find: /^react$/, replacement: "preact/hooks" },
     ],
   },
-  define: hlsFlags,
-  plugins: [hlsParts(), inlineStyles(), onlyNeeded()],
+  plugins: [inlineStyles(), onlyNeeded()],
   build: {
     target: "es2022",
     emptyOutDir: false,

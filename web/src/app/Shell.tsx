@@ -8,7 +8,6 @@ import { percent } from "../lib/format";
 import { PageBarSlot } from "./pageBar";
 import { isPlainClick, Link, openedFrom, usePath } from "../lib/router";
 import { runLatestAction } from "../ui/notify";
-import { Staged } from "../lib/stagedRender";
 import { SHELL } from "./strings";
 import { Icon } from "../ui/Icon";
 import { Toasts } from "../ui/Toasts";
@@ -106,19 +105,15 @@ export function Shell({ children }: { children: ReactNode }) {
       <main id="main" className="main" tabIndex={-1}>
         {children}
       </main>
-      <Staged late>
-        <PageDrop />
-        <ConnectionAlert />
-      </Staged>
+      <PageDrop />
+      <ConnectionAlert />
       {paletteOpen && (
         <Suspense fallback={null}>
           <Palette onClose={() => setPaletteOpen(false)} />
         </Suspense>
       )}
-      <Staged late>
-        <Uploads path={path} />
-        <Toasts />
-      </Staged>
+      <Uploads path={path} />
+      <Toasts />
     </div>
   );
 }

@@ -5,7 +5,6 @@ import { Shell } from "./Shell";
 import { useDelay, usePageTitle } from "../lib/hooks";
 import { lazyPage, type LazyPage } from "./lazyPage";
 import { Link, usePath } from "../lib/router";
-import { Staged } from "../lib/stagedRender";
 import { Library } from "../library/LibraryPage";
 import { loadVideoPage } from "../playback/video-page/load";
 import { SHELL } from "./strings";
@@ -48,9 +47,7 @@ export function Site() {
   return (
     <Shell>
       <PageBoundary key={path}>
-        <Suspense fallback={<PageLoading />}>
-          <Staged>{pageFor(path)}</Staged>
-        </Suspense>
+        <Suspense fallback={<PageLoading />}>{pageFor(path)} </Suspense>
       </PageBoundary>
     </Shell>
   );

@@ -14,7 +14,7 @@ function count(part: Shown, by: number) {
   document.documentElement.classList.toggle(`has-${part}`, now > 0);
 }
 
-/** The root element has the class `has-PART` while this component is mounted. The node writes it for its first screen. */
+/** The root element has the class `has-PART` while this component is mounted. */
 export function useShown(part: Shown, isShown = true) {
   useLayoutEffect(() => {
     if (!isShown) return;

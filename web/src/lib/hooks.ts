@@ -1,6 +1,6 @@
 // General hooks: timers, page title, focus.
 
-import { startTransition, useEffect, useLayoutEffect, useRef, useState, useSyncExternalStore } from "react";
+import { useEffect, useLayoutEffect, useRef, useState, useSyncExternalStore } from "react";
 
 /** `value` once it has not changed for `delayMs`. */
 export function useDebounced<T>(value: T, delayMs: number): T {
@@ -20,16 +20,6 @@ export function useDelay(delayMs: number): boolean {
     return () => clearTimeout(timer);
   }, [delayMs]);
   return passed;
-}
-
-/** True from a later task on: what waits for it does not delay the rest of the page. */
-export function useLater(): boolean {
-  const [isDue, setDue] = useState(false);
-  useEffect(() => {
-    const timer = setTimeout(() => startTransition(() => setDue(true)), 30);
-    return () => clearTimeout(timer);
-  }, []);
-  return isDue;
 }
 
 /** Whether a media query matches. */

@@ -8,7 +8,6 @@ import { CardSkeleton } from "./video-list/VideoCard";
 import { useDelay, useMedia, usePageTitle } from "../lib/hooks";
 import { deleteWithUndo, useDeletedIds } from "../lib/undoableDelete";
 import { navigate, useSearch } from "../lib/router";
-import { Staged } from "../lib/stagedRender";
 import { allSelected, restrictedTo, EMPTY_SELECTION, type Selection } from "./selection/selection";
 import { useShown } from "../app/shown";
 import { urlOf, countFilters, parseView, withoutFilters, type View } from "./search/viewUrl";
@@ -85,13 +84,11 @@ export function Library() {
   return (
     <section className="library">
       <aside className="places">
-        <Staged late>
-          {isWide && (
-            <Suspense fallback={null}>
-              <Places view={view} videos={items} onChange={change} />
-            </Suspense>
-          )}
-        </Staged>
+        {isWide && (
+          <Suspense fallback={null}>
+            <Places view={view} videos={items} onChange={change} />
+          </Suspense>
+        )}
       </aside>
       <div className="library-main" style={{ "--columns": template } as CSSProperties}>
         <div className="library-head">
@@ -148,7 +145,7 @@ export function Library() {
             <EmptyLibrary />
           )
         ) : (
-          <Staged>
+          <>
             {view.layout === "list" && (
               <ListHead columns={columns} sort={sort} onSort={(next) => change({ sort: next })} />
             )}
@@ -165,7 +162,7 @@ export function Library() {
               onSelect={select}
               onDelete={remove}
             />
-          </Staged>
+          </>
         )}
         {videos.isFetchNextPageError && (
           <p className="more-failed" role="alert">

@@ -1,7 +1,6 @@
 import { expect, it } from "vitest";
 import { LIBRARY } from "./strings";
 
-// Must match `node/src/http/prerender.rs`.
 it("names up to two active nodes", () => {
   expect(LIBRARY.activeNodes(["a"])).toBe("on a");
   expect(LIBRARY.activeNodes(["a", "b"])).toBe("on a and b");

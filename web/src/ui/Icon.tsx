@@ -1,4 +1,4 @@
-// The icons: SVG paths on a 20 by 20 canvas. Must match `node/src/http/prerender.rs`.
+// The icons: SVG paths on a 20 by 20 canvas.
 
 const PATHS = {
   alert: "M10 6.5v4.2M10 13.6v.1M10 2.8 18 16.5H2z",

@@ -8,6 +8,7 @@ import { Scrubber } from "./Scrubber";
 import type { ReviewNote } from "../types";
 import { usePlayer, type PlayerOptions } from "./usePlayer";
 import { W } from "../i18n";
+import { POSTER_SIZES } from "../../ui/imageSizes";
 
 interface PlayerProps extends Omit<PlayerOptions, "root"> {
   /** The path of the link. */
@@ -212,9 +213,6 @@ function Control({ icon, label, isPressed, onPress }: ControlProps) {
     </button>
   );
 }
-
-/** Must match `node/src/http/prerender.rs`, which has it loaded with the page. */
-const POSTER_SIZES = "(max-width: 560px) 80vw, (max-width: 1400px) 92vw, 1280px";
 
 /** Covers the video until its first frame is there. */
 export function Poster({ film: { thumbnails } }: Pick<PlayerOptions, "film">) {

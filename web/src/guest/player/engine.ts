@@ -41,6 +41,8 @@ function withScript(element: HTMLVideoElement, url: string, { onProblem, onStart
     capLevelToPlayerSize: true,
     backBufferLength: 60,
     enableWorker: false,
+    // Guests stay on the node that serves their link.
+    contentSteeringController: undefined as never,
     xhrSetup: (xhr, plain) => xhr.open("GET", addresses.valid(absolute(plain)), true),
   });
   hls.once(Events.LEVEL_LOADED, (_event, { details }) => onStart(details.startTimeOffset ?? 0));

@@ -16,7 +16,6 @@ import { CardSkeleton, VideoCard } from "./VideoCard";
 import { useNow } from "../../lib/hooks";
 import { restoreScroll } from "../../lib/router";
 import { gridLayout, useRows } from "../../lib/virtualRows";
-import { isPrerendered, useStaged } from "../../lib/stagedRender";
 import {
   allSelected,
   extended,
@@ -236,10 +235,7 @@ interface CellProps {
 
 const Cell = memo(function Cell(props: CellProps) {
   const { kind, columns, video, index, total, isTabStop, selected, nowMs } = props;
-  // The prerendered HTML shows this cell already, so it must not be deferred.
-  const [wasPrerendered] = useState(isPrerendered);
-  const isDue = useStaged(!wasPrerendered);
-  if (!video || !isDue) {
+  if (!video) {
     const Skeleton = kind === "grid" ? CardSkeleton : RowSkeleton;
     return (
       <li className="cell">
@@ -256,7 +252,7 @@ const Cell = memo(function Cell(props: CellProps) {
       aria-posinset={index + 1}
     >
       {kind === "grid" ? (
-        <VideoCard video={video} nowMs={nowMs} eager={wasPrerendered || index < 4} tabIndex={tabIndex} />
+        <VideoCard video={video} nowMs={nowMs} eager={index < 4} tabIndex={tabIndex} />
       ) : (
         <VideoRow video={video} columns={columns} nowMs={nowMs} tabIndex={tabIndex} />
       )}

@@ -10,6 +10,7 @@ import { STATUS_WORDS } from "../../ui/statusStrings";
 import { Poster } from "./Poster";
 import { ProgressBar } from "../../ui/ProgressBar";
 import { VerdictChip, VideoChip } from "../../ui/StateChip";
+import { CARD_SIZES } from "../../ui/imageSizes";
 
 interface VideoCardProps {
   video: Video;
@@ -19,9 +20,6 @@ interface VideoCardProps {
 }
 
 const Scrub = lazy(() => import("./Scrub"));
-
-/** Slightly less than the real width on phones: a few more pixels would select an image of twice the size. */
-const SIZES = "(max-width: 560px) calc(92vw - 32px), (max-width: 1000px) 45vw, 320px";
 
 export function VideoCard({ video, nowMs, eager, tabIndex }: VideoCardProps) {
   // Hover scrubbing, only with a mouse: a finger scrolls the page.
@@ -42,7 +40,7 @@ export function VideoCard({ video, nowMs, eager, tabIndex }: VideoCardProps) {
       onFocus={preload}
     >
       <span className="card-picture" onPointerMove={scrub} onPointerLeave={() => setPosition(null)}>
-        <Poster video={video} sizes={SIZES} eager={eager} />
+        <Poster video={video} sizes={CARD_SIZES} eager={eager} />
         {position !== null && video.sprites_url && (
           <Suspense fallback={null}>
             <Scrub

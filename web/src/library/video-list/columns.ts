@@ -29,7 +29,7 @@ export const DEFAULT_COLUMNS: readonly Column[] = [
 const GAP_PX = 18;
 const PICTURE_PX = 72;
 const NAME_MIN_PX = 190;
-/** Padding of a row, picture, name, and a scrollbar that may appear later. Must match `.row` in `rows.css`. */
+/** Padding of a row, picture, name, and a scrollbar that may appear later. Must match `.row` in `list.css`. */
 const TAKEN_PX = 46 + 12 + PICTURE_PX + GAP_PX + NAME_MIN_PX + 16;
 /** From this width on, the columns share the room with the name. */
 const WIDE_PX = 1500;

@@ -42,7 +42,7 @@ export function useChosenColumns(): readonly Column[] {
 /** The columns that are shown, and their `grid-template-columns`. */
 export function useColumns() {
   const all = useChosenColumns();
-  // Must match `rows.css`: each video has two lines there, with its status and length in the second one.
+  // Must match `list.css`: each video has two lines there, with its status and length in the second one.
   const isPhone = useMedia("(max-width: 560px)");
   const [width, setWidth] = useState(pageWidth);
   const [text, setText] = useState(1);

@@ -4,7 +4,6 @@ import { lazy, Suspense, useCallback, useId, useImperativeHandle, useRef, useSta
 import { at, useEndpoint } from "../../api/endpoint";
 import { fetchLut } from "../../editing/luts/api";
 import type { Thumbnail } from "../../api/types";
-import { Staged } from "../../lib/stagedRender";
 import { LookLayer } from "../../editing/luts/LutLayer";
 import { useCommands } from "../../app/command-palette/commands";
 import { COMMAND_NAMES, PLAYER } from "../strings";
@@ -16,6 +15,7 @@ import { NoteDrawings } from "../../review/drawings/CommentDrawings";
 import { Timeline } from "../timeline/Timeline";
 import type { View } from "../timeline/zoom";
 import { usePlayback, type Source } from "./usePlayback";
+import { POSTER_SIZES } from "../../ui/imageSizes";
 
 const KeySheet = lazy(() => import("../shortcuts/KeySheet"));
 const OtherVersion = lazy(() => import("../../review/versions/Compare"));
@@ -173,29 +173,27 @@ export function Player(props: PlayerProps) {
           className="timeline-place"
           data-parts={(props.spritesUrl ? "pictures " : "") + (props.peaksUrl ? "sound" : "")}
         >
-          <Staged>
-            <Timeline
-              ref={playback.timeline}
-              frame={state.frame}
-              frames={frames}
-              playable={state.playable}
-              buffered={state.buffered}
-              rate={props.rate}
-              spritesUrl={fullscreen.on ? null : props.spritesUrl}
-              peaksUrl={fullscreen.on ? null : props.peaksUrl}
-              privateId={props.privateId}
-              clips={editor.clips}
-              markers={editor.markers}
-              marks={playback.marks}
-              range={range}
-              playing={!state.paused}
-              label={label}
-              onSeek={playback.seek}
-              onHold={playback.hold}
-              onMarks={playback.setMarks}
-              onView={playback.tracksOpen ? showView : undefined}
-            />
-          </Staged>
+          <Timeline
+            ref={playback.timeline}
+            frame={state.frame}
+            frames={frames}
+            playable={state.playable}
+            buffered={state.buffered}
+            rate={props.rate}
+            spritesUrl={fullscreen.on ? null : props.spritesUrl}
+            peaksUrl={fullscreen.on ? null : props.peaksUrl}
+            privateId={props.privateId}
+            clips={editor.clips}
+            markers={editor.markers}
+            marks={playback.marks}
+            range={range}
+            playing={!state.paused}
+            label={label}
+            onSeek={playback.seek}
+            onHold={playback.hold}
+            onMarks={playback.setMarks}
+            onView={playback.tracksOpen ? showView : undefined}
+          />
         </div>
         {playback.tracksOpen && (
           <Suspense fallback={null}>
@@ -212,16 +210,14 @@ export function Player(props: PlayerProps) {
           </Suspense>
         )}
         <div className="player-rows">
-          <Staged late>
-            <Controls
-              playback={playback}
-              frames={frames}
-              rate={props.rate}
-              hasAudio={props.hasAudio}
-              trackList={trackList}
-              refocus={focus}
-            />
-          </Staged>
+          <Controls
+            playback={playback}
+            frames={frames}
+            rate={props.rate}
+            hasAudio={props.hasAudio}
+            trackList={trackList}
+            refocus={focus}
+          />
         </div>
       </div>
       {playback.shortcutsOpen && (
@@ -233,7 +229,7 @@ export function Player(props: PlayerProps) {
   );
 }
 
-/** Covers the video until its first frame is visible. The prerendered HTML has the same image, so it is cached. */
+/** Covers the video until its first frame is visible. */
 function Poster({ thumbnails }: { thumbnails: readonly Thumbnail[] }) {
   const largest = thumbnails.at(-1);
   const { node } = useEndpoint();
@@ -242,7 +238,7 @@ function Poster({ thumbnails }: { thumbnails: readonly Thumbnail[] }) {
       className="player-poster"
       src={at(thumbnails[0]?.webp_url ?? "")}
       srcSet={thumbnails.map(({ webp_url, width }) => `${at(webp_url)} ${width}w`).join(", ")}
-      sizes="(max-width: 560px) 80vw, (max-width: 1400px) 92vw, 1280px"
+      sizes={POSTER_SIZES}
       width={largest?.width}
       height={largest?.height}
       alt=""

@@ -3,7 +3,6 @@
 import type { FrameRate } from "../../api/types";
 import { useSprites } from "../sprites/useSprites";
 import { SpritePicture } from "../sprites/SpritePicture";
-import { Staged } from "../../lib/stagedRender";
 import type { View } from "./zoom";
 import { Waveform } from "./Waveform";
 
@@ -28,11 +27,7 @@ export default function TimelineMedia({ spritesUrl, peaksUrl, ...props }: Timeli
   return (
     <>
       {spritesUrl && <Filmstrip url={spritesUrl} {...props} />}
-      {peaksUrl && (
-        <Staged late>
-          <Waveform url={peaksUrl} height={WAVEFORM_PX} {...props} />
-        </Staged>
-      )}
+      {peaksUrl && <Waveform url={peaksUrl} height={WAVEFORM_PX} {...props} />}
     </>
   );
 }

@@ -7,7 +7,6 @@ import { EXPORT_FORMATS, type ExportFormat, type Video } from "../../api/types";
 import { exportVideo } from "../../editing/timeline-export/api";
 import { download } from "../../lib/download";
 import { hasPointerFocus } from "../../lib/pointerFocus";
-import { Later } from "../../lib/stagedRender";
 import { notify } from "../../ui/notify";
 import { Comments } from "../../review/comments/Comments";
 import type { PlayerHandle } from "../player/Player";
@@ -51,10 +50,8 @@ export function Panel({ video, editor, player }: PanelProps) {
   };
   return (
     <aside className="panel" aria-label={TABS.label}>
-      <Later>
-        {mayEdit && <NextVersion video={video} />}
-        <SoundQuestion video={video} onListen={() => player.current?.pause()} />
-      </Later>
+      {mayEdit && <NextVersion video={video} />}
+      <SoundQuestion video={video} onListen={() => player.current?.pause()} />
       {isPlayable(video) && <Verdicts video={video} />}
       <div className="panel-head">
         <div className="tabs" role="tablist" aria-label={TABS.label} onKeyDown={onKeyDown}>
@@ -78,7 +75,7 @@ export function Panel({ video, editor, player }: PanelProps) {
       </div>
       <div className="panel-body" id="panel" role="tabpanel" aria-labelledby={`tab-${tab}`}>
         {tab === "comments" && (
-          <Later unless={editor.asked !== null}>
+          <>
             <LeftNotes video={video} />
             <Comments
               video={video.id}
@@ -87,7 +84,7 @@ export function Panel({ video, editor, player }: PanelProps) {
               player={player}
               label={label}
             />
-          </Later>
+          </>
         )}
         {tab === "subclips" && <Subclips video={video} editor={editor} player={player} label={label} />}
         {tab === "info" && (

@@ -7,9 +7,8 @@ import { ApiError } from "../../api/client";
 import type { Video } from "../../api/types";
 import { useVideo } from "../../library/useVideo";
 import { cleanDrafts } from "../../lib/drafts";
-import { useDelay, useLater, usePageTitle } from "../../lib/hooks";
+import { useDelay, usePageTitle } from "../../lib/hooks";
 import { useShown } from "../../app/shown";
-import { Staged, useStaged } from "../../lib/stagedRender";
 import type { PlayerHandle } from "../player/Player";
 import { useEditor } from "./useEditor";
 import { VIDEO } from "./strings";
@@ -17,7 +16,7 @@ import { Failed } from "../../ui/states";
 import { Bar } from "./Bar";
 import { Missing } from "./Missing";
 import { openPlace } from "./openPlace";
-import { Panel, type PanelProps } from "./Panel";
+import { Panel } from "./Panel";
 import { Stage } from "./Stage";
 
 export default function VideoPage({ id }: { id: string }) {
@@ -32,11 +31,7 @@ export default function VideoPage({ id }: { id: string }) {
     return <Failed what={VIDEO.loadFailed} error={query.error} onRetry={() => void query.refetch()} />;
   }
   if (!video) return <VideoSkeleton />;
-  return (
-    <Staged>
-      <VideoArticle video={video} heading={heading} />
-    </Staged>
-  );
+  return <VideoArticle video={video} heading={heading} />;
 }
 
 function VideoArticle({ video, heading }: { video: Video; heading: RefObject<HTMLHeadingElement | null> }) {
@@ -45,25 +40,16 @@ function VideoArticle({ video, heading }: { video: Video; heading: RefObject<HTM
   useShown("video");
   return (
     <article className="video">
-      <Staged>
-        <Bar video={video} editor={editor} heading={heading} />
-      </Staged>
+      <Bar video={video} editor={editor} heading={heading} />
       <Stage
         video={video}
         editor={editor}
         player={player}
         onOpen={(place) => openPlace(place, editor, player.current)}
       />
-      <LatePanel video={video} editor={editor} player={player} />
+      <Panel video={video} editor={editor} player={player} />
     </article>
   );
-}
-
-/** The tabs, after the player; but at once if somebody wants to write there. */
-function LatePanel(props: PanelProps) {
-  const isLater = useLater();
-  const isDue = useStaged(true);
-  return (isLater && isDue) || props.editor.asked ? <Panel {...props} /> : <aside className="panel" />;
 }
 
 function VideoSkeleton() {
