@@ -2,11 +2,10 @@
 //!
 //! A path with a file name returns that file or 404, never the page: an old tab that requests an
 //! old script must not get HTML in its place. Only the interface's own routes return the page. The
-//! library and the page of a video include their first screen and its data, so that it appears
-//! without further requests.
+//! library and the page of a video include their initial data and preloads, so that the first
+//! paint needs no API request.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use axum::body::Body;
@@ -17,10 +16,10 @@ use bytes::Bytes;
 use catalog::Catalog;
 use catalog::people::{Act, Rights};
 use catalog::query::JobQuery;
-use protocol::http::video::Video;
+use protocol::http::video::{Thumbnail, Video};
 use protocol::id::{BlobHash, VideoId};
 use rust_embed::{EmbeddedFile, RustEmbed};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::access::Owner;
 use super::api::Api;
@@ -28,7 +27,6 @@ use super::error::Error;
 use super::extract::text;
 use super::rights::Access;
 use super::{immutable, job, marker, prerender, preset, proxy, range, session, video};
-use crate::runtime::now;
 
 /// Filled by `npm run build` in `web`; the program also builds without it.
 #[derive(Debug, RustEmbed)]
@@ -38,12 +36,11 @@ struct Assets;
 
 const PAGE: &str = "index.html";
 
-/// Lists the additional files of each page; written by the build.
+/// The build writes [`Preloads`] to this file.
 const ROUTES: &str = "routes.json";
 
 /// Placeholder in the page for elements of the `<head>`.
 const HEAD: &str = "<!--head-->";
-const SCREEN: &str = "<!--first-->";
 const DATA: &str = "<!--data-->";
 
 /// Videos in the embedded data of the library.
@@ -57,7 +54,17 @@ const JOBS: usize = 100;
 /// ones.
 const LIST_MAX_BYTES: usize = 16 << 10;
 
-static PRELOADS: LazyLock<BTreeMap<String, Vec<String>>> = LazyLock::new(|| {
+#[derive(Debug, Default, Deserialize)]
+struct Preloads {
+    /// The scripts and style sheets that the video page needs in addition to those of the library.
+    video: Vec<String>,
+    /// The `sizes` attribute of a poster in the library's grid.
+    card_sizes: String,
+    /// The `sizes` attribute of the poster in a player.
+    poster_sizes: String,
+}
+
+static PRELOADS: LazyLock<Preloads> = LazyLock::new(|| {
     Assets::get(ROUTES)
         .and_then(|file| serde_json::from_slice(&file.data).ok())
         .unwrap_or_default()
@@ -93,7 +100,7 @@ pub(super) async fn fallback(State(api): State<Api>, request: Request) -> Respon
     }
     match target(path, text(request.headers(), &header::ACCEPT)) {
         Target::File(name) => file(name, request.headers()),
-        Target::Page => drawn(&api, &request)
+        Target::Page => with_initial_data(&api, &request)
             .or_else(|| file(PAGE, request.headers()))
             .or_else(|| Some(Html(UNBUILT).into_response())),
         Target::Missing => file(PAGE, request.headers()).map(|mut response| {
@@ -132,8 +139,8 @@ fn target<'a>(path: &'a str, accept: Option<&str>) -> Target<'a> {
     }
 }
 
-/// The page with its first screen; `None` if the page has none or the client may not read the data.
-fn drawn(api: &Api, request: &Request) -> Option<Response> {
+/// The page with its initial data; `None` if the page has none or the client can't read the data.
+fn with_initial_data(api: &Api, request: &Request) -> Option<Response> {
     let extensions = request.extensions();
     if api.require_token && extensions.get::<Owner>().is_none() {
         return None;
@@ -142,74 +149,51 @@ fn drawn(api: &Api, request: &Request) -> Option<Response> {
     if *access.0 == Rights::NONE {
         return None;
     }
-    let now = now();
     // Read before the data, so that the page's event stream reports every change after this point.
     let at = *api.catalog.changes().borrow();
     let (path, query) = (request.uri().path(), request.uri().query());
-    let (shown, head, screen, body) = if path == "/" {
+    let (head, mut data) = if path == "/" {
         if query.is_some_and(|query| !query.is_empty()) {
             return None;
         }
         let page = video::newest(api, &access, VIDEOS);
-        let screen = if page.total > 0 {
-            prerender::library(&page, now)
-        } else {
-            String::new()
-        };
-        let body = serde_json::json!({ "videos": page });
-        ("library", String::new(), screen, body)
+        let head = page.items.first().map_or_else(String::new, |video| {
+            prerender::preload_image(&video.thumbnails, &PRELOADS.card_sizes)
+        });
+        (head, serde_json::json!({ "videos": page }))
     } else {
         let id = path.strip_prefix("/videos/")?.parse().ok()?;
         let may = |catalog: &Catalog| access.check(catalog, Act::Watch, id).is_ok();
         let video = video::shown(api, id)
             .ok()
             .filter(|_| api.catalog.read(may))?;
-        let screen = if video.hls_url.is_some() && !video.thumbnails.is_empty() {
-            prerender::video(&video)
-        } else {
-            String::new()
-        };
-        (
-            "video",
-            prerender::preload(&video) + &preloads("video"),
-            screen,
-            with_video(api, id, &video),
-        )
+        let head = preload_poster(&video.thumbnails) + &preload_files(&PRELOADS.video);
+        (head, with_video(api, id, &video))
     };
-    let mut data = body;
     data["at"] = at.into();
     data["me"] = serde_json::json!(session::describe(api, &access));
-    let data = format!(
-        "<script type=\"application/json\" id=\"first\">{}</script>",
-        prerender::data(&data.to_string())
-    );
-    let mut page = with(PAGE, &head, &screen, &data)?;
-    if !screen.is_empty() {
-        // As `web/src/lib/shown.ts` does, for the style sheets.
-        page = page.replacen("<html ", &format!("<html class=\"has-{shown}\" "), 1);
-    }
+    let page = with(PAGE, &head, &data)?;
     Some(fresh(page, request.headers()))
 }
 
 /// The page `name` with its placeholders filled.
-fn with(name: &str, head: &str, screen: &str, data: &str) -> Option<String> {
+fn with(name: &str, head: &str, data: &serde_json::Value) -> Option<String> {
     let page = Assets::get(name)?;
     let page = std::str::from_utf8(&page.data).ok()?;
     let (before, rest) = page.split_once(HEAD)?;
-    let (between, rest) = rest.split_once(SCREEN)?;
-    let (after, end) = rest.split_once(DATA)?;
-    Some([before, head, between, screen, after, data, end].concat())
+    let (between, after) = rest.split_once(DATA)?;
+    let data = prerender::data(data);
+    Some([before, head, between, data.as_str(), after].concat())
 }
 
 /// Response with the page `name` and its placeholders filled.
 pub(super) fn filled(
     name: &str,
     head: &str,
-    screen: &str,
-    data: &str,
+    data: &serde_json::Value,
     headers: &HeaderMap,
 ) -> Response {
-    with(name, head, screen, data).map_or_else(
+    with(name, head, data).map_or_else(
         || Html(UNBUILT).into_response(),
         |page| fresh(page, headers),
     )
@@ -236,23 +220,24 @@ fn short(list: impl Serialize) -> Option<serde_json::Value> {
     (list.to_string().len() <= LIST_MAX_BYTES).then_some(list)
 }
 
-/// Links that preload the files of a page which the main script would request only later.
+/// A link that preloads the poster of a player.
+pub(super) fn preload_poster(thumbnails: &[Thumbnail]) -> String {
+    prerender::preload_image(thumbnails, &PRELOADS.poster_sizes)
+}
+
+/// Links that preload files which the main script would request only later.
 ///
-/// Scripts get a low priority, since the poster is visible before them. The attributes of a style
-/// sheet must match those of the script's request, or the browser would fetch it twice.
-pub(super) fn preloads(route: &str) -> String {
-    let files = PRELOADS.get(route).into_iter().flatten();
+/// The attributes must match those of the script's request, or the browser fetches the file twice.
+fn preload_files(files: &[String]) -> String {
     let link = |file: &String| {
         let extension = std::path::Path::new(file).extension();
         if extension.is_some_and(|extension| extension == "css") {
             format!("<link rel=\"preload\" as=\"style\" crossorigin href=\"/{file}\">")
         } else {
-            format!(
-                "<link rel=\"modulepreload\" fetchpriority=\"low\" crossorigin href=\"/{file}\">"
-            )
+            format!("<link rel=\"modulepreload\" crossorigin href=\"/{file}\">")
         }
     };
-    files.map(link).collect()
+    files.iter().map(link).collect()
 }
 
 /// Response with a generated page.
@@ -377,7 +362,7 @@ mod tests {
 
     #[test]
     fn every_route_of_the_interface_returns_the_page() {
-        let routes = include_str!("../../../web/src/routes.tsx").lines();
+        let routes = include_str!("../../../web/src/app/routes.tsx").lines();
         let paths = routes.filter(|line| line.contains(": lazyPage("));
         let paths: Vec<&str> = paths.filter_map(|line| line.split('"').nth(1)).collect();
         assert!(paths.contains(&"/rules"), "{paths:?}");

@@ -10,7 +10,7 @@ use super::link::Guest;
 use super::view;
 use crate::http::api::Api;
 use crate::http::error::Error;
-use crate::http::prerender::{self, escaped};
+use crate::http::prerender::escaped;
 use crate::http::ui;
 
 const PAGE: &str = "review.html";
@@ -20,11 +20,9 @@ pub(super) async fn page(
     guest: Result<Guest, Error>,
     headers: HeaderMap,
 ) -> Response {
-    let mut screen = String::new();
     let (status, head, data) = match &guest {
         Ok(guest) => {
             let review = view::review(&api, guest);
-            screen = prerender::review(&review);
             let data = json!({ "link": guest.path, "review": review, "passphrase": false });
             (StatusCode::OK, head(&review), data)
         }
@@ -40,11 +38,7 @@ pub(super) async fn page(
             return guest.map(drop).into_response();
         }
     };
-    let data = format!(
-        "<script type=\"application/json\" id=\"first\">{}</script>",
-        prerender::data(&data.to_string())
-    );
-    let mut response = ui::filled(PAGE, &head, &screen, &data, &headers);
+    let mut response = ui::filled(PAGE, &head, &data, &headers);
     if response.status() == StatusCode::OK {
         *response.status_mut() = status;
     }
@@ -62,9 +56,8 @@ pub(super) async fn page(
 fn head(review: &Review) -> String {
     let title = escaped(&review.title);
     let mut head = format!("<meta property=\"og:title\" content=\"{title}\">");
-    let first = review.videos.first();
-    if let Some(video) = first.filter(|video| !video.thumbnails.is_empty()) {
-        head.push_str(&prerender::preload_poster(&video.thumbnails));
+    if let Some(video) = review.videos.first() {
+        head.push_str(&ui::preload_poster(&video.thumbnails));
     }
-    head + &ui::preloads("review")
+    head
 }

@@ -39,7 +39,7 @@ async fn only_routes_of_the_interface_return_its_page() {
 }
 
 #[tokio::test]
-async fn the_page_includes_its_first_screen_and_data() {
+async fn the_page_includes_its_initial_data() {
     let node = Node::new().await;
     node.ready().await;
     let page = node.get("/").await;
@@ -49,7 +49,6 @@ async fn the_page_includes_its_first_screen_and_data() {
         return;
     }
     assert_eq!(page.header("cache-control"), "private, no-cache");
-    assert!(text.contains("<ul class=\"grid grid-first\">"), "{text}");
     let data = text.split("id=\"first\">").nth(1).expect("data");
     let data = data.split("</script>").next().expect("an end");
     let data: serde_json::Value = serde_json::from_str(data).expect("JSON");
@@ -59,6 +58,8 @@ async fn the_page_includes_its_first_screen_and_data() {
     let id = &list.items[0].id;
     let text = node.get(&format!("/videos/{id}")).await;
     let text = String::from_utf8(text.body.to_vec()).expect("UTF-8");
+    let preload = "rel=\"modulepreload\" crossorigin href=\"/assets/VideoPage-";
+    assert!(text.contains(preload), "{text}");
     let data = text.split("id=\"first\">").nth(1).expect("data");
     let data = data.split("</script>").next().expect("an end");
     let data: serde_json::Value = serde_json::from_str(data).expect("JSON");
@@ -72,7 +73,7 @@ async fn the_page_includes_its_first_screen_and_data() {
         let asked: serde_json::Value = node.get(&path).await.json();
         assert_eq!(data[name], asked, "{name}");
     }
-    // Filtered views are rendered by the script alone.
+    // A filtered view has no initial data.
     let filtered = node.get("/?q=a").await;
     assert!(!String::from_utf8_lossy(&filtered.body).contains("id=\"first\""));
 }
