@@ -8,6 +8,7 @@ import { followEvents } from "../api/events";
 import { loadInitialData } from "../api/initialData";
 import { shouldRefetch, shouldRetry } from "../api/queries";
 import { firstInteraction } from "../lib/firstInteraction";
+import { posterPainted } from "../lib/posterPainted";
 import { restoreScroll } from "../lib/router";
 import { loadPage, Site } from "./routes";
 import { loadLanguage } from "../i18n/language";
@@ -56,6 +57,8 @@ async function start(root: HTMLElement) {
     </StrictMode>,
   );
   restoreScroll();
+  await posterPainted();
+  // The stream also delivers the events since `eventPosition`.
   followEvents(client, eventPosition);
 }
 

@@ -2,6 +2,7 @@
 
 import "./guest.css";
 import { h, render } from "preact";
+import { posterPainted } from "../lib/posterPainted";
 import { App } from "./App";
 import { Session, type First } from "./session";
 import { loadWords } from "./i18n";
@@ -18,6 +19,7 @@ async function start(root: HTMLElement) {
   const session = new Session(location.pathname.replace(/\/$/, ""), first());
   await loadWords();
   render(h(App as never, { session }), root);
+  await posterPainted();
   session.start();
 }
 

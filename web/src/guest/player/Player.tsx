@@ -228,6 +228,7 @@ export function Poster({ film: { thumbnails } }: Pick<PlayerOptions, "film">) {
       height={first.height}
       alt=""
       fetchPriority="high"
+      decoding="sync"
     />
   );
 }

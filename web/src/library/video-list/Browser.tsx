@@ -252,7 +252,7 @@ const Cell = memo(function Cell(props: CellProps) {
       aria-posinset={index + 1}
     >
       {kind === "grid" ? (
-        <VideoCard video={video} nowMs={nowMs} eager={index < 4} tabIndex={tabIndex} />
+        <VideoCard video={video} nowMs={nowMs} eager={index < 2} tabIndex={tabIndex} />
       ) : (
         <VideoRow video={video} columns={columns} nowMs={nowMs} tabIndex={tabIndex} />
       )}

@@ -41,7 +41,7 @@ export function Poster({ video, sizes, eager = false }: PosterProps) {
         crossOrigin={node === null ? undefined : "anonymous"}
         loading={eager ? "eager" : "lazy"}
         fetchPriority={eager ? "high" : "auto"}
-        decoding={eager ? "auto" : "async"}
+        decoding={eager ? "sync" : "async"}
       />
       {look !== "off" && <StillLook look={look} load={loadStills} />}
     </>

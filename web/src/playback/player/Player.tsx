@@ -244,6 +244,7 @@ function Poster({ thumbnails }: { thumbnails: readonly Thumbnail[] }) {
       alt=""
       crossOrigin={node === null ? undefined : "anonymous"}
       fetchPriority="high"
+      decoding="sync"
     />
   );
 }

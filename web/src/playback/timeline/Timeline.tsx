@@ -3,8 +3,6 @@
 
 import "./timeline.css";
 import {
-  lazy,
-  Suspense,
   useEffect,
   useImperativeHandle,
   useLayoutEffect,
@@ -18,8 +16,7 @@ import type { Clip, FrameRate, Marker } from "../../api/types";
 import { PLAYER } from "../strings";
 import { withIn, withOut, type Marks, type Range } from "./marks";
 import { frameUnder, nearest, pinched, scrolled, withFrame, zoomed, type View } from "./zoom";
-
-const TimelineMedia = lazy(() => import("./TimelineMedia"));
+import TimelineMedia from "./TimelineMedia";
 
 export interface TimelineHandle {
   zoom: (by: 1 | -1) => void;
@@ -188,17 +185,15 @@ export function Timeline(props: TimelineProps) {
     >
       <div className="timeline-strip">
         {width > 0 && (props.spritesUrl || props.peaksUrl) && (
-          <Suspense fallback={null}>
-            <TimelineMedia
-              view={view}
-              width={width}
-              rate={props.rate}
-              spritesUrl={props.spritesUrl}
-              peaksUrl={props.peaksUrl}
-              privateId={props.privateId}
-              hovered={hovered}
-            />
-          </Suspense>
+          <TimelineMedia
+            view={view}
+            width={width}
+            rate={props.rate}
+            spritesUrl={props.spritesUrl}
+            peaksUrl={props.peaksUrl}
+            privateId={props.privateId}
+            hovered={hovered}
+          />
         )}
         {playable < frames && <span className="timeline-unrendered" style={place(playable, frames)} />}
         <span className="timeline-line">
