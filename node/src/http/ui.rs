@@ -46,6 +46,9 @@ const DATA: &str = "<!--data-->";
 /// Videos in the embedded data of the library.
 const VIDEOS: usize = 24;
 
+/// Posters that the library preloads: as many as a phone shows without scrolling.
+const POSTERS: usize = 2;
+
 /// Jobs in the embedded data of a video: as many as the page requests, so that it need not repeat
 /// the request.
 const JOBS: usize = 100;
@@ -157,9 +160,9 @@ fn with_initial_data(api: &Api, request: &Request) -> Option<Response> {
             return None;
         }
         let page = video::newest(api, &access, VIDEOS);
-        let head = page.items.first().map_or_else(String::new, |video| {
-            prerender::preload_image(&video.thumbnails, &PRELOADS.card_sizes)
-        });
+        let preload =
+            |video: &Video| prerender::preload_image(&video.thumbnails, &PRELOADS.card_sizes);
+        let head: String = page.items.iter().take(POSTERS).map(preload).collect();
         (head, serde_json::json!({ "videos": page }))
     } else {
         let id = path.strip_prefix("/videos/")?.parse().ok()?;
