@@ -1,5 +1,14 @@
 // Mounts the page, with the query cache and the event stream.
 
+// Components of several subjects use the classes of these style sheets.
+import "../ui/styles/menu.css";
+import "../ui/styles/dialog.css";
+import "../review/drawings/drawing.css";
+import "../library/tags/labels.css";
+import "../review/comments/comments.css";
+import "../render/work.css";
+import "../review/versions/versions.css";
+import "../editing/audio-sync/audio-sync.css";
 import { StrictMode } from "react";
 import { createRoot } from "react-dom/client";
 import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
