@@ -13,6 +13,7 @@ import {
   type Ref,
 } from "react";
 import type { Clip, FrameRate, Marker } from "../../api/types";
+import { usePosterPainted } from "../../lib/posterPainted";
 import { PLAYER } from "../strings";
 import { withIn, withOut, type Marks, type Range } from "./marks";
 import { frameUnder, nearest, pinched, scrolled, withFrame, zoomed, type View } from "./zoom";
@@ -54,6 +55,7 @@ const ZOOM_STEP = 1.6;
 const NEAR_PX = 6;
 
 export function Timeline(props: TimelineProps) {
+  const showsMedia = usePosterPainted();
   const { frame, frames, playable, clips, markers, marks, range, playing, label, onSeek, onHold, onMarks } =
     props;
   const [view, setView] = useState<View>({ from: 0, to: frames });
@@ -184,7 +186,7 @@ export function Timeline(props: TimelineProps) {
       onKeyDown={onKeyDown}
     >
       <div className="timeline-strip">
-        {width > 0 && (props.spritesUrl || props.peaksUrl) && (
+        {showsMedia && width > 0 && (props.spritesUrl || props.peaksUrl) && (
           <TimelineMedia
             view={view}
             width={width}

@@ -8,6 +8,7 @@ import type { Video } from "../../api/types";
 import { useVideo } from "../../library/useVideo";
 import { cleanDrafts } from "../../lib/drafts";
 import { useDelay, usePageTitle } from "../../lib/hooks";
+import { usePosterPainted } from "../../lib/posterPainted";
 import { useShown } from "../../app/shown";
 import type { PlayerHandle } from "../player/Player";
 import { useEditor } from "./useEditor";
@@ -37,6 +38,7 @@ export default function VideoPage({ id }: { id: string }) {
 function VideoArticle({ video, heading }: { video: Video; heading: RefObject<HTMLHeadingElement | null> }) {
   const editor = useEditor(video);
   const player = useRef<PlayerHandle>(null);
+  const showsPanel = usePosterPainted() || editor.asked;
   useShown("video");
   return (
     <article className="video">
@@ -47,7 +49,7 @@ function VideoArticle({ video, heading }: { video: Video; heading: RefObject<HTM
         player={player}
         onOpen={(place) => openPlace(place, editor, player.current)}
       />
-      <Panel video={video} editor={editor} player={player} />
+      {showsPanel ? <Panel video={video} editor={editor} player={player} /> : <aside className="panel" />}
     </article>
   );
 }
