@@ -13,7 +13,7 @@ mod library;
 mod notify;
 mod openapi;
 pub mod playback;
-mod prerender;
+mod html;
 mod render;
 mod review;
 mod route;

@@ -2,11 +2,9 @@
 //!
 //! A path with a file name returns that file or 404, never `index.html`: a stale tab that requests
 //! an old script must not get HTML instead. Only the web UI's own routes return `index.html`. The
-//! library and video pages are prerendered with their data, so their first screen appears without
-//! further requests.
+//! library and video pages embed their initial data, so the first paint needs no API request.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use axum::body::Body;
@@ -18,13 +16,13 @@ use catalog::Catalog;
 use catalog::access::users::{Permission, Permissions};
 use catalog::library::query::JobQuery;
 use node_base::runtime::now;
-use protocol::http::library::video::Video;
+use protocol::http::library::video::{Thumbnail, Video};
 use protocol::id::{BlobHash, VideoId};
 use rust_embed::{EmbeddedFile, RustEmbed};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::error::Error;
-use super::prerender;
+use super::html;
 use super::state::Api;
 use crate::access::authenticate::Owner;
 use crate::access::permissions::Access;
@@ -44,16 +42,18 @@ struct Assets;
 
 const PAGE: &str = "index.html";
 
-/// A build manifest that lists the additional files of each page.
+/// The build writes [`Preloads`] to this file.
 const ROUTES: &str = "routes.json";
 
 /// Placeholder in the HTML for additional `<head>` elements.
 const HEAD: &str = "<!--head-->";
-const SCREEN: &str = "<!--first-->";
 const DATA: &str = "<!--data-->";
 
 /// Number of videos embedded in the library page.
 const VIDEOS: usize = 24;
+
+/// Posters that the library preloads: as many as a phone shows without scrolling.
+const POSTERS: usize = 2;
 
 /// Number of jobs embedded in a video page. Matches the web UI's own request, so it can skip that
 /// request.
@@ -63,7 +63,17 @@ const JOBS: usize = 100;
 /// fetches longer lists itself.
 const LIST_MAX_BYTES: usize = 16 << 10;
 
-static PRELOADS: LazyLock<BTreeMap<String, Vec<String>>> = LazyLock::new(|| {
+#[derive(Debug, Default, Deserialize)]
+struct Preloads {
+    /// The scripts and style sheets that the video page needs in addition to those of the library.
+    video: Vec<String>,
+    /// The `sizes` attribute of a poster in the library's grid.
+    card_sizes: String,
+    /// The `sizes` attribute of the poster in a player.
+    poster_sizes: String,
+}
+
+static PRELOADS: LazyLock<Preloads> = LazyLock::new(|| {
     Assets::get(ROUTES)
         .and_then(|file| serde_json::from_slice(&file.data).ok())
         .unwrap_or_default()
@@ -99,7 +109,7 @@ pub(super) async fn fallback(State(api): State<Api>, request: Request) -> Respon
     }
     match target(path, text(request.headers(), &header::ACCEPT)) {
         Target::File(name) => file(name, request.headers()),
-        Target::Page => prerendered(&api, &request)
+        Target::Page => with_initial_data(&api, &request)
             .or_else(|| file(PAGE, request.headers()))
             .or_else(|| Some(Html(UNBUILT).into_response())),
         Target::Missing => file(PAGE, request.headers()).map(|mut response| {
@@ -138,9 +148,8 @@ fn target<'a>(path: &'a str, accept: Option<&str>) -> Target<'a> {
     }
 }
 
-/// Prerenders a page. Returns `None` if the route has no prerendered screen or the client has no
-/// permission to read its data.
-fn prerendered(api: &Api, request: &Request) -> Option<Response> {
+/// The page with its initial data; `None` if the page has none or the client can't read the data.
+fn with_initial_data(api: &Api, request: &Request) -> Option<Response> {
     let extensions = request.extensions();
     if api.require_token && extensions.get::<Owner>().is_none() {
         return None;
@@ -149,74 +158,51 @@ fn prerendered(api: &Api, request: &Request) -> Option<Response> {
     if *access.0 == Permissions::NONE {
         return None;
     }
-    let now = now();
     // Read before the data, so that the page's event stream reports every change after this point.
     let at = *api.catalog.changes().borrow();
     let (path, query) = (request.uri().path(), request.uri().query());
-    let (shown, head, screen, body) = if path == "/" {
+    let (head, mut data) = if path == "/" {
         if query.is_some_and(|query| !query.is_empty()) {
             return None;
         }
         let page = video::newest(api, &access, VIDEOS);
-        let screen = if page.total > 0 {
-            prerender::library(&page, now)
-        } else {
-            String::new()
-        };
-        let body = serde_json::json!({ "videos": page });
-        ("library", String::new(), screen, body)
+        let preload =
+            |video: &Video| html::preload_image(&video.thumbnails, &PRELOADS.card_sizes);
+        let head: String = page.items.iter().take(POSTERS).map(preload).collect();
+        (head, serde_json::json!({ "videos": page }))
     } else {
         let id = path.strip_prefix("/videos/")?.parse().ok()?;
         let may = |catalog: &Catalog| access.check(catalog, Permission::Watch, id).is_ok();
         let video = video::shown(api, id)
             .ok()
             .filter(|_| api.catalog.read(may))?;
-        let screen = if video.hls_url.is_some() && !video.thumbnails.is_empty() {
-            prerender::video(&video)
-        } else {
-            String::new()
-        };
-        (
-            "video",
-            prerender::preload(&video) + &preloads("video"),
-            screen,
-            with_video(api, id, &video),
-        )
+        let head = preload_poster(&video.thumbnails) + &preload_files(&PRELOADS.video);
+        (head, with_video(api, id, &video))
     };
-    let mut data = body;
     data["at"] = at.into();
     data["me"] = serde_json::json!(session::describe(api, &access));
-    let data = format!(
-        "<script type=\"application/json\" id=\"first\">{}</script>",
-        prerender::data(&data.to_string())
-    );
-    let mut page = with(PAGE, &head, &screen, &data)?;
-    if !screen.is_empty() {
-        // The style sheets rely on this class, which the web UI's script also sets.
-        page = page.replacen("<html ", &format!("<html class=\"has-{shown}\" "), 1);
-    }
+    let page = with(PAGE, &head, &data)?;
     Some(generated_response(page, request.headers()))
 }
 
 /// The page `name` with its placeholders filled.
-fn with(name: &str, head: &str, screen: &str, data: &str) -> Option<String> {
+fn with(name: &str, head: &str, data: &serde_json::Value) -> Option<String> {
     let page = Assets::get(name)?;
     let page = std::str::from_utf8(&page.data).ok()?;
     let (before, rest) = page.split_once(HEAD)?;
-    let (between, rest) = rest.split_once(SCREEN)?;
-    let (after, end) = rest.split_once(DATA)?;
-    Some([before, head, between, screen, after, data, end].concat())
+    let (between, after) = rest.split_once(DATA)?;
+    let data = html::data(data);
+    Some([before, head, between, data.as_str(), after].concat())
 }
 
 /// Responds with the page `name`, with its placeholders filled.
 pub(super) fn filled(
     name: &str,
     head: &str,
-    screen: &str,
-    data: &str,
+    data: &serde_json::Value,
     headers: &HeaderMap,
 ) -> Response {
-    with(name, head, screen, data).map_or_else(
+    with(name, head, data).map_or_else(
         || Html(UNBUILT).into_response(),
         |page| generated_response(page, headers),
     )
@@ -243,23 +229,24 @@ fn short(list: impl Serialize) -> Option<serde_json::Value> {
     (list.to_string().len() <= LIST_MAX_BYTES).then_some(list)
 }
 
-/// Preload links for the files of a page that the main script would otherwise request later.
+/// A link that preloads the poster of a player.
+pub(super) fn preload_poster(thumbnails: &[Thumbnail]) -> String {
+    html::preload_image(thumbnails, &PRELOADS.poster_sizes)
+}
+
+/// Links that preload files which the main script would request only later.
 ///
-/// Scripts get a low priority, so that the poster appears first. A style sheet's attributes must
-/// match those of the script's request, or the browser fetches it twice.
-pub(super) fn preloads(route: &str) -> String {
-    let files = PRELOADS.get(route).into_iter().flatten();
+/// The attributes must match those of the script's request, or the browser fetches the file twice.
+fn preload_files(files: &[String]) -> String {
     let link = |file: &String| {
         let extension = std::path::Path::new(file).extension();
         if extension.is_some_and(|extension| extension == "css") {
             format!("<link rel=\"preload\" as=\"style\" crossorigin href=\"/{file}\">")
         } else {
-            format!(
-                "<link rel=\"modulepreload\" fetchpriority=\"low\" crossorigin href=\"/{file}\">"
-            )
+            format!("<link rel=\"modulepreload\" crossorigin href=\"/{file}\">")
         }
     };
-    files.map(link).collect()
+    files.iter().map(link).collect()
 }
 
 /// Responds with a generated page, which clients must revalidate.
@@ -384,7 +371,7 @@ mod tests {
 
     #[test]
     fn every_route_of_the_interface_returns_the_page() {
-        let routes = include_str!("../../../web/src/routes.tsx").lines();
+        let routes = include_str!("../../../web/src/app/routes.tsx").lines();
         let paths = routes.filter(|line| line.contains(": lazyPage("));
         let paths: Vec<&str> = paths.filter_map(|line| line.split('"').nth(1)).collect();
         assert!(paths.contains(&"/rules"), "{paths:?}");

@@ -14,7 +14,7 @@ use super::authenticate::Identity;
 use super::permissions::Access;
 use super::session;
 use crate::error::Error;
-use crate::prerender::escaped;
+use crate::html::escaped;
 use crate::state::Api;
 
 /// A sign-in request from the CLI.

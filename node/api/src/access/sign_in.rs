@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use super::{return_url, session, sso};
 use crate::error::Error;
-use crate::prerender;
+use crate::html;
 use crate::state::Api;
 
 /// The sign-in form: a token, or a name and a password.
@@ -53,11 +53,11 @@ pub(crate) fn page(api: &Api, message: &str, next: &str) -> Html<String> {
     let message = if message.is_empty() {
         String::new()
     } else {
-        let text = prerender::escaped(message);
+        let text = html::escaped(message);
         format!("<p class=\"wrong\" role=\"alert\">{text}</p>")
     };
     let company = if has_people && api.oidc.is_some() {
-        let address = prerender::escaped(&sso::address(next));
+        let address = html::escaped(&sso::address(next));
         format!("<a class=\"company\" href=\"{address}\">Sign in with your company account</a>")
     } else {
         String::new()
@@ -72,7 +72,7 @@ pub(crate) fn page(api: &Api, message: &str, next: &str) -> Html<String> {
     let page = page
         .replace("{company}", &company)
         .replace("{message}", &message);
-    Html(page.replace("{next}", &prerender::escaped(&return_url::path(next))))
+    Html(page.replace("{next}", &html::escaped(&return_url::path(next))))
 }
 
 pub(crate) async fn sign_in(

@@ -20,7 +20,7 @@ use super::authenticate::SIGN_IN;
 use super::permissions::Access;
 use super::{return_url, session, sign_in};
 use crate::error::{Error, sentence};
-use crate::prerender;
+use crate::html;
 use crate::server::cookie::{self, Cookie};
 use crate::state::Api;
 
@@ -132,7 +132,7 @@ pub(crate) async fn join(
 /// Redirects with a meta refresh. The CSP's `form-action` blocks HTTP redirects to another site
 /// after a form submission.
 fn redirect_by_page(address: &str) -> Response {
-    let address = prerender::escaped(address);
+    let address = html::escaped(address);
     Html(format!(
         "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>Reelmesh</title>\
          <meta http-equiv=\"refresh\" content=\"0;url={address}\">\

@@ -25,7 +25,7 @@ use super::sign_in::is_tls;
 use super::sso;
 use super::users::shown;
 use crate::error::Error;
-use crate::prerender::escaped;
+use crate::html::escaped;
 use crate::server::cookie::Cookie;
 use crate::server::extract::Json;
 use crate::server::local_client::Peer;

@@ -12,7 +12,7 @@ use protocol::role::MailChoice;
 use serde::Deserialize;
 
 use crate::error::Error;
-use crate::prerender::escaped;
+use crate::html::escaped;
 use crate::state::Api;
 
 /// Query of the unsubscribe link: a signed code that identifies the user.

@@ -9,7 +9,7 @@ use serde_json::json;
 use super::link::Guest;
 use super::view;
 use crate::error::Error;
-use crate::prerender::{self, escaped};
+use crate::html::escaped;
 use crate::state::Api;
 use crate::ui;
 
@@ -20,11 +20,9 @@ pub(super) async fn page(
     guest: Result<Guest, Error>,
     headers: HeaderMap,
 ) -> Response {
-    let mut screen = String::new();
     let (status, head, data) = match &guest {
         Ok(guest) => {
             let review = view::review(&api, guest);
-            screen = prerender::review(&review);
             let data = json!({ "link": guest.path, "review": review, "passphrase": false });
             (StatusCode::OK, head(&review), data)
         }
@@ -40,11 +38,7 @@ pub(super) async fn page(
             return guest.map(drop).into_response();
         }
     };
-    let data = format!(
-        "<script type=\"application/json\" id=\"first\">{}</script>",
-        prerender::data(&data.to_string())
-    );
-    let mut response = ui::filled(PAGE, &head, &screen, &data, &headers);
+    let mut response = ui::filled(PAGE, &head, &data, &headers);
     if response.status() == StatusCode::OK {
         *response.status_mut() = status;
     }
@@ -63,9 +57,8 @@ pub(super) async fn page(
 fn head(review: &Review) -> String {
     let title = escaped(&review.title);
     let mut head = format!("<meta property=\"og:title\" content=\"{title}\">");
-    let first = review.videos.first();
-    if let Some(video) = first.filter(|video| !video.thumbnails.is_empty()) {
-        head.push_str(&prerender::preload_poster(&video.thumbnails));
+    if let Some(video) = review.videos.first() {
+        head.push_str(&ui::preload_poster(&video.thumbnails));
     }
-    head + &ui::preloads("review")
+    head
 }

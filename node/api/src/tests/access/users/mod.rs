@@ -451,7 +451,7 @@ async fn restricted_responses_are_not_publicly_cacheable() {
 }
 
 #[tokio::test]
-async fn the_prerendered_page_respects_permissions() {
+async fn the_initial_page_data_respects_permissions() {
     let (node, _) = Node::studio().await;
     let page = async |role: &str| {
         let answer = node.by(role, "GET", "/", "").await;

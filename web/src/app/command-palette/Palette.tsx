@@ -1,0 +1,188 @@
+// The command palette: commands of the open page, other pages, and videos by name.
+
+import "./palette.css";
+import { useId, useLayoutEffect, useMemo, useRef, useState, type KeyboardEvent } from "react";
+import { useQuery } from "@tanstack/react-query";
+import { listVideos } from "../../api/client";
+import { NO_FILTER } from "../../library/search/filter";
+import { useDebounced } from "../../lib/hooks";
+import { navigate } from "../../lib/router";
+import { urlOf, DEFAULT_VIEW } from "../../library/search/viewUrl";
+import { PALETTE } from "./strings";
+import { STATUS_WORDS } from "../../ui/statusStrings";
+import { Icon, type IconName } from "../../ui/Icon";
+import { commandsOfPage, type Command } from "./commands";
+import { matching } from "./match";
+
+interface Entry extends Command {
+  group: string;
+  icon: IconName;
+  note?: string;
+}
+
+const link = (name: string, to: string, icon: IconName): Entry => ({
+  group: PALETTE.commands,
+  name,
+  icon,
+  run: () => navigate(to),
+});
+
+/** Made anew each time, since the texts may be replaced by another language. */
+const links = (): Entry[] => [
+  link(PALETTE.library, "/", "grid"),
+  link(PALETTE.list, "/?view=list", "list"),
+  link(PALETTE.jobs, "/jobs", "queue"),
+  link(PALETTE.nodes, "/nodes", "node"),
+  link(PALETTE.links, "/links", "link"),
+  link(PALETTE.rules, "/rules", "film"),
+  link(PALETTE.sound, "/sound", "volume"),
+  link(PALETTE.upload, "/upload", "upload"),
+  link(PALETTE.cutList, "/import", "queue"),
+  link(PALETTE.failedVideos, "/?status=failed", "alert"),
+  link(PALETTE.renderingVideos, "/?status=rendering", "progress"),
+  link(PALETTE.runningJobs, "/jobs?state=running", "progress"),
+  link(PALETTE.waitingJobs, "/jobs?state=waiting", "clock"),
+  link(PALETTE.failedJobs, "/jobs?state=failed", "alert"),
+  { ...link(PALETTE.docs, "", "info"), run: () => location.assign("/docs") },
+];
+
+/** More results are left to the library. */
+const VIDEOS_MAX = 8;
+
+export default function Palette({ onClose }: { onClose: () => void }) {
+  const dialog = useRef<HTMLDialogElement>(null);
+  const [text, setText] = useState("");
+  const [active, setActive] = useState(0);
+  const id = useId();
+  const typed = useDebounced(text.trim(), 120);
+  // Read once: the page does not change while the palette is open.
+  const [pageCommands] = useState(commandsOfPage);
+  const videos = useQuery({
+    queryKey: ["palette", typed],
+    queryFn: ({ signal }) => listVideos({ ...NO_FILTER, q: typed }, VIDEOS_MAX, null, signal),
+    enabled: typed !== "",
+    placeholderData: (old) => old,
+  });
+
+  useLayoutEffect(() => {
+    const element = dialog.current;
+    element?.showModal();
+    return () => element?.close();
+  }, []);
+
+  const entries = useMemo<Entry[]>(() => {
+    const q = text.trim();
+    const onPage = pageCommands.map((command): Entry => ({ ...command, group: PALETTE.page, icon: "film" }));
+    const found: Entry[] = q
+      ? [
+          ...(videos.data?.items ?? []).map((video): Entry => ({
+            group: PALETTE.videos,
+            name: video.filename,
+            note: STATUS_WORDS[video.status],
+            icon: "film",
+            run: () => navigate(`/videos/${video.id}`),
+          })),
+          {
+            ...link(PALETTE.searchLibrary(q), urlOf({ ...DEFAULT_VIEW, q }), "search"),
+            group: PALETTE.videos,
+          },
+        ]
+      : [];
+    return [...matching(onPage, q), ...matching(links(), q), ...found];
+  }, [text, pageCommands, videos.data]);
+  const chosen = Math.min(active, entries.length - 1);
+  const groups = useMemo(() => grouped(entries), [entries]);
+
+  const run = (entry: Entry | undefined) => {
+    if (!entry) return;
+    onClose();
+    entry.run();
+  };
+  const onKeyDown = (event: KeyboardEvent) => {
+    const count = entries.length;
+    if (event.key === "ArrowDown") setActive((chosen + 1) % count);
+    else if (event.key === "ArrowUp") setActive((chosen - 1 + count) % count);
+    else if (event.key === "Enter") run(entries[chosen]);
+    else return;
+    event.preventDefault();
+  };
+  useLayoutEffect(() => {
+    document.getElementById(`${id}-${chosen}`)?.scrollIntoView({ block: "nearest" });
+  }, [id, chosen]);
+
+  return (
+    <dialog
+      ref={dialog}
+      className="palette"
+      aria-label={PALETTE.title}
+      onCancel={(event) => {
+        event.preventDefault();
+        onClose();
+      }}
+      onClick={(event) => event.target === dialog.current && onClose()}
+    >
+      <div className="palette-field">
+        <Icon name="search" />
+        <input
+          role="combobox"
+          aria-expanded="true"
+          aria-controls={id}
+          aria-activedescendant={`${id}-${chosen}`}
+          aria-label={PALETTE.title}
+          aria-autocomplete="list"
+          placeholder={PALETTE.placeholder}
+          autoFocus
+          spellCheck="false"
+          autoComplete="off"
+          value={text}
+          onChange={(event) => {
+            setText(event.target.value);
+            setActive(0);
+          }}
+          onKeyDown={onKeyDown}
+        />
+      </div>
+      <div className="palette-list" role="listbox" id={id} aria-label={PALETTE.title}>
+        {groups.map(({ name, from, members }) => (
+          <div key={name} role="group" aria-label={name}>
+            {groups.length > 1 && (
+              <p className="palette-group" aria-hidden="true">
+                {name}
+              </p>
+            )}
+            {members.map((entry, offset) => {
+              const index = from + offset;
+              return (
+                <div
+                  key={`${entry.name} ${offset}`}
+                  id={`${id}-${index}`}
+                  className="palette-entry"
+                  role="option"
+                  aria-selected={index === chosen}
+                  onPointerMove={() => setActive(index)}
+                  onClick={() => run(entry)}
+                >
+                  <Icon name={entry.icon} />
+                  <span className="palette-name">{entry.name}</span>
+                  {entry.key && <kbd>{entry.key}</kbd>}
+                  {entry.note && <span className="hint">{entry.note}</span>}
+                </div>
+              );
+            })}
+          </div>
+        ))}
+      </div>
+    </dialog>
+  );
+}
+
+/** Groups adjacent entries. `from` is the index of the first entry. */
+function grouped(entries: readonly Entry[]): { name: string; from: number; members: Entry[] }[] {
+  const groups: { name: string; from: number; members: Entry[] }[] = [];
+  for (const [index, entry] of entries.entries()) {
+    const last = groups.at(-1);
+    if (last?.name === entry.group) last.members.push(entry);
+    else groups.push({ name: entry.group, from: index, members: [entry] });
+  }
+  return groups;
+}

@@ -1,0 +1,322 @@
+// The nodes of the cluster by site, alerts, connections, and how to add a node.
+
+import { useMemo } from "react";
+import "../render/work.css";
+import { useTopic } from "../api/connection";
+import { useLevel, useNodes } from "./queries";
+import { UNNAMED_SITE, type ClusterLevel, type Node } from "../api/types";
+import { alertsFor, bySite } from "./alerts";
+import { roundTrip, siteLinks, type SiteLink } from "./networkLinks";
+import { NodeActions, TokenForm } from "./NodeActions";
+import { Snippet } from "../ui/Snippet";
+import { unchangedSince } from "./unchanged";
+import { upgradeOf, upgradeState } from "./upgrade";
+import { Chip } from "../ui/StateChip";
+import { ProgressBar } from "../ui/ProgressBar";
+import { ago, byteRate, bytes, percent } from "../lib/format";
+import { useNow, usePageTitle } from "../lib/hooks";
+import { ADD_NODE, NODES } from "./strings";
+import { Icon } from "../ui/Icon";
+import { Failed } from "../ui/states";
+
+export default function Nodes() {
+  const heading = usePageTitle(NODES.title);
+  useTopic("nodes");
+  const query = useNodes();
+  const level = useLevel();
+  const now = useNow(5000);
+  const nodes = query.data?.items ?? [];
+  return (
+    <section className="page">
+      <div className="library-head">
+        <h1 ref={heading} tabIndex={-1}>
+          {NODES.title}
+          <span className="library-count numeric" role="status">
+            {nodes.length > 0 ? NODES.nodes(nodes.length) : ""}
+          </span>
+        </h1>
+      </div>
+      {query.isError && nodes.length === 0 ? (
+        <Failed what={NODES.loadFailed} error={query.error} onRetry={() => void query.refetch()} />
+      ) : (
+        // Both at once, so that nothing moves when the level arrives.
+        nodes.length > 0 &&
+        (!level.isPending || level.failureCount > 0) && (
+          <>
+            <Alerts nodes={nodes} level={level.data ?? null} now={now} />
+            <div className="sites">
+              {bySite(nodes).map(([site, members]) => (
+                <section
+                  key={site}
+                  className="site"
+                  aria-label={site === UNNAMED_SITE ? NODES.title : site}
+                  style={{ "--nodes": members.length } as React.CSSProperties}
+                >
+                  <h2>
+                    {site !== UNNAMED_SITE && site}
+                    <span className="hint numeric">
+                      {NODES.upOf(members.filter(({ state }) => state === "up").length, members.length)}
+                    </span>
+                  </h2>
+                  <ul className="nodes">
+                    {members.map((node) => (
+                      <NodeCard
+                        key={node.id}
+                        node={node}
+                        now={now}
+                        allNodes={nodes.length > 1 ? nodes : null}
+                      />
+                    ))}
+                  </ul>
+                </section>
+              ))}
+            </div>
+            <Links links={siteLinks(nodes)} />
+            <AddNode site={nodes.find(({ leader }) => leader)?.site ?? nodes[0]?.site ?? UNNAMED_SITE} />
+          </>
+        )
+      )}
+    </section>
+  );
+}
+
+interface AlertsProps {
+  nodes: readonly Node[];
+  level: ClusterLevel | null;
+  now: number;
+}
+
+function Alerts({ nodes, level, now }: AlertsProps) {
+  const state = upgradeState(nodes, level);
+  const since = useMemo(() => unchangedSince(state, Date.now()), [state]);
+  const upgrade = upgradeOf(nodes, level, since, now);
+  const alerts = alertsFor(nodes, upgrade, now);
+  return (
+    <section className="alerts" aria-label={NODES.alerts} aria-live="polite">
+      {alerts.length === 0 ? (
+        <p className="alert alert-calm">
+          <Icon name="check" />
+          {NODES.noProblems}
+        </p>
+      ) : (
+        alerts.map(({ key, tone, text, advice }) => (
+          <div key={key} className={`alert alert-${tone}`}>
+            <Icon name="alert" />
+            <div>
+              <p className="alert-text">{text}</p>
+              <p className="hint">{advice}</p>
+            </div>
+          </div>
+        ))
+      )}
+      {upgrade && !upgrade.problem && (
+        <p className="alert alert-progress">
+          <Icon name="progress" />
+          {upgrade.progress}
+        </p>
+      )}
+    </section>
+  );
+}
+
+function Links({ links }: { links: readonly SiteLink[] }) {
+  if (links.length === 0) return null;
+  const { linkColumns: columns } = NODES;
+  return (
+    <section className="links" aria-labelledby="links-title">
+      <h2 id="links-title">{NODES.links}</h2>
+      <p className="hint">{NODES.linksHint}</p>
+      {/* Focusable, so that the keyboard can scroll the table on a narrow screen. */}
+      <div className="links-scroll" tabIndex={0}>
+        <table>
+          <thead>
+            <tr>
+              <th scope="col">{columns.sites}</th>
+              <th scope="col">{columns.roundTrip}</th>
+              <th scope="col">{columns.throughput}</th>
+              <th scope="col">{columns.state}</th>
+            </tr>
+          </thead>
+          <tbody className="numeric">
+            {links.map(({ sites: [a, b], rttUs, bytesPerSecond, broken }) => (
+              <tr key={`${a} ${b}`}>
+                <th scope="row">{a === b ? NODES.within(a) : NODES.between(a, b)}</th>
+                <td>{rttUs === null ? NODES.noResponse : roundTrip(rttUs)}</td>
+                <td>{bytesPerSecond === null ? NODES.notMeasured : byteRate(bytesPerSecond)}</td>
+                <td>
+                  {rttUs === null || broken.length > 0 ? (
+                    <Chip tone="bad" icon="alert">
+                      {broken.length > 0 ? NODES.brokenLinks(broken) : NODES.noResponse}
+                    </Chip>
+                  ) : (
+                    <Chip tone="good" icon="check">
+                      {NODES.connected}
+                    </Chip>
+                  )}
+                </td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
+    </section>
+  );
+}
+
+interface NodeCardProps {
+  node: Node;
+  now: number;
+  /** All nodes; `null` in a cluster of one, where there is nothing to drain or remove. */
+  allNodes: readonly Node[] | null;
+}
+
+function NodeCard({ node, now, allNodes }: NodeCardProps) {
+  const up = node.state === "up";
+  const memory = permilleOf(node.memory_used_bytes, node.memory_total_bytes);
+  const disk = permilleOf(
+    node.disk_total_bytes !== null && node.disk_free_bytes !== null
+      ? node.disk_total_bytes - node.disk_free_bytes
+      : null,
+    node.disk_total_bytes,
+  );
+  return (
+    <li className={up ? "node" : "node node-away"}>
+      <div className="node-head">
+        <h3>{node.name}</h3>
+        <Chip tone={up ? "good" : "bad"} icon={up ? "check" : "alert"}>
+          {up ? NODES.up : NODES.offline}
+        </Chip>
+      </div>
+      <p className="node-sub hint">
+        {node.leader && (
+          <span className="tag tag-leader" title={NODES.leaderNote}>
+            {NODES.leader}
+          </span>
+        )}
+        <span className="tag" title={NODES.roleNotes[node.role]}>
+          {NODES.roles[node.role] ?? node.role}
+        </span>
+        {node.draining && <span className="tag tag-warn">{NODES.draining}</span>}
+        {node.version && <span>{NODES.version(node.version)}</span>}
+        {!up && node.seen_at && <span>{NODES.seen(ago(node.seen_at, now))}</span>}
+      </p>
+      {up && (
+        <div className="meters numeric">
+          <Meter
+            name={NODES.jobs}
+            value={NODES.slots(node.slots_busy, node.slots)}
+            permille={node.slots > 0 ? Math.floor((node.slots_busy * 1000) / node.slots) : 0}
+          />
+          {node.cpu_permille !== null && (
+            <Meter
+              name={NODES.cpu}
+              value={NODES.cores(percent(node.cpu_permille), node.cpu_cores)}
+              permille={node.cpu_permille}
+            />
+          )}
+          {memory !== null && (
+            <Meter
+              name={NODES.memory}
+              value={NODES.of(bytes(node.memory_used_bytes ?? 0), bytes(node.memory_total_bytes ?? 0))}
+              permille={memory}
+            />
+          )}
+          {disk !== null && (
+            <Meter
+              name={NODES.disk}
+              value={NODES.free(bytes(node.disk_free_bytes ?? 0), bytes(node.disk_total_bytes ?? 0))}
+              permille={disk}
+              warnAt={900}
+            />
+          )}
+        </div>
+      )}
+      <dl className="node-facts">
+        <div>
+          <dt>{NODES.encoders}</dt>
+          <dd>{node.encoders.length > 0 ? node.encoders.join(", ") : NODES.noEncoders}</dd>
+        </div>
+        <div>
+          <dt>{NODES.sandbox}</dt>
+          <dd>{node.sandbox === "full" ? NODES.sandboxFull : node.sandbox}</dd>
+        </div>
+        {node.gpu_sessions !== null && (
+          <div>
+            <dt>{NODES.gpu}</dt>
+            <dd className="numeric">{NODES.renders(node.gpu_sessions)}</dd>
+          </div>
+        )}
+        {up && node.scratch_bytes !== null && (
+          <div>
+            <dt>{NODES.scratch}</dt>
+            <dd className="numeric">{bytes(node.scratch_bytes)}</dd>
+          </div>
+        )}
+        {up && node.cache_bytes !== null && (
+          <div>
+            <dt>{NODES.cache}</dt>
+            <dd className="numeric">{bytes(node.cache_bytes)}</dd>
+          </div>
+        )}
+        {node.lag > 0 && (
+          <div>
+            <dt>{NODES.lag}</dt>
+            <dd className="numeric">{NODES.entries(node.lag)}</dd>
+          </div>
+        )}
+      </dl>
+      {allNodes && <NodeActions node={node} nodes={allNodes} />}
+    </li>
+  );
+}
+
+function AddNode({ site }: { site: string }) {
+  const [write, token, start, apply] = ADD_NODE.steps;
+  const role = "worker";
+  return (
+    <section className="add-node" aria-labelledby="add-node-title">
+      <h2 id="add-node-title">{ADD_NODE.title}</h2>
+      <p className="hint">{ADD_NODE.hint}</p>
+      <ol>
+        <li>
+          {write}
+          <Snippet text={ADD_NODE.snippet(site)} />
+        </li>
+        <li>
+          {token}
+          <TokenForm role={role} />
+        </li>
+        <li>
+          {start}
+          <Snippet text={ADD_NODE.start} />
+        </li>
+        <li>
+          {apply}
+          <Snippet text={ADD_NODE.apply} />
+        </li>
+      </ol>
+      <p className="hint">{ADD_NODE.after}</p>
+    </section>
+  );
+}
+
+interface MeterProps {
+  name: string;
+  value: string;
+  permille: number;
+  warnAt?: number;
+}
+
+function Meter({ name, value, permille, warnAt = 1001 }: MeterProps) {
+  return (
+    <div>
+      <span>{name}</span>
+      <span className="meter-value">{value}</span>
+      <ProgressBar permille={permille} tone={permille >= warnAt ? "bad" : "busy"} label={name} />
+    </div>
+  );
+}
+
+function permilleOf(part: number | null, whole: number | null): number | null {
+  return part === null || whole === null || whole === 0 ? null : Math.floor((part * 1000) / whole);
+}

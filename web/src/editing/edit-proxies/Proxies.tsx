@@ -1,0 +1,171 @@
+// The list of edit proxies: create, download, delete, retry, and the relink report.
+
+import "./proxies.css";
+import { lazy, Suspense, useState } from "react";
+import { deleteProxy, proxyUrl } from "./api";
+import type { Preset, EditProxy, ProxyStatus } from "../../api/types";
+import { ProgressBar } from "../../ui/ProgressBar";
+import { Chip, type Tone } from "../../ui/StateChip";
+import { bytes, percent } from "../../lib/format";
+import { deleteWithUndo } from "../../lib/undoableDelete";
+import { PROXIES } from "./strings";
+import { SHELL } from "../../app/strings";
+import { ActionMenu } from "../../ui/ActionMenu";
+import { Icon, type IconName } from "../../ui/Icon";
+import type { EditProxies } from "./useEditProxies";
+
+const Report = lazy(() => import("./RelinkReport"));
+
+const STATUS_STYLES: Record<ProxyStatus, [Tone, IconName]> = {
+  queued: ["idle", "clock"],
+  rendering: ["busy", "progress"],
+  ready: ["good", "check"],
+  failed: ["bad", "alert"],
+};
+
+export default function Proxies(props: EditProxies) {
+  const { proxies, presets, usual, isLoaded, error, isCreating, create } = props;
+  return (
+    <section className="proxies" aria-labelledby="proxies-title">
+      <div className="proxies-head">
+        <h2 id="proxies-title">
+          {PROXIES.title} {proxies.length > 0 && <span className="hint numeric">{proxies.length}</span>}
+        </h2>
+        {presets.length > 0 && (
+          <ActionMenu
+            label={PROXIES.create}
+            text={PROXIES.create}
+            icon="plus"
+            disabled={isCreating}
+            down
+            items={presets.map((preset) => ({
+              key: preset.name,
+              name: preset.name,
+              note: describe(preset, preset.name === usual),
+              run: () => void create(preset.name),
+            }))}
+          />
+        )}
+      </div>
+      {error ? (
+        <p className="bad" role="alert">
+          {PROXIES.loadFailed} {error.message}
+        </p>
+      ) : proxies.length === 0 ? (
+        <p className="hint">
+          {PROXIES.hint} {isLoaded && PROXIES.none}
+        </p>
+      ) : (
+        <ul>
+          {proxies.map((proxy) => (
+            <ProxyRow key={proxy.id} proxy={proxy} onRetry={() => create(proxy.preset)} />
+          ))}
+        </ul>
+      )}
+    </section>
+  );
+}
+
+/** The note below a preset in the menu. */
+function describe(preset: Preset, isUsual: boolean): string {
+  const { codec, lines, burn_in, lut, look, synced_sound } = preset;
+  return [
+    isUsual && PROXIES.ofProject,
+    PROXIES.codec(codec),
+    PROXIES.lines(lines),
+    PROXIES.burnIn(burn_in),
+    look && PROXIES.look,
+    synced_sound && PROXIES.syncedSound,
+    lut === null ? "" : PROXIES.lut,
+  ]
+    .filter(Boolean)
+    .join(", ");
+}
+
+function ProxyRow({ proxy, onRetry }: { proxy: EditProxy; onRetry: () => Promise<boolean> }) {
+  const [reportOpen, setReportOpen] = useState(false);
+  const { id, preset, status, resolution, error } = proxy;
+  const [tone, icon] = STATUS_STYLES[status];
+  const remove = () =>
+    deleteWithUndo({
+      ids: [id],
+      send: deleteProxy,
+      text: PROXIES.deleted(preset),
+      undo: SHELL.undo,
+      failed: PROXIES.deleteFailed,
+    });
+  // The new proxy replaces the failed one.
+  const retry = async () => {
+    if (await onRetry()) await deleteProxy(id).catch(() => undefined);
+  };
+  const facts = [
+    PROXIES.codec(proxy.codec),
+    resolution && `${resolution.width} × ${resolution.height}`,
+    PROXIES.burnIn(proxy.burn_in),
+  ];
+  return (
+    <li className="proxy" data-status={status}>
+      <div className="proxy-name">
+        <span>{preset}</span>
+        <span className="hint numeric">{facts.filter(Boolean).join(" · ")}</span>
+        {error && <span className="bad">{error.message}</span>}
+        {status === "rendering" && (
+          <ProgressBar permille={proxy.progress_permille} label={PROXIES.progress(preset)} />
+        )}
+      </div>
+      <Chip tone={tone} icon={icon}>
+        {PROXIES.states[status]}
+        {status === "rendering" && <span className="numeric"> {percent(proxy.progress_permille)}</span>}
+      </Chip>
+      <div className="proxy-actions">
+        {status === "ready" && (
+          <>
+            <button
+              className="button button-small button-quiet"
+              type="button"
+              aria-label={PROXIES.reportLabel(preset)}
+              onClick={() => setReportOpen(true)}
+            >
+              {PROXIES.report}
+            </button>
+            <a
+              className="button button-small"
+              href={proxyUrl(id)}
+              download
+              title={proxy.filename}
+              aria-label={PROXIES.downloadLabel(preset, bytes(proxy.size_bytes ?? 0))}
+            >
+              <Icon name="download" />
+              {bytes(proxy.size_bytes ?? 0)}
+            </a>
+          </>
+        )}
+        {status === "failed" && (
+          <button
+            className="button button-small"
+            type="button"
+            aria-label={PROXIES.retryLabel(preset)}
+            onClick={() => void retry()}
+          >
+            <Icon name="retry" />
+            {PROXIES.retry}
+          </button>
+        )}
+        <button
+          className="icon-button"
+          type="button"
+          aria-label={PROXIES.delete(preset)}
+          title={PROXIES.delete(preset)}
+          onClick={remove}
+        >
+          <Icon name="trash" />
+        </button>
+      </div>
+      {reportOpen && (
+        <Suspense fallback={null}>
+          <Report id={id} name={proxy.filename} onClose={() => setReportOpen(false)} />
+        </Suspense>
+      )}
+    </li>
+  );
+}

@@ -1,0 +1,56 @@
+// The edit proxies of a video and their presets, and how to create one.
+
+import { useState } from "react";
+import { useQueryClient } from "@tanstack/react-query";
+import { changeProxies, withProxy } from "../../api/events";
+import { createProxy, useProxies } from "./api";
+import type { EditProxy, Preset, Video } from "../../api/types";
+import { useDeletedIds } from "../../lib/undoableDelete";
+import { notify } from "../../ui/notify";
+import { PROXIES } from "./strings";
+import { usePresetsFor } from "./usePresetsFor";
+
+export interface EditProxies {
+  proxies: readonly EditProxy[];
+  presets: readonly Preset[];
+  /** The name of the project's own preset, which is the first one. */
+  usual: string | null;
+  isLoaded: boolean;
+  error: Error | null;
+  isCreating: boolean;
+  /** Resolves to whether there is one now. */
+  create: (preset: string) => Promise<boolean>;
+}
+
+/** `enabled`: not before the video has been analysed. */
+export function useEditProxies({ id: video, project }: Video, enabled: boolean): EditProxies {
+  const client = useQueryClient();
+  const query = useProxies(video, enabled);
+  const { presets, usual } = usePresetsFor([project], enabled);
+  const hidden = useDeletedIds();
+  const [isCreating, setCreating] = useState(false);
+  const create = async (preset: string): Promise<boolean> => {
+    setCreating(true);
+    try {
+      const known = new Set(query.data?.items.map(({ id }) => id));
+      const proxy = await createProxy(video, preset);
+      changeProxies(client, video, (all) => withProxy(all, proxy));
+      notify(known.has(proxy.id) ? PROXIES.exists(preset) : PROXIES.creating(preset));
+      return true;
+    } catch (error) {
+      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      return false;
+    } finally {
+      setCreating(false);
+    }
+  };
+  return {
+    proxies: (query.data?.items ?? []).filter(({ id }) => !hidden.has(id)),
+    presets,
+    usual,
+    isLoaded: query.data !== undefined,
+    error: query.data ? null : query.error,
+    isCreating,
+    create,
+  };
+}

@@ -1,0 +1,340 @@
+// The list of subclips: play, sort, rename, render, download, delete, export.
+
+import "./subclips.css";
+import { useState, type DragEvent, type KeyboardEvent, type RefObject } from "react";
+import { useQueryClient } from "@tanstack/react-query";
+import { changeVideo, withClip } from "../../api/events";
+import { orderClips, clipUrl, deleteClip, renameClip, renderClip } from "./api";
+import type { Clip, ClipStatus, Video } from "../../api/types";
+import { Chip, type Tone } from "../../ui/StateChip";
+import { bytes, percent } from "../../lib/format";
+import { deleteWithUndo } from "../../lib/undoableDelete";
+import { notify } from "../../ui/notify";
+import { LazyShareDialog } from "../../review/links/LazyShareDialog";
+import { CLIPS } from "./strings";
+import { PLAYER } from "../../playback/strings";
+import { SHELL } from "../../app/strings";
+import { LINKS } from "../../playback/video-page/strings";
+import { Icon, type IconName } from "../../ui/Icon";
+import { NameField } from "../../ui/NameField";
+import { copyLink } from "../../playback/video-page/copyLink";
+import type { PlayerHandle } from "../../playback/player/Player";
+import { SubclipForm } from "./SubclipForm";
+import type { Editor } from "../../playback/video-page/useEditor";
+
+const STATUS_STYLES: Record<ClipStatus, [Tone, IconName]> = {
+  virtual: ["idle", "film"],
+  queued: ["idle", "clock"],
+  rendering: ["busy", "progress"],
+  ready: ["good", "check"],
+  failed: ["bad", "alert"],
+};
+
+interface SubclipsProps {
+  video: Video;
+  editor: Editor;
+  player: RefObject<PlayerHandle | null>;
+  /** The source timecode of a frame. */
+  label: (frame: number) => string;
+}
+
+export function Subclips({ video, editor, player, label }: SubclipsProps) {
+  const { clips, chosen } = editor;
+  const onPlay = (clip: Clip) => {
+    editor.choose(clip);
+    player.current?.play({ in: clip.in_frame, out: clip.out_frame });
+  };
+  const client = useQueryClient();
+  const [dragged, setDragged] = useState<string | null>(null);
+  const [dropTarget, setDropTarget] = useState<string | null>(null);
+  const [announcement, setAnnouncement] = useState("");
+  /** Optimistic, and rolled back if the node rejects the order. An empty `ids` restores the order by time. */
+  const saveOrder = async (order: readonly Clip[], ids: readonly string[]) => {
+    const old = clips;
+    changeVideo(client, video.id, (cached) => ({ ...cached, clips: [...order] }));
+    try {
+      const { items } = await orderClips(video.id, ids);
+      changeVideo(client, video.id, (cached) => ({ ...cached, clips: items }));
+    } catch (error) {
+      changeVideo(client, video.id, (cached) => ({ ...cached, clips: [...old] }));
+      notify(`${CLIPS.orderFailed} ${error instanceof Error ? error.message : ""}`, { tone: "bad" });
+    }
+  };
+  const move = (id: string, to: number) => {
+    const from = clips.findIndex((clip) => clip.id === id);
+    const clip = clips[from];
+    if (!clip || to < 0 || to >= clips.length || to === from) return;
+    const order = clips.toSpliced(from, 1).toSpliced(to, 0, clip);
+    setAnnouncement(CLIPS.moved(clip.name, to + 1, clips.length));
+    void saveOrder(
+      order,
+      order.map((each) => each.id),
+    );
+  };
+  const byTime = [...clips].sort((a, b) => a.in_frame - b.in_frame || a.out_frame - b.out_frame);
+  const isArranged = byTime.some((clip, index) => clips[index]?.in_frame !== clip.in_frame);
+  const drag = (clip: Clip, index: number): Drag => ({
+    movable: clips.length > 1,
+    state: dragged === clip.id ? "carried" : dropTarget === clip.id ? "over" : null,
+    onMove: (by) => move(clip.id, index + by),
+    onDrag: (active) => {
+      setDragged(active ? clip.id : null);
+      setDropTarget(null);
+    },
+    onDragOver: () => dragged !== null && setDropTarget(clip.id),
+    onDrop: () => {
+      if (dragged !== null) move(dragged, index);
+      setDragged(null);
+      setDropTarget(null);
+    },
+  });
+  return (
+    <section className="subclips" aria-label={CLIPS.title}>
+      <span className="sr-only" role="status">
+        {announcement}
+      </span>
+      <div className="panel-scroll">
+        {isArranged && (
+          <button
+            className="button button-small button-quiet"
+            type="button"
+            onClick={() => {
+              setAnnouncement(CLIPS.sorted);
+              void saveOrder(byTime, []);
+            }}
+          >
+            {CLIPS.sortByTime}
+          </button>
+        )}
+        {clips.length === 0 ? (
+          <p className="panel-empty hint">{CLIPS.none}</p>
+        ) : (
+          <ul>
+            {clips.map((clip, index) => (
+              <ClipRow
+                key={clip.id}
+                clip={clip}
+                chosen={clip.id === chosen}
+                drag={drag(clip, index)}
+                onPlay={onPlay}
+              />
+            ))}
+          </ul>
+        )}
+      </div>
+      <SubclipForm
+        filename={video.filename}
+        frames={video.duration_frames ?? 0}
+        editor={editor}
+        player={player}
+        label={label}
+      />
+    </section>
+  );
+}
+
+/** Reordering of a row by drag and drop or keyboard. */
+interface Drag {
+  movable: boolean;
+  state: "carried" | "over" | null;
+  onMove: (by: 1 | -1) => void;
+  onDrag: (active: boolean) => void;
+  onDragOver: () => void;
+  onDrop: () => void;
+}
+
+interface ClipRowProps {
+  clip: Clip;
+  chosen: boolean;
+  drag: Drag;
+  onPlay: (clip: Clip) => void;
+}
+
+function ClipRow({ clip, chosen, drag, onPlay }: ClipRowProps) {
+  const client = useQueryClient();
+  const [renaming, setRenaming] = useState(false);
+  const [busy, setBusy] = useState(false);
+  const [isSharing, setSharing] = useState(false);
+  const [tone, icon] = STATUS_STYLES[clip.status];
+  const set = (next: Clip) => changeVideo(client, clip.video_id, (video) => withClip(video, next));
+  const showError = (error: unknown) =>
+    notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+
+  // Optimistic, and rolled back if the node rejects the name.
+  const rename = async (name: string) => {
+    setRenaming(false);
+    if (name === clip.name) return;
+    set({ ...clip, name });
+    try {
+      set(await renameClip(clip.id, name));
+    } catch (error) {
+      set(clip);
+      showError(error);
+    }
+  };
+  const render = async () => {
+    setBusy(true);
+    try {
+      const updated = await renderClip(clip.id);
+      if (updated) set(updated);
+    } catch (error) {
+      showError(error);
+    }
+    setBusy(false);
+  };
+  const remove = () =>
+    deleteWithUndo({
+      ids: [clip.id],
+      send: deleteClip,
+      text: CLIPS.deleted(clip.name),
+      undo: SHELL.undo,
+      failed: CLIPS.deleteFailed,
+    });
+  const onKeyDown = (event: KeyboardEvent) => {
+    if ((event.target as HTMLElement).closest("input")) return;
+    if (event.altKey && drag.movable && event.key === "ArrowUp") drag.onMove(-1);
+    else if (event.altKey && drag.movable && event.key === "ArrowDown") drag.onMove(1);
+    else if (event.key === "F2") setRenaming(true);
+    else if (event.key === "Delete") remove();
+    else return;
+    event.preventDefault();
+  };
+
+  return (
+    <li
+      className={`clip ${chosen ? "clip-chosen" : ""} ${drag.state ? `clip-${drag.state}` : ""}`}
+      data-status={clip.status}
+      onKeyDown={onKeyDown}
+      onDragOver={(event: DragEvent) => {
+        // Dropped files are uploads, which the page handles.
+        if (event.dataTransfer.types.includes("Files")) return;
+        event.preventDefault();
+        drag.onDragOver();
+      }}
+      onDrop={(event: DragEvent) => {
+        if (event.dataTransfer.types.includes("Files")) return;
+        event.preventDefault();
+        drag.onDrop();
+      }}
+    >
+      {drag.movable ? (
+        <button
+          className="clip-grip"
+          type="button"
+          draggable
+          aria-label={CLIPS.move(clip.name)}
+          title={CLIPS.move(clip.name)}
+          onDragStart={(event) => {
+            event.dataTransfer.effectAllowed = "move";
+            event.dataTransfer.setData("text/plain", clip.name);
+            drag.onDrag(true);
+          }}
+          onDragEnd={() => drag.onDrag(false)}
+        >
+          <Icon name="more" />
+        </button>
+      ) : (
+        <span />
+      )}
+      <button
+        className="control clip-play"
+        type="button"
+        aria-label={CLIPS.play(clip.name)}
+        title={CLIPS.play(clip.name)}
+        onClick={() => onPlay(clip)}
+      >
+        <Icon name="play" />
+      </button>
+      <div className="clip-name">
+        {renaming ? (
+          <NameField
+            className="clip-field"
+            label={CLIPS.nameLabel}
+            name={clip.name}
+            onDone={(name) => void rename(name)}
+          />
+        ) : (
+          <span className="clip-title" onDoubleClick={() => setRenaming(true)}>
+            {clip.name}
+          </span>
+        )}
+        <span className="clip-range hint numeric">
+          {clip.in ?? CLIPS.frame(clip.in_frame)}
+          <span className="clip-out"> – {clip.out ?? CLIPS.frame(clip.out_frame)}</span> ·{" "}
+          {PLAYER.frames(clip.duration_frames)}
+        </span>
+        {clip.error && <span className="bad">{clip.error.message}</span>}
+      </div>
+      <Chip tone={tone} icon={icon}>
+        {CLIPS.states[clip.status]}
+        {clip.status === "rendering" && clip.progress_permille !== undefined && (
+          <span className="numeric"> {percent(clip.progress_permille)}</span>
+        )}
+      </Chip>
+      <div className="clip-actions">
+        {clip.status === "ready" ? (
+          <a
+            className="button button-small"
+            href={clipUrl(clip.id)}
+            download
+            aria-label={CLIPS.downloadLabel(clip.name, clip.size_bytes)}
+          >
+            <Icon name="download" />
+            {clip.size_bytes === null ? CLIPS.download : bytes(clip.size_bytes)}
+          </a>
+        ) : (
+          (clip.status === "virtual" || clip.status === "failed") && (
+            <button
+              className="button button-small"
+              type="button"
+              disabled={busy}
+              aria-label={CLIPS.renderLabel(clip.name)}
+              onClick={() => void render()}
+            >
+              {CLIPS.render}
+            </button>
+          )
+        )}
+        <button
+          className="icon-button"
+          type="button"
+          aria-label={LINKS.copyLabel(clip.name)}
+          title={LINKS.copyLabel(clip.name)}
+          onClick={() => void copyLink(clip.video_id, { kind: "clip", id: clip.id })}
+        >
+          <Icon name="link" />
+        </button>
+        <button
+          className="icon-button"
+          type="button"
+          aria-label={LINKS.shareLabel(clip.name)}
+          title={LINKS.shareLabel(clip.name)}
+          onClick={() => setSharing(true)}
+        >
+          <Icon name="export" />
+        </button>
+        {isSharing && (
+          <LazyShareDialog name={clip.name} items={[{ clip: clip.id }]} onClose={() => setSharing(false)} />
+        )}
+        <button
+          className="icon-button"
+          type="button"
+          aria-label={CLIPS.rename(clip.name)}
+          title={`${CLIPS.rename(clip.name)} (F2)`}
+          onClick={() => setRenaming(true)}
+        >
+          <Icon name="pencil" />
+        </button>
+        <button
+          className="icon-button"
+          type="button"
+          aria-label={CLIPS.delete(clip.name)}
+          title={`${CLIPS.delete(clip.name)} (Delete)`}
+          onClick={remove}
+        >
+          <Icon name="trash" />
+        </button>
+      </div>
+    </li>
+  );
+}

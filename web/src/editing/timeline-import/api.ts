@@ -1,0 +1,35 @@
+// Requests for cut lists of edit software: what their lines mean, and what is made of them.
+
+import { request, send } from "../../api/client";
+import type { ConfirmedCuts, CutList, ExportFormat, MadeClips } from "../../api/types";
+import { attached, type Exported } from "../timeline-export/api";
+
+/** Only reads the list. `video`: the one that the whole list is for, if it names none. */
+export async function readCutList(list: Blob, video: string | null): Promise<CutList> {
+  const headers = { accept: "application/json", "content-type": "application/octet-stream" };
+  const response = await send("POST", "/imports", { video }, { headers, body: list });
+  return (await response.json()) as CutList;
+}
+
+/** What a video has already is not made again. */
+export function makeClips(cuts: ConfirmedCuts) {
+  return request<MadeClips>("POST", "/imports/clips", {
+    body: cuts,
+  });
+}
+
+export interface ListWish {
+  format: ExportFormat;
+  media: "originals" | "proxies";
+  /** Empty: the paths at the site of the node. */
+  media_folder: string;
+}
+
+/** A new cut list with these cuts. */
+export async function writeCutList(cuts: ConfirmedCuts, wish: ListWish): Promise<Exported> {
+  // Excel recognises UTF-8 by the mark only.
+  const query = { ...wish, ...(wish.format === "csv" && { bom: true }) };
+  const headers = { "content-type": "application/json" };
+  const init = { headers, body: JSON.stringify(cuts) };
+  return attached(await send("POST", "/imports/list", query, init));
+}

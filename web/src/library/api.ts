@@ -1,0 +1,48 @@
+// Requests for videos and their downloads.
+
+import { BASE, encode, request, send } from "../api/client";
+import { at } from "../api/endpoint";
+import { downloadPosted } from "../lib/download";
+import type { ArchiveSummary, RenderedAgain, Video } from "../api/types";
+
+export function fetchVideo(id: string, signal?: AbortSignal) {
+  return request<Video>("GET", `/videos/${encode(id)}`, { signal });
+}
+
+/** Renders all renditions of a finished video again, or with `missing` only the files that the origin lacks. */
+export function renderVideo(id: string, missing: boolean) {
+  return request<RenderedAgain>("POST", `/videos/${encode(id)}/render`, { body: { missing } });
+}
+
+export function originalUrl(id: string): string {
+  return `${BASE}/videos/${encode(id)}/original`;
+}
+
+/** All files of a card, in one ZIP archive. */
+export function cardArchiveUrl(card: string): string {
+  return `${BASE}/cards/${encode(card)}/archive`;
+}
+
+/** Downloads the files of many videos as one ZIP archive, and returns what it has. */
+export async function downloadArchive(
+  ids: readonly string[],
+  media: "originals" | "proxies",
+  name: string,
+): Promise<ArchiveSummary> {
+  const fields = { videos: ids.join(","), media, name };
+  // First, since a refused download would say nothing on the page.
+  const body = new URLSearchParams({ ...fields, summary: "true" });
+  const response = await send("POST", "/archive", {}, { body });
+  const summary = (await response.json()) as ArchiveSummary;
+  downloadPosted(at(`${BASE}/archive`), fields);
+  return summary;
+}
+
+/** Asks the cluster to render the piece with this frame next. Only a hint, so errors are ignored. */
+export function prioritiseFrame(id: string, frame: number) {
+  request<void>("POST", `/videos/${encode(id)}/want`, { body: { frame } }).catch(() => undefined);
+}
+
+export function renameVideo(id: string, filename: string) {
+  return request<Video>("PATCH", `/videos/${encode(id)}`, { body: { filename } });
+}

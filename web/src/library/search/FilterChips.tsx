@@ -1,0 +1,86 @@
+// What the library is filtered by, each with a button that removes it.
+
+import "../tags/labels.css";
+import { useMe } from "../../access/api";
+import { rateText } from "./filter";
+import { useFacets } from "../tags/queries";
+import { cardArchiveUrl } from "../api";
+import { frameRate } from "../../lib/format";
+import { Link } from "../../lib/router";
+import { ruleUrl } from "../../editing/proxy-rules/filter";
+import { FILTERS as F } from "./strings";
+import { STATUS_WORDS, VERDICT_WORDS } from "../../ui/statusStrings";
+import { Icon } from "../../ui/Icon";
+import { useBins } from "../bins/useBins";
+import { NO_FILTERS, type View } from "./viewUrl";
+
+interface ChipsProps {
+  view: View;
+  onChange: (part: Partial<View>) => void;
+}
+
+export default function Chips({ view, onChange }: ChipsProps) {
+  const { status, tags, bin, card, folder, rate, site, project, from, to } = view;
+  const { camera, reel, shot, hdr, bits, review, waits_for, versions } = view;
+  const me = useMe().data;
+  const projects = me?.projects;
+  const mayEdit =
+    !me?.has_people ||
+    me.is_admin ||
+    me.projects.some(({ level }) => level === "editor" || level === "manager");
+  const facets = useFacets(bin !== null || card !== null || rate !== null).data;
+  const bins = useBins(bin !== null).all;
+  const nameOf = (all: readonly { id: string; name: string }[] | undefined, id: string) =>
+    all?.find((each) => each.id === id)?.name ?? "…";
+  const known = facets?.rates.find(({ frame_rate }) => rateText(frame_rate) === rate)?.frame_rate;
+  const chips: [kind: string, value: string, without: Partial<View>][] = [];
+  if (project) chips.push([F.project, nameOf(projects, project), { project: null }]);
+  if (status) chips.push([F.status, STATUS_WORDS[status], { status: null }]);
+  if (bin) chips.push([F.bin, bins.find(({ id }) => id === bin)?.path ?? "…", { bin: null }]);
+  if (card) chips.push([F.card, nameOf(facets?.cards, card), { card: null }]);
+  if (folder) chips.push([F.folder, folder, { folder: null }]);
+  for (const tag of tags) chips.push([F.tag, tag, { tags: tags.filter((other) => other !== tag) }]);
+  if (rate) chips.push([F.rate, F.fps(known ? frameRate(known) : rate), { rate: null }]);
+  if (site) chips.push([F.site, site, { site: null }]);
+  if (camera) chips.push([F.camera, camera, { camera: null }]);
+  if (reel) chips.push([F.reel, reel, { reel: null }]);
+  if (shot) chips.push([F.shot, shot, { shot: null }]);
+  if (hdr !== null) chips.push([F.range, hdr ? F.hdr : F.sdr, { hdr: null }]);
+  if (bits !== null) chips.push([F.depth, F.bits(bits), { bits: null }]);
+  if (review) chips.push([F.review, VERDICT_WORDS[review], { review: null }]);
+  if (waits_for) chips.push([F.waitsFor, waits_for === "me" ? F.me : waits_for, { waits_for: null }]);
+  if (versions) chips.push([F.versions, F.allVersions, { versions: null }]);
+  if (from) chips.push([F.from, from, { from: null }]);
+  if (to) chips.push([F.until, to, { to: null }]);
+  return (
+    <>
+      {chips.map(([kind, value, without]) => (
+        <button
+          key={`${kind} ${value}`}
+          className="label"
+          type="button"
+          aria-label={F.remove(`${kind} ${value}`)}
+          title={F.remove(`${kind} ${value}`)}
+          onClick={() => onChange(without)}
+        >
+          <span className="hint">{kind}</span> {value}
+          <Icon name="cancel" />
+        </button>
+      ))}
+      {card && (
+        <a className="button button-small" href={cardArchiveUrl(card)} download>
+          <Icon name="download" />
+          {F.downloadCard}
+        </a>
+      )}
+      {mayEdit && (
+        <Link className="button button-small button-quiet" to={ruleUrl(view)}>
+          {F.rule}
+        </Link>
+      )}
+      <button className="button button-small button-quiet" type="button" onClick={() => onChange(NO_FILTERS)}>
+        {F.clear}
+      </button>
+    </>
+  );
+}

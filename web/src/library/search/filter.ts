@@ -1,0 +1,174 @@
+// Pure: the filter of a list of videos.
+
+import { folded, searched } from "../../lib/folded.ts";
+import type { Bin, FrameRate, ReviewState, Video, VideoStatus } from "../../api/types";
+
+export const VIDEO_SORTS = [
+  "-created_at",
+  "created_at",
+  "filename",
+  "-filename",
+  "duration",
+  "-duration",
+] as const;
+export type VideoSort = (typeof VIDEO_SORTS)[number];
+export const VIDEO_STATUSES: readonly VideoStatus[] = [
+  "uploading",
+  "probing",
+  "rendering",
+  "ready",
+  "failed",
+];
+
+export const REVIEW_STATES: readonly ReviewState[] = ["waiting", "needs_changes", "approved"];
+
+export interface VideoFilter {
+  status: VideoStatus | null;
+  q: string;
+  sort: VideoSort;
+  /** A video must have all of them; case is ignored. */
+  tags: readonly string[];
+  /** Id of a bin. */
+  bin: string | null;
+  /** Id of a card. */
+  card: string | null;
+  /** A folder of a storage, such as `san/Day 4`. */
+  folder: string | null;
+  /** Such as `25` or `30000/1001`. */
+  rate: string | null;
+  site: string | null;
+  /** Id of a project. */
+  project: string | null;
+  /** First and last day on which the video was added, in local time, such as `2026-11-24`. */
+  from: string | null;
+  to: string | null;
+  /** Maker and model. */
+  camera: string | null;
+  reel: string | null;
+  /** Day of the recording, such as `2026-11-24`. */
+  shot: string | null;
+  hdr: boolean | null;
+  /** Bits of each colour. */
+  bits: number | null;
+  /** What all verdicts come to. */
+  review: ReviewState | null;
+  /** Id or name of somebody whose verdict is missing, or `me`. */
+  waits_for: string | null;
+  /** Also versions that have a newer one. A search finds them anyway. */
+  versions: "all" | null;
+}
+
+export const NO_FILTER: VideoFilter = {
+  status: null,
+  q: "",
+  sort: "-created_at",
+  tags: [],
+  bin: null,
+  card: null,
+  folder: null,
+  rate: null,
+  site: null,
+  project: null,
+  from: null,
+  to: null,
+  camera: null,
+  reel: null,
+  shot: null,
+  hdr: null,
+  bits: null,
+  review: null,
+  waits_for: null,
+  versions: null,
+};
+
+/** The day of the recording, in the time zone of the camera. */
+export function shotOn({ recorded_at }: Pick<Video, "recorded_at">): string | null {
+  return recorded_at?.slice(0, 10) ?? null;
+}
+
+export function rateText({ num, den }: FrameRate): string {
+  return den === 1 ? String(num) : `${num}/${den}`;
+}
+
+/** Local midnight at the start of `day`, or `daysLater` days after it. */
+export function dayStart(day: string, daysLater = 0): Date | null {
+  const [year, month, date] = day.split("-").map(Number);
+  const start = new Date(year ?? NaN, (month ?? NaN) - 1, (date ?? NaN) + daysLater);
+  return Number.isNaN(start.getTime()) ? null : start;
+}
+
+/** Whoever searches for `cut_v3` means that version. */
+function showsOlder({ q, versions }: VideoFilter): boolean {
+  return versions === "all" || q.trim() !== "";
+}
+
+/** The query parameters of a filter. */
+export function parametersOf(filter: VideoFilter) {
+  const { tags, from, to, ...rest } = filter;
+  return {
+    ...rest,
+    versions: showsOlder(filter) ? null : "newest",
+    tags: tags.join(","),
+    from: from && dayStart(from)?.toISOString(),
+    to: to && dayStart(to, 1)?.toISOString(),
+  };
+}
+
+type Places = readonly Pick<Bin, "id" | "parent">[];
+
+/** Whether a bin is `outer` or inside it, at any depth. */
+export function isWithin(bins: Places, bin: string, outer: string): boolean {
+  if (bin === outer) return true;
+  const parent = bins.find(({ id }) => id === bin)?.parent;
+  return parent ? isWithin(bins, parent, outer) : false;
+}
+
+/**
+ * Whether all words are in what the page knows of a video. The API also finds them in comments and subclips, so this
+ * says nothing about a video that it has found.
+ */
+function hasWords(video: Video, q: string): boolean {
+  const { filename, tags, camera, reel } = video;
+  const text = searched([filename, ...(tags ?? []), camera, reel, shotOn(video)].join("\n"));
+  return searched(q)
+    .split(/\s+/)
+    .every((word) => text.includes(word));
+}
+
+/** Whether the original lies in a folder of a storage, or inside it. */
+function isBelow({ in_place: place }: Video, folder: string): boolean {
+  return Boolean(place && `${place.folder}/${place.path}`.startsWith(`${folder}/`));
+}
+
+/** Must agree with the filter of the API. `bins`: all that are known, since a bin has what is in the bins inside it. */
+export function matches(video: Video, filter: VideoFilter, bins: Places = []): boolean {
+  const { status, q, tags = [], bin, card, rate, site, project, from, to } = filter;
+  const { camera, reel, shot, hdr = null, bits = null, review, waits_for, folder } = filter;
+  const own = (video.tags ?? []).map(folded);
+  const created = Date.parse(video.created_at);
+  const start = from ? dayStart(from)?.getTime() : undefined;
+  const end = to ? dayStart(to, 1)?.getTime() : undefined;
+  return (
+    (!status || status === video.status) &&
+    hasWords(video, q) &&
+    tags.every((tag) => own.includes(folded(tag))) &&
+    (!bin || (video.bins ?? []).some((own) => isWithin(bins, own, bin))) &&
+    (!card || (video.cards ?? []).some((place) => place.card === card)) &&
+    (!folder || isBelow(video, folder)) &&
+    (!rate || (video.frame_rate !== null && rateText(video.frame_rate) === rate)) &&
+    (!site || (video.copies ?? []).some((copy) => copy.site === site)) &&
+    (!project || video.project === project) &&
+    (!camera || video.camera === camera) &&
+    (!reel || video.reel === reel) &&
+    (!shot || shotOn(video) === shot) &&
+    // A video that is not analysed yet counts as not HDR.
+    (hdr === null || Boolean(video.hdr) === hdr) &&
+    (bits === null || video.bit_depth === bits) &&
+    (!review || video.review === review) &&
+    // Only the API knows who `me` is.
+    (!waits_for || (video.waits_for ?? []).length > 0) &&
+    (showsOlder(filter) || video.version === video.versions) &&
+    (start === undefined || created >= start) &&
+    (end === undefined || created < end)
+  );
+}

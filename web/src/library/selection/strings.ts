@@ -1,0 +1,51 @@
+// Texts of the selection bar.
+
+import { texts } from "../../i18n/language";
+import { count, grouped } from "../../lib/format";
+
+export const SELECTION = texts("SELECTION", {
+  label: "Selection",
+  selected: (number: number) => `${grouped(number)} selected`,
+  selectAll: (number: number) => `Select all ${grouped(number)}`,
+  loading: "Loading all videos",
+  download: "Download",
+  asArchive: "As a ZIP archive",
+  /** Name of an archive. */
+  archive: "videos",
+  archiveDownloading: (number: number, size: string) => `Downloading ${count(number, "file")}, ${size}.`,
+  asFiles: "As separate files",
+  asFolder: "Into a folder",
+  asFolderNote: "Cards keep their folders",
+  progress: (number: number, all: number) => `${grouped(number)} of ${grouped(all)}`,
+  downloading: (number: number) =>
+    `Downloading ${count(number, "file")}. Your browser may ask for permission.`,
+  conflicts: (paths: readonly string[]) =>
+    `Nothing was downloaded, because the folder has different files with these names: ${paths.join(", ")}. Choose another folder.`,
+  exists: (path: string) => `The download stopped, because ${path} already exists. Choose another folder.`,
+  downloaded: (number: number) => `${count(number, "file")} downloaded.`,
+  proxies: "Edit proxies",
+  create: (preset: string) => `Create ${preset}`,
+  downloadProxies: "Download finished proxies",
+  proxiesRequested: (number: number, preset: string) =>
+    `Creating edit proxies of ${count(number, "video")} with ${preset}.`,
+  /** Name of an archive. */
+  proxiesArchive: (videos: string) => `${videos} edit proxies`,
+  proxiesDownloading: (number: number) =>
+    `Downloading ${count(number, "edit proxy").replace("proxys", "proxies")}.`,
+  share: "Share",
+  stack: "Stack as versions",
+  videos: (number: number) => count(number, "video"),
+  tags: "Tags and bins",
+  export: "Export",
+  exportLabel: "Export subclips",
+  exportNone: "None of the selected videos has subclips.",
+  exported: (number: number) => `Subclips of ${count(number, "video")} exported.`,
+  retry: "Retry",
+  retried: (number: number) => `Retrying ${count(number, "job")}.`,
+  retryNone: "The selected videos have no failed jobs to retry.",
+  project: "Project",
+  moveLabel: "Move to another project",
+  moved: (number: number, project: string) => `${count(number, "video")} moved to ${project}.`,
+  delete: "Delete",
+  clear: "Clear selection",
+} as const);

@@ -1,0 +1,117 @@
+// The column with the places of the library: everything, what is new, saved searches, projects, bins, storages and
+// cards. Videos can be dragged onto a project or a bin.
+
+import "./sidebar.css";
+import { useQueryClient } from "@tanstack/react-query";
+import { useMe } from "../../access/api";
+import type { Video } from "../../api/types";
+import { useFacets } from "../tags/queries";
+import { ACCESS } from "../../access/strings";
+import { LABELS } from "../tags/strings";
+import { PLACES as P } from "./strings";
+import { Bins } from "../bins/Bins";
+import { DRAGGED_VIDEOS } from "./drag";
+import { changeLabels } from "../tags/labels";
+import { PlaceLink } from "./SidebarLink";
+import { SavedSearches } from "../search/SavedSearches";
+import { Storages } from "./ExternalStorage";
+import { useMove } from "../move/useMove";
+import { daysAgo, DEFAULT_VIEW, urlOf, type View } from "../search/viewUrl";
+
+export interface PlacesProps {
+  view: View;
+  /** The loaded videos, of which some may be dragged here. */
+  videos: readonly Video[];
+  onChange: (part: Partial<View>) => void;
+}
+
+export default function Places({ view, videos, onChange }: PlacesProps) {
+  const client = useQueryClient();
+  const { move, moveDialog } = useMove();
+  const facets = useFacets().data;
+  const cards = facets?.cards ?? [];
+  const { person = null, projects = [] } = useMe().data ?? {};
+  const at = (part: Partial<View>) =>
+    urlOf({ ...DEFAULT_VIEW, sort: view.sort, layout: view.layout, ...part });
+  const week = daysAgo(6, Date.now());
+  const here = urlOf(view);
+  const dragged = (ids: readonly string[]) => videos.filter(({ id }) => ids.includes(id));
+  return (
+    <nav aria-label={P.label}>
+      <ul>
+        <li>
+          <PlaceLink to={at({})} here={here} icon="grid" name={P.all} />
+        </li>
+        <li>
+          <PlaceLink to={at({ from: week })} here={here} icon="clock" name={P.week} />
+        </li>
+        {person && (
+          <li>
+            <PlaceLink to={at({ waits_for: "me" })} here={here} icon="check" name={P.waiting} />
+          </li>
+        )}
+        <li>
+          <PlaceLink to={at({ status: "failed" })} here={here} icon="alert" name={P.failed} />
+        </li>
+        <li>
+          <PlaceLink to="/import" here={here} icon="queue" name={P.cutList} />
+        </li>
+        <li>
+          <PlaceLink to="/trash" here={here} icon="trash" name={ACCESS.trash} />
+        </li>
+      </ul>
+      <SavedSearches view={view} here={here} searches={facets?.searches ?? []} />
+      {projects.length > 1 && (
+        <>
+          <div className="places-head">
+            <h2>{ACCESS.projects}</h2>
+          </div>
+          <ul>
+            {projects.map((project) => {
+              const onDrop = (ids: string) => void move(dragged(ids.split(",")), project);
+              return (
+                <li key={project.id}>
+                  <PlaceLink
+                    to={at({ project: project.id })}
+                    here={here}
+                    icon="list"
+                    name={project.name}
+                    drops={project.level === "manager" ? [{ type: DRAGGED_VIDEOS, onDrop }] : []}
+                  />
+                </li>
+              );
+            })}
+          </ul>
+        </>
+      )}
+      <Bins
+        here={here}
+        chosen={view.bin}
+        project={view.project}
+        isLoaded={facets !== undefined}
+        urlOfBin={(bin) => at({ bin })}
+        onChoose={(bin) => onChange({ bin })}
+        onVideos={(ids, bin) => {
+          const change = { kind: "bin", value: bin.id, add: true } as const;
+          void changeLabels(client, dragged(ids), change, (number) => LABELS.binAdded(number, bin.name));
+        }}
+      />
+      <Storages here={here} urlOfFolder={(folder) => at({ folder })} />
+      {cards.length > 0 && (
+        <>
+          <div className="places-head">
+            <h2>{P.cards}</h2>
+          </div>
+          <ul>
+            {cards.map(({ id, name, videos: number }) => (
+              <li key={id}>
+                <PlaceLink to={at({ card: id })} here={here} icon="card" name={name} videos={number} />
+              </li>
+            ))}
+          </ul>
+        </>
+      )}
+      {moveDialog}
+    </nav>
+  );
+}

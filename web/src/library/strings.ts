@@ -1,0 +1,66 @@
+// Texts of the library.
+
+import { texts } from "../i18n/language";
+import { count } from "../lib/format";
+
+const videos = (number: number) => count(number, "video");
+
+export const LIBRARY = texts("LIBRARY", {
+  title: "Library",
+  videos,
+  loading: "Loading the library",
+  search: "Search videos",
+  /** The placeholder of the search field. */
+  searchable: "Name, tag, comment, camera",
+  order: "Sort by",
+  orders: {
+    "-created_at": "Newest first",
+    created_at: "Oldest first",
+    filename: "Name, A to Z",
+    "-filename": "Name, Z to A",
+    duration: "Shortest first",
+    "-duration": "Longest first",
+  },
+  layout: "Layout",
+  grid: "Grid",
+  list: "List",
+  loadFailed: "Could not load the library",
+  noMatches: "No videos match your search and filters",
+  noMatchesHint: "Try other words, or remove a filter.",
+  filters: "Filters",
+  showAll: "Show all videos",
+  progress: "Progress",
+  errorCode: (code: string) => `Error code: ${code}`,
+  /** The nodes that receive, check or render the video; shown beside its status. */
+  activeNodes: (nodes: readonly string[]) =>
+    nodes.length > 2 ? `on ${nodes.length} nodes` : `on ${nodes.join(" and ")}`,
+  moreFailed: "Could not load more videos.",
+  tryAgain: "Try again",
+  openComments: (number: number) => count(number, "open comment"),
+  select: (name: string) => `Select ${name}`,
+  columns: {
+    name: "Name",
+    state: "Status",
+    timecode: "Timecode",
+    duration: "Duration",
+    format: "Format",
+    size: "Size",
+    camera: "Camera",
+    reel: "Reel",
+    shot: "Recorded",
+    hdr: "HDR, bits",
+    added: "Added",
+  },
+  chooseColumns: "Choose columns",
+  noRoom: "window too narrow",
+  empty: {
+    title: "Drop a video here",
+    hint: "You can drop it anywhere on this page. Reelmesh keeps the original unchanged and renders a version that plays in every browser.",
+    choose: "Choose files",
+    label: "Videos to upload",
+    terminal: "or upload from a terminal, over QUIC",
+  },
+  deleted: (number: number, name: string) =>
+    number === 1 ? `${name} deleted.` : `${videos(number)} deleted.`,
+  deleteFailed: "Could not delete.",
+} as const);

@@ -1,0 +1,63 @@
+// A video's place on its card, with the other parts and the sidecar files of the same recording.
+
+import { useQuery } from "@tanstack/react-query";
+import { encode, request } from "../../api/client";
+import type { CardContents, CardFile, Video } from "../../api/types";
+import { originalUrl } from "../api";
+import { bytes } from "../../lib/format";
+import { Link } from "../../lib/router";
+import { CARD } from "./cardStrings";
+
+export function OnCard({ video, place }: { video: string; place: Video["cards"][number] }) {
+  const { data } = useQuery({
+    queryKey: ["card", place.card],
+    queryFn: ({ signal }) => request<CardContents>("GET", `/cards/${encode(place.card)}`, { signal }),
+  });
+  const recording = data?.recordings.find(({ parts }) => parts.some(({ path }) => path === place.path));
+  const parts = recording?.parts ?? [];
+  const sidecars = recording?.sidecars ?? [];
+  const index = parts.findIndex(({ path }) => path === place.path);
+  return (
+    <div className="on-card">
+      <Link to={`/?card=${encodeURIComponent(place.card)}`}>{place.name}</Link>{" "}
+      <span className="hint">{place.path}</span>
+      {parts.length > 1 && (
+        <div>
+          {CARD.part(index + 1, parts.length)}
+          {parts.map(
+            ({ id, path }) =>
+              id !== null &&
+              id !== video && (
+                <span key={path}>
+                  {" "}
+                  <Link to={`/videos/${id}`}>{nameOf(path)}</Link>
+                </span>
+              ),
+          )}
+        </div>
+      )}
+      {sidecars.map((file) => (
+        <Sidecar key={file.path} file={file} />
+      ))}
+    </div>
+  );
+}
+
+function Sidecar({ file: { id, path, size_bytes } }: { file: CardFile }) {
+  return (
+    <div>
+      {id === null ? (
+        nameOf(path)
+      ) : (
+        <a href={originalUrl(id)} download={nameOf(path)}>
+          {nameOf(path)}
+        </a>
+      )}{" "}
+      <span className="hint">{bytes(size_bytes)}</span>
+    </div>
+  );
+}
+
+function nameOf(path: string): string {
+  return path.slice(path.lastIndexOf("/") + 1);
+}

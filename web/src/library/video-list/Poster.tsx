@@ -1,0 +1,51 @@
+// The poster of a video in the size that the layout needs, or a placeholder.
+
+import { at, useEndpoint } from "../../api/endpoint";
+import type { Video } from "../../api/types";
+import { useScrollSettled } from "./fastScroll";
+import { StillLook } from "../../editing/luts/StillLut";
+import { Icon } from "../../ui/Icon";
+
+interface PosterProps {
+  video: Video;
+  sizes: string;
+  /** Load with high priority: for images on the first screen. */
+  eager?: boolean;
+}
+
+export function Poster({ video, sizes, eager = false }: PosterProps) {
+  const isSettled = useScrollSettled();
+  const { node } = useEndpoint();
+  const largest = video.thumbnails.at(-1);
+  if (!isSettled) return null;
+  if (!largest) {
+    return (
+      <span className="poster-empty">
+        <Icon name={video.status === "failed" ? "alert" : "film"} />
+      </span>
+    );
+  }
+  const look = video.look?.look ?? "off";
+  return (
+    <>
+      <img
+        className="poster"
+        // Smaller than JPEG, and supported by every browser that can play the video.
+        src={at((video.thumbnails[0] ?? largest).webp_url)}
+        srcSet={video.thumbnails.map(({ webp_url, width }) => `${at(webp_url)} ${width}w`).join(", ")}
+        sizes={sizes}
+        width={largest.width}
+        height={largest.height}
+        alt=""
+        // Another node shows its images only to pages that it knows by this request.
+        crossOrigin={node === null ? undefined : "anonymous"}
+        loading={eager ? "eager" : "lazy"}
+        fetchPriority={eager ? "high" : "auto"}
+        decoding={eager ? "sync" : "async"}
+      />
+      {look !== "off" && <StillLook look={look} load={loadStills} />}
+    </>
+  );
+}
+
+const loadStills = () => import("./stills").then(({ showStill }) => showStill);

@@ -1,0 +1,89 @@
+// One video in the list view.
+
+import { shotOn } from "../search/filter";
+import type { Video } from "../../api/types";
+import { Poster } from "./Poster";
+import { VideoChip } from "../../ui/StateChip";
+import { durationOf, facts, preload } from "./VideoCard";
+import { ago, bytes, grouped } from "../../lib/format";
+import { Link } from "../../lib/router";
+import { LIBRARY } from "../strings";
+import { reviewText } from "../../review/approvals/reviewText";
+import type { Column } from "./columns";
+
+interface VideoRowProps {
+  video: Video;
+  columns: readonly Column[];
+  nowMs: number;
+  tabIndex: number;
+}
+
+export function VideoRow({ video, columns, nowMs, tabIndex }: VideoRowProps) {
+  return (
+    <Link
+      className="row"
+      to={`/videos/${video.id}`}
+      tabIndex={tabIndex}
+      onPointerEnter={preload}
+      onFocus={preload}
+    >
+      <span className="row-picture">
+        <Poster video={video} sizes="80px" />
+      </span>
+      <span className="row-name">
+        <span className="row-title">{video.filename}</span>
+        <SecondLine video={video} />
+      </span>
+      {columns.map((column) =>
+        column === "state" ? (
+          <VideoChip key={column} video={video} />
+        ) : column === "added" ? (
+          <time key={column} className="row-fact" dateTime={video.created_at}>
+            {ago(video.created_at, nowMs)}
+          </time>
+        ) : (
+          <span key={column} className={`row-fact row-${column} numeric`}>
+            {TEXTS[column](video)}
+          </span>
+        ),
+      )}
+    </Link>
+  );
+}
+
+const TEXTS: Record<Exclude<Column, "state" | "added">, (video: Video) => string | null> = {
+  timecode: ({ start_timecode }) => start_timecode,
+  duration: durationOf,
+  format: (video) => (video.width === null ? "" : facts(video)),
+  size: ({ size_bytes }) => bytes(size_bytes),
+  camera: ({ camera }) => camera,
+  reel: ({ reel }) => reel,
+  shot: shotOn,
+  hdr: ({ hdr, bit_depth }) => (hdr === null ? "" : `${hdr ? "HDR" : "SDR"} ${bit_depth || ""}`),
+};
+
+/** What matters most below the name: an error, the nodes at work, or tags and open comments. */
+function SecondLine({ video }: { video: Video }) {
+  const { status, error, at_work, tags, open_markers } = video;
+  if (status === "failed" && error) {
+    return (
+      <span className="card-error" title={LIBRARY.errorCode(error.code)}>
+        {error.message}
+      </span>
+    );
+  }
+  const facts = [reviewText(video), ...tags, open_markers > 0 && LIBRARY.openComments(open_markers)].filter(
+    Boolean,
+  );
+  const text = at_work.length > 0 ? LIBRARY.activeNodes(at_work) : facts.join(", ");
+  return text ? <span className="row-node">{text}</span> : null;
+}
+
+export function RowSkeleton({ place }: { place: number }) {
+  return (
+    <div className="row row-skeleton" aria-hidden="true">
+      <span className="row-picture hint numeric">{grouped(place)}</span>
+      <span className="row-name" />
+    </div>
+  );
+}

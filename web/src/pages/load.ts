@@ -1,3 +1,0 @@
-// Imports of pages that are also preloaded by other modules.
-
-export const loadVideoPage = () => import("./Video");

@@ -1,0 +1,260 @@
+// Attaches HLS to a video element: with hls.js if the browser has Media Source Extensions, otherwise natively.
+
+import { useCallback, useEffect, useLayoutEffect, useRef, useState, type RefObject } from "react";
+import type Hls from "hls.js";
+import type { Level as HlsLevel } from "hls.js";
+import { at, currentOrigin, leave } from "../../api/endpoint";
+import type { Rendition } from "../../api/types";
+import { firstInteraction } from "../../lib/firstInteraction";
+import { PLAYER, PROBLEMS } from "../strings";
+import { play } from "../player/useShuttle";
+import { requestGrant, GrantRenewal } from "./grant";
+
+export interface Level {
+  index: number;
+  /** Such as `720p`. */
+  name: string;
+  height: number;
+}
+
+/** An audio or subtitle track. */
+export interface Track {
+  index: number;
+  name: string;
+}
+
+export interface AudioTrack extends Track {
+  /** Of its playlist. */
+  url: string;
+  /** The folder of its files, which names its waveform. */
+  folder: string;
+  /** Sound of the camera, beside that of a recorder. */
+  isCamera: boolean;
+}
+
+export interface Stream {
+  levels: readonly Level[];
+  /** The visible level. */
+  active: number | null;
+  /** The level that the user chose; `null` for automatic. */
+  chosen: number | null;
+  choose: (level: number | null) => void;
+  audioTracks: readonly AudioTrack[];
+  chooseAudioTrack: (index: number) => void;
+  subtitles: readonly Track[];
+  /** The visible track; -1 for none. */
+  subtitle: number;
+  chooseSubtitle: (index: number) => void;
+  /** An error message if the video does not play. */
+  problem: string | null;
+  retry: () => void;
+}
+
+/** Automatic retries after network errors, before an error is shown. */
+const NETWORK_RETRIES = 5;
+
+export function useHls(
+  video: RefObject<HTMLVideoElement | null>,
+  url: string,
+  renditions: readonly Rendition[],
+  /** The id of a private video, which needs a grant to play; otherwise `null`. */
+  privateId: string | null,
+  /** Loads the video at once instead of at the first interaction. */
+  isWanted: boolean,
+): Stream {
+  const [levels, setLevels] = useState<readonly Level[]>([]);
+  const [active, setActive] = useState<number | null>(null);
+  const [chosen, setChosen] = useState<number | null>(null);
+  const [audioTracks, setAudioTracks] = useState<readonly AudioTrack[]>([]);
+  const [subtitles, setSubtitles] = useState<readonly Track[]>([]);
+  const [subtitle, setSubtitle] = useState(-1);
+  const [problem, setProblem] = useState<string | null>(null);
+  const [attempt, setAttempt] = useState(0);
+  const engine = useRef<Hls | null>(null);
+  /** Where the last stream was left: without one, the element starts over and pauses. */
+  const left = useRef<{ position: number; isPlaying: boolean } | null>(null);
+  const latestRenditions = useRef(renditions);
+  useLayoutEffect(() => {
+    latestRenditions.current = renditions;
+  });
+
+  // biome-ignore lint/correctness/useExhaustiveDependencies: another attempt starts over.
+  useEffect(() => {
+    const element = video.current;
+    if (!element) return;
+    let stopped = false;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    let hls: Hls | null = null;
+    let renewal: GrantRenewal | null = null;
+    const grantRequest = privateId === null ? null : requestGrant(privateId);
+    grantRequest?.catch(() => undefined);
+    // hls.js is the largest script of the page, so it is loaded only after the first interaction.
+    const wish = isWanted ? Promise.resolve() : firstInteraction();
+    void Promise.all([wish.then(() => import("hls.js")), grantRequest]).then(
+      ([{ default: Engine }, grant]) => {
+        if (stopped) return;
+        if (privateId !== null && grant) renewal = new GrantRenewal(privateId, grant);
+        const signed = (plain: string) => renewal?.url(plain) ?? plain;
+        if (!Engine.isSupported()) {
+          if (element.canPlayType("application/vnd.apple.mpegurl")) element.src = at(signed(url));
+          else setProblem(PROBLEMS.noHls);
+          return;
+        }
+        // Keeps the position when the URL changes, and applies a seek from before the first one. Otherwise, an open
+        // playlist would start at its live edge.
+        const position = element.currentTime || (left.current?.position ?? 0);
+        hls = new Engine({
+          startPosition: Math.max(position, 0),
+          capLevelToPlayerSize: true,
+          backBufferLength: 60,
+          // URLs in playlists contain the node and the grant with which these were loaded. Both may have changed since.
+          xhrSetup: (xhr, plain) => xhr.open("GET", at(signed(plain)), true),
+        });
+        engine.current = hls;
+        let networkFailures = 0;
+        let mediaFailures = 0;
+        hls.on(Engine.Events.MANIFEST_PARSED, (_event, data) => {
+          setProblem(null);
+          setLevels(
+            data.levels.map((level, index) => ({
+              index,
+              height: level.height,
+              name: nameOf(level, latestRenditions.current),
+            })),
+          );
+        });
+        hls.on(Engine.Events.AUDIO_TRACKS_UPDATED, (_event, data) => {
+          const isSynced = data.audioTracks.some((track) => isOfRecorder(track.url));
+          setAudioTracks(
+            data.audioTracks.map(({ name, lang, url }, index) => {
+              const folder = url.split("/").at(-2) ?? "";
+              const isCamera = isSynced && !isOfRecorder(url);
+              return {
+                index,
+                name: name || lang || PLAYER.track(index + 1),
+                url,
+                // As the list of waveforms names it.
+                folder: isCamera ? `camera/${folder}` : folder,
+                isCamera,
+              };
+            }),
+          );
+        });
+        hls.on(Engine.Events.SUBTITLE_TRACKS_UPDATED, (_event, data) => {
+          setSubtitles(
+            data.subtitleTracks.map(({ name, lang }, index) => ({
+              index,
+              name: name || lang || PLAYER.track(index + 1),
+            })),
+          );
+        });
+        hls.on(Engine.Events.SUBTITLE_TRACK_SWITCH, (_event, data) => setSubtitle(data.id));
+        hls.on(Engine.Events.LEVEL_SWITCHED, (_event, data) => {
+          setActive(data.level);
+          // While paused, the old level would stay visible: a seek to the same position renders the new one.
+          if (element.paused && element.currentTime > 0 && !element.seeking) element.currentTime += 0;
+        });
+        // The decoder shows none of the last frames before it knows that nothing follows them, and hls.js tells it so
+        // only once something was shown: a video that starts near its end, or has a single frame, would never start.
+        const complete = new Set<string>();
+        hls.on(Engine.Events.FRAG_BUFFERED, (_event, { frag }) => {
+          networkFailures = 0;
+          if (frag.endList) complete.add(frag.type);
+          const isComplete = complete.has("main") && (!hls?.audioTracks.length || complete.has("audio"));
+          if (isComplete && element.readyState < HTMLMediaElement.HAVE_CURRENT_DATA)
+            hls?.trigger(Engine.Events.BUFFER_EOS, { type: null });
+        });
+        hls.on(Engine.Events.ERROR, (_event, data) => {
+          // The engine tries again, and then at the node that answers.
+          if (data.type === Engine.ErrorTypes.NETWORK_ERROR && !data.response?.code)
+            void leave(currentOrigin());
+          if (!data.fatal || !hls) return;
+          if (data.type === Engine.ErrorTypes.NETWORK_ERROR && networkFailures < NETWORK_RETRIES) {
+            timer = setTimeout(
+              () => (data.details.startsWith("manifest") ? hls?.loadSource(signed(url)) : hls?.startLoad()),
+              1000 * 2 ** networkFailures++,
+            );
+          } else if (data.type === Engine.ErrorTypes.MEDIA_ERROR && mediaFailures++ < 2) {
+            hls.recoverMediaError();
+          } else {
+            setProblem(data.type === Engine.ErrorTypes.NETWORK_ERROR ? PROBLEMS.network : PROBLEMS.decode);
+          }
+        });
+        // Play may have been pressed before the stream was ready.
+        if (!element.paused || left.current?.isPlaying)
+          hls.once(Engine.Events.MANIFEST_PARSED, () => void play(element));
+        hls.loadSource(signed(url));
+        hls.attachMedia(element);
+      },
+      () => setProblem(PROBLEMS.player),
+    );
+
+    return () => {
+      stopped = true;
+      clearTimeout(timer);
+      renewal?.stop();
+      // Not if the stream is replaced before it has begun.
+      if (element.readyState > HTMLMediaElement.HAVE_NOTHING)
+        left.current = { position: element.currentTime, isPlaying: !element.paused && !element.ended };
+      hls?.destroy();
+      engine.current = null;
+      setLevels([]);
+      setActive(null);
+      setChosen(null);
+      setAudioTracks([]);
+      setSubtitles([]);
+      setSubtitle(-1);
+    };
+  }, [video, url, privateId, attempt, isWanted]);
+
+  const choose = useCallback((level: number | null) => {
+    setChosen(level);
+    if (!engine.current) return;
+    // A chosen level is shown at once, also while paused. Back to automatic, the next segment is soon enough.
+    if (level === null) engine.current.nextLevel = -1;
+    else engine.current.currentLevel = level;
+  }, []);
+
+  const chooseAudioTrack = useCallback((index: number) => {
+    if (engine.current && engine.current.audioTrack !== index) engine.current.audioTrack = index;
+  }, []);
+
+  const chooseSubtitle = useCallback((index: number) => {
+    setSubtitle(index);
+    if (!engine.current) return;
+    engine.current.subtitleDisplay = index >= 0;
+    engine.current.subtitleTrack = index;
+  }, []);
+
+  const retry = useCallback(() => {
+    setProblem(null);
+    setAttempt((count) => count + 1);
+  }, []);
+
+  return {
+    levels,
+    active,
+    chosen,
+    choose,
+    audioTracks,
+    chooseAudioTrack,
+    subtitles,
+    subtitle,
+    chooseSubtitle,
+    problem,
+    retry,
+  };
+}
+
+/** Sound that was recorded apart is in a folder of its own. */
+const isOfRecorder = (url: string) => url.includes("/sound/");
+
+/** The name of the rendition. The height alone would be wrong for wide formats: 1920×804 is also `1080p`. */
+function nameOf({ width, height, bitrate, videoCodec }: HlsLevel, renditions: readonly Rendition[]): string {
+  // The first one of a size is that in H.264.
+  const rendition = renditions.find(
+    ({ resolution }) => resolution.width === width && resolution.height === height,
+  );
+  const name = rendition?.name ?? (height ? `${height}p` : `${Math.round(bitrate / 1000)} kbit/s`);
+  return videoCodec?.startsWith("av01") ? `${name} AV1` : name;
+}

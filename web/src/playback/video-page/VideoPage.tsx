@@ -1,0 +1,69 @@
+// The page of a video: the top bar, the player, and the tabs beside it.
+
+import "../player/player.css";
+import "./video.css";
+import { useEffect, useRef, type RefObject } from "react";
+import { ApiError } from "../../api/client";
+import type { Video } from "../../api/types";
+import { useVideo } from "../../library/useVideo";
+import { cleanDrafts } from "../../lib/drafts";
+import { useDelay, usePageTitle } from "../../lib/hooks";
+import { usePosterPainted } from "../../lib/posterPainted";
+import { useShown } from "../../app/shown";
+import type { PlayerHandle } from "../player/Player";
+import { useEditor } from "./useEditor";
+import { VIDEO } from "./strings";
+import { Failed } from "../../ui/states";
+import { Bar } from "./Bar";
+import { Missing } from "./Missing";
+import { openPlace } from "./openPlace";
+import { Panel } from "./Panel";
+import { Stage } from "./Stage";
+
+export default function VideoPage({ id }: { id: string }) {
+  const query = useVideo(id);
+  const video = query.data;
+  const heading = usePageTitle(video?.filename ?? VIDEO.title);
+  useEffect(() => cleanDrafts(Date.now()), []);
+  // 400 is a malformed id. Retrying helps in neither case.
+  if (query.error instanceof ApiError && [400, 404].includes(query.error.status))
+    return <Missing id={id} name={video?.filename ?? null} heading={heading} />;
+  if (query.isError && !video) {
+    return <Failed what={VIDEO.loadFailed} error={query.error} onRetry={() => void query.refetch()} />;
+  }
+  if (!video) return <VideoSkeleton />;
+  return <VideoArticle video={video} heading={heading} />;
+}
+
+function VideoArticle({ video, heading }: { video: Video; heading: RefObject<HTMLHeadingElement | null> }) {
+  const editor = useEditor(video);
+  const player = useRef<PlayerHandle>(null);
+  const showsPanel = usePosterPainted() || editor.asked;
+  useShown("video");
+  return (
+    <article className="video">
+      <Bar video={video} editor={editor} heading={heading} />
+      <Stage
+        video={video}
+        editor={editor}
+        player={player}
+        onOpen={(place) => openPlace(place, editor, player.current)}
+      />
+      {showsPanel ? <Panel video={video} editor={editor} player={player} /> : <aside className="panel" />}
+    </article>
+  );
+}
+
+function VideoSkeleton() {
+  const shown = useDelay(150);
+  useShown("video");
+  return (
+    <div className={shown ? "video video-skeleton" : "video video-skeleton grid-hidden"}>
+      <p className="sr-only" role="status">
+        {VIDEO.loading}
+      </p>
+      <span className="surround" />
+      <span className="panel" />
+    </div>
+  );
+}

@@ -1,0 +1,3 @@
+// Imports of pages that are also preloaded by other modules.
+
+export const loadVideoPage = () => import("./VideoPage");

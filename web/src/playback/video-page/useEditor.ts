@@ -1,0 +1,183 @@
+// State that the player shares with the lists of subclips and markers: in and out points, and the chosen subclip.
+
+import { useRef, useState, type RefObject } from "react";
+import { useQueryClient } from "@tanstack/react-query";
+import { changeMarkers, changeVideo, withClip, withMarker } from "../../api/events";
+import { createMarker } from "../../review/comments/api";
+import type { Clip, ClipMode, Colour, Marker, Video } from "../../api/types";
+import { useMarkers } from "../../review/comments/queries";
+import { createClip, trimClip } from "../../editing/subclips/api";
+import { readDraft, saveDraftMarks } from "../../lib/drafts";
+import { useDeletedIds } from "../../lib/undoableDelete";
+import { notify } from "../../ui/notify";
+import { MARKS } from "../strings";
+import { SHELL } from "../../app/strings";
+import { useDrawing, type Drawing, type NoteStroke } from "../../review/drawings/useDrawing";
+import { usePlayhead, type Playhead } from "../player/playhead";
+import { trimmed, UNMARKED, type Marks, type Range } from "../timeline/marks";
+import { parseCompared } from "./deepLink";
+
+export interface ClipOptions {
+  name: string;
+  mode: ClipMode;
+  render: boolean;
+}
+
+export interface MarkerOptions {
+  text: string;
+  colour: Colour;
+  author: string;
+  /** Whether guests see it too. */
+  shared: boolean;
+  strokes: NoteStroke[];
+}
+
+/** The tabs beside the player. */
+export type Tab = "comments" | "subclips" | "info";
+
+export interface Editor {
+  tab: Tab;
+  showTab: (tab: Tab) => void;
+  /** Opens a tab and focuses its text field. */
+  write: (tab: "comments" | "subclips") => void;
+  /** The last call of `write`: another object each time. */
+  asked: { tab: Tab } | null;
+  playhead: Playhead;
+  drawing: Drawing;
+  /** Id of the video that plays beside this one. */
+  compared: string | null;
+  compare: (video: string | null) => void;
+  /** Id of the comment to which the player went last. */
+  shownComment: string | null;
+  showComment: (id: string) => void;
+  marks: Marks;
+  setMarks: (marks: Marks) => void;
+  clips: readonly Clip[];
+  /** Id of the last played or saved subclip. */
+  chosen: string | null;
+  /** Chooses a subclip and marks its range. */
+  choose: (clip: Clip) => void;
+  /** Moves the first or last frame of the chosen subclip, with undo. */
+  trim: (what: "in" | "out", frame: number) => void;
+  markers: readonly Marker[];
+  /** Whether the markers are loaded, or cannot be. */
+  isLoaded: boolean;
+  /** Resolves to an error message, or `null` on success. */
+  addMarker: (range: Range, options: MarkerOptions) => Promise<string | null>;
+  /** Resolves to an error message, or `null` on success. */
+  saveClip: (range: Range, options: ClipOptions) => Promise<string | null>;
+  exportButton: RefObject<HTMLButtonElement | null>;
+}
+
+const NO_MARKERS: readonly Marker[] = [];
+
+export function useEditor(video: Video): Editor {
+  const client = useQueryClient();
+  const hidden = useDeletedIds();
+  const query = useMarkers(video.id);
+  const markers = query.data?.items ?? NO_MARKERS;
+  const [marks, showMarks] = useState<Marks>(() => readDraft(video.id).marks ?? UNMARKED);
+  const setMarks = (next: Marks) => {
+    showMarks(next);
+    saveDraftMarks(video.id, next);
+  };
+  const [chosen, setChosen] = useState<string | null>(null);
+  const exportButton = useRef<HTMLButtonElement>(null);
+  const playhead = usePlayhead();
+  const drawing = useDrawing();
+  const [compared, compare] = useState(() => parseCompared(location.search));
+  const [tab, showTab] = useState<Tab>("comments");
+  const [asked, setAsked] = useState<Editor["asked"]>(null);
+  const [shownComment, setShownComment] = useState<string | null>(null);
+  const clips = (video.clips ?? []).filter(({ id }) => !hidden.has(id));
+  /** Optimistic, and rolled back if the node rejects the range. */
+  const setRange = async (clip: Clip, range: Range): Promise<boolean> => {
+    const put = (next: Clip) => changeVideo(client, video.id, (old) => withClip(old, next));
+    put({ ...clip, in_frame: range.in, out_frame: range.out, duration_frames: range.out - range.in });
+    setMarks(range);
+    try {
+      put(await trimClip(clip.id, range));
+      return true;
+    } catch (error) {
+      put(clip);
+      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      return false;
+    }
+  };
+  return {
+    tab,
+    showTab,
+    write: (to) => {
+      showTab(to);
+      setAsked({ tab: to });
+    },
+    asked,
+    playhead,
+    drawing,
+    compared,
+    compare,
+    shownComment,
+    showComment: (id) => {
+      showTab("comments");
+      setShownComment(id);
+    },
+    marks,
+    setMarks,
+    clips,
+    trim: (what, frame) => {
+      const clip = clips.find(({ id }) => id === chosen);
+      if (!clip) return notify(MARKS.noneChosen);
+      const range = trimmed(clip, what, frame);
+      if (!range) return notify(MARKS.nothingLeft(clip.name));
+      const old = { in: clip.in_frame, out: clip.out_frame };
+      void setRange(clip, range).then((isSaved) => {
+        if (!isSaved) return;
+        const undo = () => void setRange({ ...clip, in_frame: range.in, out_frame: range.out }, old);
+        notify(MARKS.trimmed(clip.name), { action: { name: SHELL.undo, run: undo } });
+      });
+    },
+    chosen,
+    choose: (clip) => {
+      setChosen(clip.id);
+      setMarks({ in: clip.in_frame, out: clip.out_frame });
+    },
+    isLoaded: !query.isPending,
+    markers: markers.filter(({ id }) => !hidden.has(id)),
+    addMarker: async (range, options) => {
+      try {
+        const { strokes, ...content } = options;
+        const marker = await createMarker(video.id, {
+          ...content,
+          strokes: strokes.map((stroke) => ({ ...stroke, points: stroke.points.map((point) => [...point]) })),
+          in_frame: range.in,
+          out_frame: range.out,
+        });
+        changeMarkers(client, video.id, (all) => withMarker(all, marker));
+        setShownComment(marker.id);
+        notify(MARKS.markerAdded);
+        return null;
+      } catch (error) {
+        return error instanceof Error ? error.message : String(error);
+      }
+    },
+    saveClip: async (range, { name, mode, render }) => {
+      try {
+        const clip = await createClip(video.id, {
+          name,
+          mode,
+          in_frame: range.in,
+          out_frame: range.out,
+          ...(render ? { render } : {}),
+        });
+        changeVideo(client, video.id, (old) => withClip(old, clip));
+        setChosen(clip.id);
+        setMarks(UNMARKED);
+        notify(MARKS.saved(clip.name));
+        return null;
+      } catch (error) {
+        return error instanceof Error ? error.message : String(error);
+      }
+    },
+    exportButton,
+  };
+}

@@ -1,0 +1,100 @@
+// The buttons of a job: retry or cancel, and a menu for priority and log.
+
+import { lazy, Suspense, useState } from "react";
+import { useCancelJob, usePrioritiseJob, useRetryJobs } from "./queries";
+import type { Job, Priority } from "../api/types";
+import { notify } from "../ui/notify";
+import { JOBS, jobName } from "./strings";
+import { ActionMenu } from "../ui/ActionMenu";
+
+const JobLog = lazy(() => import("./JobLog"));
+
+const PRIORITIES: readonly Priority[] = ["high", "normal", "low"];
+
+export function JobActions({ job }: { job: Job }) {
+  return (
+    <>
+      <MainAction job={job} />
+      <JobMenu job={job} />
+    </>
+  );
+}
+
+/** Retry or cancel, depending on the state. */
+function MainAction({ job }: { job: Job }) {
+  const retry = useRetryJobs();
+  const cancel = useCancelJob();
+  const onError = (error: Error) => notify(error.message, { tone: "bad" });
+  const what = jobName(job.kind);
+  if (isRetryable(job)) {
+    return (
+      <button
+        className="button button-small"
+        type="button"
+        disabled={retry.isPending}
+        aria-label={JOBS.retryLabel(what, job.filename)}
+        onClick={() => retry.mutate([job.id], { onError })}
+      >
+        {JOBS.retry}
+      </button>
+    );
+  }
+  if (job.state === "waiting" || job.state === "running") {
+    return (
+      <button
+        className="button button-small button-quiet"
+        type="button"
+        disabled={cancel.isPending}
+        aria-label={JOBS.cancelLabel(what, job.filename)}
+        onClick={() => cancel.mutate(job.id, { onError })}
+      >
+        {JOBS.cancel}
+      </button>
+    );
+  }
+  return null;
+}
+
+function JobMenu({ job }: { job: Job }) {
+  const prioritise = usePrioritiseJob();
+  const [logOpen, setLogOpen] = useState(false);
+  const what = jobName(job.kind);
+  const isOpen = job.state === "waiting" || job.state === "running";
+  const priorities = PRIORITIES.filter((priority) => priority !== job.priority).map((priority) => ({
+    key: priority,
+    name: JOBS.priorities[priority],
+    note: JOBS.priorityNotes[priority],
+    run: () =>
+      prioritise.mutate(
+        { id: job.id, priority },
+        {
+          onSuccess: () => notify(JOBS.prioritised(job.filename, priority)),
+          onError: (error: Error) => notify(error.message, { tone: "bad" }),
+        },
+      ),
+  }));
+  return (
+    <>
+      <ActionMenu
+        label={JOBS.more(what, job.filename)}
+        text=""
+        icon="dots"
+        down
+        items={[
+          ...(isOpen ? priorities : []),
+          { key: "log", name: JOBS.log, note: JOBS.logNote, run: () => setLogOpen(true) },
+        ]}
+      />
+      {logOpen && (
+        <Suspense fallback={null}>
+          <JobLog job={job} onClose={() => setLogOpen(false)} />
+        </Suspense>
+      )}
+    </>
+  );
+}
+
+/** Errors of the class `input` are caused by the file itself, so a retry would fail again. */
+export function isRetryable({ state, failure }: Job): boolean {
+  return state === "cancelled" || (state === "failed" && failure?.class !== "input");
+}

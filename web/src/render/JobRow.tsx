@@ -1,0 +1,38 @@
+// One job in the list on a video's page.
+
+import "./work.css";
+import type { Job } from "../api/types";
+import { useNow } from "../lib/hooks";
+import { JOBS, jobName } from "./strings";
+import { JobActions } from "./JobActions";
+import { JobReason } from "./JobReason";
+import { PriorityTag } from "./PriorityTag";
+import { timeOf } from "./jobTime";
+import { ProgressBar } from "../ui/ProgressBar";
+import { JobChip } from "../ui/StateChip";
+
+export function JobRow({ job }: { job: Job }) {
+  const now = useNow(5000);
+  const what = jobName(job.kind);
+  return (
+    <li className="job">
+      <div className="job-head">
+        <span className="job-name">
+          {what}
+          <PriorityTag job={job} />
+        </span>
+        <span className="job-meta hint numeric">
+          {[job.node, timeOf(job, now)].filter(Boolean).join(" · ")}
+        </span>
+        <JobChip state={job.state} permille={job.progress_permille} />
+        <span className="job-actions">
+          <JobActions job={job} />
+        </span>
+      </div>
+      {job.state === "running" && (
+        <ProgressBar permille={job.progress_permille} label={JOBS.progress(what)} />
+      )}
+      <JobReason job={job} />
+    </li>
+  );
+}

@@ -1,0 +1,93 @@
+// Texts about jobs.
+
+import { texts } from "../i18n/language";
+import type { Failure, Priority } from "../api/types";
+import { count } from "../lib/format";
+import { JOB_WORDS } from "../ui/statusStrings";
+
+export const JOBS = texts("JOBS", {
+  title: "Jobs",
+  jobs: (number: number) => count(number, "job"),
+  loadFailed: "Could not load the jobs",
+  state: "Status",
+  states: { all: "All", ...JOB_WORDS },
+  onlyVideo: (name: string) => `Only ${name}`,
+  allVideos: "Show jobs of all videos",
+  none: "No jobs yet",
+  noneHint: "Upload a video to see its jobs here.",
+  noMatches: "No matching jobs",
+  noMatchesHint: "No jobs have this status.",
+  waiting: (time: string) => `waiting for ${time}`,
+  running: (time: string) => `running for ${time}`,
+  took: (time: string) => `took ${time}`,
+  underASecond: "less than a second",
+  left: (time: string) => `about ${time} left`,
+  attempt: (number: number, most: number) => `attempt ${number} of ${most}`,
+  lastAttempt: (message: string) => `Last attempt: ${message}`,
+  technicalDetails: "Technical details",
+  progress: (job: string) => `Progress: ${job}`,
+  parts: (done: number, all: number) => `${done} of ${count(all, "part")}`,
+  on: (nodes: readonly string[]) =>
+    nodes.length > 2 ? `on ${nodes.length} nodes` : `on ${nodes.join(" and ")}`,
+  showParts: (name: string) => `Show parts of ${name}`,
+  retryVideo: (name: string) => `Retry ${name}`,
+  moreVideo: (name: string) => `More: ${name}`,
+  cancelNote: "Stop this video's jobs",
+  retry: "Retry",
+  retryLabel: (job: string, name: string) => `Retry: ${job}, ${name}`,
+  cancel: "Cancel",
+  cancelLabel: (job: string, name: string) => `Cancel: ${job}, ${name}`,
+  more: (job: string, name: string) => `More: ${job}, ${name}`,
+  priorities: {
+    high: "High priority",
+    normal: "Normal priority",
+    low: "Low priority",
+  } satisfies Record<Priority, string>,
+  priorityNotes: {
+    high: "Run this video's jobs before all others",
+    normal: "Run this video's jobs in the usual order",
+    low: "Run this video's jobs after all others",
+  } satisfies Record<Priority, string>,
+  prioritised: (name: string, priority: Priority) => `${name} now has ${priority} priority.`,
+  log: "Show log",
+  logNote: "Output of the last attempt",
+  logTitle: (job: string, name: string) => `${job}: ${name}`,
+  logNode: (node: string) => `Latest lines from ${node}.`,
+  logLines: "Log",
+  logLive: "New lines appear here as they are written.",
+  logLoading: "Loading the log",
+  logFailed: "Could not load the log",
+  close: "Close",
+  showMore: "Show more",
+  retryAll: (number: number) => `Retry ${count(number, "job")}`,
+} as const);
+
+/** What a user can do about a failure, by its class; shown after the message of the failure itself. */
+export const ADVICE: Record<Failure["class"], string> = texts("ADVICE", {
+  input: "Retrying will not help. Export or copy the file again, then upload the new one.",
+  crashed: "Try again. If it also fails on another node, the file is probably the cause.",
+  resource: "Free up space or restore what was missing, then try again.",
+  verification: "Try again. If it fails twice, report it with the technical details.",
+  cancelled: "This job was cancelled. Retry it if you still need it.",
+  internal: "This is a bug in Reelmesh. Try again, and report it with the technical details.",
+});
+
+export const JOB_NAMES = texts("JOB_NAMES", {
+  probe: "Analyse",
+  stills: "Create thumbnails",
+  subtitles: "Extract subtitles",
+  proxy: "Create edit proxy",
+  clip: "Create subclip file",
+  audio: (part: number) => `Encode audio, part ${part}`,
+  video: (part: number) => `Encode video, part ${part}`,
+} as const);
+
+/** The name of a job, by its kind. */
+export function jobName(kind: string): string {
+  const part = /^(piece|audio)-(\d+)$/.exec(kind);
+  if (part) return JOB_NAMES[part[1] === "audio" ? "audio" : "video"](Number(part[2]) + 1);
+  if (kind.startsWith("clip")) return JOB_NAMES.clip;
+  if (kind === "probe" || kind === "stills" || kind === "subtitles" || kind === "proxy")
+    return JOB_NAMES[kind];
+  return kind;
+}

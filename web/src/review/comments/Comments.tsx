@@ -1,0 +1,117 @@
+// The comments on a video, with the field for a new one below them.
+
+import "./comments.css";
+import { useLayoutEffect, useRef, useState, type RefObject } from "react";
+import { useQueryClient } from "@tanstack/react-query";
+import { changeMarkers, withMarker } from "../../api/events";
+import { useHasLevel } from "../../access/projectRole";
+import type { Marker } from "../../api/types";
+import { useNow } from "../../lib/hooks";
+import { notify } from "../../ui/notify";
+import { COMMENTS as M } from "./strings";
+import { Icon } from "../../ui/Icon";
+import { CommentForm } from "./CommentForm";
+import type { PlayerHandle } from "../../playback/player/Player";
+import { Thread } from "./Thread";
+import type { Editor } from "../../playback/video-page/useEditor";
+import { useWriter } from "./useWriter";
+
+/** Whose comments are listed: all, those that only the team sees, or those that guests see too. */
+const READERS = ["all", "team", "guests"] as const;
+type Readers = (typeof READERS)[number];
+
+interface CommentsProps {
+  video: string;
+  project: string;
+  editor: Editor;
+  player: RefObject<PlayerHandle | null>;
+  /** The source timecode of a frame. */
+  label: (frame: number) => string;
+}
+
+export function Comments({ video, project, editor, player, label }: CommentsProps) {
+  const client = useQueryClient();
+  const user = { id: useWriter().id, isManager: useHasLevel(project, "manager") };
+  const now = useNow(30_000);
+  const [hideResolved, setHideResolved] = useState(false);
+  const list = useRef<HTMLUListElement>(null);
+  const { markers, shownComment } = editor;
+  const open = markers.filter(({ resolved_at }) => resolved_at === null);
+  const [readers, setReaders] = useState<Readers>("all");
+  const hasGuests = markers.some(({ shared }) => shared) && markers.some(({ shared }) => !shared);
+  const shown = (hideResolved ? open : markers).filter(
+    ({ shared }) => !hasGuests || readers === "all" || shared === (readers === "guests"),
+  );
+  // biome-ignore lint/correctness/useExhaustiveDependencies: a new comment may stand outside the visible part.
+  useLayoutEffect(() => {
+    list.current?.querySelector("[aria-current=true]")?.scrollIntoView({ block: "nearest" });
+  }, [shownComment, markers.length]);
+  const put = (marker: Marker) => changeMarkers(client, video, (all) => withMarker(all, marker));
+  /** Optimistic: shows `next` at once, and `old` again if the node rejects the request. */
+  const update = async (old: Marker, next: Marker, send: () => Promise<Marker>): Promise<boolean> => {
+    put(next);
+    try {
+      put(await send());
+      return true;
+    } catch (error) {
+      put(old);
+      // Somebody else may have changed it.
+      void client.invalidateQueries({ queryKey: ["markers", video] });
+      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      return false;
+    }
+  };
+  return (
+    <section className="comments" aria-label={M.title}>
+      <div className="panel-scroll">
+        {hasGuests && (
+          <label className="select comments-readers">
+            <span className="sr-only">{M.readersLabel}</span>
+            <select value={readers} onChange={(event) => setReaders(event.target.value as Readers)}>
+              {READERS.map((each) => (
+                <option key={each} value={each}>
+                  {M.readers[each]}
+                </option>
+              ))}
+            </select>
+            <Icon name="chevronDown" />
+          </label>
+        )}
+        {open.length < markers.length && (
+          <label className="check">
+            <input
+              type="checkbox"
+              checked={hideResolved}
+              onChange={(event) => setHideResolved(event.target.checked)}
+            />
+            {M.hideResolved}
+          </label>
+        )}
+        {markers.length === 0 ? (
+          <p className="panel-empty hint">{M.none}</p>
+        ) : shown.length === 0 ? (
+          <p className="panel-empty hint">{open.length === 0 ? M.allResolved : M.noneOfThese}</p>
+        ) : (
+          <ul ref={list}>
+            {shown.map((marker) => (
+              <Thread
+                key={marker.id}
+                marker={marker}
+                user={user}
+                isShown={marker.id === shownComment}
+                now={now}
+                update={update}
+                playhead={editor.playhead}
+                onGo={() => {
+                  editor.showComment(marker.id);
+                  player.current?.show(marker.in_frame);
+                }}
+              />
+            ))}
+          </ul>
+        )}
+      </div>
+      <CommentForm video={video} editor={editor} player={player} label={label} />
+    </section>
+  );
+}

@@ -1,0 +1,309 @@
+// A comment with its replies: go to it, reply, resolve, edit, delete, copy its link.
+
+import { useState, type KeyboardEvent } from "react";
+import { useQueryClient } from "@tanstack/react-query";
+import {
+  changeComment,
+  changeMarker,
+  createComment,
+  deleteComment,
+  deleteMarker,
+  setCommentShared,
+} from "./api";
+import type { Marker } from "../../api/types";
+import { author } from "./author";
+import { readDraft, saveDraftText } from "../../lib/drafts";
+import { ago, dayAndTime } from "../../lib/format";
+import { deleteWithUndo, unhide, useDeletedIds } from "../../lib/undoableDelete";
+import { MentionText } from "../mentions/MentionText";
+import { COMMENTS as M } from "./strings";
+import { SHELL } from "../../app/strings";
+import { LINKS } from "../../playback/video-page/strings";
+import { Icon, type IconName } from "../../ui/Icon";
+import { copyLink } from "../../playback/video-page/copyLink";
+import { Carried } from "./Carried";
+import {
+  canEditText,
+  canModerate,
+  keepsReplies,
+  sharesReplyByDefault,
+  type CommentUser,
+} from "./commentRules";
+import type { Playhead } from "../../playback/player/playhead";
+import { ReplyForm, TextForm } from "./ThreadForms";
+
+type Reply = Marker["comments"][number];
+
+interface ThreadProps {
+  marker: Marker;
+  user: CommentUser;
+  /** Whether the player went to it last. */
+  isShown: boolean;
+  now: number;
+  playhead: Playhead;
+  update: (old: Marker, next: Marker, send: () => Promise<Marker>) => Promise<boolean>;
+  onGo: () => void;
+}
+
+export function Thread({ marker, user, isShown, now, playhead, update, onGo }: ThreadProps) {
+  const hidden = useDeletedIds();
+  const client = useQueryClient();
+  /** What is edited, and its text when that began. */
+  const [editing, setEditing] = useState<{ id: string; text: string } | null>(null);
+  // A reply that was begun is open again after a reload.
+  const [replying, setReplying] = useState(() => `reply:${marker.id}` in readDraft(marker.video_id).texts);
+  const { id, text, colour, comments, resolved_at, resolved_by } = marker;
+  const place = marker.in ?? M.frame(marker.in_frame);
+  const name = text.split("\n")[0]?.slice(0, 60) || `${M.untitled} ${place}`;
+  const toggleResolved = () => {
+    const resolved = resolved_at === null;
+    const next = resolved
+      ? { ...marker, resolved_at: new Date().toISOString(), resolved_by: author() }
+      : { ...marker, resolved_at: null, resolved_by: null };
+    void update(marker, next, () => changeMarker(id, { resolved, by: author() }));
+  };
+  const toggleShared = () => {
+    const shared = !marker.shared;
+    void update(marker, { ...marker, shared }, () => changeMarker(id, { shared }));
+  };
+  const toggleReplyShared = (reply: Reply) => {
+    const shared = !reply.shared;
+    const next = comments.map((each) => (each === reply ? { ...each, shared } : each));
+    void update(marker, { ...marker, comments: next }, () => setCommentShared(reply.id, shared));
+  };
+  /** The node knows by this that the frame is right. */
+  const settle = (frame: number) => {
+    const length = marker.out_frame - marker.in_frame;
+    const next = { ...marker, in_frame: frame, out_frame: frame + length, is_doubtful: false };
+    void update(marker, next, () => changeMarker(id, { in_frame: frame }));
+  };
+  const remove = () =>
+    deleteWithUndo({
+      ids: [id],
+      send: async (_id, keepalive) => {
+        await deleteMarker(id, keepalive);
+        // The node may keep the thread for its replies, and a deleted thread can return from the trash.
+        await client.invalidateQueries({ queryKey: ["markers", marker.video_id], refetchType: "all" });
+        unhide([id]);
+      },
+      text: keepsReplies(user, comments) ? M.deletedKeepingReplies : M.deleted,
+      undo: SHELL.undo,
+      failed: M.deleteFailed,
+    });
+  /** Closes the field, and opens it again with what was typed if that was refused. */
+  const save = async (old: { id: string; text: string }, newText: string, next: Marker) => {
+    setEditing(null);
+    if (newText === old.text) return;
+    const isSaved = await update(marker, next, () =>
+      old.id === id
+        ? changeMarker(id, { text: newText, previous_text: old.text })
+        : changeComment(old.id, newText, old.text),
+    );
+    if (isSaved) return;
+    saveDraftText(marker.video_id, `edit:${old.id}`, newText);
+    setEditing({ id: old.id, text: old.text });
+  };
+  const saveReply = (comment: Reply, newText: string) => {
+    const next = comments.map((each) => (each === comment ? { ...each, text: newText } : each));
+    void save(comment, newText, { ...marker, comments: next });
+  };
+  /** What somebody else has made of the text that is being edited. */
+  const changed = (current: string) => (editing && editing.text !== current ? current : null);
+  const onKeyDown = (event: KeyboardEvent) => {
+    if ((event.target as HTMLElement).closest("input, textarea")) return;
+    if (event.key === "F2" && canEditText(user, marker)) setEditing({ id, text });
+    else if (event.key === "Delete" && canModerate(user, marker)) remove();
+    else return;
+    event.preventDefault();
+  };
+  const shown = comments.filter((comment) => !hidden.has(comment.id));
+  return (
+    <li className="thread" data-resolved={resolved_at !== null} aria-current={isShown} onKeyDown={onKeyDown}>
+      <span className="thread-dot" data-colour={colour} />
+      <div className="thread-body">
+        <div className="thread-head">
+          <button className="link numeric" type="button" aria-label={M.goTo(place)} onClick={onGo}>
+            {place}
+          </button>
+          <Byline note={marker} badge={badgeOf(marker)} now={now} />
+          {marker.out_frame - marker.in_frame > 1 && (
+            <span className="hint numeric">{M.frames(marker.out_frame - marker.in_frame)}</span>
+          )}
+        </div>
+        {editing?.id === id ? (
+          <TextForm
+            video={marker.video_id}
+            id={id}
+            label={M.edit(name)}
+            text={editing.text}
+            allowEmpty
+            changed={changed(text)}
+            onDone={(newText) => void save(marker, newText ?? text, { ...marker, text: newText ?? text })}
+          />
+        ) : (
+          text && (
+            <p className="thread-text">
+              <MentionText video={marker.video_id} text={text} />
+            </p>
+          )
+        )}
+        {marker.is_doubtful && <Carried marker={marker} playhead={playhead} onSettle={settle} />}
+        {resolved_at !== null && (
+          <p className="thread-resolved">
+            <Icon name="check" />
+            {M.resolvedBy(resolved_by ?? "")}
+          </p>
+        )}
+        {shown.length > 0 && (
+          <ul className="thread-replies" aria-label={M.replies(shown.length)}>
+            {shown.map((comment) => (
+              <li key={comment.id}>
+                <div className="thread-head">
+                  <Byline note={comment} badge={replyBadgeOf(comment, marker)} now={now} />
+                </div>
+                {editing?.id === comment.id ? (
+                  <TextForm
+                    video={marker.video_id}
+                    id={comment.id}
+                    label={M.edit(comment.text)}
+                    text={editing.text}
+                    changed={changed(comment.text)}
+                    onDone={(newText) => (newText ? saveReply(comment, newText) : setEditing(null))}
+                  />
+                ) : (
+                  <p className="thread-text">
+                    <MentionText video={marker.video_id} text={comment.text} />
+                  </p>
+                )}
+                {canModerate(user, comment) && (
+                  <span className="thread-tools">
+                    {marker.shared && canEditText(user, comment) && (
+                      <VisibilityButton
+                        name={comment.text}
+                        shared={comment.shared}
+                        onPress={() => toggleReplyShared(comment)}
+                      />
+                    )}
+                    {canEditText(user, comment) && (
+                      <ToolButton
+                        icon="pencil"
+                        label={M.edit(comment.text)}
+                        onPress={() => setEditing({ id: comment.id, text: comment.text })}
+                      />
+                    )}
+                    <ToolButton
+                      icon="trash"
+                      label={M.delete(comment.text)}
+                      onPress={() =>
+                        deleteWithUndo({
+                          ids: [comment.id],
+                          send: deleteComment,
+                          text: M.replyDeleted,
+                          undo: SHELL.undo,
+                          failed: M.deleteFailed,
+                        })
+                      }
+                    />
+                  </span>
+                )}
+              </li>
+            ))}
+          </ul>
+        )}
+        {replying && (
+          <ReplyForm
+            video={marker.video_id}
+            id={id}
+            label={M.replyTo(name)}
+            mayShare={marker.shared}
+            sharedByDefault={sharesReplyByDefault(marker)}
+            onCancel={() => setReplying(false)}
+            onSend={async (reply, by, shared) => {
+              const isSaved = await update(marker, marker, () => createComment(id, reply, by, shared));
+              if (isSaved) setReplying(false);
+              return isSaved;
+            }}
+          />
+        )}
+      </div>
+      <span className="thread-tools">
+        <button
+          className="button button-small button-quiet"
+          type="button"
+          aria-expanded={replying}
+          aria-label={M.replyTo(name)}
+          onClick={() => setReplying((open) => !open)}
+        >
+          {M.reply}
+        </button>
+        <button className="button button-small button-quiet" type="button" onClick={toggleResolved}>
+          {resolved_at === null ? M.resolve : M.reopen}
+        </button>
+        {!marker.guest && canModerate(user, marker) && (
+          <VisibilityButton name={name} shared={marker.shared} onPress={toggleShared} />
+        )}
+        <ToolButton
+          icon="link"
+          label={LINKS.copyLabel(name)}
+          onPress={() => void copyLink(marker.video_id, { kind: "comment", id })}
+        />
+        {canEditText(user, marker) && (
+          <ToolButton icon="pencil" label={M.edit(name)} onPress={() => setEditing({ id, text })} />
+        )}
+        {canModerate(user, marker) && <ToolButton icon="trash" label={M.delete(name)} onPress={remove} />}
+      </span>
+    </li>
+  );
+}
+
+type Badge = "guest" | "visible" | "internal" | null;
+
+const badgeOf = ({ guest, shared }: Marker | Reply): Badge => (guest ? "guest" : shared ? "visible" : null);
+
+/** In a thread that guests see, every reply says who sees it. In other threads, guests see no reply. */
+function replyBadgeOf(reply: Reply, thread: Marker): Badge {
+  if (thread.shared) return badgeOf(reply) ?? "internal";
+  return reply.guest ? "guest" : null;
+}
+
+function Byline({ note, badge, now }: { note: Marker | Reply; badge: Badge; now: number }) {
+  const { author: by, created_at: at } = note;
+  const edited = note.edited_at !== null;
+  return (
+    <>
+      <span className="thread-author">{by || M.anonymous}</span>
+      {badge && (
+        <span className="thread-badge" data-badge={badge}>
+          {M[badge]}
+        </span>
+      )}
+      <time className="hint" dateTime={at} title={dayAndTime(at)}>
+        {ago(at, now)}
+        {edited ? `, ${M.edited}` : ""}
+      </time>
+    </>
+  );
+}
+
+function VisibilityButton({ name, shared, onPress }: { name: string; shared: boolean; onPress: () => void }) {
+  return (
+    <button
+      className="icon-button"
+      type="button"
+      aria-pressed={shared}
+      aria-label={M.visibleLabel(name)}
+      title={M.visible}
+      onClick={onPress}
+    >
+      <Icon name="eye" />
+    </button>
+  );
+}
+
+function ToolButton({ icon, label, onPress }: { icon: IconName; label: string; onPress: () => void }) {
+  return (
+    <button className="icon-button" type="button" aria-label={label} title={label} onClick={onPress}>
+      <Icon name={icon} />
+    </button>
+  );
+}

@@ -1,0 +1,147 @@
+// The fields that edit a comment and reply to it. What was typed is kept until it is saved.
+
+import { useId, useState, type FormEvent } from "react";
+import { author, setAuthor } from "./author";
+import { useDraftText } from "../../lib/drafts";
+import { takeFocus, useOnce } from "../../lib/hooks";
+import { MentionField } from "../mentions/MentionField";
+import { COMMENTS as M } from "./strings";
+import { useWriter } from "./useWriter";
+
+interface TextFormProps {
+  video: string;
+  /** Of the marker or comment. */
+  id: string;
+  label: string;
+  /** The text when the field was opened. */
+  text: string;
+  /** The text may be empty. */
+  allowEmpty?: boolean;
+  /** What somebody else has changed the text to, since this was typed. */
+  changed: string | null;
+  /** `null` if the text does not change. */
+  onDone: (text: string | null) => void;
+}
+
+export function TextForm(props: TextFormProps) {
+  const { video, id, label, text: old, allowEmpty = false, changed, onDone } = props;
+  const [text, setText] = useDraftText(video, `edit:${id}`, old);
+  const finish = useOnce((next: string | null) => {
+    setText(old);
+    onDone(next);
+  });
+  // Somebody else may change the text while the field is open. Whoever types nothing changes nothing.
+  const submit = () => finish((text.trim() || allowEmpty) && text !== old ? text.trim() : null);
+  const hint = useId();
+  return (
+    <>
+      <MentionField
+        video={video}
+        className="thread-field"
+        aria-label={label}
+        aria-describedby={changed === null ? undefined : hint}
+        value={text}
+        field={takeFocus}
+        rows={2}
+        maxLength={4000}
+        onText={setText}
+        onBlur={submit}
+        onKeyDown={(event) => {
+          event.stopPropagation();
+          if (event.key === "Escape") finish(null);
+          if (event.key !== "Enter" || event.shiftKey || event.nativeEvent.isComposing) return;
+          event.preventDefault();
+          submit();
+        }}
+      />
+      {changed !== null && (
+        <p className="hint" id={hint}>
+          {M.changedTo(changed)}
+        </p>
+      )}
+    </>
+  );
+}
+
+interface ReplyFormProps {
+  video: string;
+  /** Of the marker. */
+  id: string;
+  label: string;
+  /** Whether guests see what is replied to, and so may see the reply. */
+  mayShare: boolean;
+  sharedByDefault: boolean;
+  onCancel: () => void;
+  /** Resolves to whether it was saved. */
+  onSend: (text: string, by: string, shared: boolean) => Promise<boolean>;
+}
+
+export function ReplyForm({ video, id, label, mayShare, sharedByDefault, onCancel, onSend }: ReplyFormProps) {
+  const [text, setText] = useDraftText(video, `reply:${id}`);
+  const [name, setName] = useState(author);
+  // A draft keeps its visibility, so that a reload never turns an internal reply into one for guests.
+  const [draftShared, setDraftShared] = useDraftText(video, `reply-shared:${id}`);
+  const [shared, setShared] = useState(text ? draftShared !== "" : sharedByDefault);
+  const change = (nextText: string, nextShared: boolean) => {
+    setText(nextText);
+    setShared(nextShared);
+    setDraftShared(nextText && nextShared ? "yes" : "");
+  };
+  const [busy, setBusy] = useState(false);
+  const isNameless = useState(() => author() === "")[0];
+  const asksName = useWriter().name === null && isNameless;
+  const send = async (event?: FormEvent) => {
+    event?.preventDefault();
+    if (busy || !text.trim()) return;
+    setBusy(true);
+    setAuthor(name);
+    if (await onSend(text.trim(), name.trim(), mayShare && shared)) change("", shared);
+    setBusy(false);
+  };
+  return (
+    <form
+      className="thread-reply"
+      onSubmit={(event) => void send(event)}
+      onKeyDown={(event) => {
+        if (event.key !== "Escape") return;
+        event.stopPropagation();
+        onCancel();
+      }}
+    >
+      <MentionField
+        video={video}
+        className="thread-field"
+        aria-label={label}
+        value={text}
+        field={takeFocus}
+        rows={2}
+        maxLength={4000}
+        onText={(next) => change(next, shared)}
+        onKeyDown={(event) => {
+          if (event.key !== "Enter" || event.shiftKey || event.nativeEvent.isComposing) return;
+          event.preventDefault();
+          void send();
+        }}
+      />
+      {asksName && (
+        <input
+          className="thread-field"
+          aria-label={M.author}
+          placeholder={M.author}
+          value={name}
+          maxLength={80}
+          onChange={(event) => setName(event.target.value)}
+        />
+      )}
+      {mayShare && (
+        <label className="check">
+          <input type="checkbox" checked={shared} onChange={(event) => change(text, event.target.checked)} />
+          {M.visible}
+        </label>
+      )}
+      <button className="button button-small button-primary" type="submit" disabled={busy || !text.trim()}>
+        {mayShare ? (shared ? M.sendShared : M.sendInternal) : M.send}
+      </button>
+    </form>
+  );
+}

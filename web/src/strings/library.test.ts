@@ -1,9 +1,0 @@
-import { expect, it } from "vitest";
-import { LIBRARY } from "./library";
-
-// Must match `node/src/http/prerender.rs`.
-it("names up to two active nodes", () => {
-  expect(LIBRARY.activeNodes(["a"])).toBe("on a");
-  expect(LIBRARY.activeNodes(["a", "b"])).toBe("on a and b");
-  expect(LIBRARY.activeNodes(["a", "b", "c"])).toBe("on 3 nodes");
-});

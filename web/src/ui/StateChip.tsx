@@ -1,0 +1,75 @@
+// The status of a video or a job: a word with an icon, since colour alone is not accessible.
+
+import type { JobState, ReviewState, Video, VideoStatus } from "../api/types";
+import { percent } from "../lib/format";
+import { isListed } from "../library/inPlace";
+import { JOB_WORDS, STATUS_WORDS } from "./statusStrings";
+import { Icon, type IconName } from "./Icon";
+import { reviewText } from "../review/approvals/reviewText";
+
+export type Tone = "good" | "busy" | "idle" | "warn" | "bad";
+
+const STATUS_LOOKS: Record<VideoStatus, [Tone, IconName]> = {
+  uploading: ["busy", "upload"],
+  probing: ["busy", "search"],
+  rendering: ["busy", "progress"],
+  ready: ["good", "check"],
+  failed: ["bad", "alert"],
+  kept: ["good", "check"],
+};
+
+const JOB_LOOKS: Record<JobState, [Tone, IconName]> = {
+  waiting: ["idle", "clock"],
+  running: ["busy", "progress"],
+  done: ["good", "check"],
+  failed: ["bad", "alert"],
+  cancelled: ["idle", "cancel"],
+};
+
+export function VideoChip({ video }: { video: Video }) {
+  if (isListed(video)) return <JobChip state="waiting" permille={0} />;
+  const [tone, icon] = STATUS_LOOKS[video.status];
+  const hasProgress = video.status === "uploading" || video.status === "rendering";
+  return (
+    <Chip tone={tone} icon={icon}>
+      {STATUS_WORDS[video.status]}
+      {hasProgress && <span className="numeric"> {percent(video.progress_permille)}</span>}
+    </Chip>
+  );
+}
+
+const VERDICT_LOOKS: Record<ReviewState, [Tone, IconName]> = {
+  approved: ["good", "check"],
+  needs_changes: ["bad", "pencil"],
+  waiting: ["idle", "clock"],
+};
+
+/** Nothing while nobody is expected to judge the video. */
+export function VerdictChip({ video }: { video: Video }) {
+  if (!video.review) return null;
+  const [tone, icon] = VERDICT_LOOKS[video.review];
+  return (
+    <Chip tone={tone} icon={icon}>
+      {reviewText(video)}
+    </Chip>
+  );
+}
+
+export function JobChip({ state, permille }: { state: JobState; permille: number }) {
+  const [tone, icon] = JOB_LOOKS[state];
+  return (
+    <Chip tone={tone} icon={icon}>
+      {JOB_WORDS[state]}
+      {state === "running" && <span className="numeric"> {percent(permille)}</span>}
+    </Chip>
+  );
+}
+
+export function Chip({ tone, icon, children }: { tone: Tone; icon: IconName; children: React.ReactNode }) {
+  return (
+    <span className={`chip chip-${tone}`}>
+      <Icon name={icon} />
+      <span>{children}</span>
+    </span>
+  );
+}

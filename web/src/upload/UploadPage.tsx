@@ -1,0 +1,177 @@
+// The upload page: choose or drop files, and follow their progress.
+
+import "./upload.css";
+import { useEffect, useRef, useState } from "react";
+import { ProgressBar } from "../ui/ProgressBar";
+import { bytes, percent } from "../lib/format";
+import { usePageTitle } from "../lib/hooks";
+import { UPLOAD } from "./strings";
+import { Icon } from "../ui/Icon";
+import { takeFiles } from "./dropped";
+import { filesOfChosen } from "./folders";
+import {
+  addFiles,
+  clearDone,
+  discard,
+  findUnfinished,
+  resumeWith,
+  useQueue,
+  type Unfinished,
+} from "./queue/queue";
+import { SessionList } from "./SessionList";
+import { isActive } from "./session";
+import { useSkipped } from "./skipped";
+import { useTargetNode } from "./queue/targetNode";
+
+export default function Upload() {
+  const heading = usePageTitle(UPLOAD.title);
+  const { sessions, unfinished } = useQueue();
+  useEffect(() => {
+    void findUnfinished();
+  }, []);
+  const hasSkipped = useSkipped().size > 0;
+  const activeCount = sessions.filter(isActive).length;
+  return (
+    <section className="upload">
+      <h1 ref={heading} tabIndex={-1}>
+        {UPLOAD.title}
+      </h1>
+      <DropZone isSmall={sessions.length > 0} />
+      <TargetNodeNote />
+      {unfinished.length > 0 && (
+        <div className="upload-list">
+          <h2>{UPLOAD.unfinished}</h2>
+          <p className="hint">{UPLOAD.unfinishedHint}</p>
+          <ul>
+            {unfinished.map((each) => (
+              <UnfinishedRow key={each.key} unfinished={each} />
+            ))}
+          </ul>
+        </div>
+      )}
+      {(sessions.length > 0 || hasSkipped) && (
+        <div className="upload-list">
+          <div className="upload-list-head">
+            <h2>{activeCount > 0 ? UPLOAD.uploading(activeCount, sessions.length) : UPLOAD.uploads}</h2>
+            {sessions.some(({ phase }) => phase === "done") && (
+              <button className="link" type="button" onClick={clearDone}>
+                {UPLOAD.clearDone}
+              </button>
+            )}
+          </div>
+          <SessionList sessions={sessions} showsDone />
+        </div>
+      )}
+    </section>
+  );
+}
+
+/** The node that receives the uploads, with its latency and free space. */
+function TargetNodeNote() {
+  const node = useTargetNode();
+  if (!node) return <p className="hint upload-place" />;
+  const facts = [
+    UPLOAD.target(node.name, node.site),
+    node.roundTripMs !== null && UPLOAD.roundTrip(node.roundTripMs),
+    node.freeBytes !== null && UPLOAD.free(bytes(node.freeBytes)),
+  ];
+  return (
+    <p className="hint upload-place numeric">
+      {facts.filter(Boolean).join(" · ")}
+      {node.others > 0 && <span className="upload-promise">{UPLOAD.otherNodes}</span>}
+    </p>
+  );
+}
+
+/** Small once there are uploads, so that these are in view. */
+function DropZone({ isSmall }: { isSmall: boolean }) {
+  const picker = useRef<HTMLInputElement>(null);
+  const folder = useRef<HTMLInputElement>(null);
+  return (
+    <div className="drop-zone" data-small={isSmall}>
+      <label className="drop">
+        <input
+          ref={picker}
+          className="sr-only"
+          type="file"
+          multiple
+          data-testid="file-picker"
+          onChange={(event) => {
+            void takeFiles([...(event.target.files ?? [])]);
+            event.target.value = "";
+          }}
+        />
+        <Icon name="upload" />
+        <span className="drop-title">{UPLOAD.drop}</span>
+        <span className="hint">{UPLOAD.dropHint}</span>
+        <span className="button button-primary" aria-hidden="true">
+          {UPLOAD.choose}
+        </span>
+      </label>
+      <button className="button button-quiet" type="button" onClick={() => folder.current?.click()}>
+        {UPLOAD.chooseFolder}
+      </button>
+      <input
+        ref={(input) => {
+          folder.current = input;
+          input?.setAttribute("webkitdirectory", "");
+        }}
+        className="sr-only"
+        type="file"
+        multiple
+        tabIndex={-1}
+        aria-hidden="true"
+        data-testid="folder-picker"
+        onChange={(event) => {
+          void filesOfChosen([...(event.target.files ?? [])]).then(addFiles);
+          event.target.value = "";
+        }}
+      />
+    </div>
+  );
+}
+
+function UnfinishedRow({ unfinished }: { unfinished: Unfinished }) {
+  const [isOtherFile, setOtherFile] = useState(false);
+  const { filename, sizeBytes, offsetBytes } = unfinished;
+  const uploaded = sizeBytes > 0 ? Math.floor(((offsetBytes ?? 0) * 1000) / sizeBytes) : 0;
+  return (
+    <li className="upload-row">
+      <div className="upload-name">
+        <span>{filename}</span>
+        <span className="hint numeric">{bytes(sizeBytes)}</span>
+      </div>
+      <ProgressBar permille={uploaded} tone="idle" label={UPLOAD.progress(filename)} />
+      <div className="upload-foot">
+        <span className={isOtherFile ? "bad" : "hint"} role="status">
+          {isOtherFile
+            ? UPLOAD.otherFile(filename, bytes(sizeBytes))
+            : offsetBytes === null
+              ? UPLOAD.checkingProgress
+              : UPLOAD.stored(percent(uploaded))}
+        </span>
+        <span className="upload-actions">
+          <label className="button button-small">
+            <input
+              className="sr-only"
+              type="file"
+              onChange={(event) => {
+                const [file] = event.target.files ?? [];
+                event.target.value = "";
+                if (file) void resumeWith(unfinished, file).then((same) => setOtherFile(!same));
+              }}
+            />
+            {UPLOAD.chooseAgain}
+          </label>
+          <button
+            className="button button-small button-quiet"
+            type="button"
+            onClick={() => void discard(unfinished)}
+          >
+            {UPLOAD.discard}
+          </button>
+        </span>
+      </div>
+    </li>
+  );
+}

@@ -1,0 +1,206 @@
+// Interrupted uploads with the real tus client and mocked nodes, in virtual time.
+
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import type { Session } from "../session";
+
+// In Node.js, the package would resolve to its non-browser build.
+vi.mock(
+  "tus-js-client",
+  () => import("../../../node_modules/tus-js-client/lib.esm/browser/index.js" as string),
+);
+vi.mock("./duplicates", () => ({
+  findDuplicate: () => ({
+    found: Promise.resolve(null),
+    headStart: Promise.resolve(),
+    stop: () => undefined,
+  }),
+}));
+
+// Each test loads the modules anew, which takes seconds on a busy machine.
+vi.setConfig({ testTimeout: 60_000 });
+
+const HOME = "http://localhost:8140";
+const SIZE = 50 << 20;
+const UPLOAD = "/api/v1/uploads/01890000-0000-7000-8000-000000000000";
+
+interface MockRequest {
+  method: string;
+  origin: string;
+  ticket: string | undefined;
+  size: number;
+}
+
+/** The response of a node; `null` for no response. */
+type Responder = (
+  request: MockRequest,
+) => { status: number; headers?: Record<string, string>; body?: string } | null;
+
+let respond: Responder;
+let requests: MockRequest[];
+let offset: number;
+let nodes: object[];
+
+/** A healthy node. All nodes share the offset. */
+const accept: Responder = ({ method, size }) => {
+  if (method === "PATCH") offset += size;
+  const status = method === "POST" ? 201 : method === "PATCH" ? 204 : 200;
+  const headers = { location: UPLOAD, "upload-offset": `${offset}`, "upload-length": `${SIZE}` };
+  return { status, headers };
+};
+
+class MockRequestClient {
+  status = 0;
+  responseText = "";
+  upload: { onprogress?: (event: object) => void } = {};
+  onload = () => undefined;
+  onerror: (event: unknown) => void = () => undefined;
+  #headers: Record<string, string> = {};
+  #answered: Record<string, string> = {};
+  #method = "";
+  #url = "";
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  open(method: string, url: string) {
+    [this.#method, this.#url] = [method, url];
+  }
+  setRequestHeader(name: string, value: string) {
+    this.#headers[name.toLowerCase()] = value;
+  }
+  getResponseHeader(name: string) {
+    return this.#answered[name.toLowerCase()] ?? null;
+  }
+  abort() {
+    clearTimeout(this.#timer);
+  }
+  send(body: Blob | null) {
+    const size = body?.size ?? 0;
+    this.#timer = setTimeout(() => {
+      const request: MockRequest = {
+        method: this.#method,
+        origin: new URL(this.#url).origin,
+        ticket: this.#headers["reelmesh-upload-ticket"],
+        size,
+      };
+      requests.push(request);
+      const response = respond(request);
+      if (!response) return this.onerror(new Error("no response"));
+      if (response.status === 204) this.upload.onprogress?.({ lengthComputable: true, loaded: size });
+      [this.status, this.responseText, this.#answered] = [
+        response.status,
+        response.body ?? "",
+        response.headers ?? {},
+      ];
+      this.onload();
+    }, 100);
+  }
+}
+
+beforeEach(() => {
+  vi.resetModules();
+  vi.useFakeTimers({ now: 0 });
+  [requests, offset, nodes] = [[], 0, []];
+  respond = accept;
+  vi.stubGlobal("location", new URL(`${HOME}/upload`));
+  vi.stubGlobal("addEventListener", () => undefined);
+  vi.stubGlobal("XMLHttpRequest", MockRequestClient);
+  vi.stubGlobal("fetch", (url: string) =>
+    Promise.resolve(Response.json({ items: url.endsWith("/nodes") ? nodes : [] })),
+  );
+});
+afterEach(() => {
+  vi.useRealTimers();
+  vi.unstubAllGlobals();
+});
+
+/** Uploads one file. The returned function advances the time and returns the session. */
+async function upload() {
+  const { addFiles, sessions } = await import("./queue");
+  addFiles([new File([new Uint8Array(SIZE)], "reel.mov", { lastModified: 1 })]);
+  return async (seconds: number): Promise<Session | undefined> => {
+    await vi.advanceTimersByTimeAsync(seconds * 1000);
+    return sessions()[0];
+  };
+}
+
+/** The node of this page, which is configured with another address. */
+const here = { name: "a", role: "voter", draining: false, watches: [], page_url: "http://127.0.0.1:8140" };
+const other = { name: "b", role: "voter", draining: false, watches: null, page_url: "http://127.0.0.1:8150" };
+
+it("resumes at the address of the page, even if the node is configured with another", async () => {
+  nodes = [here];
+  respond = (request) => (offset > 0 || request.origin !== HOME ? null : accept(request));
+  const after = await upload();
+  expect(await after(30)).toMatchObject({ phase: "waiting", node: null });
+  respond = (request) => (request.origin === HOME ? accept(request) : null);
+  expect(await after(31)).toMatchObject({ phase: "done" });
+  expect(new Set(requests.map(({ origin }) => origin))).toEqual(new Set([HOME]));
+});
+
+it("returns to the node of the page if no other is reachable", async () => {
+  nodes = [here, other];
+  respond = (request) => (offset > 0 || request.origin !== HOME ? null : accept(request));
+  const after = await upload();
+  await after(60);
+  expect(requests.some(({ origin }) => origin === other.page_url)).toBe(true);
+  respond = (request) => (request.origin === HOME ? accept(request) : null);
+  expect(await after(31)).toMatchObject({ phase: "done", node: null });
+});
+
+it("sends the ticket only to other nodes", async () => {
+  nodes = [here, other];
+  respond = (request) => {
+    if (request.origin === HOME && offset > 0) return null;
+    if (request.origin !== HOME && !request.ticket) return { status: 401 };
+    const response = accept(request);
+    return (
+      response && {
+        ...response,
+        headers: { ...response.headers, "reelmesh-upload-ticket": `for ${request.method}` },
+      }
+    );
+  };
+  const after = await upload();
+  expect(await after(15)).toMatchObject({ phase: "done", node: "b" });
+  const tickets = requests.filter(({ origin }) => origin !== HOME).map(({ ticket }) => ticket);
+  expect(tickets).toEqual(["for PATCH", "for HEAD"]);
+  expect(requests.filter(({ origin }) => origin === HOME).every(({ ticket }) => ticket === undefined)).toBe(
+    true,
+  );
+});
+
+it("waits for the node of the page if others require a sign-in", async () => {
+  nodes = [here, other];
+  respond = (request) => (request.origin !== HOME ? { status: 401 } : offset > 0 ? null : accept(request));
+  const after = await upload();
+  expect(await after(60)).toMatchObject({ phase: "waiting" });
+  respond = accept;
+  expect(await after(31)).toMatchObject({ phase: "done" });
+});
+
+it("does not start over after a 502 from a proxy", async () => {
+  respond = (request) => (offset > 0 ? { status: 502, body: "<html>Bad Gateway" } : accept(request));
+  const after = await upload();
+  expect(await after(10)).toMatchObject({ phase: "waiting", problem: expect.stringContaining("proxy") });
+  respond = accept;
+  expect(await after(31)).toMatchObject({ phase: "done" });
+  expect(requests.filter(({ method }) => method === "POST")).toHaveLength(1);
+});
+
+it("sends smaller requests if a proxy rejects large ones", async () => {
+  respond = (request) => (request.size > 1 << 20 ? { status: 413, body: "<html>" } : accept(request));
+  const after = await upload();
+  expect(await after(30)).toMatchObject({ phase: "done" });
+});
+
+it("starts over if the node has deleted the upload", async () => {
+  let isGone = false;
+  respond = (request) => {
+    if (isGone && request.method === "HEAD") return { status: 404 };
+    if (isGone && request.method === "POST") [isGone, offset] = [false, 0];
+    return offset > 0 && request.method === "PATCH" && requests.length < 4 ? null : accept(request);
+  };
+  const after = await upload();
+  await after(1);
+  isGone = true;
+  expect(await after(30)).toMatchObject({ phase: "done" });
+  expect(requests.filter(({ method }) => method === "POST")).toHaveLength(2);
+});

@@ -1,0 +1,438 @@
+// The uploads of this tab, over tus. They continue when the user leaves the upload page, and can resume after a reload.
+//
+// The state machine is in `session.ts`. This module adds the clock, the network and local storage.
+
+import { useSyncExternalStore } from "react";
+import { defaultOptions, DetailedError, Upload, type HttpResponse, type PreviousUpload } from "tus-js-client";
+import { UPLOADS_URL } from "../../api/client";
+import { at, loadEndpoints } from "../../api/endpoint";
+import type { Problem } from "../../api/types";
+import { UPLOAD } from "../strings";
+import { addToCard, placeOf } from "../cards";
+import { sendAhead } from "./indexFirst";
+import { findResumable } from "./resumable";
+import { withOrigin, nextEndpoint } from "./nodes";
+import {
+  isNodeGone,
+  isRetryable,
+  isStalled,
+  isActive,
+  openSession,
+  startable,
+  step,
+  type Event,
+  type Session,
+} from "../session";
+import { findDuplicate, type Search } from "./duplicates";
+import { clearSkipped, reportSkipped } from "../skipped";
+import { onPendingFiles, publishSummary, takePendingFiles } from "../summary";
+
+/** One upload can fill the connection; the second one keeps it busy while the first one finishes. */
+const PARALLEL_UPLOADS = 2;
+/** Size of a request. Only limits what proxies buffer: after an interruption, the node knows its own offset. */
+const CHUNK_BYTES = 32 * 1024 * 1024;
+/** For proxies that reject larger requests: the default limit of nginx is 1 MiB. */
+const SMALL_CHUNK_BYTES = 960 * 1024;
+const TICK_MS = 500;
+/** The endpoint of this page, used until it stops responding. */
+const HOME_ENDPOINT = new URL(UPLOADS_URL, location.href).href;
+/** Authorises the upload at other nodes, where this browser is not signed in. */
+const TICKET_HEADER = "Reelmesh-Upload-Ticket";
+
+/** An unfinished upload from an earlier visit. */
+export interface Unfinished {
+  key: string;
+  filename: string;
+  sizeBytes: number;
+  /** Bytes stored on the node; `null` until it responds. */
+  offsetBytes: number | null;
+  previous: PreviousUpload;
+}
+
+export interface Queue {
+  sessions: readonly Session[];
+  unfinished: readonly Unfinished[];
+}
+
+interface Entry {
+  file: File;
+  upload: Upload;
+  /** Where a new upload is created. */
+  endpoint: string;
+  search: Search | null;
+}
+
+let queue: Queue = { sessions: [], unfinished: [] };
+const entries = new Map<string, Entry>();
+const listeners = new Set<() => void>();
+let nextKey = 1;
+
+export function useQueue(): Queue {
+  return useSyncExternalStore(
+    (listener) => {
+      listeners.add(listener);
+      return () => listeners.delete(listener);
+    },
+    () => queue,
+  );
+}
+
+export function sessions(): readonly Session[] {
+  return queue.sessions;
+}
+
+/** Adds files to the queue, except those that are already in it. Returns the number of added files. */
+export function addFiles(files: Iterable<File>): number {
+  let added = 0;
+  for (const file of files) {
+    const isQueued = queue.sessions.some(
+      ({ key, phase }) => phase !== "done" && isSameFile(entries.get(key)?.file, file),
+    );
+    if (isQueued) continue;
+    const place = placeOf(file);
+    if (place && file.size === 0) {
+      // Nothing to upload: the card only lists it.
+      void addToCard(place, null).then((isAdded) => {
+        if (!isAdded) reportSkipped([[`${place.name}/${place.path}`, "notAdded"]]);
+      });
+      continue;
+    }
+    addFile(file, null);
+    added += 1;
+  }
+  if (added > 0) void loadEndpoints();
+  void schedule();
+  return added;
+}
+
+/** Resumes an unfinished upload. Returns false if `file` is a different file. */
+export async function resumeWith(unfinished: Unfinished, file: File): Promise<boolean> {
+  if (file.name !== unfinished.filename || file.size !== unfinished.sizeBytes) return false;
+  void loadEndpoints();
+  const previous = await newUpload(file, "").findPreviousUploads();
+  const match = previous.find(({ uploadUrl }) => uploadUrl === unfinished.previous.uploadUrl);
+  if (!match) return false;
+  addFile(file, match, unfinished.offsetBytes ?? 0);
+  void schedule();
+  return true;
+}
+
+/** Deletes an unfinished upload, also on the node. */
+export async function discard(unfinished: Unfinished) {
+  update({ unfinished: queue.unfinished.filter(({ key }) => key !== unfinished.key) });
+  await defaultOptions.urlStorage?.removeUpload(unfinished.key);
+  const url = localUrl(unfinished.previous);
+  if (url) await Upload.terminate(url).catch(() => undefined);
+}
+
+export function pause(key: string) {
+  dispatch(key, { kind: "pause" });
+  entries.get(key)?.search?.stop();
+  void entries.get(key)?.upload.abort();
+  void schedule();
+}
+
+export function resume(key: string) {
+  dispatch(key, { kind: "resume" });
+  void schedule();
+}
+
+/** Removes an upload from the queue, and deletes an incomplete one on the node. */
+export function remove(key: string) {
+  const session = queue.sessions.find((each) => each.key === key);
+  const entry = entries.get(key);
+  entry?.search?.stop();
+  entries.delete(key);
+  update({ sessions: queue.sessions.filter((each) => each.key !== key) });
+  if (entry && session && session.phase !== "done") void entry.upload.abort(true).catch(() => undefined);
+  void schedule();
+}
+
+export function clearDone() {
+  for (const { key, phase } of queue.sessions) if (phase === "done") entries.delete(key);
+  update({ sessions: queue.sessions.filter(({ phase }) => phase !== "done") });
+}
+
+/** Empties the list. Only when nothing is under way. */
+export function clearAll() {
+  for (const { key } of queue.sessions) remove(key);
+  clearSkipped();
+}
+
+function isSameFile(a: File | undefined, b: File): boolean {
+  // Cards often contain the same small file in several folders.
+  const isSamePlace = a !== undefined && placeOf(a)?.path === placeOf(b)?.path;
+  return isSamePlace && a.name === b.name && a.size === b.size && a.lastModified === b.lastModified;
+}
+
+function addFile(file: File, previous: PreviousUpload | null, sentBytes = 0) {
+  const key = `upload-${nextKey++}`;
+  const upload = newUpload(file, key);
+  if (previous) resumeFrom(upload, previous);
+  entries.set(key, { file, upload, endpoint: at(HOME_ENDPOINT), search: null });
+  update({
+    sessions: [...queue.sessions, openSession(key, file.name, file.size, sentBytes)],
+    unfinished: queue.unfinished.filter(
+      ({ previous: old }) => old.uploadUrl !== previous?.uploadUrl || !previous,
+    ),
+  });
+}
+
+/** The URL at this node: every node can continue every upload. */
+function localUrl({ uploadUrl }: PreviousUpload): string | null {
+  return uploadUrl && withOrigin(uploadUrl, location.origin);
+}
+
+function resumeFrom(upload: Upload, previous: PreviousUpload) {
+  upload.resumeFromPreviousUpload(previous);
+  upload.url = localUrl(previous);
+}
+
+function newUpload(file: File, key: string): Upload {
+  let videoId: string | null = null;
+  let ticket: string | null = null;
+  let isIndexSent = false;
+  const place = placeOf(file);
+  return new Upload(file, {
+    endpoint: HOME_ENDPOINT,
+    // Like the default of the library, but independent of the current endpoint, which may change.
+    fingerprint: ({ name, type, size, lastModified }: File) =>
+      Promise.resolve(["tus-br", name, type, size, lastModified, HOME_ENDPOINT].join("-")),
+    metadata: {
+      filename: file.name,
+      filetype: file.type || "application/octet-stream",
+      // A recording that the card already has is added once its hash is known, which shows the node that it is the same.
+      ...(place && !place.isStored && { card: place.key, cardName: place.name, cardPath: place.path }),
+    },
+    chunkSize: CHUNK_BYTES,
+    // Retries are controlled by `session.ts`.
+    retryDelays: null,
+    removeFingerprintOnSuccess: true,
+    onUploadUrlAvailable: () => {
+      const uploadId = entries.get(key)?.upload.url?.split("/").at(-1);
+      if (uploadId) dispatch(key, { kind: "created", uploadId });
+    },
+    onProgress: (sentBytes) => dispatch(key, { kind: "progress", atMs: Date.now(), sentBytes }),
+    onBeforeRequest: async (request) => {
+      const url = request.getURL();
+      const isElsewhere = new URL(url).origin !== location.origin;
+      if (ticket && isElsewhere) request.setHeader(TICKET_HEADER, ticket);
+      if (request.getMethod() !== "PATCH" || isIndexSent) return;
+      isIndexSent = true;
+      await sendAhead(url, file, ticket && isElsewhere ? { [TICKET_HEADER]: ticket } : {});
+    },
+    onAfterResponse: (_request, response: HttpResponse) => {
+      videoId = response.getHeader("Reelmesh-Video-Id") || videoId;
+      ticket = response.getHeader(TICKET_HEADER) || ticket;
+    },
+    onSuccess: () => {
+      entries.get(key)?.search?.stop();
+      // An upload that was created by another client may have no metadata for the card.
+      if (place && videoId) void addToCard(place, videoId);
+      dispatch(key, { kind: "finish", videoId });
+      void schedule();
+    },
+    onError: (error) => {
+      const request = error instanceof DetailedError ? error.originalRequest : null;
+      const response = error instanceof DetailedError ? error.originalResponse : null;
+      const status = response?.getStatus() ?? null;
+      const message = errorDetail(response?.getBody() ?? "");
+      const retryable = isRetryable(status) || isRecovered(key, request?.getMethod(), status, message);
+      const problem = message ?? messageFor(status);
+      dispatch(key, { kind: "broke", atMs: Date.now(), problem, retryable, answered: Boolean(status) });
+      void schedule();
+    },
+  });
+}
+
+/** Adapts the upload to some errors. Returns whether a retry can then succeed. */
+function isRecovered(key: string, method: string | undefined, status: number | null, message: string | null) {
+  const entry = entries.get(key);
+  if (!entry) return false;
+  const { options } = entry.upload;
+  if (status === 413 && message === null && options.chunkSize !== SMALL_CHUNK_BYTES) {
+    options.chunkSize = SMALL_CHUNK_BYTES;
+    return true;
+  }
+  // The upload expired or was deleted in the meantime: start from the beginning.
+  const isGone = method === "HEAD" && (status === 404 || status === 410);
+  const isHere = entry.upload.url?.startsWith(HOME_ENDPOINT) ?? false;
+  if (isGone && isHere) entry.upload.url = null;
+  return isGone && isHere;
+}
+
+/** The error message of a node; `null` if the response is from a proxy. */
+function errorDetail(body: string): string | null {
+  try {
+    return (JSON.parse(body) as Partial<Problem>).detail ?? null;
+  } catch {
+    return null;
+  }
+}
+
+/** The error message if none came from a node. */
+function messageFor(status: number | null): string {
+  if (!status) return UPLOAD.lost;
+  if (status === 413) return UPLOAD.tooLarge;
+  return [502, 503, 504].includes(status) ? UPLOAD.noNode(status) : UPLOAD.rejected(status);
+}
+
+function dispatch(key: string, event: Event) {
+  const at = queue.sessions.findIndex((session) => session.key === key);
+  const old = queue.sessions[at];
+  if (!old) return;
+  const next = step(old, event);
+  if (next !== old) update({ sessions: queue.sessions.with(at, next) });
+}
+
+function update(part: Partial<Queue>) {
+  queue = { ...queue, ...part };
+  const active = queue.sessions.filter(isActive);
+  const size = active.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const sent = active.reduce((sum, { sentBytes }) => sum + sentBytes, 0);
+  const permille = size > 0 ? Math.floor((sent * 1000) / size) : 0;
+  publishSummary({ active: active.length, listed: queue.sessions.length, permille });
+  for (const listener of listeners) listener();
+}
+
+let ticker: ReturnType<typeof setInterval> | undefined;
+
+/** Aborts stalled uploads and starts queued ones. Runs after each change, and periodically while uploads are active. */
+function schedule() {
+  const nowMs = Date.now();
+  for (const session of queue.sessions) {
+    if (!isStalled(session, nowMs)) continue;
+    void entries.get(session.key)?.upload.abort();
+    dispatch(session.key, {
+      kind: "broke",
+      atMs: nowMs,
+      problem: UPLOAD.stalled,
+      retryable: true,
+      answered: false,
+    });
+  }
+  for (const session of startable(queue.sessions, nowMs, PARALLEL_UPLOADS)) {
+    const { key } = session;
+    if (isNodeGone(session)) moveToNextNode(key);
+    dispatch(key, { kind: "start", atMs: nowMs });
+    void start(key);
+  }
+  if (queue.sessions.some(isActive)) {
+    ticker ??= setInterval(schedule, TICK_MS);
+  } else {
+    clearInterval(ticker);
+    ticker = undefined;
+  }
+}
+
+/** Continues the upload at another node, since this one does not respond. */
+function moveToNextNode(key: string) {
+  const entry = entries.get(key);
+  if (!entry) return;
+  const { upload, endpoint } = entry;
+  const next = nextEndpoint(new URL(upload.url ?? endpoint).origin);
+  if (!next) return;
+  entry.endpoint = withOrigin(endpoint, next.origin);
+  if (upload.url !== null) upload.url = withOrigin(upload.url, next.origin);
+  dispatch(key, { kind: "move", node: next.node });
+}
+
+async function start(key: string) {
+  const entry = entries.get(key);
+  if (!entry) return;
+  const { upload } = entry;
+  if (upload.url === null) {
+    // Resume automatically if an earlier upload of the same file is unfinished.
+    const [previous] = await upload.findPreviousUploads().catch(() => []);
+    const phase = queue.sessions.find((session) => session.key === key)?.phase;
+    if (phase !== "sending") return;
+    if (previous) {
+      resumeFrom(upload, previous);
+      update({
+        unfinished: queue.unfinished.filter(({ previous: old }) => old.uploadUrl !== previous.uploadUrl),
+      });
+    } else {
+      const url = await findResumable(entry.file);
+      if (url) upload.url = url;
+      else if (!isUploadForced(key)) await searchDuplicate(key, entry);
+      if (queue.sessions.find((session) => session.key === key)?.phase !== "sending") return;
+    }
+  }
+  // With both a URL and an endpoint, tus-js-client would create a new upload after any error, even one of a proxy.
+  upload.options.endpoint = upload.url === null ? entry.endpoint : null;
+  upload.start();
+}
+
+function isUploadForced(key: string): boolean {
+  return queue.sessions.find((session) => session.key === key)?.isForced ?? false;
+}
+
+/** Starts the search for a duplicate in the library, and waits for its head start. */
+async function searchDuplicate(key: string, entry: Entry) {
+  const search = findDuplicate(entry.file);
+  entry.search = search;
+  void search.found.then(async (duplicate) => {
+    if (!duplicate || entries.get(key) !== entry) return;
+    const place = placeOf(entry.file);
+    // The existing video takes the place on the card. If that fails, upload the file after all.
+    if (place && !(await addToCard(place, duplicate.id))) return;
+    dispatch(key, { kind: "known", duplicate });
+    if (queue.sessions.find((session) => session.key === key)?.phase !== "known") return;
+    // Delete the uploaded part on the node.
+    void entry.upload.abort(entry.upload.url !== null).catch(() => undefined);
+    entry.upload = newUpload(entry.file, key);
+    schedule();
+  });
+  await search.headStart;
+}
+
+/** Loads unfinished uploads from local storage with their progress on the node, and removes expired ones. */
+export async function findUnfinished() {
+  const storage = defaultOptions.urlStorage;
+  const stored = (await storage?.findAllUploads()) ?? [];
+  const idOf = (url: string | null) => url?.split("/").at(-1);
+  const activeIds = new Set([...entries.values()].map(({ upload }) => idOf(upload.url)));
+  const found = stored
+    .filter(({ uploadUrl }) => uploadUrl !== null && !activeIds.has(idOf(uploadUrl)))
+    .map((previous) => ({
+      key: previous.urlStorageKey,
+      filename: previous.metadata["filename"] ?? UPLOAD.unnamed,
+      sizeBytes: previous.size ?? 0,
+      offsetBytes: null,
+      previous,
+    }));
+  update({ unfinished: found });
+  await Promise.all(
+    found.map(async ({ key, previous }) => {
+      const response = await fetch(localUrl(previous) ?? "", {
+        method: "HEAD",
+        headers: { "Tus-Resumable": "1.0.0" },
+      }).catch(() => null);
+      if (!response) return;
+      const offset = Number(response.headers.get("Upload-Offset") ?? NaN);
+      const isGone = response.status === 404 || response.status === 410 || offset === previous.size;
+      if (isGone) await storage?.removeUpload(key);
+      update({
+        unfinished: isGone
+          ? queue.unfinished.filter((each) => each.key !== key)
+          : queue.unfinished.map((each) =>
+              each.key === key && Number.isFinite(offset) ? { ...each, offsetBytes: offset } : each,
+            ),
+      });
+    }),
+  );
+}
+
+onPendingFiles(addPendingFiles);
+function addPendingFiles() {
+  addFiles(takePendingFiles());
+}
+addPendingFiles();
+
+addEventListener("beforeunload", (event) => {
+  if (queue.sessions.some(isActive)) event.preventDefault();
+});
+// Retry at once, without waiting for the rest of the delay.
+addEventListener("online", () => {
+  for (const { key, phase } of queue.sessions) if (phase === "waiting") resume(key);
+});
