@@ -117,7 +117,7 @@ install_debian_packages() {
 install_debian_packages
 
 install_python_tools() {
-  local list=scripts/python/requirements.txt folder=target/python
+  local list=tests/support/python/requirements.txt folder=target/python
   cmp -s $list $folder/requirements.txt && return
   echo "Installing from PyPI: $list"
   python3 -m venv --clear $folder

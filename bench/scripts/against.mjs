@@ -1,7 +1,7 @@
 // Measures two programs in turn, on the same files, and names the figures at which the new one is slower than the
 // older one ever was.
 //
-//     node scripts/bench-against.mjs PROGRAM OLDER CLIP [--rounds 6]
+//     node bench/scripts/against.mjs PROGRAM OLDER CLIP [--rounds 6]
 //
 // CLIP is a film of some seconds.
 
@@ -10,14 +10,14 @@ import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import http from "node:http";
 import { join } from "node:path";
-import { fetchJson, uploadRequest } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { TestNode } from "./common/node.mjs";
-import { run } from "./common/process.mjs";
-import { median } from "./common/statistics.mjs";
-import { pause, until } from "./common/wait.mjs";
+import { fetchJson, uploadRequest } from "../../tests/support/api.mjs";
+import { readArguments } from "../../tests/support/arguments.mjs";
+import { TestNode } from "../../tests/support/node.mjs";
+import { run } from "../../tests/support/process.mjs";
+import { median } from "../../tests/support/statistics.mjs";
+import { pause, until } from "../../tests/support/wait.mjs";
 
-const usage = "bench-against.mjs PROGRAM OLDER CLIP [--rounds 6]";
+const usage = "against.mjs PROGRAM OLDER CLIP [--rounds 6]";
 const [{ rounds }, program, older, clip] = readArguments(usage, { rounds: 6 });
 const MIB = 1 << 20;
 

@@ -1,21 +1,21 @@
 // Compares edit proxies, subclips, posters and sprite sheets with the ffmpeg command for the same job on the
 // same file: wall time, CPU time, memory, size, and SSIM against the original.
 //
-//   node scripts/bench-edit.mjs PROGRAM CLIP [LONG_GOP_CLIP] [--only proxies,subclips,stills]
+//   node bench/scripts/edit.mjs PROGRAM CLIP [LONG_GOP_CLIP] [--only proxies,subclips,stills]
 //
 // PROGRAM is target/release/reelmesh; target/release/examples/worker_bench must be next to it.
 
 import { readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { cpus, loadavg } from "node:os";
 import { basename, dirname, join } from "node:path";
-import { fetchJson } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { TestNode } from "./common/node.mjs";
-import { run } from "./common/process.mjs";
-import { median } from "./common/statistics.mjs";
-import { pause } from "./common/wait.mjs";
+import { fetchJson } from "../../tests/support/api.mjs";
+import { readArguments } from "../../tests/support/arguments.mjs";
+import { TestNode } from "../../tests/support/node.mjs";
+import { run } from "../../tests/support/process.mjs";
+import { median } from "../../tests/support/statistics.mjs";
+import { pause } from "../../tests/support/wait.mjs";
 
-const usage = "bench-edit.mjs PROGRAM CLIP [LONG_GOP_CLIP] [--only proxies,subclips,stills]";
+const usage = "edit.mjs PROGRAM CLIP [LONG_GOP_CLIP] [--only proxies,subclips,stills]";
 const [{ only }, program, clip, longGop = clip] = readArguments(usage, { only: "proxies,subclips,stills" });
 const TICKS = 100;
 const RUNS = Number(process.env.RUNS ?? 3);

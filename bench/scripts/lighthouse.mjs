@@ -4,18 +4,18 @@
 // Lighthouse makes the CPU four times slower to imitate a phone. That is too much for a slow machine, so the factor follows
 // Lighthouse's own benchmark.
 //
-//   [RUNS=5] [VIDEOS=6] node scripts/lighthouse.mjs [PROGRAM]
+//   [RUNS=5] [VIDEOS=6] node bench/scripts/lighthouse.mjs [PROGRAM]
 
 import { execFileSync } from "node:child_process";
 import { copyFileSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { fetchJson } from "./common/api.mjs";
-import { makeReel } from "./common/files.mjs";
-import { TestNode } from "./common/node.mjs";
-import { run } from "./common/process.mjs";
-import { median } from "./common/statistics.mjs";
+import { fetchJson } from "../../tests/support/api.mjs";
+import { makeReel } from "../../tests/support/files.mjs";
+import { TestNode } from "../../tests/support/node.mjs";
+import { run } from "../../tests/support/process.mjs";
+import { median } from "../../tests/support/statistics.mjs";
 
-process.chdir(join(import.meta.dirname, ".."));
+process.chdir(join(import.meta.dirname, "../.."));
 const [program = "target/release/reelmesh"] = process.argv.slice(2);
 const runs = Number(process.env.RUNS ?? 5);
 const chromium = [

@@ -1,18 +1,18 @@
 // Opens 4000 pages' event streams at one node, sends 500 uploads at once to it, and measures how long health checks take
 // meanwhile. The page after the last one must be told to wait.
 //
-//     node scripts/bench-pages.mjs [PROGRAM] [--pages 4000] [--uploads 500]
+//     node bench/scripts/pages.mjs [PROGRAM] [--pages 4000] [--uploads 500]
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import http from "node:http";
 import { isMainThread, parentPort, Worker, workerData } from "node:worker_threads";
-import { uploadRequest } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { TestNode } from "./common/node.mjs";
-import { percentile } from "./common/statistics.mjs";
-import { pause } from "./common/wait.mjs";
+import { uploadRequest } from "../../tests/support/api.mjs";
+import { readArguments } from "../../tests/support/arguments.mjs";
+import { TestNode } from "../../tests/support/node.mjs";
+import { percentile } from "../../tests/support/statistics.mjs";
+import { pause } from "../../tests/support/wait.mjs";
 
 const PIECE = 64 * 1024;
 const PIECES = 16;
@@ -21,7 +21,7 @@ if (isMainThread) await main();
 else await { pages: holdPages, checks: checkHealth }[workerData.job]();
 
 async function main() {
-  const usage = "bench-pages.mjs [PROGRAM] [--pages N] [--uploads N]";
+  const usage = "pages.mjs [PROGRAM] [--pages N] [--uploads N]";
   const [{ pages, uploads }, program = "target/release/reelmesh"] = readArguments(usage, { pages: 4000, uploads: 500 });
   const node = await TestNode.create(program, "pages");
   await node.start();

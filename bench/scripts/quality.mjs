@@ -1,7 +1,7 @@
 // Compares the bits of the ladder with those of one bit rate for all videos, by SSIM and VMAF, over clips of different
 // kinds. The figures do not depend on time or load, so one round is enough.
 //
-//   node scripts/bench-quality.mjs PROGRAM FOLDER [--only NAME,NAME] [--ffmpeg PROGRAM]
+//   node bench/scripts/quality.mjs PROGRAM FOLDER [--only NAME,NAME] [--ffmpeg PROGRAM]
 //
 // FOLDER has 1080p30 clips, as `quality-clips.sh` makes them. `--ffmpeg` is one with the filter libvmaf, which
 // Debian's lacks; it only measures.
@@ -12,14 +12,14 @@
 
 import { readdirSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
-import { fetchJson } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { downloadRendition, RUNGS } from "./common/ladder.mjs";
-import { TestNode } from "./common/node.mjs";
-import { run } from "./common/process.mjs";
-import { mean, sum } from "./common/statistics.mjs";
+import { fetchJson } from "../../tests/support/api.mjs";
+import { readArguments } from "../../tests/support/arguments.mjs";
+import { downloadRendition, RUNGS } from "../../tests/support/ladder.mjs";
+import { TestNode } from "../../tests/support/node.mjs";
+import { run } from "../../tests/support/process.mjs";
+import { mean, sum } from "../../tests/support/statistics.mjs";
 
-const usage = "bench-quality.mjs PROGRAM FOLDER [--only NAME,NAME] [--ffmpeg PROGRAM]";
+const usage = "quality.mjs PROGRAM FOLDER [--only NAME,NAME] [--ffmpeg PROGRAM]";
 const [{ only, ffmpeg }, program, folder] = readArguments(usage, { only: "", ffmpeg: "target/vmaf/ffmpeg" });
 const FIXED_RATE =
   "mbtree=1:rc-lookahead=20:b-adapt=0:partitions=i8x8:scenecut=0:aq-mode=2:aq-strength=0.7:deblock=1,1:" +

@@ -1,7 +1,7 @@
 // Compares the upload-to-ready time of a clip, with bit rate and SSIM, with the ffmpeg command for the same
 // ladder.
 //
-//   [ROUNDS=3] node scripts/bench-render.mjs PROGRAM CLIP [--times FOLDER | --quality FOLDER]
+//   [ROUNDS=3] node bench/scripts/render.mjs PROGRAM CLIP [--times FOLDER | --quality FOLDER]
 //
 // Measure times on an idle machine; quality does not depend on the load. So `--times` leaves the renditions
 // in FOLDER, and `--quality` analyses them later.
@@ -10,15 +10,15 @@ import { execFileSync } from "node:child_process";
 import { readFileSync, readdirSync, statSync, writeFileSync, mkdirSync } from "node:fs";
 import { loadavg, cpus } from "node:os";
 import { basename, join } from "node:path";
-import { fetchJson } from "./common/api.mjs";
-import { downloadRendition, RUNGS } from "./common/ladder.mjs";
-import { TestNode } from "./common/node.mjs";
-import { run, temporaryFolder } from "./common/process.mjs";
-import { median } from "./common/statistics.mjs";
+import { fetchJson } from "../../tests/support/api.mjs";
+import { downloadRendition, RUNGS } from "../../tests/support/ladder.mjs";
+import { TestNode } from "../../tests/support/node.mjs";
+import { run, temporaryFolder } from "../../tests/support/process.mjs";
+import { median } from "../../tests/support/statistics.mjs";
 
 const [program, clip, only, folder] = process.argv.slice(2);
 if (!program || !clip || (only && (!["--times", "--quality"].includes(only) || !folder))) {
-  console.error("usage: bench-render.mjs PROGRAM CLIP [--times FOLDER | --quality FOLDER]");
+  console.error("usage: render.mjs PROGRAM CLIP [--times FOLDER | --quality FOLDER]");
   process.exit(2);
 }
 const rounds = Number(process.env.ROUNDS ?? 3);

@@ -1,13 +1,13 @@
 // Compares the wall time of `reelmesh upload` on loopback, including hash and fsync, with dd and fsync.
 //
-//   node scripts/bench-upload.mjs PROGRAM
+//   node bench/scripts/upload.mjs PROGRAM
 
 import { join } from "node:path";
-import { readArguments } from "./common/arguments.mjs";
-import { TestNode } from "./common/node.mjs";
-import { run } from "./common/process.mjs";
+import { readArguments } from "../../tests/support/arguments.mjs";
+import { TestNode } from "../../tests/support/node.mjs";
+import { run } from "../../tests/support/process.mjs";
 
-const [, program] = readArguments("bench-upload.mjs PROGRAM");
+const [, program] = readArguments("upload.mjs PROGRAM");
 const node = await TestNode.create(program, "bench");
 await node.start();
 

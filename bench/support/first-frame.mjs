@@ -1,6 +1,6 @@
 // Measures the time from the end of an upload to the first frame in a browser, and its parts.
 //
-//   node scripts/bench-first-frame.mjs PROGRAM CLIP [ROUNDS]
+//   node bench/support/first-frame.mjs PROGRAM CLIP [ROUNDS]
 //
 // The video's page is already open during the upload, as for a user who waits for the video.
 
@@ -9,15 +9,15 @@ import { once } from "node:events";
 import { cpus, loadavg } from "node:os";
 import { basename } from "node:path";
 import { createInterface } from "node:readline";
-import { openBrowser } from "../web/e2e/browser.mjs";
-import { fetchJson } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { TestNode } from "./common/node.mjs";
-import { start } from "./common/process.mjs";
-import { median } from "./common/statistics.mjs";
-import { pause, until } from "./common/wait.mjs";
+import { openBrowser } from "../../web/e2e/support/browser.mjs";
+import { fetchJson } from "../../tests/support/api.mjs";
+import { readArguments } from "../../tests/support/arguments.mjs";
+import { TestNode } from "../../tests/support/node.mjs";
+import { start } from "../../tests/support/process.mjs";
+import { median } from "../../tests/support/statistics.mjs";
+import { pause, until } from "../../tests/support/wait.mjs";
 
-const [, program, clip, rounds = "3"] = readArguments("bench-first-frame.mjs PROGRAM CLIP [ROUNDS]");
+const [, program, clip, rounds = "3"] = readArguments("first-frame.mjs PROGRAM CLIP [ROUNDS]");
 const GOAL_S = 1.5;
 /** Time for the page to load, and for the node to start its idle workers. */
 const SETTLE_MS = 4000;

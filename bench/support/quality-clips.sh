@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Builds ten 1080p30 clips of 8 s and of different kinds, for `bench-quality.mjs`.
+# Builds ten 1080p30 clips of 8 s and of different kinds, for `bench/scripts/quality.mjs`.
 #
-#   scripts/quality-clips.sh DIR
+#   bench/support/quality-clips.sh DIR
 #
 # Seven are real footage, enlarged and given the noise of a sensor; `screen`, `grain` and `sport` are generated.
 # Sources besides those of footage.sh, all from package registries and not kept in the repository: PyPI's
@@ -10,7 +10,7 @@
 set -euo pipefail
 
 folder=${1:?usage: quality-clips.sh DIR}
-"$(dirname "$0")/footage.sh" "$folder"
+"$(dirname "$0")/../../tests/support/footage.sh" "$folder"
 cd "$folder"
 mkdir -p kinds sources
 

@@ -1,10 +1,10 @@
 // Tests the linter: introduces one error after another into a rendered video, and checks that each is
 // reported.
 //
-//     node scripts/hls/rules.check.mjs URL
+//     node tests/support/hls-rules.check.mjs URL
 
 import assert from "node:assert/strict";
-import { lint } from "./rules.mjs";
+import { lint } from "../../scripts/hls/rules.mjs";
 
 const url = process.argv[2];
 const cache = new Map();

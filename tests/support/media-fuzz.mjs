@@ -1,6 +1,6 @@
 // Uploads thousands of damaged and truncated files to a node, and checks that it keeps working.
 //
-//   node scripts/fuzz-test.mjs PROGRAM FOLDER [--files 1000] [--seed 1]
+//   node tests/support/media-fuzz.mjs PROGRAM FOLDER [--files 1000] [--seed 1]
 //
 // FOLDER has valid files of every kind. In the end every video must be ready or have failed with an error
 // message, no job may be left, the node must have responded all the time, and its memory must stay below a
@@ -9,14 +9,14 @@
 import { readFile, readdir, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { fetchJson, uploadRequest } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { seeded } from "./common/chance.mjs";
-import { TestNode } from "./common/node.mjs";
-import { isRunning } from "./common/process.mjs";
-import { pause } from "./common/wait.mjs";
+import { fetchJson, uploadRequest } from "./api.mjs";
+import { readArguments } from "./arguments.mjs";
+import { seeded } from "./chance.mjs";
+import { TestNode } from "./node.mjs";
+import { isRunning } from "./process.mjs";
+import { pause } from "./wait.mjs";
 
-const usage = "fuzz-test.mjs PROGRAM FOLDER [--files N] [--seed N]";
+const usage = "media-fuzz.mjs PROGRAM FOLDER [--files N] [--seed N]";
 const [{ files: wanted, seed }, program, folder] = readArguments(usage, { files: 1000, seed: 1 });
 /** The node itself needs no more memory, whatever its workers read. */
 const MEMORY_MAX = 512 << 20;

@@ -3,7 +3,7 @@
 # install, start, render, upgrade during a render, restart, remove, purge, install again.
 # Needs root and `scripts/setup.sh package`. Ends with 3 if something was skipped.
 #
-#     scripts/package-test.sh DEB [SUITE...]         by default bookworm and trixie
+#     tests/support/package-test.sh DEB [SUITE...]         by default bookworm and trixie
 set -euo pipefail
 
 say() { printf '%s %s\n' "$(date +%T)" "$*"; }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Downloads real speech and music from Debian packages, as samples that tests read: 16 bits, 16 kHz, mono.
 #
-#   scripts/takes.sh DIR
+#   tests/support/takes.sh DIR
 #
 # It makes two sets, with other voices and other songs: DIR/one and DIR/other.
 #

@@ -1,8 +1,8 @@
 // Tests unmodified tus clients with a running node: every upload must be returned byte for byte.
 //
-//   node scripts/tus-clients.mjs BASE_URL CLIENT...     CLIENT: tus-js-client, uppy
+//   node tests/support/tus-clients.mjs BASE_URL CLIENT...     CLIENT: tus-js-client, uppy
 //
-// tus-js-client is loaded from web/node_modules, Uppy from $CLIENTS/node_modules (scripts/clients-test.mjs).
+// tus-js-client is loaded from web/node_modules, Uppy from $CLIENTS/node_modules (tests/system/long/ingest/clients.mjs).
 // Uppy runs in Chromium, on a page of another origin at port $PAGE_PORT.
 import { randomBytes } from "node:crypto";
 import { createRequire } from "node:module";
@@ -11,16 +11,16 @@ import { createServer } from "node:http";
 import { Readable } from "node:stream";
 import path from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { openBrowser } from "../web/e2e/browser.mjs";
-import { fetchJson } from "./common/api.mjs";
-import { sha256 } from "./common/files.mjs";
+import { openBrowser } from "../../web/e2e/support/browser.mjs";
+import { fetchJson } from "./api.mjs";
+import { sha256 } from "./files.mjs";
 
 const [base, ...clients] = process.argv.slice(2);
 if (!base || clients.length === 0) {
   console.error("usage: tus-clients.mjs BASE_URL CLIENT...");
   process.exit(2);
 }
-const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), "..");
+const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), "../..");
 const endpoint = `${base}/api/v1/uploads`;
 const token = process.env.REELMESH_TOKEN;
 const headers = token ? { Authorization: `Bearer ${token}` } : {};

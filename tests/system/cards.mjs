@@ -1,19 +1,19 @@
 // Tests that `reelmesh upload` identifies a card by its content, and reports the files that it skips.
 //
-//   node scripts/cards-test.mjs PROGRAM [--released PROGRAM]
+//   node tests/system/cards.mjs PROGRAM [--released PROGRAM]
 //
 // With `--released`, a released version uploads the first card, and tries to displace its recording. Needs ffmpeg.
 
 import { cp, mkdir, symlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { fetchJson } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { makeFilm } from "./common/files.mjs";
-import { TestNode } from "./common/node.mjs";
-import { run } from "./common/process.mjs";
+import { fetchJson } from "../support/api.mjs";
+import { readArguments } from "../support/arguments.mjs";
+import { makeFilm } from "../support/files.mjs";
+import { TestNode } from "../support/node.mjs";
+import { run } from "../support/process.mjs";
 
-const [{ released }, program] = readArguments("cards-test.mjs PROGRAM [--released PROGRAM]", { released: "" });
+const [{ released }, program] = readArguments("cards.mjs PROGRAM [--released PROGRAM]", { released: "" });
 const settings = '[render]\nladder = [{ height = 360, video_kbps = 800 }]\n[limits]\ndisk_reserve = "64MiB"';
 const node = await TestNode.create(program, "cards-test", { settings });
 const folder = join(node.folder, "SD1");

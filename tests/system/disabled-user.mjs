@@ -1,14 +1,14 @@
 // Somebody who is disabled at one of three nodes is out at all of them, with every session and token.
 //
-//     node scripts/shut-out-test.mjs target/debug/reelmesh
+//     node tests/system/disabled-user.mjs target/debug/reelmesh
 
 import assert from "node:assert/strict";
-import { readArguments } from "./common/arguments.mjs";
-import { TestCluster } from "./common/node.mjs";
-import { choosePassword } from "./common/people.mjs";
-import { until } from "./common/wait.mjs";
+import { readArguments } from "../support/arguments.mjs";
+import { TestCluster } from "../support/node.mjs";
+import { choosePassword } from "../support/people.mjs";
+import { until } from "../support/wait.mjs";
 
-const [, program = "target/debug/reelmesh"] = readArguments("shut-out-test.mjs [PROGRAM]", {});
+const [, program = "target/debug/reelmesh"] = readArguments("disabled-user.mjs [PROGRAM]", {});
 
 const cluster = await TestCluster.start(program, ["a", "b", "c"]);
 const [{ url }] = cluster.nodes;

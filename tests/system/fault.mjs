@@ -1,7 +1,7 @@
 // Injects all supported faults into a cluster of three real nodes during continuous writes. Checks that
 // nothing is lost, and reports how long writes were blocked.
 //
-//   node scripts/fault-test.mjs PROGRAM [--seed 1] [--rounds 20] [--only NAME,NAME] [--clip FILE]
+//   node tests/system/fault.mjs PROGRAM [--seed 1] [--rounds 20] [--only NAME,NAME] [--clip FILE]
 //
 // With a clip, it also uploads the clip, kills the node that renders it, and checks every segment.
 //
@@ -11,18 +11,18 @@
 
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { readArguments } from "./common/arguments.mjs";
-import { seeded } from "./common/chance.mjs";
-import { run } from "./common/process.mjs";
-import { pause } from "./common/wait.mjs";
-import { FaultCluster } from "./fault/cluster.mjs";
-import * as crashes from "./fault/crashes.mjs";
-import * as network from "./fault/network.mjs";
-import * as rendering from "./fault/rendering.mjs";
-import * as surroundings from "./fault/surroundings.mjs";
-import { Writers } from "./fault/writers.mjs";
+import { readArguments } from "../support/arguments.mjs";
+import { seeded } from "../support/chance.mjs";
+import { run } from "../support/process.mjs";
+import { pause } from "../support/wait.mjs";
+import { FaultCluster } from "../support/fault/cluster.mjs";
+import * as crashes from "../support/fault/crashes.mjs";
+import * as network from "../support/fault/network.mjs";
+import * as rendering from "../support/fault/rendering.mjs";
+import * as surroundings from "../support/fault/surroundings.mjs";
+import { Writers } from "../support/fault/writers.mjs";
 
-const usage = "fault-test.mjs PROGRAM [--seed N] [--rounds N] [--only NAME,NAME] [--clip FILE]";
+const usage = "fault.mjs PROGRAM [--seed N] [--rounds N] [--only NAME,NAME] [--clip FILE]";
 const [options, program] = readArguments(usage, { seed: 1, rounds: 20, only: "", clip: "" });
 const { seed, rounds, clip } = options;
 const only = options.only.split(",").filter(Boolean);

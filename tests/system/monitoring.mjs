@@ -1,7 +1,7 @@
 // Checks the Prometheus rules, the dashboard and the metrics of a node. Then breaks a small cluster, and looks whether
 // a real Prometheus alerts.
 //
-//   node scripts/monitoring-test.mjs PROGRAM [--quick]
+//   node tests/system/monitoring.mjs PROGRAM [--quick]
 //
 // With --quick it breaks no cluster. Needs `prometheus` and `promtool`, see scripts/setup.sh.
 
@@ -9,15 +9,15 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, renameSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { fetchJson, isOk, uploadRequest } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { TestCluster, TestNode } from "./common/node.mjs";
-import { freePort, run, start, temporaryFolder } from "./common/process.mjs";
-import { eventually, until } from "./common/wait.mjs";
-import { alerts, dashboard, rulesFile } from "./monitoring.mjs";
+import { fetchJson, isOk, uploadRequest } from "../support/api.mjs";
+import { readArguments } from "../support/arguments.mjs";
+import { TestCluster, TestNode } from "../support/node.mjs";
+import { freePort, run, start, temporaryFolder } from "../support/process.mjs";
+import { eventually, until } from "../support/wait.mjs";
+import { alerts, dashboard, rulesFile } from "../../scripts/monitoring.mjs";
 
-const [{ quick }, program] = readArguments("monitoring-test.mjs PROGRAM [--quick]", { quick: false });
-const root = fileURLToPath(new URL("..", import.meta.url));
+const [{ quick }, program] = readArguments("monitoring.mjs PROGRAM [--quick]", { quick: false });
+const root = fileURLToPath(new URL("../..", import.meta.url));
 process.env.PATH = `${root}target/prometheus/usr/bin:${process.env.PATH}`;
 const work = temporaryFolder("monitoring");
 let failures = 0;
@@ -248,7 +248,7 @@ const testMetrics = async () => {
   await node.stop();
   promtool("the metrics of a node are well-formed", ["check", "metrics"], answer);
   // A node leaves out what has not happened yet, such as an upload.
-  const source = readFileSync(join(root, "node/src/telemetry/metrics.rs"), "utf8");
+  const source = readFileSync(join(root, "node/core/src/telemetry/metrics.rs"), "utf8");
   const known = metricsIn(answer + source);
   const expressions = [
     ...Object.values(alerts).map(({ expr }) => expr),

@@ -1,24 +1,24 @@
 // People sign in with the directory of their company: a certified OpenID Connect provider, a real browser, TLS, and two
 // host names.
 //
-//     node scripts/oidc-test.mjs target/debug/reelmesh
+//     node tests/system/oidc.mjs target/debug/reelmesh
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import { join, resolve } from "node:path";
-import { isOk } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { TestNode } from "./common/node.mjs";
-import { installPackages } from "./common/packages.mjs";
-import { freePort, run } from "./common/process.mjs";
-import { createSignedCertificate, startNginx } from "./common/proxy.mjs";
-import { until } from "./common/wait.mjs";
-import { openBrowser } from "../web/e2e/browser.mjs";
-import { choosePassword } from "../web/e2e/page.mjs";
+import { isOk } from "../support/api.mjs";
+import { readArguments } from "../support/arguments.mjs";
+import { TestNode } from "../support/node.mjs";
+import { installPackages } from "../support/packages.mjs";
+import { freePort, run } from "../support/process.mjs";
+import { createSignedCertificate, startNginx } from "../support/proxy.mjs";
+import { until } from "../support/wait.mjs";
+import { openBrowser } from "../../web/e2e/support/browser.mjs";
+import { choosePassword } from "../../web/e2e/support/page.mjs";
 
-const [, program = "target/debug/reelmesh"] = readArguments("oidc-test.mjs [PROGRAM]", {});
+const [, program = "target/debug/reelmesh"] = readArguments("oidc.mjs [PROGRAM]", {});
 const PASSWORD = "correct horse battery";
 const SECRET = "secret of the client: 100 %";
 const packages = resolve("target/oidc");

@@ -1,15 +1,15 @@
 // Generates a client with openapi-python-client from a node's OpenAPI document, and uses the node through it.
 //
-//     node scripts/openapi-client-test.mjs target/debug/reelmesh
+//     node tests/system/openapi-client.mjs target/debug/reelmesh
 
 import { join } from "node:path";
-import { readArguments } from "./common/arguments.mjs";
-import { makeFilm } from "./common/files.mjs";
-import { TestNode } from "./common/node.mjs";
-import { choosePassword } from "./common/people.mjs";
-import { runPythonTool } from "./common/python.mjs";
+import { readArguments } from "../support/arguments.mjs";
+import { makeFilm } from "../support/files.mjs";
+import { TestNode } from "../support/node.mjs";
+import { choosePassword } from "../support/people.mjs";
+import { runPythonTool } from "../support/python.mjs";
 
-const [, program = "target/debug/reelmesh"] = readArguments("openapi-client-test.mjs [PROGRAM]", {});
+const [, program = "target/debug/reelmesh"] = readArguments("openapi-client.mjs [PROGRAM]", {});
 const [NAME, PASSWORD] = ["ana", "long enough for ana"];
 
 const node = await TestNode.create(program, "studio");

@@ -1,7 +1,7 @@
 // Runs the CLI against a real node, and checks that it never destroys a file and that a failed command leaves nothing
 // behind. Reports every failed case, so that it can also be run with an older binary.
 //
-//     node scripts/output-test.mjs target/debug/reelmesh
+//     node tests/system/output.mjs target/debug/reelmesh
 
 import assert from "node:assert/strict";
 import { execFileSync, spawn, spawnSync } from "node:child_process";
@@ -9,13 +9,13 @@ import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { dirname, join } from "node:path";
-import { fetchJson } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { TestNode } from "./common/node.mjs";
-import { choosePassword } from "./common/people.mjs";
-import { until } from "./common/wait.mjs";
+import { fetchJson } from "../support/api.mjs";
+import { readArguments } from "../support/arguments.mjs";
+import { TestNode } from "../support/node.mjs";
+import { choosePassword } from "../support/people.mjs";
+import { until } from "../support/wait.mjs";
 
-const [, program = "target/debug/reelmesh"] = readArguments("output-test.mjs [PROGRAM]", {});
+const [, program = "target/debug/reelmesh"] = readArguments("output.mjs [PROGRAM]", {});
 
 const node = await TestNode.create(program, "output");
 await node.start();

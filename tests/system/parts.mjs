@@ -1,6 +1,6 @@
 // Renders a film on three nodes of which one has it, and counts what the others fetch.
 //
-//   node scripts/parts-test.mjs PROGRAM [--seconds 120] [--clip FILE] [--again yes]
+//   node tests/system/parts.mjs PROGRAM [--seconds 120] [--clip FILE] [--again yes]
 //
 // With `again`, the same pieces are then rendered again where the whole film lies: their files must have the same names,
 // which contain the hashes of their contents.
@@ -8,13 +8,13 @@
 import assert from "node:assert/strict";
 import { readFileSync, readdirSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { fetchJson } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { TestCluster } from "./common/node.mjs";
-import { run } from "./common/process.mjs";
-import { pause, until } from "./common/wait.mjs";
+import { fetchJson } from "../support/api.mjs";
+import { readArguments } from "../support/arguments.mjs";
+import { TestCluster } from "../support/node.mjs";
+import { run } from "../support/process.mjs";
+import { pause, until } from "../support/wait.mjs";
 
-const usage = "parts-test.mjs PROGRAM [--seconds N] [--clip FILE] [--again yes]";
+const usage = "parts.mjs PROGRAM [--seconds N] [--clip FILE] [--again yes]";
 const [given, program] = readArguments(usage, { seconds: 120, clip: "", again: "yes" });
 /** What a piece may need beside its own frames, of the whole: the index, and the rest of the chunks at its ends. */
 const BESIDE = 0.1;

@@ -2,7 +2,7 @@
 // address` prints. A browser opens the page under its public address, uploads, receives events, makes a change and
 // plays a video. Then the node that serves it is killed while it works, and it must go on at the same address.
 //
-//     node scripts/proxy-test.mjs PROGRAM [--only nginx,nginx-default-host,caddy,haproxy,keepalived] [--quick yes]
+//     node tests/system/proxy.mjs PROGRAM [--only nginx,nginx-default-host,caddy,haproxy,keepalived] [--quick yes]
 //
 // `quick`: a single node, which is not killed. keepalived needs root, and runs in network namespaces.
 
@@ -12,22 +12,22 @@ import { randomFillSync } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { request } from "node:https";
 import { join } from "node:path";
-import { openBrowser } from "../web/e2e/browser.mjs";
-import { complaintsOf, limitUpload, screenshot } from "../web/e2e/page.mjs";
-import { fetchJson } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { makeReel, randomFile } from "./common/files.mjs";
-import { TestCluster, TestNode } from "./common/node.mjs";
-import { atExit, freePort, killNow, run, start, step, temporaryFolder } from "./common/process.mjs";
-import { createCertificate, startNginx } from "./common/proxy.mjs";
-import { pause, until } from "./common/wait.mjs";
+import { openBrowser } from "../../web/e2e/support/browser.mjs";
+import { complaintsOf, limitUpload, screenshot } from "../../web/e2e/support/page.mjs";
+import { fetchJson } from "../support/api.mjs";
+import { readArguments } from "../support/arguments.mjs";
+import { makeReel, randomFile } from "../support/files.mjs";
+import { TestCluster, TestNode } from "../support/node.mjs";
+import { atExit, freePort, killNow, run, start, step, temporaryFolder } from "../support/process.mjs";
+import { createCertificate, startNginx } from "../support/proxy.mjs";
+import { pause, until } from "../support/wait.mjs";
 
 const NAME = "reels.example";
 const NODES = ["north-1", "north-2", "north-3"];
 const SETTINGS = `[render]\nladder = [{ height = 360, video_kbps = 400 }]\n[limits]\ndisk_reserve = "64MiB"\n`;
 
 const usage =
-  "proxy-test.mjs [PROGRAM] [--only nginx,nginx-default-host,caddy,haproxy,keepalived] [--quick yes]";
+  "proxy.mjs [PROGRAM] [--only nginx,nginx-default-host,caddy,haproxy,keepalived] [--quick yes]";
 // `network`: "own" if this process runs in a network namespace made for it.
 const defaults = {
   only: "nginx,nginx-default-host,caddy,haproxy,keepalived",

@@ -1,7 +1,7 @@
 // Opens data of released versions and compares the API's responses with those of the release: a data folder
 // with unfinished uploads, and a backup of the catalogue.
 //
-//     node scripts/released-test.mjs target/debug/reelmesh [FOLDER]
+//     node tests/system/released.mjs target/debug/reelmesh [FOLDER]
 //
 // FOLDER has `data.tar.xz` and `data.toml` of a release; by default, all folders in tests/released are
 // tested.
@@ -9,11 +9,11 @@
 import assert from "node:assert/strict";
 import { cp, mkdir, readdir } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { run } from "./common/process.mjs";
-import { nodeOver, unpack } from "./released/fixture.mjs";
-import { Reader, holds } from "./released/reader.mjs";
-import { finishUploads } from "./released/uploads.mjs";
-import { checkWithUsers } from "./released/users.mjs";
+import { run } from "../support/process.mjs";
+import { nodeOver, unpack } from "../support/released/fixture.mjs";
+import { Reader, holds } from "../support/released/reader.mjs";
+import { finishUploads } from "../support/released/uploads.mjs";
+import { checkWithUsers } from "../support/released/users.mjs";
 
 const [program = "target/debug/reelmesh", given] = process.argv.slice(2);
 const releases = "tests/released";

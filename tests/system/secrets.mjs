@@ -1,17 +1,17 @@
 // A new administrator lets ten people into three projects. Then every secret of that is searched for in the data folder, a
 // backup, the log at its most detailed level, metrics, `doctor`, and lists on the command line and of the API.
 //
-//     node scripts/secrets-test.mjs target/debug/reelmesh
+//     node tests/system/secrets.mjs target/debug/reelmesh
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { readArguments } from "./common/arguments.mjs";
-import { TestNode } from "./common/node.mjs";
-import { choosePassword, cookieOf } from "./common/people.mjs";
+import { readArguments } from "../support/arguments.mjs";
+import { TestNode } from "../support/node.mjs";
+import { choosePassword, cookieOf } from "../support/people.mjs";
 
-const [, program = "target/debug/reelmesh"] = readArguments("secrets-test.mjs [PROGRAM]", {});
+const [, program = "target/debug/reelmesh"] = readArguments("secrets.mjs [PROGRAM]", {});
 const say = (text) => console.log(`secrets: ${text}`);
 
 const node = await TestNode.create(program, "studio", {

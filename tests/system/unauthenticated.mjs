@@ -1,21 +1,21 @@
 // Tests a node that requires tokens, behind a default nginx on the same machine: every route must refuse
 // requests without a token, while commands on the machine itself need none.
 //
-//     node scripts/stranger-test.mjs target/debug/reelmesh [--tls]
+//     node tests/system/unauthenticated.mjs target/debug/reelmesh [--tls]
 //
 // With --tls it also tests the error messages of the command line about certificates.
 
 import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { isOk } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { TestNode } from "./common/node.mjs";
-import { freePort, run } from "./common/process.mjs";
-import { createSignedCertificate, startNginx } from "./common/proxy.mjs";
-import { until } from "./common/wait.mjs";
+import { isOk } from "../support/api.mjs";
+import { readArguments } from "../support/arguments.mjs";
+import { TestNode } from "../support/node.mjs";
+import { freePort, run } from "../support/process.mjs";
+import { createSignedCertificate, startNginx } from "../support/proxy.mjs";
+import { until } from "../support/wait.mjs";
 
-const [{ tls }, program = "target/debug/reelmesh"] = readArguments("stranger-test.mjs [PROGRAM] [--tls]", { tls: false });
+const [{ tls }, program = "target/debug/reelmesh"] = readArguments("unauthenticated.mjs [PROGRAM] [--tls]", { tls: false });
 const METHODS = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"];
 const say = (text) => console.log(`stranger: ${text}`);
 

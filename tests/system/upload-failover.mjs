@@ -1,6 +1,6 @@
 // Kills the node that receives an upload for good; the upload must continue on another one.
 //
-//   node scripts/elsewhere-test.mjs PROGRAM [--mib 64] [--copies 1,2] [--by command,page,renamed] [--tokens
+//   node tests/system/upload-failover.mjs PROGRAM [--mib 64] [--copies 1,2] [--by command,page,renamed] [--tokens
 // yes]
 //
 // `renamed`: the page was opened under a host name that no node knows, so it waits until its own node is
@@ -11,15 +11,15 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
-import { openBrowser } from "../web/e2e/browser.mjs";
-import { limitUpload } from "../web/e2e/page.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { randomFile, sha256 } from "./common/files.mjs";
-import { TestCluster } from "./common/node.mjs";
-import { start } from "./common/process.mjs";
-import { pause } from "./common/wait.mjs";
+import { openBrowser } from "../../web/e2e/support/browser.mjs";
+import { limitUpload } from "../../web/e2e/support/page.mjs";
+import { readArguments } from "../support/arguments.mjs";
+import { randomFile, sha256 } from "../support/files.mjs";
+import { TestCluster } from "../support/node.mjs";
+import { start } from "../support/process.mjs";
+import { pause } from "../support/wait.mjs";
 
-const usage = "elsewhere-test.mjs PROGRAM [--mib N] [--copies 1,2] [--by command,page,renamed] [--tokens yes]";
+const usage = "upload-failover.mjs PROGRAM [--mib N] [--copies 1,2] [--by command,page,renamed] [--tokens yes]";
 const defaults = { mib: 64, copies: "1,2", by: "command,page", tokens: "no" };
 const [given, program] = readArguments(usage, defaults);
 const pageSize = given.mib << 20;

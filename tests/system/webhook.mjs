@@ -1,16 +1,16 @@
 // Verifies real webhook deliveries with the standardwebhooks library.
 //
-//     node scripts/webhook-test.mjs target/debug/reelmesh
+//     node tests/system/webhook.mjs target/debug/reelmesh
 //
 // A node never sends to loopback, so the test runs in its own network namespace, where the receiver has a private address.
 
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { readArguments } from "./common/arguments.mjs";
-import { TestNode } from "./common/node.mjs";
-import { runPythonTool } from "./common/python.mjs";
+import { readArguments } from "../support/arguments.mjs";
+import { TestNode } from "../support/node.mjs";
+import { runPythonTool } from "../support/python.mjs";
 
-const [, program = "target/debug/reelmesh"] = readArguments("webhook-test.mjs [PROGRAM]", {});
+const [, program = "target/debug/reelmesh"] = readArguments("webhook.mjs [PROGRAM]", {});
 const RECEIVER = "10.77.0.2";
 
 if (!process.env.REELMESH_WEBHOOK_INSIDE) {

@@ -4,9 +4,9 @@
 import { spawnSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { TestCluster } from "../common/node.mjs";
-import { atExit, freePort, isRunning, run } from "../common/process.mjs";
-import { until } from "../common/wait.mjs";
+import { TestCluster } from "../node.mjs";
+import { atExit, freePort, isRunning, run } from "../process.mjs";
+import { until } from "../wait.mjs";
 import { Relay } from "./relay.mjs";
 
 export class FaultCluster extends TestCluster {

@@ -4,8 +4,8 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { isRunning } from "../common/process.mjs";
-import { pause } from "../common/wait.mjs";
+import { isRunning } from "../process.mjs";
+import { pause } from "../wait.mjs";
 
 export const kill = async ({ cluster, writers, rounds, random, complain, quantiles }) => {
   const took = [];

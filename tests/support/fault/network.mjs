@@ -1,6 +1,6 @@
 // Faults of the links between nodes: blocked in one or both directions, or unreliable.
 
-import { pause } from "../common/wait.mjs";
+import { pause } from "../wait.mjs";
 
 export const partitions = async ({ cluster, writers, rounds, random }) => {
   for (let round = 0; round < Math.ceil(rounds / 4); round += 1) {

@@ -1,6 +1,6 @@
 // Kills nodes while they render: other nodes must take over, and every frame must exist in the end.
 
-import { eventually, pause } from "../common/wait.mjs";
+import { eventually, pause } from "../wait.mjs";
 
 /** Number of samples in the fragments of a segment (`trun` of ISO/IEC 14496-12). */
 const samplesOf = (bytes, from = 0, to = bytes.length) => {

@@ -1,7 +1,7 @@
 // Faults in the environment of a node: its clock, the storage of the origin, its port and the other nodes.
 
 import { existsSync } from "node:fs";
-import { eventually, pause } from "../common/wait.mjs";
+import { eventually, pause } from "../wait.mjs";
 
 const DAY_MS = 86_400_000;
 

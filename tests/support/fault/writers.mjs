@@ -1,7 +1,7 @@
 // Writes continuously during all faults, and searches for acknowledged writes that are lost.
 
-import { uploadRequest } from "../common/api.mjs";
-import { pause } from "../common/wait.mjs";
+import { uploadRequest } from "../api.mjs";
+import { pause } from "../wait.mjs";
 
 export class Writers {
   /** Acknowledged writes: name, node, and the times of request and response. */

@@ -6,7 +6,7 @@
 
 The last begins on a line of that rate, and has a fast one once the second segment is there.
 
-For scripts/players-test.mjs: pictures carry their number as web/e2e/numbered.mjs paints it.
+For tests/system/long/playback/players.mjs: pictures carry their number as web/e2e/support/numbered.mjs paints it.
 """
 
 import json

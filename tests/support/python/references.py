@@ -1,6 +1,6 @@
 """Compares our exports, cut lists, hash lists and LUTs with the programs that define these formats:
 OpenTimelineIO, ascmhl and OpenColorIO. What we write they have to read with the same values, and the
-other way round. scripts/references-test.sh runs it with PROGRAM, the example `references`.
+other way round. tests/system/long/media/references.sh runs it with PROGRAM, the example `references`.
 """
 
 import json

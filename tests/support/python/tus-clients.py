@@ -1,6 +1,6 @@
 """tuspy, unmodified, against a running node: what it uploads must come back byte for byte.
 
-    python scripts/tus-clients.py BASE_URL
+    python tests/support/python/tus-clients.py BASE_URL
 """
 
 import hashlib

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { cp, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { TestNode } from "../common/node.mjs";
-import { run, temporaryFolder } from "../common/process.mjs";
+import { TestNode } from "../node.mjs";
+import { run, temporaryFolder } from "../process.mjs";
 
 export const bearer = (token) => ({ authorization: `Bearer ${token}` });
 

@@ -1,8 +1,8 @@
 // Reads a node's API in the structure of a release's snapshot, and compares the two.
 
 import assert from "node:assert/strict";
-import { sha256 } from "../common/files.mjs";
-import { pause } from "../common/wait.mjs";
+import { sha256 } from "../files.mjs";
+import { pause } from "../wait.mjs";
 
 /** Texts for users, and values that depend on the time or the machine. */
 const MAY_DIFFER = new Set(["made_by", "how", "at_work", "load", "sole_originals", "free_bytes", "last_at"]);

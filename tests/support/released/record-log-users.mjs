@@ -1,21 +1,21 @@
 // Records the Raft log of a release whose data folder has users and projects. The log of that folder is extended with
 // requests whose rules are likely to change: moves, locks, sealed projects, the trash, cards and comments.
 //
-//     node scripts/released-log-users.mjs PROGRAM FOLDER
+//     node tests/support/released/record-log-users.mjs PROGRAM FOLDER
 //
 // Reads FOLDER/data.tar.xz, and writes FOLDER/log.tar.xz with `raft/`, `snap/` and `backup`.
 
 import assert from "node:assert/strict";
 import { readFile, readdir, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { readArguments } from "./common/arguments.mjs";
-import { run } from "./common/process.mjs";
-import { until } from "./common/wait.mjs";
-import { bearer, nodeOver, send, signIn, unpack } from "./released/fixture.mjs";
-import { indexOfBackup } from "./upgrade/catalogues.mjs";
-import { lastEntry } from "./upgrade/journal.mjs";
+import { readArguments } from "../arguments.mjs";
+import { run } from "../process.mjs";
+import { until } from "../wait.mjs";
+import { bearer, nodeOver, send, signIn, unpack } from "./fixture.mjs";
+import { indexOfBackup } from "../upgrade/catalogues.mjs";
+import { lastEntry } from "../upgrade/journal.mjs";
 
-const [, program, folder] = readArguments("released-log-users.mjs PROGRAM FOLDER");
+const [, program, folder] = readArguments("record-log-users.mjs PROGRAM FOLDER");
 const { work, json } = await unpack(folder);
 const [notes, { admin }, hidden] = [await json("notes.json"), await json("snapshot.json"), await json("hidden.json")];
 const node = await nodeOver(program, folder, work, join(work, "data"));

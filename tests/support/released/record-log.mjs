@@ -1,23 +1,23 @@
 // Records the Raft log of a released program for a test that applies it again: a scripted workload with as many
 // kinds of commands as possible, and a backup of the catalogue at the log's last entry.
 //
-//     node scripts/released-log.mjs PROGRAM CLIP FOLDER
+//     node tests/support/released/record-log.mjs PROGRAM CLIP FOLDER
 //
 // Writes FOLDER/log.tar.xz with `raft/` and `backup`. The clip should be short and small: its analysis is in the log.
 
 import assert from "node:assert/strict";
 import { copyFile, mkdir, readFile, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { uploadRequest } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { freeBox } from "./common/files.mjs";
-import { TestCluster } from "./common/node.mjs";
-import { run } from "./common/process.mjs";
-import { until } from "./common/wait.mjs";
-import { indexOfBackup } from "./upgrade/catalogues.mjs";
-import { lastEntry } from "./upgrade/journal.mjs";
+import { uploadRequest } from "../api.mjs";
+import { readArguments } from "../arguments.mjs";
+import { freeBox } from "../files.mjs";
+import { TestCluster } from "../node.mjs";
+import { run } from "../process.mjs";
+import { until } from "../wait.mjs";
+import { indexOfBackup } from "../upgrade/catalogues.mjs";
+import { lastEntry } from "../upgrade/journal.mjs";
 
-const [, program, clip, folder] = readArguments("released-log.mjs PROGRAM CLIP FOLDER");
+const [, program, clip, folder] = readArguments("record-log.mjs PROGRAM CLIP FOLDER");
 const settings = `
 [limits]
 disk_reserve = "64MiB"

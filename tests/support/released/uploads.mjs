@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { run } from "../common/process.mjs";
+import { run } from "../process.mjs";
 import { bearer } from "./fixture.mjs";
 import { Reader } from "./reader.mjs";
 

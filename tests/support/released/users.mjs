@@ -4,8 +4,8 @@
 import assert from "node:assert/strict";
 import { cp, mkdir, readFile, readdir, rm } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { sha256 } from "../common/files.mjs";
-import { run } from "../common/process.mjs";
+import { sha256 } from "../files.mjs";
+import { run } from "../process.mjs";
 import { bearer, nodeOver, send, signIn } from "./fixture.mjs";
 import { Reader, holds, mapEntries } from "./reader.mjs";
 import { finishUploads } from "./uploads.mjs";

@@ -2,9 +2,9 @@
 
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { sha256 } from "../common/files.mjs";
-import { run } from "../common/process.mjs";
-import { pause } from "../common/wait.mjs";
+import { sha256 } from "../files.mjs";
+import { run } from "../process.mjs";
+import { pause } from "../wait.mjs";
 
 /** Reads one of bincode's integers. Returns it and the offset behind it. */
 const integer = (bytes, at) => {

@@ -5,8 +5,8 @@ import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join, relative } from "node:path";
-import { isRunning, killNow, run } from "../common/process.mjs";
-import { eventually, until } from "../common/wait.mjs";
+import { isRunning, killNow, run } from "../process.mjs";
+import { eventually, until } from "../wait.mjs";
 
 /** What a node says of the cluster's level; undefined if its program has no levels. */
 export const levelAt = async (node) => {

@@ -1,6 +1,6 @@
 // Replaces the program of running nodes, with kills at random moments if a test asks for them.
 
-import { pause } from "../common/wait.mjs";
+import { pause } from "../wait.mjs";
 
 /** Milliseconds after a start in which another kill comes. */
 const KILL_WITHIN_MS = 2500;

@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { seeded } from "../common/chance.mjs";
-import { freeBox, sha256 } from "../common/files.mjs";
-import { TestCluster } from "../common/node.mjs";
-import { run } from "../common/process.mjs";
-import { pause, until } from "../common/wait.mjs";
+import { seeded } from "../chance.mjs";
+import { freeBox, sha256 } from "../files.mjs";
+import { TestCluster } from "../node.mjs";
+import { run } from "../process.mjs";
+import { pause, until } from "../wait.mjs";
 import { agree } from "./catalogues.mjs";
 import { levelAt, mustNotStart, mustWaitFor, raiseAndKill } from "./level.mjs";
 import { Restarts } from "./restarts.mjs";

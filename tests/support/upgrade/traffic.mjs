@@ -6,9 +6,9 @@ import { readFile, rm, writeFile } from "node:fs/promises";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { freeBox, sha256 } from "../common/files.mjs";
-import { atExit, isRunning } from "../common/process.mjs";
-import { pause } from "../common/wait.mjs";
+import { freeBox, sha256 } from "../files.mjs";
+import { atExit, isRunning } from "../process.mjs";
+import { pause } from "../wait.mjs";
 
 const UPLOAD_BYTES = 32 << 20;
 

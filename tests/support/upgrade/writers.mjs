@@ -1,7 +1,7 @@
 // Changes names, tags, comments and subclips without a pause, each change at any node that takes it. Notes what was
 // acknowledged, and searches for what is lost.
 
-import { pause, until } from "../common/wait.mjs";
+import { pause, until } from "../wait.mjs";
 
 /** A write must be taken within this time, or the test fails. */
 const PATIENCE_MS = 60_000;

@@ -1,19 +1,19 @@
 // Renders on a farm of workers that have no copy of the catalogue, and loses the leader meanwhile.
 //
-//   node scripts/farm-test.mjs PROGRAM [--workers 6] [--films 4]
+//   node tests/system/long/cluster/farm.mjs PROGRAM [--workers 6] [--films 4]
 //
 // Says how long an urgent film waits for its first place behind the others, before and after the loss of the leader.
 
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { fetchJson } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { TestCluster, TestNode } from "./common/node.mjs";
-import { run } from "./common/process.mjs";
-import { until } from "./common/wait.mjs";
+import { fetchJson } from "../../../support/api.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { TestCluster, TestNode } from "../../../support/node.mjs";
+import { run } from "../../../support/process.mjs";
+import { until } from "../../../support/wait.mjs";
 
-const [given, program] = readArguments("farm-test.mjs PROGRAM [--workers N] [--films N]", { workers: 6, films: 4 });
+const [given, program] = readArguments("farm.mjs PROGRAM [--workers N] [--films N]", { workers: 6, films: 4 });
 
 // The voters render at another time of the day, so that all work is left to the workers.
 const hour = (later) => `${String((new Date().getUTCHours() + later) % 24).padStart(2, "0")}:00`;

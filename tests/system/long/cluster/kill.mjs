@@ -1,21 +1,21 @@
 // Kills the node (SIGKILL) at random moments during uploads and renders, and checks that nothing is lost.
 //
-//   node scripts/kill-test.mjs PROGRAM [--kills 50] [--seed 1] [--file FILE]...
+//   node tests/system/long/cluster/kill.mjs PROGRAM [--kills 50] [--seed 1] [--file FILE]...
 //
 // In the end every upload must be a ready video, every original must equal its source, and no playlist may
 // refer to an object that is missing or has another size.
 
 import { appendFile, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { fetchJson } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { seeded } from "./common/chance.mjs";
-import { freeBox, makeReel, sha256 } from "./common/files.mjs";
-import { TestNode } from "./common/node.mjs";
-import { start } from "./common/process.mjs";
-import { pause } from "./common/wait.mjs";
+import { fetchJson } from "../../../support/api.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { seeded } from "../../../support/chance.mjs";
+import { freeBox, makeReel, sha256 } from "../../../support/files.mjs";
+import { TestNode } from "../../../support/node.mjs";
+import { start } from "../../../support/process.mjs";
+import { pause } from "../../../support/wait.mjs";
 
-const usage = "kill-test.mjs PROGRAM [--kills N] [--seed N] [--file FILE]...";
+const usage = "kill.mjs PROGRAM [--kills N] [--seed N] [--file FILE]...";
 const [{ kills, seed, file: given }, program] = readArguments(usage, { kills: 50, seed: 1, file: [] });
 
 // The times of the kills depend on the seed.

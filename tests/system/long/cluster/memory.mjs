@@ -1,17 +1,17 @@
 // Uploads, renders, watches and deletes short films for an hour, and looks whether the memory of the node levels off.
 //
-//     node scripts/memory-test.mjs PROGRAM [--minutes 60] [--at-once 3]
+//     node tests/system/long/cluster/memory.mjs PROGRAM [--minutes 60] [--at-once 3]
 
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { fetchJson, uploadRequest } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { TestNode } from "./common/node.mjs";
-import { run } from "./common/process.mjs";
-import { pause, until } from "./common/wait.mjs";
+import { fetchJson, uploadRequest } from "../../../support/api.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { TestNode } from "../../../support/node.mjs";
+import { run } from "../../../support/process.mjs";
+import { pause, until } from "../../../support/wait.mjs";
 
-const usage = "memory-test.mjs PROGRAM [--minutes 60] [--at-once 3]";
+const usage = "memory.mjs PROGRAM [--minutes 60] [--at-once 3]";
 const [options, program] = readArguments(usage, { minutes: 60, "at-once": 3 });
 /** Most growth from the third quarter to the last one, in percent: the Raft log is in memory until the next snapshot. */
 const GROWTH_MAX = 6;

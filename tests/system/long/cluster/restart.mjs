@@ -1,18 +1,18 @@
 // Replaces the program of three running nodes on disk, as a package does, while a client writes and another plays. The
 // cluster must restart its nodes one after another by itself, and stop when one does not come back.
 //
-//     node scripts/restart-test.mjs PROGRAM CLIP
+//     node tests/system/long/cluster/restart.mjs PROGRAM CLIP
 
 import assert from "node:assert/strict";
 import { chmodSync, copyFileSync, renameSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { fetchJson } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { TestCluster } from "./common/node.mjs";
-import { run, temporaryFolder } from "./common/process.mjs";
-import { pause, until } from "./common/wait.mjs";
+import { fetchJson } from "../../../support/api.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { TestCluster } from "../../../support/node.mjs";
+import { run, temporaryFolder } from "../../../support/process.mjs";
+import { pause, until } from "../../../support/wait.mjs";
 
-const [, ...paths] = readArguments("restart-test.mjs PROGRAM CLIP");
+const [, ...paths] = readArguments("restart.mjs PROGRAM CLIP");
 const [program, clip] = paths.map((path) => resolve(path));
 const NAMES = ["north-1", "north-2", "south-1"];
 const began = Date.now();

@@ -2,15 +2,15 @@
 // level. All the time it is edited, uploaded to, watched and followed. Nothing acknowledged may be lost, and the
 // catalogues of all nodes must stay equal.
 //
-//     node scripts/upgrade-test.mjs PROGRAM OLDER CLIP [--rounds 1] [--seed 1]
+//     node tests/system/long/cluster/upgrade.mjs PROGRAM OLDER CLIP [--rounds 1] [--seed 1]
 //
 // Each round has new folders. The seed determines which nodes are killed, and when.
 
 import { resolve } from "node:path";
-import { readArguments } from "./common/arguments.mjs";
-import { Round } from "./upgrade/round.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { Round } from "../../../support/upgrade/round.mjs";
 
-const usage = "upgrade-test.mjs PROGRAM OLDER CLIP [--rounds N] [--seed N]";
+const usage = "upgrade.mjs PROGRAM OLDER CLIP [--rounds N] [--seed N]";
 const [{ rounds, seed }, ...paths] = readArguments(usage, { rounds: 1, seed: 1 });
 const [program, older, clip] = paths.map((path) => resolve(path));
 

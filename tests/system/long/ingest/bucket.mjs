@@ -1,17 +1,17 @@
 // Renders the videos that lie in a bucket of an S3 server (moto), and counts what is read there: nothing before the
 // administrator allows it, and then each file once.
 //
-//     node scripts/bucket-test.mjs PROGRAM
+//     node tests/system/long/ingest/bucket.mjs PROGRAM
 
 import assert from "node:assert/strict";
 import { createServer, request } from "node:http";
 import { appendFileSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { fetchJson } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { TestNode } from "./common/node.mjs";
-import { freePort, run, start, stop, temporaryFolder } from "./common/process.mjs";
-import { until } from "./common/wait.mjs";
+import { fetchJson } from "../../../support/api.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { TestNode } from "../../../support/node.mjs";
+import { freePort, run, start, stop, temporaryFolder } from "../../../support/process.mjs";
+import { until } from "../../../support/wait.mjs";
 
 const say = (text) => console.log(`bucket: ${text}`);
 const root = temporaryFolder("bucket");
@@ -46,7 +46,7 @@ const counted = createServer((asked, answer) => {
 const listen = await freePort();
 await new Promise((resolve) => counted.listen(listen, "127.0.0.1", resolve));
 
-const [, program] = readArguments("bucket-test.mjs PROGRAM", {});
+const [, program] = readArguments("bucket.mjs PROGRAM", {});
 const env = { AWS_ACCESS_KEY_ID: "test", AWS_SECRET_ACCESS_KEY: "test" };
 const node = await TestNode.create(program, "bucket", { env });
 const section = `\n[[in_place]]\nnode = "${node.name}"\n[in_place.bucket]\nurl = "s3://footage/2026"\nendpoint = "http://127.0.0.1:${listen}"\n`;
@@ -76,7 +76,7 @@ await until("the videos are rendered", async () => (await videos()).every(({ sta
 assert.equal(readBytes, total, "each file is read once");
 for (const { filename, hls_url: url, blake3 } of await videos()) {
   assert.ok(clips.some(({ name }) => name === filename) && blake3);
-  await run(process.execPath, [join(import.meta.dirname, "lint-hls.mjs"), node.url + url]);
+  await run(process.execPath, [join(import.meta.dirname, "../../../../scripts/lint-hls.mjs"), node.url + url]);
 }
 say(`${clips.length} videos with ${total} bytes were read once and play`);
 

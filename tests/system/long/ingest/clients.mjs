@@ -1,14 +1,14 @@
 // Uploads to a new node with unmodified releases of tus-js-client, Uppy and tuspy.
 //
-//   node scripts/clients-test.mjs [PROGRAM]
+//   node tests/system/long/ingest/clients.mjs [PROGRAM]
 
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { TestNode } from "./common/node.mjs";
-import { installPackages } from "./common/packages.mjs";
-import { freePort, run, step } from "./common/process.mjs";
+import { TestNode } from "../../../support/node.mjs";
+import { installPackages } from "../../../support/packages.mjs";
+import { freePort, run, step } from "../../../support/process.mjs";
 
-process.chdir(join(import.meta.dirname, ".."));
+process.chdir(join(import.meta.dirname, "../../../.."));
 const [program = "target/debug/reelmesh"] = process.argv.slice(2);
 const clients = resolve("target/clients");
 const python = join(clients, "venv/bin/python");
@@ -26,6 +26,6 @@ const settings = `[http]\ncors_origins = ["http://127.0.0.1:${page}"]`;
 const node = await TestNode.create(program, "clients", { settings });
 await node.start();
 const env = { CLIENTS: clients, PAGE_PORT: String(page) };
-await step(process.execPath, ["scripts/tus-clients.mjs", node.url, "tus-js-client", "uppy"], env);
-await step(python, ["scripts/tus-clients.py", node.url]);
+await step(process.execPath, ["tests/support/tus-clients.mjs", node.url, "tus-js-client", "uppy"], env);
+await step(python, ["tests/support/python/tus-clients.py", node.url]);
 await node.remove();

@@ -1,21 +1,21 @@
 // Lets a node take the files of a large storage where they lie. Measures how long it takes until all are listed, what the
 // node reads after a restart, and whether a moved tree keeps its videos without being read.
 //
-//     node scripts/in-place-test.mjs PROGRAM [--files 100000] [--moved 10000]
+//     node tests/system/long/ingest/in-place.mjs PROGRAM [--files 100000] [--moved 10000]
 
 import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fetchJson } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { TestNode } from "./common/node.mjs";
-import { run, temporaryFolder } from "./common/process.mjs";
-import { pause, until } from "./common/wait.mjs";
+import { fetchJson } from "../../../support/api.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { TestNode } from "../../../support/node.mjs";
+import { run, temporaryFolder } from "../../../support/process.mjs";
+import { pause, until } from "../../../support/wait.mjs";
 
 const PER_FOLDER = 100;
 const defaults = { files: 100_000, moved: 10_000 };
 const [{ files, moved }, program] = readArguments(
-  "in-place-test.mjs PROGRAM [--files N] [--moved N]",
+  "in-place.mjs PROGRAM [--files N] [--moved N]",
   defaults,
 );
 const seconds = (since) => ((Date.now() - since) / 1000).toFixed(1);

@@ -1,6 +1,6 @@
 // Interrupts the network for a minute during an upload, and in another upload changes the client's address.
 //
-//   node scripts/roam-test.mjs PROGRAM [--seconds 60] [--mib 1024]
+//   node tests/system/long/ingest/roam.mjs PROGRAM [--seconds 60] [--mib 1024]
 //
 // Node and client have separate network namespaces, which needs root. The upload must finish without user
 // action, and no acknowledged data may be sent again.
@@ -11,12 +11,12 @@ import { once } from "node:events";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { readArguments } from "./common/arguments.mjs";
-import { TestNode } from "./common/node.mjs";
-import { atExit, run, start } from "./common/process.mjs";
-import { pause, until } from "./common/wait.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { TestNode } from "../../../support/node.mjs";
+import { atExit, run, start } from "../../../support/process.mjs";
+import { pause, until } from "../../../support/wait.mjs";
 
-const usage = "roam-test.mjs PROGRAM [--seconds N] [--mib N]";
+const usage = "roam.mjs PROGRAM [--seconds N] [--mib N]";
 const [{ seconds, mib }, program] = readArguments(usage, { seconds: 60, mib: 1024 });
 const size = mib << 20;
 const [HERE, THERE] = [`rm-roam-${process.pid}-a`, `rm-roam-${process.pid}-b`];

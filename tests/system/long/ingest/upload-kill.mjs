@@ -1,20 +1,20 @@
 // Kills client, node or both (SIGKILL) at random moments of uploads, and counts the data that is sent twice.
 //
-//   node scripts/upload-kill-test.mjs PROGRAM [--kills 500] [--seed 1] [--mib 96]
+//   node tests/system/long/ingest/upload-kill.mjs PROGRAM [--kills 500] [--seed 1] [--mib 96]
 //
 // In the end the hash of every file in the catalogue must match its source. No acknowledged chunk may be sent
 // again, and at most one chunk of each stream may be in flight at a kill.
 
 import { readFile, rm } from "node:fs/promises";
 import { createInterface } from "node:readline";
-import { readArguments } from "./common/arguments.mjs";
-import { seeded } from "./common/chance.mjs";
-import { randomFile, sha256 } from "./common/files.mjs";
-import { TestNode } from "./common/node.mjs";
-import { isRunning, killNow, start } from "./common/process.mjs";
-import { pause } from "./common/wait.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { seeded } from "../../../support/chance.mjs";
+import { randomFile, sha256 } from "../../../support/files.mjs";
+import { TestNode } from "../../../support/node.mjs";
+import { isRunning, killNow, start } from "../../../support/process.mjs";
+import { pause } from "../../../support/wait.mjs";
 
-const usage = "upload-kill-test.mjs PROGRAM [--kills N] [--seed N] [--mib N]";
+const usage = "upload-kill.mjs PROGRAM [--kills N] [--seed N] [--mib N]";
 const [{ kills, seed, mib }, program] = readArguments(usage, { kills: 500, seed: 1, mib: 96 });
 const size = mib << 20;
 const CHUNK = 4 << 20;

@@ -1,17 +1,17 @@
 // Records takes apart from their pictures, and checks on a real node that each video plays with the sound of its recording,
 // exact to the millisecond.
 //
-//     node scripts/synced-sound-test.mjs PROGRAM
+//     node tests/system/long/media/audio-sync.mjs PROGRAM
 
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fetchJson } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { seeded } from "./common/chance.mjs";
-import { TestNode } from "./common/node.mjs";
-import { run, temporaryFolder } from "./common/process.mjs";
-import { until } from "./common/wait.mjs";
+import { fetchJson } from "../../../support/api.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { seeded } from "../../../support/chance.mjs";
+import { TestNode } from "../../../support/node.mjs";
+import { run, temporaryFolder } from "../../../support/process.mjs";
+import { until } from "../../../support/wait.mjs";
 
 const RATE = 16_000;
 const SECONDS = 30;
@@ -68,7 +68,7 @@ for (const [number, { name, start }] of TAKES.entries()) {
   await ffmpeg(...picture, ...heard, "-map", "0:v", "-map", "[heard]", "-t", `${SHOT}`, ...video, "-c:a", "aac", file(`${name}.mp4`));
 }
 
-const node = await TestNode.create(readArguments("synced-sound-test.mjs PROGRAM", {})[1], "takes");
+const node = await TestNode.create(readArguments("audio-sync.mjs PROGRAM", {})[1], "takes");
 await node.start();
 for (const { name } of TAKES) for (const ending of ["wav", "mp4"]) node.command(["upload", file(`${name}.${ending}`)]);
 const videos = async () => (await fetchJson(`${node.url}/api/v1/videos`)).items;
@@ -93,7 +93,7 @@ for (const { video, recording, found_by: foundBy } of await used()) {
   assert.equal(foundBy, name === "timecode" ? "timecode" : "listening");
   const { hls_url: url } = await fetchJson(`${node.url}/api/v1/videos/${video.id}`);
   // Its playlists and segments follow the rules of HLS, as those of any other video do.
-  await run(process.execPath, [join(import.meta.dirname, "lint-hls.mjs"), node.url + url]);
+  await run(process.execPath, [join(import.meta.dirname, "../../../../scripts/lint-hls.mjs"), node.url + url]);
   // The first AAC frame of the sound begins up to 21 ms after the first picture.
   const inPlace = "aresample=async=1:first_pts=0";
   await ffmpeg("-copyts", "-i", node.url + url, "-map", "0:a:0", "-af", inPlace, "-ac", "1", "-ar", `${RATE}`, "-f", "s16le", file("heard.raw"));

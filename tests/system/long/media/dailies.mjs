@@ -2,7 +2,7 @@
 // sites, by one rule that was there before. On the way a node is killed, and the disk of the other site is full for a
 // while. Then compares each proxy with its original, and the time with `ffmpeg` in a loop on the same machine.
 //
-//     node scripts/dailies-test.mjs PROGRAM [--clips 40]
+//     node tests/system/long/media/dailies.mjs PROGRAM [--clips 40]
 //
 // Needs root for the full disk, which is a small file system in memory; without it that part is left out.
 
@@ -11,13 +11,13 @@ import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { fetchJson } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { TestCluster } from "./common/node.mjs";
-import { atExit, run } from "./common/process.mjs";
-import { until } from "./common/wait.mjs";
+import { fetchJson } from "../../../support/api.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { TestCluster } from "../../../support/node.mjs";
+import { atExit, run } from "../../../support/process.mjs";
+import { until } from "../../../support/wait.mjs";
 
-const [{ clips }, program] = readArguments("dailies-test.mjs PROGRAM [--clips N]", { clips: 40 });
+const [{ clips }, program] = readArguments("dailies.mjs PROGRAM [--clips N]", { clips: 40 });
 const began = Date.now();
 const say = (text) => console.log(`dailies: ${Math.round((Date.now() - began) / 1000)} s: ${text}`);
 

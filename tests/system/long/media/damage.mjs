@@ -1,20 +1,20 @@
 // Tests damaged videos and a damaged original: the node must continue all other work, and never serve damaged
 // data as an original.
 //
-//   node scripts/damage-test.mjs PROGRAM
+//   node tests/system/long/media/damage.mjs PROGRAM
 //
 // Needs ffmpeg.
 
 import { chmod, open, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { fetchJson } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { makeFilm, sha256 } from "./common/files.mjs";
-import { TestNode } from "./common/node.mjs";
-import { run } from "./common/process.mjs";
-import { eventually } from "./common/wait.mjs";
+import { fetchJson } from "../../../support/api.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { makeFilm, sha256 } from "../../../support/files.mjs";
+import { TestNode } from "../../../support/node.mjs";
+import { run } from "../../../support/process.mjs";
+import { eventually } from "../../../support/wait.mjs";
 
-const [, program] = readArguments("damage-test.mjs PROGRAM");
+const [, program] = readArguments("damage.mjs PROGRAM");
 const settings = '[render]\nladder = [{ height = 360, video_kbps = 800 }]\n[limits]\ndisk_reserve = "64MiB"';
 const node = await TestNode.create(program, "damage-test", { settings });
 const film = (name) => join(node.folder, name);

@@ -15,4 +15,4 @@ if [ "$(cat $folder/packages 2>/dev/null)" != "${packages[*]}" ]; then
   echo "${packages[*]}" >$folder/packages
 fi
 cargo build --locked --package media --example references
-$folder/bin/python scripts/references.py "${CARGO_TARGET_DIR:-target}/debug/examples/references"
+$folder/bin/python tests/support/python/references.py "${CARGO_TARGET_DIR:-target}/debug/examples/references"

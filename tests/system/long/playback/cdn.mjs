@@ -3,7 +3,7 @@
 // same video is played from a folder, an S3 server (moto) and the Azure emulator (Azurite), with and without
 // signed paths, and decoded completely by ffmpeg.
 //
-//     node scripts/cdn-test.mjs target/release/reelmesh [folder,growing,keys,tls,s3,azure]
+//     node tests/system/long/playback/cdn.mjs target/release/reelmesh [folder,growing,keys,tls,s3,azure]
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -12,16 +12,16 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { Agent, get as httpGet } from "node:http";
 import { join, resolve } from "node:path";
-import { fetchJson } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { makeReel } from "./common/files.mjs";
-import { TestNode } from "./common/node.mjs";
-import { freePort, run, start, stop, temporaryFolder } from "./common/process.mjs";
-import { createCertificate, startNginx } from "./common/proxy.mjs";
-import { pause, until } from "./common/wait.mjs";
-import { lint } from "./hls/rules.mjs";
+import { fetchJson } from "../../../support/api.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { makeReel } from "../../../support/files.mjs";
+import { TestNode } from "../../../support/node.mjs";
+import { freePort, run, start, stop, temporaryFolder } from "../../../support/process.mjs";
+import { createCertificate, startNginx } from "../../../support/proxy.mjs";
+import { pause, until } from "../../../support/wait.mjs";
+import { lint } from "../../../../scripts/hls/rules.mjs";
 
-const [, given = "target/release/reelmesh", only = "folder,growing,keys,tls,s3,azure"] = readArguments("cdn-test.mjs");
+const [, given = "target/release/reelmesh", only = "folder,growing,keys,tls,s3,azure"] = readArguments("cdn.mjs");
 const program = resolve(given);
 const wanted = only.split(",");
 const work = temporaryFolder("cdn");

@@ -1,6 +1,6 @@
 // Checks every second, during many faults, that no published playlist refers to a missing segment.
 //
-//   node scripts/crawl-test.mjs PROGRAM [--minutes 5] [--seed 1] [--origin s3|folder]
+//   node tests/system/long/playback/crawl.mjs PROGRAM [--minutes 5] [--seed 1] [--origin s3|folder]
 //
 // A node publishes to an S3 server (s3s-fs, whose bucket is a folder) or to a folder, while files are
 // uploaded and videos deleted continuously. Node and server are killed (SIGKILL) and restarted at random
@@ -11,15 +11,15 @@
 import { existsSync } from "node:fs";
 import { mkdir, readFile, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { fetchJson } from "./common/api.mjs";
-import { readArguments } from "./common/arguments.mjs";
-import { seeded } from "./common/chance.mjs";
-import { freeBox, makeReel } from "./common/files.mjs";
-import { TestNode } from "./common/node.mjs";
-import { freePort, killNow, run, start, temporaryFolder } from "./common/process.mjs";
-import { pause } from "./common/wait.mjs";
+import { fetchJson } from "../../../support/api.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { seeded } from "../../../support/chance.mjs";
+import { freeBox, makeReel } from "../../../support/files.mjs";
+import { TestNode } from "../../../support/node.mjs";
+import { freePort, killNow, run, start, temporaryFolder } from "../../../support/process.mjs";
+import { pause } from "../../../support/wait.mjs";
 
-const usage = "crawl-test.mjs PROGRAM [--minutes N] [--seed N] [--origin s3|folder]";
+const usage = "crawl.mjs PROGRAM [--minutes N] [--seed N] [--origin s3|folder]";
 const [{ minutes, seed, origin: kind }, program] = readArguments(usage, { minutes: 5, seed: 1, origin: "s3" });
 // The times of the faults depend on the seed.
 const { random, between } = seeded(seed);

@@ -2,7 +2,7 @@
 // both HLS demuxers of GStreamer, and ffmpeg. Each frame of the videos has its number drawn into it, so the
 // test can check which frame is shown.
 //
-//     node scripts/players-test.mjs target/release/reelmesh [quic,hlsjs,shaka,gstreamer,ffmpeg,subtitles]
+//     node tests/system/long/playback/players.mjs target/release/reelmesh [quic,hlsjs,shaka,gstreamer,ffmpeg,subtitles]
 //
 // Each player plays a whole video with every frame counted, seeks, changes the rendition during playback, and
 // plays a video that is still being rendered.
@@ -13,15 +13,15 @@ import { once } from "node:events";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
-import { openBrowser } from "../web/e2e/browser.mjs";
-import { HEIGHT, makeNumbered, paintedNumber, SHAPE, WIDTH } from "../web/e2e/numbered.mjs";
-import { fetchJson } from "./common/api.mjs";
-import { TestNode } from "./common/node.mjs";
-import { installPackages } from "./common/packages.mjs";
-import { run, temporaryFolder } from "./common/process.mjs";
-import { createCertificate } from "./common/proxy.mjs";
-import { until } from "./common/wait.mjs";
-import { lint } from "./hls/rules.mjs";
+import { openBrowser } from "../../../../web/e2e/support/browser.mjs";
+import { HEIGHT, makeNumbered, paintedNumber, SHAPE, WIDTH } from "../../../../web/e2e/support/numbered.mjs";
+import { fetchJson } from "../../../support/api.mjs";
+import { TestNode } from "../../../support/node.mjs";
+import { installPackages } from "../../../support/packages.mjs";
+import { run, temporaryFolder } from "../../../support/process.mjs";
+import { createCertificate } from "../../../support/proxy.mjs";
+import { until } from "../../../support/wait.mjs";
+import { lint } from "../../../../scripts/hls/rules.mjs";
 
 const [program = "target/release/reelmesh", only = "quic,hlsjs,shaka,gstreamer,ffmpeg,subtitles"] = process.argv.slice(2);
 const wanted = only.split(",");
@@ -261,7 +261,7 @@ async function growingInBrowser(pages, kind, growing) {
 // --- GStreamer ---
 
 async function gstreamer(demuxer, ...args) {
-  const { stdout } = await run(PYTHON, ["scripts/players-gst.py", demuxer, ...args], LIMIT);
+  const { stdout } = await run(PYTHON, ["tests/support/python/players-gst.py", demuxer, ...args], LIMIT);
   return JSON.parse(stdout.trim().split("\n").at(-1));
 }
 

@@ -2,7 +2,7 @@
 # Tests publishing to real servers (s3s-fs, Azurite, moto), which are killed and restarted during
 # the test. Installs them from their registries to target/tools; the first run takes some minutes.
 #
-#     scripts/store-test.sh [--only-install [s3s] [azurite] [moto]]
+#     tests/system/long/playback/store.sh [--only-install [s3s] [azurite] [moto]]
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
