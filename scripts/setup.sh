@@ -1,7 +1,10 @@
 #!/usr/bin/env bash
-# Installs the Debian packages for the given purposes: run, test, bench, browsers, faults, cdn, proxy,
-# players, clients, monitoring, python, references, package. Lists them first, and does not ask for confirmation.
+# Installs the Debian packages, tools and test data of the given groups, which are listed in the `case` below.
+# Lists the packages first, and does not ask for confirmation. Tools and test data go into target/.
 set -euo pipefail
+cd "$(dirname "$0")/.."
+tools=$PWD/target/tools
+PATH=$tools/bin:$PATH
 
 packages_run=(
   pkg-config gcc libc6-dev
@@ -34,11 +37,13 @@ for purpose in "$@"; do
     proxy) wanted+=("${packages_proxy[@]}") ;;
     players) wanted+=("${packages_players[@]}") ;;
     clients) wanted+=("${packages_clients[@]}") ;;
-    monitoring) ;;
+    moto) wanted+=("${packages_python[@]}") ;;
+    footage | quality-clips | takes | clip) wanted+=(ffmpeg) ;;
+    web | nextest | linters | monitoring | s3s | azurite | older) ;;
     python) wanted+=("${packages_python[@]}") ;;
     references) wanted+=("${packages_references[@]}") ;;
     package) wanted+=("${packages_package[@]}") ;;
-    *) echo "setup.sh: no such purpose: $purpose (run, test, bench, browsers, faults, cdn, proxy, players, clients, python, references, package, monitoring)" >&2; exit 2 ;;
+    *) echo "setup.sh: no such group: $purpose (see scripts/setup.sh)" >&2; exit 2 ;;
   esac
 done
 
@@ -125,3 +130,86 @@ install_python_tools() {
   cp $list $folder/requirements.txt
 }
 case " $* " in *" python "*) install_python_tools ;; esac
+
+# Installs a program into target/tools unless it is on PATH. Compiling takes minutes, so it is the last resort.
+install_tool() {
+  local name=$1 folder=$tools/$1
+  command -v "$name" >/dev/null && return
+  rm -rf "$folder"
+  mkdir -p "$folder" "$tools/bin"
+  if (cd "$folder" && apt-get download -qq -o APT::Sandbox::User=root "$name" && dpkg -x ./*.deb . && "usr/bin/$name" --version) &>/dev/null; then
+    echo "Unpacked from Debian: $name"
+    ln -sf "../$name/usr/bin/$name" "$tools/bin/"
+  elif command -v micromamba >/dev/null && micromamba create --quiet --yes --prefix "$folder/env" --channel conda-forge "$name"; then
+    echo "Installed from conda-forge: $name"
+    ln -sf "../$name/env/bin/$name" "$tools/bin/"
+  elif [[ $name == cargo-* ]]; then
+    echo "Compiling from crates.io: $name"
+    cargo install --locked --root "$tools" "$name"
+  else
+    need "$name" "install it with your package manager"
+  fi
+}
+
+# Builds the newest release that has data in tests/released. The folders there are named after their commits.
+build_previous_release() {
+  local commit source=target/older/source
+  local releases=(tests/released/*)
+  commit=$(git rev-list --max-count=1 "${releases[@]##*/}" -- 2>/dev/null) || {
+    echo "This clone lacks the released commits. Set OLDER to the path of an older binary." >&2
+    exit 1
+  }
+  [ "$(cat target/older/commit 2>/dev/null)" = "$commit" ] && return
+  echo "Building the previous release, $commit. Set OLDER to use an existing binary instead."
+  rm -rf target/older
+  git clone --quiet --shared --no-checkout . $source
+  git -C $source checkout --quiet --detach "$commit"
+  (cd $source/web && npm ci --no-audit --no-fund && npm run --silent build)
+  (cd $source && cargo build --release --locked --package reelmesh --target-dir target)
+  mv $source/target/release/reelmesh target/older/
+  rm -rf $source
+  echo "$commit" >target/older/commit
+}
+
+for group in "$@"; do
+  case $group in
+    web)
+      [ web/node_modules/.package-lock.json -nt web/package-lock.json ] || (cd web && npm ci --no-audit --no-fund)
+      ;;
+    nextest) install_tool cargo-nextest ;;
+    linters)
+      install_tool cargo-deny
+      install_tool shellcheck
+      ;;
+    s3s)
+      [ -x "$tools/bin/s3s-fs" ] && continue
+      echo "Installing s3s-fs from crates.io"
+      CARGO_TARGET_DIR="$tools/build" cargo install s3s-fs --version 0.14.1 --features binary --locked --root "$tools"
+      rm -rf "$tools/build"
+      ;;
+    azurite)
+      [ -d "$tools/azurite/node_modules/azurite" ] && continue
+      echo "Installing Azurite from npm"
+      mkdir -p "$tools/azurite"
+      (cd "$tools/azurite" && npm init --yes >/dev/null && npm install --silent --no-audit --no-fund azurite@3.35.0)
+      ;;
+    moto)
+      [ -x "$tools/moto/bin/moto_server" ] && continue
+      echo "Installing moto from PyPI"
+      python3 -m venv "$tools/moto"
+      "$tools/moto/bin/pip" install --quiet 'moto[server]==5.2.5'
+      ;;
+    footage) tests/support/footage.sh target/footage ;;
+    quality-clips) bench/support/quality-clips.sh target/footage ;;
+    takes) tests/support/takes.sh target/takes ;;
+    # The defaults of CLIP and OLDER.
+    clip)
+      [ -n "${CLIP:-}" ] || [ -s target/clip.mp4 ] && continue
+      mkdir -p target
+      ffmpeg -v error -y -f lavfi -i testsrc2=s=640x360:r=25:d=4 -f lavfi -i sine=d=4:r=48000 \
+        -c:v libx264 -g 25 -pix_fmt yuv420p -c:a aac -movflags +faststart target/clip.part.mp4
+      mv target/clip.part.mp4 target/clip.mp4
+      ;;
+    older) [ -n "${OLDER:-}" ] || build_previous_release ;;
+  esac
+done

@@ -4,6 +4,10 @@
 //     node bench/scripts/against.mjs PROGRAM OLDER CLIP [--rounds 6]
 //
 // CLIP is a film of some seconds.
+//
+// @setup clip older
+// @build release
+// @args "${OLDER:-target/older/reelmesh}" "${CLIP:-target/clip.mp4}"
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";

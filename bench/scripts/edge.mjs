@@ -6,6 +6,9 @@
 //
 // Both serve the same file with the same certificate. Each figure is the median of several rounds, in which
 // the servers alternate. Client and server share the CPU, so only the ratios are meaningful.
+//
+// @setup bench
+// @build bench
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

@@ -4,6 +4,10 @@
 //   node bench/scripts/edit.mjs PROGRAM CLIP [LONG_GOP_CLIP] [--only proxies,subclips,stills]
 //
 // PROGRAM is target/release/reelmesh; target/release/examples/worker_bench must be next to it.
+//
+// @setup bench footage
+// @build bench
+// @args target/footage/clip-60s-1080p30.mp4 target/footage/long-gop-60s-1080p30.mp4
 
 import { readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { cpus, loadavg } from "node:os";

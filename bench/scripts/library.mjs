@@ -3,6 +3,10 @@
 //   [ROUNDS=3] node bench/scripts/library.mjs PROGRAM CLIP [--only start,lists] [--older PROGRAM]
 //
 // target/release/examples/list_bench must be next to PROGRAM. An older program is measured in turns with the new one.
+//
+// @setup bench quality-clips
+// @build bench
+// @args target/footage/kinds/talk.mp4 ${OLDER:+--older "$OLDER"}
 
 import assert from "node:assert/strict";
 import { appendFileSync, cpSync, readFileSync, rmSync } from "node:fs";

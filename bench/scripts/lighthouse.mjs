@@ -5,6 +5,9 @@
 // Lighthouse's own benchmark.
 //
 //   [RUNS=5] [VIDEOS=6] node bench/scripts/lighthouse.mjs [PROGRAM]
+//
+// @setup bench
+// @build release
 
 import { execFileSync } from "node:child_process";
 import { copyFileSync, existsSync, readFileSync } from "node:fs";

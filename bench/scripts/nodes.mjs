@@ -5,6 +5,10 @@
 //
 // `--share` is in CPUs; the default is the most that four nodes can have at the same time on this machine.
 // Needs root for the cgroups.
+//
+// @setup bench footage
+// @build release
+// @args target/footage/clip-60s-1080p30.mp4
 
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, rmdirSync, writeFileSync } from "node:fs";

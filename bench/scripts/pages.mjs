@@ -2,6 +2,8 @@
 // meanwhile. The page after the last one must be told to wait.
 //
 //     node bench/scripts/pages.mjs [PROGRAM] [--pages 4000] [--uploads 500]
+//
+// @build release
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";

@@ -9,6 +9,10 @@
 // The peer is ffmpeg with the scaling and the x264 settings of commit 464a10b, once at the bit rate of each rung, and
 // once at a lower one. The bits that it needs for the quality of Reelmesh are interpolated between the two. Both are
 // compared with the source, scaled to the size of the rung by Lanczos.
+//
+// @setup bench quality-clips
+// @build release
+// @args target/footage/kinds
 
 import { readdirSync, statSync } from "node:fs";
 import { basename, join } from "node:path";

@@ -5,6 +5,10 @@
 //
 // Measure times on an idle machine; quality does not depend on the load. So `--times` leaves the renditions
 // in FOLDER, and `--quality` analyses them later.
+//
+// @setup bench footage
+// @build release
+// @args target/footage/clip-60s-1080p30.mp4
 
 import { execFileSync } from "node:child_process";
 import { readFileSync, readdirSync, statSync, writeFileSync, mkdirSync } from "node:fs";

@@ -2,6 +2,8 @@
 // people sign in at once.
 //
 //     node bench/scripts/sign-in.mjs PROGRAM
+//
+// @build release
 
 import { readFileSync } from "node:fs";
 import { readArguments } from "../../tests/support/arguments.mjs";

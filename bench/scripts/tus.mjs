@@ -6,6 +6,8 @@
 //
 // @tus/server is loaded from $CLIENTS/node_modules (default target/clients) and installed from npm if it is
 // missing. Reelmesh hashes and syncs the data before it responds; @tus/server does neither.
+//
+// @build release
 import { spawnSync } from "node:child_process";
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from "node:fs";
 import { randomBytes } from "node:crypto";

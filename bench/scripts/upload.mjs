@@ -1,6 +1,8 @@
 // Compares the wall time of `reelmesh upload` on loopback, including hash and fsync, with dd and fsync.
 //
 //   node bench/scripts/upload.mjs PROGRAM
+//
+// @build release
 
 import { join } from "node:path";
 import { readArguments } from "../../tests/support/arguments.mjs";

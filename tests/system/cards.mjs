@@ -3,6 +3,8 @@
 //   node tests/system/cards.mjs PROGRAM [--released PROGRAM]
 //
 // With `--released`, a released version uploads the first card, and tries to displace its recording. Needs ffmpeg.
+//
+// @setup test
 
 import { cp, mkdir, symlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";

@@ -1,6 +1,8 @@
 // Somebody who is disabled at one of three nodes is out at all of them, with every session and token.
 //
 //     node tests/system/disabled-user.mjs target/debug/reelmesh
+//
+// @setup test
 
 import assert from "node:assert/strict";
 import { readArguments } from "../support/arguments.mjs";

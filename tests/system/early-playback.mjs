@@ -4,6 +4,9 @@
 //
 // The film is sent slowly enough to take as many seconds as `upload` says: by the command, and from a page. That of the
 // command lacks some frames, as those of phones do. `whole` is another film, which plays while it is rendered in one go.
+//
+// @setup test
+// @args --by page --seconds 30 --upload 40
 
 import assert from "node:assert/strict";
 import { once } from "node:events";

@@ -8,6 +8,9 @@
 // The test runs in its own network and mount namespaces, so nothing is left behind. Each node has an ext4
 // file system on a loop device, and traffic between nodes passes through a relay that drops, delays and
 // blocks packets as determined by the seed. Needs root.
+//
+// @setup test
+// @args --rounds 2 --only kill,powerCut
 
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";

@@ -4,6 +4,9 @@
 //   node tests/system/monitoring.mjs PROGRAM [--quick]
 //
 // With --quick it breaks no cluster. Needs `prometheus` and `promtool`, see scripts/setup.sh.
+//
+// @setup test monitoring
+// @args --quick
 
 import { spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, renameSync, statfsSync, writeFileSync } from "node:fs";

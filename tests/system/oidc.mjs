@@ -2,6 +2,8 @@
 // host names.
 //
 //     node tests/system/oidc.mjs target/debug/reelmesh
+//
+// @setup test
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

@@ -1,6 +1,8 @@
 // Generates a client with openapi-python-client from a node's OpenAPI document, and uses the node through it.
 //
 //     node tests/system/openapi-client.mjs target/debug/reelmesh
+//
+// @setup test python
 
 import { join } from "node:path";
 import { readArguments } from "../support/arguments.mjs";

@@ -2,6 +2,8 @@
 // behind. Reports every failed case, so that it can also be run with an older binary.
 //
 //     node tests/system/output.mjs target/debug/reelmesh
+//
+// @setup test
 
 import assert from "node:assert/strict";
 import { execFileSync, spawn, spawnSync } from "node:child_process";

@@ -4,6 +4,9 @@
 //
 // With `again`, the same pieces are then rendered again where the whole film lies: their files must have the same names,
 // which contain the hashes of their contents.
+//
+// @setup test
+// @args --seconds 24
 
 import assert from "node:assert/strict";
 import { readFileSync, readdirSync, statSync, symlinkSync } from "node:fs";

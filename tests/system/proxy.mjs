@@ -5,6 +5,9 @@
 //     node tests/system/proxy.mjs PROGRAM [--only nginx,nginx-default-host,caddy,haproxy,keepalived] [--quick yes]
 //
 // `quick`: a single node, which is not killed. keepalived needs root, and runs in network namespaces.
+//
+// @setup test
+// @args --quick yes --only nginx-default-host
 
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";

@@ -5,6 +5,8 @@
 //
 // FOLDER has `data.tar.xz` and `data.toml` of a release; by default, all folders in tests/released are
 // tested.
+//
+// @setup test
 
 import assert from "node:assert/strict";
 import { cp, mkdir, readdir } from "node:fs/promises";

@@ -2,6 +2,8 @@
 // backup, the log at its most detailed level, metrics, `doctor`, and lists on the command line and of the API.
 //
 //     node tests/system/secrets.mjs target/debug/reelmesh
+//
+// @setup test
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

@@ -4,6 +4,9 @@
 //     node tests/system/unauthenticated.mjs target/debug/reelmesh [--tls]
 //
 // With --tls it also tests the error messages of the command line about certificates.
+//
+// @setup test
+// @args --tls
 
 import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";

@@ -7,6 +7,9 @@
 // back. `tokens`: every request needs a token, and the browser is signed in to one node only. `copies` is
 // `ingest.copies`: with two, no acknowledged data is sent again. In the end the original must equal its
 // source.
+//
+// @setup test
+// @args --by page --copies 2 --mib 32
 
 import assert from "node:assert/strict";
 import { once } from "node:events";

@@ -3,6 +3,8 @@
 //     node tests/system/webhook.mjs target/debug/reelmesh
 //
 // A node never sends to loopback, so the test runs in its own network namespace, where the receiver has a private address.
+//
+// @setup test python
 
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";

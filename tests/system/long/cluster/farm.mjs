@@ -3,6 +3,8 @@
 //   node tests/system/long/cluster/farm.mjs PROGRAM [--workers 6] [--films 4]
 //
 // Says how long an urgent film waits for its first place behind the others, before and after the loss of the leader.
+//
+// @setup test
 
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";

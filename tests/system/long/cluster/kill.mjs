@@ -4,6 +4,8 @@
 //
 // In the end every upload must be a ready video, every original must equal its source, and no playlist may
 // refer to an object that is missing or has another size.
+//
+// @build release
 
 import { appendFile, readFile } from "node:fs/promises";
 import { join } from "node:path";

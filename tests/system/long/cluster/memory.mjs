@@ -1,6 +1,9 @@
 // Uploads, renders, watches and deletes short films for an hour, and looks whether the memory of the node levels off.
 //
 //     node tests/system/long/cluster/memory.mjs PROGRAM [--minutes 60] [--at-once 3]
+//
+// @setup test
+// @build release
 
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";

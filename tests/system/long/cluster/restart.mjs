@@ -2,6 +2,10 @@
 // cluster must restart its nodes one after another by itself, and stop when one does not come back.
 //
 //     node tests/system/long/cluster/restart.mjs PROGRAM CLIP
+//
+// @setup clip
+// @build release
+// @args "${CLIP:-target/clip.mp4}"
 
 import assert from "node:assert/strict";
 import { chmodSync, copyFileSync, renameSync, writeFileSync } from "node:fs";

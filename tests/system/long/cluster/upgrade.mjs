@@ -5,6 +5,10 @@
 //     node tests/system/long/cluster/upgrade.mjs PROGRAM OLDER CLIP [--rounds 1] [--seed 1]
 //
 // Each round has new folders. The seed determines which nodes are killed, and when.
+//
+// @setup clip older
+// @build release
+// @args "${OLDER:-target/older/reelmesh}" "${CLIP:-target/clip.mp4}"
 
 import { resolve } from "node:path";
 import { readArguments } from "../../../support/arguments.mjs";

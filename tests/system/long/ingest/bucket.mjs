@@ -2,6 +2,8 @@
 // administrator allows it, and then each file once.
 //
 //     node tests/system/long/ingest/bucket.mjs PROGRAM
+//
+// @setup test moto
 
 import assert from "node:assert/strict";
 import { createServer, request } from "node:http";

@@ -1,6 +1,8 @@
 // Uploads to a new node with unmodified releases of tus-js-client, Uppy and tuspy.
 //
 //   node tests/system/long/ingest/clients.mjs [PROGRAM]
+//
+// @setup test clients
 
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";

@@ -2,6 +2,8 @@
 // node reads after a restart, and whether a moved tree keeps its videos without being read.
 //
 //     node tests/system/long/ingest/in-place.mjs PROGRAM [--files 100000] [--moved 10000]
+//
+// @setup test
 
 import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";

@@ -4,6 +4,10 @@
 //
 // Node and client have separate network namespaces, which needs root. The upload must finish without user
 // action, and no acknowledged data may be sent again.
+//
+// @setup test
+// @build release
+// @root
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

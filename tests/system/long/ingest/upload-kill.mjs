@@ -4,6 +4,8 @@
 //
 // In the end the hash of every file in the catalogue must match its source. No acknowledged chunk may be sent
 // again, and at most one chunk of each stream may be in flight at a kill.
+//
+// @build release
 
 import { readFile, rm } from "node:fs/promises";
 import { createInterface } from "node:readline";

@@ -2,6 +2,8 @@
 // exact to the millisecond.
 //
 //     node tests/system/long/media/audio-sync.mjs PROGRAM
+//
+// @setup test
 
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";

@@ -5,6 +5,8 @@
 //     node tests/system/long/media/dailies.mjs PROGRAM [--clips 40]
 //
 // Needs root for the full disk, which is a small file system in memory; without it that part is left out.
+//
+// @setup test
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

@@ -4,6 +4,8 @@
 //   node tests/system/long/media/damage.mjs PROGRAM
 //
 // Needs ffmpeg.
+//
+// @setup test
 
 import { chmod, open, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";

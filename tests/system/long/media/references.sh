@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
 # Compares what we write and read with OpenTimelineIO, ascmhl and OpenColorIO, which are installed from
 # PyPI into target/references.
+#
+# @setup references
+# @build none
 set -euo pipefail
-cd "$(dirname "$0")/.."
 
 packages=(
   OpenTimelineIO otio-cmx3600-adapter otio-fcp-adapter otio-fcpx-xml-adapter ascmhl opencolorio

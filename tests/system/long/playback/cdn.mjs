@@ -4,6 +4,8 @@
 // signed paths, and decoded completely by ffmpeg.
 //
 //     node tests/system/long/playback/cdn.mjs target/release/reelmesh [folder,growing,keys,tls,s3,azure]
+//
+// @setup cdn azurite moto
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

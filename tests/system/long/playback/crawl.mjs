@@ -7,6 +7,10 @@
 // moments; once, the server is down for a minute. The crawler reads the playlists directly from the bucket,
 // so it sees what a player or a CDN would, even while everything else is down. In the end every remaining
 // video must be ready, and all its files must exist.
+//
+// @setup s3s
+// @build release
+// @args --minutes "${MINUTES:-5}"
 
 import { existsSync } from "node:fs";
 import { mkdir, readFile, readdir, rm, stat, writeFile } from "node:fs/promises";

@@ -6,6 +6,9 @@
 //
 // Each player plays a whole video with every frame counted, seeks, changes the rendition during playback, and
 // plays a video that is still being rendered.
+//
+// @setup players
+// @build release
 
 import assert from "node:assert/strict";
 import { createHash, createPublicKey } from "node:crypto";

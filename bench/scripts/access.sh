@@ -1,0 +1,7 @@
+#!/usr/bin/env bash
+# Measures a page of 50 out of 100,000 videos over HTTP, for members of 1, 20 and 100 projects.
+#
+# @build bench
+set -euo pipefail
+
+exec "$(dirname "$REELMESH")/examples/access_bench" "$@"

@@ -1,0 +1,7 @@
+#!/usr/bin/env bash
+# Runs Rust tests for a long test: one at a time, with their output shown and without nextest's time limit.
+# Unlike `cargo test`, it fails if the filter matches no test.
+set -euo pipefail
+
+PATH=$PWD/target/tools/bin:$PATH
+exec cargo nextest run --locked --profile long --no-capture --no-tests fail "$@"

@@ -1,0 +1,8 @@
+#!/usr/bin/env bash
+# Simulates 300 workers and a million queued jobs; an urgent video must not wait behind them.
+#
+# @setup nextest
+# @build none
+set -euo pipefail
+
+tests/support/rust-test.sh --package coordinator --test simulation --run-ignored only a_million_jobs

@@ -1,0 +1,10 @@
+#!/usr/bin/env bash
+# Sends PROPTEST_CASES random inputs to every decoder that a client can reach.
+#
+# @setup nextest
+# @build none
+set -euo pipefail
+
+export PROPTEST_CASES=${PROPTEST_CASES:-1000000}
+tests/support/rust-test.sh --release --package protocol --lib fuzz
+tests/support/rust-test.sh --release --package node-api --lib fuzz

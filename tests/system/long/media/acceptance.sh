@@ -1,0 +1,8 @@
+#!/usr/bin/env bash
+# Renders every kind of video with every preset, and checks the number drawn into each frame.
+#
+# @setup test nextest
+# @build none
+set -euo pipefail
+
+tests/support/rust-test.sh --package worker --test media --run-ignored only the_whole_acceptance_set

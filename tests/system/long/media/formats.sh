@@ -1,0 +1,18 @@
+#!/usr/bin/env bash
+# Compares renders with what ffmpeg decodes: the table of formats, random combinations (SEEDS=0..2000)
+# and your own files (FOLDER=path).
+#
+# @setup test nextest
+# @build none
+# @minutes 480
+set -euo pipefail
+
+media_test() { tests/support/rust-test.sh --package worker --test media --run-ignored all "$1"; }
+
+media_test all_films_are_rendered_as_ffmpeg_reads_them
+if [ -n "${SEEDS:-}" ]; then
+  REELMESH_SEEDS=$SEEDS media_test random_films_are_rendered_as_ffmpeg_reads_them
+fi
+if [ -n "${FOLDER:-}" ]; then
+  REELMESH_FILMS=$(realpath "$FOLDER") media_test films_of_a_folder_are_rendered_as_ffmpeg_reads_them
+fi
