@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # Makes a release in target/release-VERSION: both packages, an archive, debug symbols, a list of components
-# and checksums. Then it commits the version, and tags a commit beside main that also has the built page,
-# for `cargo install --git`. Pushes nothing.
+# and checksums. Then it commits and tags the version. Pushes nothing.
 #
 #     scripts/release.sh [--dry-run] VERSION
 #
@@ -21,7 +20,7 @@ entry=$(awk -v heading="## $version" '/^## /{inside = ($0 == heading || index($0
 awk '/^##/{inside = /^### Upgrading/; next} inside && NF{found = 1} END{exit !found}' <<<"$entry" ||
   stop "the entry of $version in CHANGELOG.md has no steps below \"### Upgrading\""
 
-scripts/setup.sh run package
+scripts/setup.sh run web package
 # The commits of the release get this date too, so a build of the tag gives the same bytes.
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH LC_ALL=C TZ=UTC
@@ -32,9 +31,8 @@ trap 'rm -rf "$work"; git checkout --quiet -- "${versioned[@]}"' EXIT
 sed -i "0,/^version = .*/s//version = \"$version\"/" Cargo.toml
 sed -i "0,/^    \"version\": .*/s//    \"version\": \"$version\"/" web/openapi.json
 cargo update --quiet --workspace
-make --no-print-directory web/node_modules/.package-lock.json
 (cd web && npm run --silent types)
-make --no-print-directory web/dist/index.html
+(cd web && npm run --silent build)
 cargo_home=${CARGO_HOME:-$HOME/.cargo}
 # Optimised as a whole, and with identical functions once, the program is a sixth smaller. It takes twice as long to build.
 CARGO_PROFILE_RELEASE_LTO=fat CARGO_PROFILE_RELEASE_CODEGEN_UNITS=1 \
@@ -74,11 +72,5 @@ if [ -n "$dry_run" ]; then
 fi
 export GIT_AUTHOR_DATE="@$SOURCE_DATE_EPOCH +0000" GIT_COMMITTER_DATE="@$SOURCE_DATE_EPOCH +0000"
 git commit --quiet --message "Release $version" -- "${versioned[@]}"
-page=$(
-  export GIT_INDEX_FILE=$work/index
-  git read-tree HEAD
-  git add --force web/dist
-  git commit-tree -p HEAD -m "Add the built page of $version" "$(git write-tree)"
-)
-git tag --annotate --message "Reelmesh $version" "v$version" "$page"
+git tag --annotate --message "Reelmesh $version" "v$version"
 echo "To publish: git push origin HEAD v$version, and upload the files."
