@@ -37,5 +37,5 @@ if [ "$("$program" --json ls --limit 1 | wc -l)" -eq 0 ]; then
   rm -r "$reel"
 fi
 
-printf '\n  Reelmesh runs at %s\n  Data lies in %s. Ctrl-C stops it.\n\n' "$url" "$data"
+printf '\n  Data is stored in %s. Press Ctrl-C to stop the node.\n\n' "$data"
 wait "$node_pid"
