@@ -1,6 +1,6 @@
 // Checks the grants of private playback at CloudFront's edge: a function of runtime 2.0 for
 // "viewer request" of the behaviour /hls/*, with delivery.signature = "hmac-sha256".
-// The nodes check grants as well; this spares them those that open nothing. `make cdn-test` runs
+// The nodes check grants as well; this spares them those that open nothing. `make long-test ONLY=cdn` runs
 // this very file.
 const crypto = require("crypto");
 

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Gives nginx the keys of private playback, the next one included. To run it each day, install it as
-# /etc/cron.daily/reelmesh-keys (cron passes over names with a dot). `make cdn-test` runs this very file.
+# /etc/cron.daily/reelmesh-keys (cron passes over names with a dot). `make long-test ONLY=cdn` runs this very file.
 set -eu
 
 reelmesh=${REELMESH:-ssh berlin-1 reelmesh}  # CHANGE: on a voter of the cluster

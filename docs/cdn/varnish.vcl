@@ -1,5 +1,5 @@
 vcl 4.1;
-# Varnish in front of Reelmesh. Change the lines marked CHANGE. `make cdn-test` runs this very file.
+# Varnish in front of Reelmesh. Change the lines marked CHANGE. `make long-test ONLY=cdn` runs this very file.
 
 import std;
 
