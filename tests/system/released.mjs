@@ -1,0 +1,77 @@
+// Opens data of released versions and compares the API's responses with those of the release: a data folder
+// with unfinished uploads, and a backup of the catalogue.
+//
+//     node tests/system/released.mjs target/debug/reelmesh [FOLDER]
+//
+// FOLDER has `data.tar.xz` and `data.toml` of a release; by default, all folders in tests/released are
+// tested.
+//
+// @setup test
+
+import assert from "node:assert/strict";
+import { cp, mkdir, readdir } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { run } from "../support/process.mjs";
+import { nodeOver, unpack } from "../support/released/fixture.mjs";
+import { Reader, holds } from "../support/released/reader.mjs";
+import { finishUploads } from "../support/released/uploads.mjs";
+import { checkWithUsers } from "../support/released/users.mjs";
+
+const [program = "target/debug/reelmesh", given] = process.argv.slice(2);
+const releases = "tests/released";
+
+async function check(release) {
+  const name = basename(release);
+  const { work, json } = await unpack(release);
+  const [notes, snapshot, restored] = [
+    await json("notes.json"),
+    await json("snapshot.json"),
+    await json("restored.json"),
+  ];
+  if (notes.passwords) return checkWithUsers(program, release, work, json);
+
+  const node = await nodeOver(program, release, work, join(work, "data"));
+  await node.start();
+  await holds("the data folder", snapshot, (then) => new Reader(node.url).everything(then));
+  console.log(`released: ${name}: the data folder says what it said`);
+
+  const hello = await fetch(`${node.url}/api/v1/videos`, { headers: { Authorization: `Bearer ${notes.token}` } });
+  assert.equal(hello.status, 200, "the API token is accepted");
+  await finishUploads(node, notes, join(work, "files"));
+  console.log(`released: ${name}: half uploads by tus and QUIC end with the bytes of their files`);
+
+  const count = async (headers) => (await (await fetch(`${node.url}/api/v1/videos`, { headers })).json()).total;
+  const all = await count({});
+  const options = { env: { ...process.env, REELMESH_URL: node.url } };
+  await run(node.program, ["cluster", "raise"], options);
+  assert.equal((await new Reader(node.url).json("/api/v1/cluster/level")).next, null, "one command raises all levels");
+  await run(node.program, ["people", "add", "ana@studio.example", "--admin"], options);
+  assert.equal(await count({}), undefined, "strangers see nothing any more");
+  assert.equal(await count({ Authorization: `Bearer ${notes.token}` }), all, "a token of before sees what it saw");
+  const { stdout } = await run(node.program, ["--json", "projects", "ls"], options);
+  const projects = stdout
+    .toString()
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line));
+  assert.deepEqual(
+    projects.map((project) => [project.name, project.videos]),
+    [["Library", all]],
+  );
+  console.log(`released: ${name}: the first administrator has everything of before in the project Library`);
+  await node.remove();
+
+  const empty = join(work, "empty");
+  await mkdir(empty);
+  for (const part of ["blobs", "origin"]) await cp(join(work, "data", part), join(empty, part), { recursive: true });
+  const second = await nodeOver(program, release, work, empty);
+  await run(second.program, ["restore", join(work, "catalogue.backup"), "--config", second.config]);
+  await second.start();
+  delete restored.quic;
+  await holds("the backup", restored, (then) => new Reader(second.url).everything(then));
+  console.log(`released: ${name}: the backup is restored whole`);
+  await second.remove();
+}
+
+const folders = given ? [given] : (await readdir(releases)).map((name) => join(releases, name));
+for (const folder of folders) await check(folder);
