@@ -166,8 +166,7 @@ fn with_initial_data(api: &Api, request: &Request) -> Option<Response> {
             return None;
         }
         let page = video::newest(api, &access, VIDEOS);
-        let preload =
-            |video: &Video| html::preload_image(&video.thumbnails, &PRELOADS.card_sizes);
+        let preload = |video: &Video| html::preload_image(&video.thumbnails, &PRELOADS.card_sizes);
         let head: String = page.items.iter().take(POSTERS).map(preload).collect();
         (head, serde_json::json!({ "videos": page }))
     } else {

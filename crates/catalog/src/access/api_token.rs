@@ -9,7 +9,7 @@ use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 use protocol::upload::FileKey;
 
-use super::caller::{Actor, Principal, Writer};
+use super::caller::{Actor, AuthorId, Principal};
 use crate::Catalog;
 use crate::context::Context;
 use crate::limits::{self, count};
@@ -390,26 +390,26 @@ impl Catalog {
     }
 
     /// The author to record for the current command; `None` in a cluster without users.
-    pub(crate) fn calling_author(&self, context: &Context) -> Option<Writer> {
+    pub(crate) fn calling_author(&self, context: &Context) -> Option<AuthorId> {
         self.writer_of(context.by)
     }
 
-    pub(crate) fn writer_of(&self, by: Option<Actor>) -> Option<Writer> {
+    pub(crate) fn writer_of(&self, by: Option<Actor>) -> Option<AuthorId> {
         match by?.who {
             Principal::Account(account) => self.writer_with(&account),
-            Principal::Guest { guest, .. } => Some(Writer::Guest(guest)),
+            Principal::Guest { guest, .. } => Some(AuthorId::Guest(guest)),
             Principal::Machine(_) => None,
         }
     }
 
-    pub(crate) fn writer_with(&self, account: &BlobHash) -> Option<Writer> {
+    pub(crate) fn writer_with(&self, account: &BlobHash) -> Option<AuthorId> {
         let token = self.api_tokens.get(account)?;
         if let Some(person) = *token.person {
-            return Some(Writer::Person(person));
+            return Some(AuthorId::Person(person));
         }
         // Include the creation time, because a revoked token's name can be reused.
         let id = format!("{} {}", token.created_at.as_millis(), token.name);
-        let writer = Writer::Token(Only(BlobHash::of(id.as_bytes())));
+        let writer = AuthorId::Token(Only(BlobHash::of(id.as_bytes())));
         (self.level >= protocol::cluster::format_level::FormatLevel::THIRD).then_some(writer)
     }
 

@@ -78,7 +78,7 @@ impl Principal {
 /// The author of a comment or other content. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 #[repr(u8)]
-pub enum Writer {
+pub enum AuthorId {
     Person(PersonId) = 0,
     Guest(GuestId) = 1,
     /// An API token, identified by an id that doesn't change when its secret is rotated.

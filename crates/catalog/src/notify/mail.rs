@@ -11,7 +11,7 @@ use protocol::time::{Span, Timestamp};
 
 use super::NotifyRecord;
 use crate::Catalog;
-use crate::access::caller::{Principal, Writer};
+use crate::access::caller::{AuthorId, Principal};
 use crate::context::Context;
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::playback::Secret;
@@ -245,8 +245,8 @@ impl Catalog {
             let replies = self.comments_of_marker(comment.marker);
             let writers = replies.filter_map(|reply| *reply.by).chain(note);
             let people = writers.filter_map(|writer| match writer {
-                Writer::Person(person) => Some((person, Concern::Replied)),
-                Writer::Guest(_) | Writer::Token(_) => None,
+                AuthorId::Person(person) => Some((person, Concern::Replied)),
+                AuthorId::Guest(_) | AuthorId::Token(_) => None,
             });
             told.extend(people);
         }

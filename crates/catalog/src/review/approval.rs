@@ -12,7 +12,7 @@ use protocol::time::Timestamp;
 
 use super::pending_approval::of_video;
 use crate::Catalog;
-use crate::access::caller::{Principal, Writer};
+use crate::access::caller::{AuthorId, Principal};
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::notify::event::EventDetail;
@@ -75,9 +75,9 @@ impl Catalog {
         } = command;
         self.video_or_refuse(video)?;
         let reviewer = match self.calling_author(context) {
-            Some(Writer::Person(person)) => Reviewer::Person(person),
-            Some(Writer::Guest(guest)) => Reviewer::Guest(guest),
-            Some(Writer::Token(_)) | None => Reviewer::Named(folded(&name)),
+            Some(AuthorId::Person(person)) => Reviewer::Person(person),
+            Some(AuthorId::Guest(guest)) => Reviewer::Guest(guest),
+            Some(AuthorId::Token(_)) | None => Reviewer::Named(folded(&name)),
         };
         limits::check_line("the name", &name, AUTHOR_MAX_CHARS)?;
         let key = (video, reviewer.clone());

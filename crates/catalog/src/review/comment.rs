@@ -10,7 +10,7 @@ use protocol::media::FrameRange;
 use protocol::time::Timestamp;
 
 use crate::Catalog;
-use crate::access::caller::{Actor, Writer};
+use crate::access::caller::{Actor, AuthorId};
 use crate::access::users::Permission;
 use crate::context::Context;
 use crate::index::TextSource;
@@ -50,7 +50,7 @@ pub struct Marker {
     pub edited_at: Option<Timestamp>,
     pub resolved: Option<Resolved>,
     /// The author's identity, if they were signed in or used a review link.
-    pub by: Since<2, Option<Writer>>,
+    pub by: Since<2, Option<AuthorId>>,
     /// Whether guests of review links can see the comment.
     pub is_shared: Since<2, bool>,
     /// Set if this comment was carried over from an older version.
@@ -84,7 +84,7 @@ pub struct Comment {
     pub created_at: Timestamp,
     pub edited_at: Option<Timestamp>,
     /// The author's identity, if they were signed in or used a review link.
-    pub by: Since<2, Option<Writer>>,
+    pub by: Since<2, Option<AuthorId>>,
     /// Whether guests of review links can see the reply, provided they can see the parent comment.
     pub is_shared: Since<2, bool>,
 }

@@ -12,7 +12,7 @@ use protocol::marker::Colour;
 use protocol::review_link::{Point, Shape};
 
 use crate::Catalog;
-use crate::access::caller::{Actor, Principal, Writer};
+use crate::access::caller::{Actor, AuthorId, Principal};
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
@@ -34,7 +34,7 @@ pub struct Stroke {
     /// Width of the line, in the unit of [`Point`].
     pub width: u16,
     pub points: Vec<Point>,
-    pub by: Option<Writer>,
+    pub by: Option<AuthorId>,
 }
 
 /// Adds a stroke to a comment.

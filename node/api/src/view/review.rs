@@ -1,7 +1,7 @@
 //! Converts comment threads, approvals, bins and saved searches.
 
 use catalog::Catalog;
-use catalog::access::caller::Writer;
+use catalog::access::caller::AuthorId;
 use catalog::access::users::Permissions;
 use catalog::library::bins::Bin;
 use catalog::library::saved_search::SavedSearch;
@@ -54,15 +54,15 @@ pub(crate) fn marker(catalog: &Catalog, marker: &Marker) -> body::review::Marker
     }
 }
 
-fn person(by: Option<Writer>) -> Option<PersonId> {
+fn person(by: Option<AuthorId>) -> Option<PersonId> {
     match by {
-        Some(Writer::Person(person)) => Some(person),
-        Some(Writer::Guest(_) | Writer::Token(_)) | None => None,
+        Some(AuthorId::Person(person)) => Some(person),
+        Some(AuthorId::Guest(_) | AuthorId::Token(_)) | None => None,
     }
 }
 
-fn is_guest(by: Option<Writer>) -> bool {
-    matches!(by, Some(Writer::Guest(_)))
+fn is_guest(by: Option<AuthorId>) -> bool {
+    matches!(by, Some(AuthorId::Guest(_)))
 }
 
 /// The drawings attached to a comment.

@@ -13,7 +13,7 @@ use protocol::review_link::Download;
 use super::api_token::AccessCommand;
 use super::audit_action::Action;
 use super::audit_log::AuditCommand;
-use super::caller::{Actor, Principal, Writer};
+use super::caller::{Actor, AuthorId, Principal};
 use super::users::{Permission, Permissions};
 use crate::Catalog;
 use crate::command::Command;
@@ -65,7 +65,7 @@ enum Requirement {
     /// Two permissions in one project.
     InEach([Permission; 2], ProjectId),
     /// The caller must be the author of the comment or reply, or have permission to moderate.
-    Author(ProjectId, Option<Writer>),
+    Author(ProjectId, Option<AuthorId>),
     /// The caller must be a manager of the project, which can be closed.
     ManagerOf(ProjectId),
     Admin,
@@ -214,7 +214,7 @@ impl Catalog {
                     share.downloads.contains(&Download::Original)
                 }
                 Requirement::Author(_, author) => {
-                    share.comments && *author == Some(Writer::Guest(guest))
+                    share.comments && *author == Some(AuthorId::Guest(guest))
                 }
                 Requirement::Nothing
                 | Requirement::Node
@@ -233,7 +233,7 @@ impl Catalog {
         &self,
         rights: &Permissions,
         project: ProjectId,
-        author: Option<Writer>,
+        author: Option<AuthorId>,
     ) -> bool {
         let own = rights
             .account
@@ -749,7 +749,7 @@ impl Catalog {
         self.by_author(comment.video, *comment.by, action)
     }
 
-    fn by_author(&self, video: VideoId, author: Option<Writer>, action: Action) -> Authorization {
+    fn by_author(&self, video: VideoId, author: Option<AuthorId>, action: Action) -> Authorization {
         let authorization = self.on_video(video, Permission::Comment, action);
         Authorization {
             needs: Requirement::Author(authorization.project, author),

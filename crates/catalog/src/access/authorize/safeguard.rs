@@ -10,7 +10,7 @@ use protocol::upload::card;
 
 use crate::Catalog;
 use crate::access::api_token::{AccessCommand, Scope};
-use crate::access::caller::{Actor, Principal, Writer};
+use crate::access::caller::{Actor, AuthorId, Principal};
 use crate::access::users::{Permission, Permissions, UserCommand};
 use crate::command::Command;
 use crate::outcome::Rejection;
@@ -132,8 +132,8 @@ impl Catalog {
     }
 
     /// A comment carries its author's name, so only the author can change its text.
-    fn check_author(&self, by: Option<Actor>, author: Option<Writer>) -> Result<(), Rejection> {
-        let is_human = matches!(author, Some(Writer::Person(_) | Writer::Guest(_)));
+    fn check_author(&self, by: Option<Actor>, author: Option<AuthorId>) -> Result<(), Rejection> {
+        let is_human = matches!(author, Some(AuthorId::Person(_) | AuthorId::Guest(_)));
         if is_human && author != self.writer_of(by) {
             return Err(denied("only its author can edit the text of a comment"));
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use catalog::Command;
-use catalog::access::caller::Writer;
+use catalog::access::caller::AuthorId;
 use catalog::review::approval::{Reviewer, SetApproval, Verdict};
 use catalog::review::carry_comments::{CarriedComment, Carry, CarryComments};
 use catalog::review::drawing::{Draw, Stroke};
@@ -214,7 +214,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
                 colour: Colour::Red,
                 width: 200,
                 points: vec![Point(1, 300)],
-                by: Some(Writer::Guest(guest_id())),
+                by: Some(AuthorId::Guest(guest_id())),
             }),
         ),
         (

@@ -2,7 +2,7 @@
 
 use catalog::Command;
 use catalog::access::audit_log::Entry;
-use catalog::access::caller::{Principal, Writer};
+use catalog::access::caller::{AuthorId, Principal};
 use catalog::access::users::{Moved, UserRecord};
 use catalog::command::CreateClip;
 use catalog::editing::bulk_add::Addition;
@@ -38,7 +38,7 @@ pub(super) fn commands() -> [Command; 3] {
 }
 
 pub(super) fn records() -> [(&'static str, Record); 5] {
-    let by = Since(Some(Writer::Token(Only(blob(1)))));
+    let by = Since(Some(AuthorId::Token(Only(blob(1)))));
     let marker = Marker {
         id: marker_id(2),
         video: video_id(3),

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::access::audit_log::Entry;
-use catalog::access::caller::{Actor, Principal, Writer};
+use catalog::access::caller::{Actor, AuthorId, Principal};
 use catalog::access::users::{Member, UserCommand};
 use catalog::editing::bulk_add::Addition;
 use catalog::editing::proxy::ProxyCommand;
@@ -173,13 +173,15 @@ impl Step<'_> {
         })
     }
 
-    fn is_author(&self, author: Option<Writer>) -> bool {
+    fn is_author(&self, author: Option<AuthorId>) -> bool {
         match (self.by.map(|by| by.who), author) {
-            (Some(Principal::Guest { guest, .. }), Some(Writer::Guest(author))) => guest == author,
-            (Some(Principal::Account(account)), Some(Writer::Person(author))) => {
+            (Some(Principal::Guest { guest, .. }), Some(AuthorId::Guest(author))) => {
+                guest == author
+            }
+            (Some(Principal::Account(account)), Some(AuthorId::Person(author))) => {
                 account == catalog::access::users::account_of(author)
             }
-            (Some(Principal::Account(account)), Some(Writer::Token(_))) => self
+            (Some(Principal::Account(account)), Some(AuthorId::Token(_))) => self
                 .before
                 .api_token(&account)
                 .is_some_and(|token| token.person.is_none()),
@@ -213,7 +215,7 @@ impl Step<'_> {
             Command::Trash(Only(TrashCommand::RestoreThread(_)))
         );
         restores
-            || authors.all(|by| matches!(by, None | Some(Writer::Token(_))) || self.is_author(by))
+            || authors.all(|by| matches!(by, None | Some(AuthorId::Token(_))) || self.is_author(by))
     }
 
     fn keeps_stacks(&self) -> bool {

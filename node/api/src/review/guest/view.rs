@@ -3,7 +3,7 @@
 //! They never contain hashes, paths, node names, tags, email addresses or internal comments.
 
 use catalog::Catalog;
-use catalog::access::caller::Writer;
+use catalog::access::caller::AuthorId;
 use catalog::library::video::Video;
 use catalog::review::approval::Reviewer;
 use catalog::review::comment::Marker;
@@ -148,8 +148,8 @@ pub(super) fn note(catalog: &Catalog, guest: &Guest, marker: &Marker) -> body::R
     let video = catalog.video(marker.video);
     let clock = video.and_then(|video| Clock::of(video.probe.as_deref()?));
     let timecode = |frame| clock.map(|clock| clock.at(frame).to_string());
-    let is_guest = |by: Option<Writer>| matches!(by, Some(Writer::Guest(_)));
-    let is_mine = |by: Option<Writer>| by == Some(Writer::Guest(guest.id));
+    let is_guest = |by: Option<AuthorId>| matches!(by, Some(AuthorId::Guest(_)));
+    let is_mine = |by: Option<AuthorId>| by == Some(AuthorId::Guest(guest.id));
     let comments = catalog
         .comments_of_marker(marker.id)
         .filter(|comment| *comment.is_shared);
