@@ -139,7 +139,7 @@ async fn main() -> anyhow::Result<()> {
 
     let blobs = node_core::blob::Store::open(data.path().join("blobs"))?;
     let edge = Edge::in_memory(Origin::in_memory(), 1 << 20);
-    let api = Api::new(
+    let api = Api::for_tests(
         catalog,
         edge,
         blobs,

@@ -38,7 +38,16 @@ impl Correlator {
         let mut product = vec![Complex::default(); one.len()];
         for index in bin(LOWEST)..bin(HIGHEST).min(one.len() - 1) {
             let cross = one[index] * other[index].conj();
-            product[index] = cross / cross.norm().max(1e-20).powf(PHAT_EXPONENT);
+            // `norm` would call `hypotf`, which needs glibc 2.35. Squaring in f64 can't overflow.
+            let magnitude = Complex::new(f64::from(cross.re), f64::from(cross.im))
+                .norm_sqr()
+                .sqrt();
+            #[expect(
+                clippy::cast_possible_truncation,
+                reason = "it is the magnitude of an f32"
+            )]
+            let magnitude = magnitude as f32;
+            product[index] = cross / magnitude.max(1e-20).powf(PHAT_EXPONENT);
         }
         // The Hilbert transform (a 90° phase shift). Adding the squares of both gives the envelope,
         // which does not depend on a microphone's phase shift.

@@ -28,7 +28,7 @@ pub use cluster::node_urls::Pages;
 pub use error::Error;
 pub use server::acceptor::Acceptor;
 pub use server::{Server, Tls, router};
-pub use state::{Api, Live};
+pub use state::{Api, Live, Transient};
 
 #[cfg(test)]
 mod fuzz;

@@ -16,7 +16,6 @@ use node_core::blob;
 use node_core::edge::Edge;
 use node_ingest::watch_folder::Status;
 use node_notify::Mailer;
-use node_publish::sweep::Sweeper;
 use node_render::job_log;
 use node_render::preview::{rendering, uploading};
 use protocol::cluster::node_status::StatusReport;
@@ -60,6 +59,7 @@ pub struct Live {
 
 impl Live {
     /// Returns an instance without any statistics.
+    #[cfg(any(test, feature = "testing"))]
     pub fn none() -> Self {
         Self {
             uploads: watch::channel(Arc::default()).1,
@@ -104,15 +104,15 @@ pub struct Api {
     pub edge: Edge,
     pub blobs: blob::Store,
     pub live: Live,
-    /// Renders the Prometheus metrics; `None` in tests.
-    pub metrics: Option<PrometheusHandle>,
+    /// Renders the Prometheus metrics.
+    pub metrics: PrometheusHandle,
     pub data_dir: PathBuf,
     /// Folders of this machine into which finished files are delivered.
     pub delivery_folders: Vec<PathBuf>,
     /// The node reports not ready when its data disk has less free space than this.
     pub disk_floor_bytes: u64,
-    /// Admits machines to the cluster; `None` in tests.
-    pub membership: Option<Membership>,
+    /// Admits machines to the cluster.
+    pub membership: Membership,
     /// Fetches originals that are stored on other nodes.
     pub originals: blob::Fetcher,
     /// Addresses of the web UI on all nodes.
@@ -144,17 +144,42 @@ pub struct Api {
     pub logs: job_log::Reader,
     /// Garbage collection of the origin.
     pub sweeping: SweepSettings,
+    pub passwords: Passwords,
+    /// How playback grants are signed.
+    pub delivery: grants::Options,
+    pub transient: Transient,
+}
+
+/// Caches, limiters and event streams that handlers keep between requests.
+#[derive(Clone)]
+pub struct Transient {
     pub(super) events: events::Handle,
     pub(super) visits: guest::Visits,
     pub(super) guest_changes: guest::ChangeLimiter,
-    pub passwords: Passwords,
     /// Limits concurrent playlist builds from manifests.
     pub(super) manifest_readers: Arc<Semaphore>,
-    /// How playback grants are signed.
-    pub delivery: grants::Options,
     pub(super) hint_times: grants::HintTimes,
     /// Playlists of videos that are still being rendered, by the number of their finished units.
     pub(super) growing: Arc<Cache<(GenerationId, usize), Arc<PlaylistTexts>>>,
+}
+
+impl Default for Transient {
+    fn default() -> Self {
+        Self {
+            events: events::Handle::new(),
+            visits: guest::Visits::default(),
+            guest_changes: guest::ChangeLimiter::default(),
+            manifest_readers: Arc::new(Semaphore::new(MANIFEST_READERS_MAX)),
+            hint_times: grants::HintTimes::default(),
+            growing: Arc::new(Cache::new(GROWING_MAX)),
+        }
+    }
+}
+
+impl std::fmt::Debug for Transient {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Transient").finish_non_exhaustive()
+    }
 }
 
 impl std::fmt::Debug for Api {
@@ -165,8 +190,10 @@ impl std::fmt::Debug for Api {
     }
 }
 
+#[cfg(any(test, feature = "testing"))]
 impl Api {
-    pub fn new(
+    /// A single node without background services, for tests and benchmarks.
+    pub fn for_tests(
         catalog: Handle,
         edge: Edge,
         blobs: blob::Store,
@@ -182,7 +209,10 @@ impl Api {
         };
         Self {
             logs,
-            membership: None,
+            membership: Membership {
+                authority: protocol::id::BlobHash::of(b"authority"),
+                admits: true,
+            },
             pages: Pages::new([]),
             raise_level_after: None,
             require_token,
@@ -199,7 +229,9 @@ impl Api {
             edge,
             blobs,
             live,
-            metrics: None,
+            metrics: metrics_exporter_prometheus::PrometheusBuilder::new()
+                .build_recorder()
+                .handle(),
             data_dir,
             delivery_folders: Vec::new(),
             disk_floor_bytes: 1 << 30,
@@ -208,17 +240,12 @@ impl Api {
             strangers: watch::channel(Vec::new()).1,
             warnings: Vec::new(),
             sweeping: SweepSettings {
-                sweeper: Sweeper::default(),
+                sweeper: node_publish::sweep::Sweeper::default(),
                 grace: Duration::from_hours(48),
             },
-            events: events::Handle::new(),
-            visits: guest::Visits::default(),
-            guest_changes: guest::ChangeLimiter::default(),
             passwords: Passwords::default(),
-            manifest_readers: Arc::new(Semaphore::new(MANIFEST_READERS_MAX)),
             delivery: grants::Options::default(),
-            hint_times: grants::HintTimes::default(),
-            growing: Arc::new(Cache::new(GROWING_MAX)),
+            transient: Transient::default(),
         }
     }
 }

@@ -34,11 +34,8 @@ use crate::review::comment;
 use crate::server::extract::text;
 use crate::server::{immutable, range};
 
-/// The output of `npm run build`. The binary also builds without it.
-#[derive(Debug, RustEmbed)]
-#[folder = "../../web/dist"]
-#[allow_missing = true]
-struct Assets;
+// Declares `Assets`, the files of the web UI. See `build.rs`.
+include!(concat!(env!("OUT_DIR"), "/assets.rs"));
 
 const PAGE: &str = "index.html";
 
@@ -79,12 +76,6 @@ static PRELOADS: LazyLock<Preloads> = LazyLock::new(|| {
         .unwrap_or_default()
 });
 
-/// Shown if the binary was built without the web UI.
-const UNBUILT: &str = "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>Reelmesh</title>\
-    <h1>Reelmesh</h1><p>This node runs, but its web interface was not built into it. \
-    Run <code>npm ci &amp;&amp; npm run build</code> in the folder <code>web</code>, then build the program again.</p>\
-    <p><a href=\"/api/v1/docs\">The HTTP API</a> works.</p></html>";
-
 /// The web UI's routes, apart from those of videos.
 const PAGES: [&str; 14] = [
     "", "upload", "jobs", "nodes", "people", "projects", "links", "trash", "history", "account",
@@ -109,9 +100,7 @@ pub(super) async fn fallback(State(api): State<Api>, request: Request) -> Respon
     }
     match target(path, text(request.headers(), &header::ACCEPT)) {
         Target::File(name) => file(name, request.headers()),
-        Target::Page => with_initial_data(&api, &request)
-            .or_else(|| file(PAGE, request.headers()))
-            .or_else(|| Some(Html(UNBUILT).into_response())),
+        Target::Page => with_initial_data(&api, &request).or_else(|| file(PAGE, request.headers())),
         Target::Missing => file(PAGE, request.headers()).map(|mut response| {
             *response.status_mut() = StatusCode::NOT_FOUND;
             response
@@ -201,10 +190,8 @@ pub(super) fn filled(
     data: &serde_json::Value,
     headers: &HeaderMap,
 ) -> Response {
-    with(name, head, data).map_or_else(
-        || Html(UNBUILT).into_response(),
-        |page| generated_response(page, headers),
-    )
+    let page = with(name, head, data).expect("the embedded page has its placeholders");
+    generated_response(page, headers)
 }
 
 /// The data embedded in a video page: the video, and its related lists if they are short.

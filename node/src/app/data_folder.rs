@@ -52,7 +52,7 @@ pub(crate) struct TooNew {
 
 /// The locked data folder. Unlocked when the last clone is dropped.
 #[derive(Debug, Clone)]
-pub(super) struct DataFolder {
+pub(crate) struct DataFolder {
     path: PathBuf,
     locks: Arc<Mutex<Vec<File>>>,
 }
@@ -62,7 +62,7 @@ impl DataFolder {
     ///
     /// # Errors
     /// [`TooNew`]; the folder is in use, or cannot be written.
-    pub(super) fn open(path: &Path) -> anyhow::Result<Self> {
+    pub(crate) fn open(path: &Path) -> anyhow::Result<Self> {
         let unusable = || format!("cannot use the data folder {}", path.display());
         let path = create(path)
             .and_then(|()| fs::canonicalize(path))
@@ -92,13 +92,13 @@ impl DataFolder {
         })
     }
 
-    pub(super) fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         &self.path
     }
 
     /// Durably records that the folder may contain data of format level `level` from now on.
     /// Blocks.
-    pub(super) fn support(&self, level: FormatLevel) -> io::Result<()> {
+    pub(crate) fn support(&self, level: FormatLevel) -> io::Result<()> {
         let mut locks = self.locks.lock().expect("never poisoned");
         let known = read(&self.path)?.map_or(FormatLevel::FIRST, |format| format.level);
         if known < level {

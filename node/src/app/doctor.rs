@@ -82,7 +82,7 @@ pub(crate) async fn examine(
     }
     if config.mail.address().is_some() {
         let began = Instant::now();
-        let mailer = super::mailer(config, environment);
+        let mailer = super::start::notify::mailer(config, environment);
         timed("mail", began, mail(&config.mail.server, mailer).await);
     }
     let began = Instant::now();
@@ -407,7 +407,7 @@ async fn worker(config: &Config, node: &config::Node) -> CheckResult {
         Err(error) => return broken(&error),
     };
     let at_work = tokio::sync::watch::channel(None).1;
-    let options = super::media_options(config, node, scratch.path(), 1, at_work);
+    let options = super::start::render::options(config, node, scratch.path(), 1, at_work);
     let launcher = match Launcher::new(options.process) {
         Ok(launcher) => launcher,
         Err(error) => return broken(&error),

@@ -19,20 +19,20 @@ const UPLOADS_MAX: usize = 1024;
 /// Maximum connections from other nodes per protocol. Each node has one or two.
 const PEERS_MAX: usize = 4096;
 /// Maximum connections from browsers and players.
-pub(super) const PAGES_MAX: usize = 4096;
+pub(crate) const PAGES_MAX: usize = 4096;
 
 /// The QUIC endpoint and what it needs to serve and dial connections.
-pub(super) struct Net {
-    pub(super) endpoint: quinn::Endpoint,
+pub(crate) struct Net {
+    pub(crate) endpoint: quinn::Endpoint,
     /// Threads for the endpoint and for Raft.
-    pub(super) threads: Threads,
+    pub(crate) threads: Threads,
     identity: Arc<Identity>,
     /// Certificate for browsers and players, if HTTP uses TLS.
-    pub(super) public: Option<Certificate>,
+    pub(crate) public: Option<Certificate>,
 }
 
 impl Net {
-    pub(super) fn open(identity: &Arc<Identity>, node: &config::Node) -> anyhow::Result<Self> {
+    pub(crate) fn open(identity: &Arc<Identity>, node: &config::Node) -> anyhow::Result<Self> {
         use protocol::cluster::alpn::{BLOB, JOIN, LOG, RAFT, SPOOL, UPLOAD, VITALS};
         let address = node.quic;
         let protocols = [UPLOAD, RAFT, BLOB, VITALS, JOIN, SPOOL, LOG].map(Protocol::names);
@@ -61,7 +61,7 @@ impl Net {
     }
 
     /// TLS settings for HTTP, or `None` for plain HTTP.
-    pub(super) fn http_tls(&self) -> anyhow::Result<Option<node_api::Tls>> {
+    pub(crate) fn http_tls(&self) -> anyhow::Result<Option<node_api::Tls>> {
         let Some(public) = &self.public else {
             return Ok(None);
         };
@@ -72,13 +72,13 @@ impl Net {
     }
 
     /// A connection pool to other nodes for one protocol.
-    pub(super) fn pool(&self, protocol: Protocol) -> anyhow::Result<transport::Pool> {
+    pub(crate) fn pool(&self, protocol: Protocol) -> anyhow::Result<transport::Pool> {
         let tls = self.identity.peer_config(protocol.names())?;
         Ok(transport::Pool::new(self.endpoint.clone(), tls)?)
     }
 
     /// Maps each protocol to the service that handles it.
-    pub(super) fn router(
+    pub(crate) fn router(
         &self,
         peers: &cluster::Peers,
         uploads: &upload::Handle,
@@ -146,7 +146,7 @@ impl Net {
     }
 
     /// The parameters that clients need to connect to the endpoint.
-    pub(super) fn quic(&self) -> anyhow::Result<Quic> {
+    pub(crate) fn quic(&self) -> anyhow::Result<Quic> {
         let bound = self
             .endpoint
             .local_addr()

@@ -13,27 +13,13 @@ use tracing::{debug, info, warn};
 /// service manager.
 const STOP_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// The services that a worker without a catalogue replica runs. The others need the full catalogue.
-const OF_OWN_WORK: [&str; 10] = [
-    "quic",
-    "catalogue",
-    "vitals",
-    "program",
-    "announce",
-    "originals",
-    "publish",
-    "certificate",
-    "media",
-    "http",
-];
-
 type Run = BoxFuture<'static, anyhow::Result<()>>;
 
 /// The services of a node in start order; each can use those before it.
 #[derive(Default)]
-pub(super) struct Services {
+pub(crate) struct Services {
     parts: Vec<(&'static str, CancellationToken, Run)>,
-    has_own_work_only: bool,
+    has_catalogue: bool,
 }
 
 impl std::fmt::Debug for Services {
@@ -47,26 +33,54 @@ impl std::fmt::Debug for Services {
 impl Services {
     /// An empty list for a node with the full catalogue, or for a worker that only sees its own
     /// jobs.
-    pub(super) fn of(has_catalogue: bool) -> Self {
+    pub(crate) fn of(has_catalogue: bool) -> Self {
         Self {
             parts: Vec::new(),
-            has_own_work_only: !has_catalogue,
+            has_catalogue,
         }
     }
 
-    /// Adds a service that runs until its token is cancelled, if this node has it.
-    pub(super) fn add<F, R>(&mut self, name: &'static str, run: impl FnOnce(CancellationToken) -> F)
+    /// Adds a service that runs on every node, until its token is cancelled.
+    pub(crate) fn add<F, R>(&mut self, name: &'static str, run: impl FnOnce(CancellationToken) -> F)
     where
         F: Future<Output = R> + Send + 'static,
         R: ServiceResult,
     {
-        if self.has_own_work_only && !OF_OWN_WORK.contains(&name) {
-            return;
-        }
         let token = CancellationToken::new();
         let run = run(token.clone());
         let run = Box::pin(async move { run.await.into_result() });
         self.parts.push((name, token, run));
+    }
+
+    /// Adds a service that needs a replica of the catalogue. Thin workers don't run it.
+    pub(crate) fn add_on_replica<F, R>(
+        &mut self,
+        name: &'static str,
+        run: impl FnOnce(CancellationToken) -> F,
+    ) where
+        F: Future<Output = R> + Send + 'static,
+        R: ServiceResult,
+    {
+        if self.has_catalogue {
+            self.add(name, run);
+        }
+    }
+
+    /// Adds a service that starts before all others, and so stops after them.
+    pub(crate) fn add_first<F, R>(
+        &mut self,
+        name: &'static str,
+        run: impl FnOnce(CancellationToken) -> F,
+    ) where
+        F: Future<Output = R> + Send + 'static,
+        R: ServiceResult,
+    {
+        self.add(name, run);
+        self.parts.rotate_right(1);
+    }
+
+    pub(crate) fn append(&mut self, later: Self) {
+        self.parts.extend(later.parts);
     }
 
     /// Runs all services until `stop` resolves or one of them ends, then stops them in reverse
@@ -74,7 +88,7 @@ impl Services {
     ///
     /// # Errors
     /// A service failed, or ended without being stopped.
-    pub(super) async fn run(self, stop: impl Future<Output = ()>) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, stop: impl Future<Output = ()>) -> anyhow::Result<()> {
         let mut ends = JoinSet::new();
         let mut running: Vec<(&'static str, CancellationToken, JoinHandle<()>)> = Vec::new();
         for (name, token, run) in self.parts {
@@ -132,7 +146,7 @@ async fn first<T: 'static>(ends: &mut JoinSet<Option<T>>) -> Option<T> {
 }
 
 /// Result types that a service may return from `run`.
-pub(super) trait ServiceResult {
+pub(crate) trait ServiceResult {
     fn into_result(self) -> anyhow::Result<()>;
 }
 

@@ -1,5 +1,6 @@
 //! `reelmesh serve`: runs a node until it receives a signal to stop.
 
+use std::io::IsTerminal as _;
 use std::os::unix::process::CommandExt as _;
 use std::process::{Command, ExitCode};
 
@@ -52,6 +53,9 @@ pub(crate) fn run(args: Args) -> Result<ExitCode, Error> {
     let ended = runtime
         .block_on(async {
             let app = App::load(config, node, start).await?;
+            if let Some(url) = &app.url {
+                print_address(url);
+            }
             app.run().await
         })
         .map_err(super::failure)?;
@@ -69,4 +73,12 @@ fn restart() -> Error {
     let error = command.args(std::env::args_os().skip(1)).exec();
     let program = program.display();
     Error::new(Kind::Failed, format!("cannot start {program}: {error}"))
+}
+
+/// Tells a user at a terminal where the web UI is. Log collectors get only log lines.
+#[expect(clippy::print_stderr, reason = "this is the command line")]
+fn print_address(url: &str) {
+    if std::io::stderr().is_terminal() {
+        eprintln!("\n  Reelmesh is running. Open {url} in a browser.\n");
+    }
 }

@@ -202,9 +202,7 @@ fn damaged_originals(api: &Api) -> Vec<String> {
 
 /// All metrics in the Prometheus text format.
 pub(crate) async fn prometheus(State(api): State<Api>) -> Response {
-    let Some(handle) = api.metrics.clone() else {
-        return uncached((StatusCode::OK, String::new()));
-    };
+    let handle = &api.metrics;
     measure(&api).await;
     handle.run_upkeep();
     let mut response = uncached((StatusCode::OK, handle.render()));

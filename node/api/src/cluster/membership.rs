@@ -57,7 +57,7 @@ pub(crate) async fn create_token(
             format!("A token is valid for 1 to {TOKEN_MAX} seconds."),
         ));
     }
-    let membership = api.membership.as_ref().ok_or_else(Error::no_cluster)?;
+    let membership = &api.membership;
     let addresses = addresses(&api);
     if addresses.is_empty() {
         return Err(Error::conflict(
@@ -93,7 +93,7 @@ pub(crate) async fn create_token(
 /// Addresses of the voters, this node first. Only voters have the CA's key.
 fn addresses(api: &Api) -> Vec<String> {
     let me = api.catalog.node();
-    let admits = api.membership.as_ref().is_some_and(|m| m.admits);
+    let admits = api.membership.admits;
     // The first node may not have announced itself yet.
     let members = api.catalog.members();
     let own = members.iter().find(|member| member.node == me);

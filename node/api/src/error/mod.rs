@@ -337,11 +337,6 @@ impl Error {
         Self::new(StatusCode::NOT_FOUND, "webhook_not_found", detail)
     }
 
-    pub(super) fn no_cluster() -> Self {
-        let detail = "This node cannot admit other machines.";
-        Self::new(StatusCode::CONFLICT, "no_cluster", detail)
-    }
-
     pub(super) fn bad_request(code: &'static str, detail: impl Into<String>) -> Self {
         Self::new(StatusCode::UNPROCESSABLE_ENTITY, code, detail)
     }

@@ -60,14 +60,6 @@ async fn membership_is_managed_from_local_machines_only() {
         }
     }
     let make = |body: &str| from(here, Method::POST, "/api/v1/tokens", body);
-    node.send(make(token))
-        .await
-        .check_problem(409, "no_cluster");
-    node.api.membership = Some(Membership {
-        authority: protocol::id::BlobHash::of(b"authority"),
-        admits: true,
-    });
-    node.router = server::router(node.api.clone(), Router::new(), Router::new(), true);
     node.send(make(r#"{"role":"king","valid_for_s":60}"#))
         .await
         .check_problem(422, "bad_role");

@@ -94,7 +94,7 @@ impl Node {
             uploads: receiver,
             ..Live::none()
         };
-        let api = Api::new(
+        let api = Api::for_tests(
             catalog.clone(),
             Edge::in_memory(origin, 1 << 20),
             blobs,

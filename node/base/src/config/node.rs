@@ -110,6 +110,11 @@ impl Node {
         }
     }
 
+    /// Whether the node has a replica of the whole catalogue, rather than only its own jobs.
+    pub fn has_catalogue(&self) -> bool {
+        self.catalogue == Catalogue::All
+    }
+
     /// URL of the web UI, or `None` if the configuration does not determine it.
     pub fn page_url(&self) -> Option<String> {
         let host = if self.http.ip().is_unspecified() {

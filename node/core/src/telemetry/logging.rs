@@ -11,7 +11,7 @@ use tracing_subscriber::fmt;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::{SubscriberInitExt, TryInitError};
 
-/// Environment variable with the log filter, in the syntax of `RUST_LOG`: `info,node::http=debug`.
+/// Environment variable with the log filter, in the syntax of `RUST_LOG`: `info,node_api=debug`.
 pub const FILTER_VAR: &str = "REELMESH_LOG";
 
 /// Default filter; libraries log only warnings and errors.
@@ -21,6 +21,9 @@ pub const FILTER_VAR: &str = "REELMESH_LOG";
 /// logs why Raft stopped.
 const DEFAULT_FILTER: &str =
     "warn,openraft=error,openraft::raft::raft_inner=off,node=info,coordinator=info,reelmesh=info";
+
+/// Each line has a module path of a released version, and the path of that module now.
+const RELEASED_TARGETS: &str = include_str!("released-targets.txt");
 
 /// Format of log lines.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -36,7 +39,7 @@ pub enum Format {
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error(
-        "{FILTER_VAR} is not a valid log filter: {0}; use for example {FILTER_VAR}=info,node::http=debug"
+        "{FILTER_VAR} is not a valid log filter: {0}; use for example {FILTER_VAR}=info,node_api=debug"
     )]
     Filter(#[from] tracing_subscriber::filter::ParseError),
     #[error("logging was already started")]
@@ -48,7 +51,8 @@ pub enum Error {
 /// # Errors
 /// The filter is invalid, or logging was already started.
 pub fn init(format: Format, filter: Option<&str>) -> Result<(), Error> {
-    let filter = EnvFilter::try_new(filter.filter(|f| !f.is_empty()).unwrap_or(DEFAULT_FILTER))?;
+    let filter = filter.filter(|f| !f.is_empty()).unwrap_or(DEFAULT_FILTER);
+    let filter = EnvFilter::try_new(with_current_targets(filter))?;
     let registry = tracing_subscriber::registry().with(filter);
     let stream = std::env::var("JOURNAL_STREAM").ok();
     if format == Format::Auto
@@ -90,6 +94,39 @@ pub fn init(format: Format, filter: Option<&str>) -> Result<(), Error> {
     Ok(())
 }
 
+/// Extends a filter so that module paths of released versions select the same code as they did.
+fn with_current_targets(filter: &str) -> String {
+    let moves = || {
+        RELEASED_TARGETS
+            .lines()
+            .filter_map(|line| line.split_once(' '))
+    };
+    let split = |directive| {
+        str::split_at(
+            directive,
+            directive.find(['=', '[']).unwrap_or(directive.len()),
+        )
+    };
+    let mut directives: Vec<(&str, &str)> = filter.split(',').map(split).collect();
+    // Among directives for the same target the last one wins, so the most specific must come last.
+    directives.sort_by_key(|(target, _)| target.len());
+    let mut added = Vec::new();
+    for (target, rest) in directives
+        .into_iter()
+        .filter(|(target, _)| !target.is_empty())
+    {
+        // The lines are sorted, so the last match is the longest.
+        if let Some((old, new)) = moves().rfind(|(old, _)| target.starts_with(old)) {
+            added.push(format!("{new}{}{rest}", &target[old.len()..]));
+        }
+        let inside =
+            moves().filter(|(old, new)| old.starts_with(target) && !new.starts_with(target));
+        added.extend(inside.map(|(_, new)| format!("{new}{rest}")));
+    }
+    added.push(filter.to_owned());
+    added.join(",")
+}
+
 /// Whether `output` is connected to the journal. `stream` is the value of `JOURNAL_STREAM`: device
 /// and inode of that connection. Child processes inherit the variable, but may write elsewhere.
 fn is_journal(stream: Option<&str>, output: impl AsFd) -> bool {
@@ -104,6 +141,38 @@ mod tests {
     use std::os::unix::fs::MetadataExt;
 
     use super::*;
+
+    #[test]
+    fn filters_with_released_module_paths_select_the_same_code() {
+        let enabled = |filter: &str, target: &str| {
+            let targets: tracing_subscriber::filter::Targets =
+                with_current_targets(filter).parse().unwrap();
+            targets.would_enable(target, &tracing::Level::DEBUG)
+        };
+        assert!(enabled(
+            "info,node::http=debug",
+            "node_api::server::acceptor"
+        ));
+        assert!(!enabled("info,node::http=debug", "node_render::runner"));
+        assert!(enabled(
+            "info,node::jobs::runner=debug",
+            "node_render::runner::attempt"
+        ));
+        assert!(enabled(
+            "info,node::upload=debug",
+            "node_ingest::watch_folder"
+        ));
+        assert!(!enabled(
+            "node::upload::watch=warn,node::upload=debug",
+            "node_ingest::watch_folder"
+        ));
+        assert!(enabled("node=debug", "reelmesh::app"));
+        assert!(enabled("node=info,node_api=debug", "node_api::access::sso"));
+        assert!(enabled(
+            "coordinator::raft::driver=debug",
+            "coordinator::raft::scheduling"
+        ));
+    }
 
     #[test]
     fn the_journal_is_recognised_by_device_and_inode() {

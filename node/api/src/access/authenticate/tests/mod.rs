@@ -51,7 +51,7 @@ impl Node {
         let uploads = upload::Handle::open(options, spool, blobs.clone(), catalog.clone()).unwrap();
         let edge = Edge::in_memory(origin, 1 << 20);
         let path = data.path().to_owned();
-        let api = Api::new(catalog, edge, blobs, Live::none(), path, require_token);
+        let api = Api::for_tests(catalog, edge, blobs, Live::none(), path, require_token);
         let place = Quic {
             port: 7443,
             listens_on: None,

@@ -1,0 +1,187 @@
+//! Builds the state of the HTTP API, and starts the HTTP and QUIC servers.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use anyhow::Context;
+use metrics_exporter_prometheus::PrometheusHandle;
+use node_api::cluster::membership::Membership;
+use node_api::cluster::origin_sweep::SweepSettings;
+use node_api::server::{h3, thin_worker};
+use node_api::upload::{quic, tus};
+use node_api::{Acceptor, Api, Live, Pages, Transient};
+use node_base::config::Node;
+use node_base::local_socket::Socket;
+use node_base::runtime::{Reading, now};
+use node_core::auth::oidc;
+use node_core::auth::public_certificate::HTTP3;
+use protocol::cluster::alpn;
+use tokio::net::TcpListener;
+use tokio::sync::watch;
+use tracing::warn;
+
+use super::Warnings;
+use super::cluster::Cluster;
+use super::core::Core;
+use super::ingest::Ingest;
+use super::notify;
+use super::publish::Publish;
+use super::render::Render;
+use crate::app::services::Services;
+use crate::app::{deliveries, environment, net};
+
+/// The HTTP port and the local socket. Both open first, so that a request during startup waits
+/// instead of failing.
+pub(crate) struct Listeners {
+    pub(crate) acceptor: Acceptor,
+    socket: Option<Socket>,
+}
+
+impl Listeners {
+    pub(crate) async fn open(address: SocketAddr) -> anyhow::Result<Self> {
+        let listener = TcpListener::bind(address).await.with_context(|| {
+            format!("cannot listen on {address} (node.http); check whether another node is running")
+        })?;
+        let acceptor = Acceptor::start(listener).context("cannot accept connections")?;
+        let socket = Socket::open(acceptor.address())
+            .inspect_err(|error| {
+                warn!(%error, "cannot open the socket for local commands: if tokens are required, none can be created on this machine");
+            })
+            .ok();
+        Ok(Self { acceptor, socket })
+    }
+}
+
+/// The handles of the services that the API exposes.
+pub(crate) struct Handles {
+    pub(crate) metrics: PrometheusHandle,
+    pub(crate) cluster: Cluster,
+    pub(crate) ingest: Ingest,
+    pub(crate) render: Render,
+    pub(crate) publish: Publish,
+}
+
+pub(crate) fn start(
+    core: &Core,
+    listeners: Listeners,
+    handles: Handles,
+    services: &mut Services,
+) -> anyhow::Result<()> {
+    let Listeners { acceptor, socket } = listeners;
+    let peers = node_core::cluster::Peers {
+        cluster: core.identity.cluster(),
+        catalog: core.catalog.clone(),
+    };
+    let uploads = handles.ingest.uploads.clone();
+    let logs = handles.render.runner.logs();
+    let mut protocols = core.net.router(
+        &peers,
+        &uploads,
+        &core.statuses,
+        core.originals.store(),
+        logs,
+    );
+
+    let (certificate, certificate_warnings) = watch::channel(Vec::new());
+    let api = state(core, handles, certificate_warnings)?;
+    let routes = if core.node.has_catalogue() {
+        let loopback = acceptor.address().ip().is_loopback();
+        node_api::router(
+            api.clone(),
+            tus::router(uploads),
+            quic::router(core.net.quic()?),
+            loopback,
+        )
+    } else {
+        thin_worker::router(api.clone())
+    };
+    if let Some(public) = core.net.public.clone() {
+        let server = Arc::new(h3::Server::new(routes.clone()));
+        protocols = protocols.route(vec![HTTP3.to_vec()], server, net::PAGES_MAX);
+        services.add("certificate", |stop| {
+            public.follow(core.node.page_host(), now, certificate, stop)
+        });
+    }
+    // QUIC stops last, because the other services use it to hand over their work.
+    services.add_first("quic", |stop| {
+        protocols.run(core.net.endpoint.clone(), stop)
+    });
+    let server = node_api::Server {
+        acceptor,
+        socket,
+        api,
+        routes,
+        tls: core.net.http_tls()?,
+    };
+    services.add("http", |stop| server.run(stop));
+    Ok(())
+}
+
+fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result<Api> {
+    let Core {
+        config,
+        catalog,
+        identity,
+        statuses,
+        ..
+    } = core;
+    let Handles {
+        metrics,
+        cluster,
+        ingest,
+        render,
+        publish,
+    } = handles;
+    let url = |node: &Node| Some((node.name.clone(), node.page_url()?));
+    let pages = Pages::new(config.nodes.iter().filter_map(url));
+    let contact = catalog.clone();
+    Ok(Api {
+        catalog: catalog.clone(),
+        edge: core.edge.clone(),
+        blobs: core.originals.store().clone(),
+        originals: core.originals.clone(),
+        live: Live {
+            uploads: ingest.received_bytes,
+            jobs: render.runner.progress(),
+            vitals: statuses.watch(),
+            watches: ingest.watches,
+            early: render.uploading,
+            so_far: render.rendering,
+        },
+        metrics,
+        data_dir: core.data_dir.clone(),
+        delivery_folders: deliveries::paths(config, &core.node),
+        disk_floor_bytes: config.limits.disk_reserve.as_bytes(),
+        membership: Membership {
+            authority: identity.authority_hash(),
+            admits: identity.authority_key_pem().is_ok(),
+        },
+        pages: pages.behind(config.http.public_url.clone()),
+        raise_level_after: config.cluster.raise_level_after(),
+        require_token: config.auth.require_token,
+        oidc: oidc::Provider::new(config.oidc.clone()),
+        mailer: notify::mailer(config, &environment),
+        stale_for: config.auth.stale.into(),
+        out_of_contact: Reading::new(move || contact.out_of_contact_for()),
+        trouble: core.refusal.clone(),
+        file: cluster.file,
+        unannounced: cluster.unannounced,
+        strangers: publish.strangers,
+        warnings: [ingest.warnings, publish.warnings, vec![certificate]].concat(),
+        logs: node_render::job_log::Reader {
+            logs: render.runner.logs().clone(),
+            catalog: catalog.clone(),
+            peers: Some((identity.cluster(), core.net.pool(alpn::LOG)?)),
+        },
+        sweeping: SweepSettings {
+            sweeper: publish.sweeper,
+            grace: config.origin.sweep_grace.into(),
+        },
+        passwords: core
+            .passwords
+            .clone()
+            .among(catalog.node(), statuses.watch()),
+        delivery: publish.signing,
+        transient: Transient::default(),
+    })
+}

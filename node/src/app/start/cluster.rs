@@ -1,0 +1,78 @@
+//! Starts the services that manage membership, upgrades, settings and scheduling.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use coordinator::raft;
+use node_base::config::shared::Shared;
+use node_base::runtime::now;
+use node_core::cluster::{format_level, members, restart};
+use tokio::sync::watch;
+
+use super::core::Core;
+use crate::app::services::Services;
+use crate::app::{announce, settings};
+
+pub(crate) struct Cluster {
+    /// The cluster-wide settings in this node's configuration file.
+    pub(crate) file: watch::Receiver<Option<Shared>>,
+    /// Why the cluster rejects this node's announcement, if it does.
+    pub(crate) unannounced: watch::Receiver<Option<String>>,
+}
+
+pub(crate) fn start(
+    core: &Core,
+    config_path: Option<PathBuf>,
+    renderer: &node_render::Handle,
+    services: &mut Services,
+) -> Cluster {
+    let Core {
+        config,
+        catalog,
+        statuses,
+        ..
+    } = core;
+    services.add_on_replica("members", |stop| members::run(catalog.clone(), stop));
+    let after = config.cluster.raise_level_after();
+    services.add_on_replica("format level", |stop| {
+        format_level::run(catalog.clone(), after, stop)
+    });
+    if config.cluster.restart_after_upgrade {
+        services.add_on_replica("restarts", |stop| {
+            restart::run(catalog.clone(), statuses.watch(), stop)
+        });
+    }
+
+    let (refused, unannounced) = watch::channel(None);
+    let announce = announce::Service {
+        catalog: catalog.clone(),
+        refused,
+        cores: core.cores,
+        abilities: renderer.abilities(),
+        node: core.node.clone(),
+    };
+    services.add("announce", |stop| announce.run(stop));
+
+    let shared = config.shared();
+    let (sender, file) = watch::channel(config_path.is_some().then(|| shared.clone()));
+    let settings = settings::Service {
+        catalog: catalog.clone(),
+        cluster: core.identity.cluster(),
+        data_dir: core.data_dir.clone(),
+        config: shared,
+        path: config_path,
+        file: sender,
+    };
+    services.add_on_replica("settings", |stop| settings.run(stop));
+
+    let scheduler = raft::scheduling::Service::new(raft::scheduling::Options {
+        catalog: catalog.clone(),
+        statuses: statuses.watch(),
+        clock: Arc::new(now),
+    });
+    services.add_on_replica("scheduler", |stop| scheduler.run(stop));
+    services.add_on_replica("proxy rules", |stop| {
+        raft::proxy_rules::run(catalog.clone(), stop)
+    });
+    Cluster { file, unannounced }
+}

@@ -1,0 +1,162 @@
+//! Opens the catalogue, the stores and the network, which all other services use.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use anyhow::Context;
+use coordinator::raft;
+use node_base::authority::Identity;
+use node_base::config::{self, Config};
+use node_base::runtime::{Reading, now};
+use node_core::auth::password::Passwords;
+use node_core::edge::{self, Edge};
+use node_core::node_status::{self, sample::memory};
+use node_core::origin::Origin;
+use node_core::{blob, cluster};
+use protocol::cluster::alpn;
+use tokio::sync::watch;
+
+use crate::app::data_folder::DataFolder;
+use crate::app::identity::{mark_log_created, raft_options};
+use crate::app::net::Net;
+use crate::app::services::Services;
+use crate::app::{binary_upgrade, contacts, environment, slots};
+
+/// The configuration and handles that services share.
+pub(crate) struct Core {
+    pub(crate) config: Config,
+    /// This machine's section of the configuration, with the slots that its hardware allows.
+    pub(crate) node: config::Node,
+    pub(crate) cores: u16,
+    pub(crate) data_dir: PathBuf,
+    pub(crate) identity: Arc<Identity>,
+    pub(crate) net: Net,
+    pub(crate) catalog: raft::Handle,
+    pub(crate) refusal: cluster::RefusalReason,
+    pub(crate) originals: blob::Fetcher,
+    pub(crate) origin: Origin,
+    pub(crate) edge: Edge,
+    pub(crate) statuses: node_status::Handle,
+    pub(crate) passwords: Passwords,
+}
+
+pub(crate) async fn start(
+    config: Config,
+    node: config::Node,
+    folder: &DataFolder,
+    identity: Arc<Identity>,
+    services: &mut Services,
+) -> anyhow::Result<Core> {
+    let data_dir = folder.path().to_owned();
+    let net = Net::open(&identity, &node)?;
+    let (client, refusal) = cluster::Client::new(net.pool(alpn::RAFT)?, identity.cluster());
+    let (catalog, raft_service) = if node.has_catalogue() {
+        let options = raft_options(&node, folder, &identity, &net.threads)?;
+        let opened = raft::open(options, client).await;
+        let opened = opened.context("cannot open the catalogue")?;
+        mark_log_created(&data_dir)?;
+        opened
+    } else {
+        let options = raft::RemoteOptions {
+            node: identity.node(),
+            cluster: Some(identity.cluster()),
+            clock: Arc::new(now),
+            contacts: contacts::find(&data_dir, &config, &node),
+            remember: contacts::remember(&data_dir),
+        };
+        raft::open_remote(options, client)
+    };
+    services.add("catalogue", |stop| raft_service.run(stop));
+
+    // Without the catalogue, this node cannot know which originals in `blobs` count as
+    // replicas. Originals fetched for its renders are removed once they are no longer needed.
+    let originals = data_dir.join(if node.has_catalogue() {
+        "blobs"
+    } else {
+        "fetched"
+    });
+    let blobs = blob::Store::open(originals).context("cannot open the originals")?;
+    let reserve_bytes = config.limits.disk_reserve.as_bytes();
+    let originals = blob::Fetcher::new(
+        blobs,
+        catalog.clone(),
+        identity.cluster(),
+        net.pool(alpn::BLOB)?,
+        reserve_bytes,
+    )
+    .context("cannot open the originals")?;
+    let origin = Origin::from_section(&config.origin, &data_dir, &environment)
+        .context("cannot open the origin")?;
+    let edge = Edge::open(origin.clone(), edge_options(&config, &data_dir))
+        .context("cannot open the cache")?;
+    let (replaced, installed) = watch::channel(None);
+    let passwords = Passwords::default();
+    let (status_service, statuses) = node_status::Service::new(node_status::Options {
+        catalog: catalog.clone(),
+        cluster: identity.cluster(),
+        pool: net.pool(alpn::VITALS)?,
+        data_dir: data_dir.clone(),
+        reserve_bytes,
+        link: originals.link(),
+        speeds: originals.speeds(),
+        cache: {
+            let edge = edge.clone();
+            Reading::new(move || {
+                let (memory, disk) = edge.used_bytes();
+                memory.saturating_add(disk)
+            })
+        },
+        work: node.work,
+        installed,
+        wrong_passwords: {
+            let passwords = passwords.clone();
+            Reading::new(move || passwords.wrong())
+        },
+    });
+    services.add("node status", |stop| status_service.run(stop));
+    services.add("binary upgrade", |stop| {
+        binary_upgrade::watch(replaced, stop)
+    });
+
+    let cores = std::thread::available_parallelism()
+        .map_or(1, |n| u16::try_from(n.get()).unwrap_or(u16::MAX));
+    let node = config::Node {
+        slots: slots::bounded(node.slots, cores, memory::total_bytes()),
+        ..node
+    };
+    Ok(Core {
+        config,
+        node,
+        cores,
+        data_dir,
+        identity,
+        net,
+        catalog,
+        refusal,
+        originals,
+        origin,
+        edge,
+        statuses,
+        passwords,
+    })
+}
+
+/// An origin in a local folder needs neither a disk cache nor prefetching.
+fn edge_options(config: &Config, data_dir: &Path) -> edge::Options {
+    let delivery = &config.delivery;
+    let near = config.origin.is_near();
+    let budget_bytes = delivery.cache_disk.as_bytes();
+    edge::Options {
+        memory_bytes: delivery.cache_memory.as_bytes(),
+        disk: (!near && budget_bytes > 0).then(|| edge::Disk {
+            folder: data_dir.join("cache"),
+            budget_bytes,
+            reserve_bytes: config.limits.disk_reserve.as_bytes(),
+        }),
+        ahead: if near {
+            0
+        } else {
+            usize::from(delivery.read_ahead)
+        },
+    }
+}

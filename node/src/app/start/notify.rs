@@ -1,0 +1,41 @@
+//! Starts webhooks and email.
+
+use node_base::config::Config;
+use node_core::origin::Environment;
+use tracing::warn;
+
+use super::core::Core;
+use crate::app::environment;
+use crate::app::services::Services;
+
+pub(crate) fn start(core: &Core, services: &mut Services) {
+    let Core {
+        config, catalog, ..
+    } = core;
+    let machines = config.nodes.iter();
+    let machines = machines.flat_map(|node| [node.http.to_string(), node.quic.to_string()]);
+    let private = config
+        .notify
+        .private_targets
+        .iter()
+        .map(|network| network.0);
+    let sender = node_notify::Sender::new(catalog.clone(), machines.collect(), private.collect());
+    let public_url = config.http.public_url.clone();
+    services.add_on_replica("webhooks", |stop| {
+        node_notify::run(catalog.clone(), sender, public_url, stop)
+    });
+
+    let mailer = mailer(config, &environment);
+    if mailer.is_none() && config.mail.address().is_some() {
+        warn!("email is disabled because its links need public_url under [http]");
+    }
+    services.add_on_replica("mail", |stop| {
+        node_notify::mail::Service::new(catalog.clone(), mailer).run(stop)
+    });
+}
+
+/// Creates the mailer if `cluster.toml` has a mail server and the web UI's public URL.
+pub(crate) fn mailer(config: &Config, environment: Environment<'_>) -> Option<node_notify::Mailer> {
+    let password = environment("REELMESH_MAIL_PASSWORD");
+    node_notify::Mailer::new(&config.mail, password, config.http.public_url.as_ref())
+}

@@ -1,0 +1,96 @@
+//! Starts publishing to the origin and to delivery folders, and the services that look after the CDN.
+
+use node_base::runtime::now;
+use node_core::auth::rotation::{self, Seed};
+use node_core::auth::{cdn_check, key_rotation};
+use node_publish::sweep::{self, Sweeper};
+use node_publish::{audit_archive, cdn_purge};
+use protocol::id::NodeId;
+use protocol::time::Span;
+use tokio::sync::watch;
+
+use super::Warnings;
+use super::core::Core;
+use crate::app::deliveries;
+use crate::app::services::Services;
+
+pub(crate) struct Publish {
+    /// Nodes that appear to publish to a different origin.
+    pub(crate) strangers: watch::Receiver<Vec<NodeId>>,
+    pub(crate) sweeper: Sweeper,
+    pub(crate) signing: rotation::Options,
+    pub(crate) warnings: Vec<Warnings>,
+}
+
+pub(crate) fn start(core: &Core, services: &mut Services) -> Publish {
+    let Core {
+        config,
+        catalog,
+        origin,
+        ..
+    } = core;
+    let parts = deliveries::Parts {
+        data_dir: &core.data_dir,
+        cluster: core.identity.cluster(),
+        catalog,
+        origin,
+        originals: &core.originals,
+        statuses: core.statuses.watch(),
+    };
+    let mut warnings = Vec::new();
+    for (service, warning) in deliveries::open(config, &core.node, &parts) {
+        services.add_on_replica("delivery folder", |stop| service.run(stop));
+        warnings.push(warning);
+    }
+
+    let edge = core.edge.clone();
+    let options = node_publish::Options {
+        outbox: core.data_dir.join("outbox"),
+        retired_grace: config.origin.retired_grace.into(),
+        growing: config.origin.growing_playlists,
+        keep: node_publish::OnWritten::new(move |key, bytes| edge.keep(key, bytes)),
+    };
+    let publish = node_publish::Service::new(options, catalog.clone(), origin.clone());
+    let strangers = publish.strangers();
+    services.add("publish", |stop| publish.run(stop));
+
+    let retention = Some(config.limits.history.into()).filter(|span: &Span| span.as_millis() > 0);
+    services.add_on_replica("audit archive", |stop| {
+        audit_archive::run(catalog.clone(), origin.clone(), retention, stop)
+    });
+    let sweeper = Sweeper::default();
+    let (every, grace) = (
+        config.origin.sweep_every.into(),
+        config.origin.sweep_grace.into(),
+    );
+    services.add_on_replica("sweep origin", |stop| {
+        sweep::regularly(
+            sweeper.clone(),
+            origin.clone(),
+            catalog.clone(),
+            every,
+            grace,
+            stop,
+        )
+    });
+
+    let command = config.delivery.purge_command.clone();
+    services.add_on_replica("CDN purge", |stop| {
+        cdn_purge::run(catalog.clone(), command, stop)
+    });
+    let signing = key_rotation::options(config, core.identity.signing_seed().ok().map(Seed::new));
+    services.add_on_replica("key rotation", |stop| {
+        key_rotation::keys(catalog.clone(), signing, now, stop)
+    });
+    let (sender, warning) = watch::channel(Vec::new());
+    services.add_on_replica("CDN check", |stop| {
+        cdn_check::run(catalog.clone(), signing, now, sender, stop)
+    });
+    warnings.push(warning);
+    Publish {
+        strangers,
+        sweeper,
+        signing,
+        warnings,
+    }
+}

@@ -1,0 +1,104 @@
+//! Starts the job runner, and the other services that use media workers.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
+use node_base::config::{self, Config};
+use node_render::preview::{rendering, uploading};
+use node_render::{audio_sync, carry_comments};
+use protocol::cluster::node_status::PauseReason;
+use tokio::sync::watch;
+
+use super::core::Core;
+use super::ingest::Ingest;
+use crate::app::services::Services;
+use crate::app::{binary_upgrade, preview};
+
+pub(crate) struct Render {
+    pub(crate) runner: node_render::Handle,
+    pub(crate) uploading: uploading::Handle,
+    pub(crate) rendering: rendering::Handle,
+}
+
+pub(crate) fn start(
+    core: &Core,
+    ingest: &Ingest,
+    services: &mut Services,
+) -> anyhow::Result<Render> {
+    let Core {
+        catalog, origin, ..
+    } = core;
+    let (previews, uploading) = uploading::channel();
+    let mut options = options(
+        &core.config,
+        &core.node,
+        &core.data_dir,
+        core.cores,
+        core.statuses.rest(),
+    );
+    // A node without the catalogue accepts no uploads, so it has none to preview.
+    if core.node.has_catalogue() {
+        options.early = uploading.clone();
+    }
+    let comments = carry_comments::Service::new(&options, catalog.clone(), origin.clone())
+        .context("cannot prepare the comparison of versions")?;
+    let audio = audio_sync::Service::new(&options, catalog.clone(), origin.clone())
+        .context("cannot prepare audio sync")?;
+    let (jobs, runner) =
+        node_render::Service::new(options.clone(), catalog.clone(), core.originals.clone())
+            .context("cannot prepare rendering")?;
+    let preview = uploading::Service::new(
+        &options,
+        catalog.clone(),
+        runner.progress(),
+        ingest.received_bytes.clone(),
+        preview::find(&ingest.uploads),
+        previews,
+    )
+    .context("cannot prepare rendering")?;
+    services.add("jobs", |stop| jobs.run(stop));
+    services.add_on_replica("upload previews", |stop| preview.run(stop));
+    services.add_on_replica("carry comments", |stop| comments.run(stop));
+    services.add_on_replica("audio sync", |stop| audio.run(stop));
+    Ok(Render {
+        runner,
+        uploading,
+        rendering: options.so_far,
+    })
+}
+
+pub(crate) fn options(
+    config: &Config,
+    node: &config::Node,
+    data_dir: &Path,
+    cores: u16,
+    rest: watch::Receiver<Option<PauseReason>>,
+) -> node_render::Options {
+    let slots = node.slots.count(cores);
+    let limits = node_render::sandbox::Limits {
+        address_space_bytes: config.render.worker_memory.as_bytes(),
+        ..node_render::sandbox::Limits::default()
+    };
+    node_render::Options {
+        data_dir: data_dir.to_owned(),
+        process: node_render::process::Options {
+            program: PathBuf::from(binary_upgrade::OWN),
+            registry: data_dir.join("gstreamer.registry"),
+            enforcement: match config.render.sandbox {
+                config::Sandbox::Strict => node_render::sandbox::Enforcement::Required,
+                config::Sandbox::BestEffort => node_render::sandbox::Enforcement::BestEffort,
+            },
+            limits,
+        },
+        slots,
+        threads: (cores / slots).max(1),
+        disk_reserve_bytes: config.limits.disk_reserve.as_bytes(),
+        stall: config.render.stall_timeout.into(),
+        rest,
+        yields: node.yields,
+        hardware: config.render.hardware == config::Hardware::Auto,
+        keep_location: config.render.keep_location,
+        early: node_render::preview::uploading::Handle::none(),
+        so_far: node_render::preview::rendering::Handle::default(),
+    }
+}

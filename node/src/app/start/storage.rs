@@ -1,0 +1,51 @@
+//! Starts the services that verify, replicate and delete originals.
+
+use std::time::SystemTime;
+
+use node_base::runtime::now;
+use node_core::{blob, empty_trash};
+
+use super::core::Core;
+use crate::app::identity;
+use crate::app::services::Services;
+
+pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<()> {
+    let Core {
+        catalog,
+        originals,
+        statuses,
+        ..
+    } = core;
+    let blobs = originals.store();
+    services.add_on_replica("scrub", |stop| {
+        blob::scrub::run(catalog.clone(), originals.clone(), now, stop)
+    });
+    services.add_on_replica("register originals", |stop| {
+        blob::register::run(catalog.clone(), blobs.clone(), stop)
+    });
+    // Originals that were on this disk before the node was created.
+    let unknown = blob::gc::UnknownOriginals {
+        folder: core.data_dir.join("found"),
+        before: if core.node.has_catalogue() {
+            identity::began_at(&core.data_dir)?
+        } else {
+            SystemTime::UNIX_EPOCH
+        },
+    };
+    services.add("sweep originals", |stop| {
+        blob::sweep::run(catalog.clone(), blobs.clone(), unknown, stop)
+    });
+    services.add_on_replica("replicate originals", |stop| {
+        blob::replicate::run(
+            catalog.clone(),
+            originals.clone(),
+            statuses.watch(),
+            now,
+            stop,
+        )
+    });
+    services.add_on_replica("trash", |stop| {
+        empty_trash::run(catalog.clone(), statuses.watch(), stop)
+    });
+    Ok(())
+}
