@@ -19,6 +19,7 @@ mod clock_watch;
 mod contact;
 pub mod format_level;
 pub mod idempotency;
+pub mod leader_task;
 pub mod proxy_rules;
 mod read_index;
 mod request_ids;

@@ -2,6 +2,7 @@
 //!
 //! Scans the catalogue for videos that a rule is due for, and proposes the commands that apply it.
 
+use std::convert::Infallible;
 use std::time::Duration;
 
 use catalog::access::caller::Caller;
@@ -9,39 +10,48 @@ use catalog::editing::proxy_rule::RuleCommand;
 use catalog::{Catalog, Command};
 use futures::future::BoxFuture;
 use protocol::cluster::format_level::Only;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, warn};
 
+use super::leader_task::{self, LeaderTask, Next};
 use super::{Error, Handle};
 
 /// Minimum and maximum pause between scans. The pause is twenty times the duration of the last
 /// scan, which is slow in a large library.
 const PAUSE: (Duration, Duration) = (Duration::from_secs(1), Duration::from_mins(1));
 
-/// Runs until `shutdown`, or until the catalogue is closed. Idle unless the node is the leader.
+/// Runs until `shutdown`. Idle unless the node is the leader.
 pub fn run(catalog: Handle, shutdown: CancellationToken) -> BoxFuture<'static, ()> {
-    Box::pin(async move {
-        shutdown.run_until_cancelled(poll(catalog)).await;
-    })
+    leader_task::run(catalog, Scanner { pause: PAUSE.0 }, shutdown)
 }
 
-async fn poll(catalog: Handle) {
-    let mut changes = catalog.changes();
-    loop {
-        // Changes from here on trigger another scan.
-        changes.mark_unchanged();
+struct Scanner {
+    pause: Duration,
+}
+
+impl LeaderTask for Scanner {
+    type Error = Infallible;
+    const NAME: &'static str = "proxy rules";
+
+    fn next(&self, _: &Handle) -> Next {
+        Next::OnChange {
+            pause: self.pause,
+            within: Duration::MAX,
+        }
+    }
+
+    async fn step(&mut self, catalog: &Handle) -> Result<(), Infallible> {
         let began = Instant::now();
-        if catalog.is_leader()
-            && let Err(error) = apply(&catalog).await
-        {
+        if let Err(error) = apply(catalog).await {
             debug!(%error, "cannot apply the rules for edit proxies now");
         }
-        let (least, most) = PAUSE;
-        sleep((began.elapsed() * 20).clamp(least, most)).await;
-        if changes.changed().await.is_err() {
-            return;
-        }
+        self.pause = (began.elapsed() * 20).clamp(PAUSE.0, PAUSE.1);
+        Ok(())
+    }
+
+    fn reset(&mut self) {
+        self.pause = PAUSE.0;
     }
 }
 
@@ -88,7 +98,7 @@ mod tests {
             .await
             .unwrap();
         let before = *catalog.changes().borrow();
-        sleep(Duration::from_mins(5)).await;
+        tokio::time::sleep(Duration::from_mins(5)).await;
         assert_eq!(*catalog.changes().borrow(), before);
     }
 }

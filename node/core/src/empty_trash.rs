@@ -1,11 +1,13 @@
 //! Purges videos from the trash when they expire, or earlier if a disk is almost full.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
 use std::time::Duration;
 
 use catalog::access::caller::Caller;
 use catalog::library::trash::{TrashCommand, Trashed};
 use catalog::{Catalog, Command};
+use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use coordinator::raft::{self, Handle};
 use protocol::cluster::format_level::Only;
 use protocol::cluster::node_status::StatusReport;
@@ -24,18 +26,33 @@ const EVERY: Duration = Duration::from_mins(1);
 const SWEPT_WITHIN: Duration = Duration::from_mins(30);
 
 pub async fn run(catalog: Handle, statuses: watch::Receiver<Table>, shutdown: CancellationToken) {
-    let mut freed_at: Option<Instant> = None;
-    while shutdown
-        .run_until_cancelled(tokio::time::sleep(EVERY))
-        .await
-        .is_some()
-    {
-        if !catalog.is_leader() || !catalog.is_clock_confirmed() {
-            continue;
+    let freed_at = None;
+    leader_task::run(catalog, Emptier { statuses, freed_at }, shutdown).await;
+}
+
+struct Emptier {
+    statuses: watch::Receiver<Table>,
+    /// When videos were last deleted early to free disk space.
+    freed_at: Option<Instant>,
+}
+
+impl LeaderTask for Emptier {
+    type Error = Infallible;
+    const NAME: &'static str = "trash";
+    const WAITS_FIRST: bool = true;
+    const IS_INTERRUPTIBLE: bool = false;
+
+    fn next(&self, _: &Handle) -> Next {
+        Next::After(EVERY)
+    }
+
+    async fn step(&mut self, catalog: &Handle) -> Result<(), Infallible> {
+        if !catalog.is_clock_confirmed() {
+            return Ok(());
         }
-        let table = statuses.borrow().clone();
+        let table = self.statuses.borrow().clone();
         let now = catalog.now();
-        let frees = freed_at.is_none_or(|at| at.elapsed() >= SWEPT_WITHIN);
+        let frees = self.freed_at.is_none_or(|at| at.elapsed() >= SWEPT_WITHIN);
         let (expired, early) = catalog.read(|catalog| {
             let early = if frees {
                 for_space(catalog, &table, now)
@@ -45,7 +62,7 @@ pub async fn run(catalog: Handle, statuses: watch::Receiver<Table>, shutdown: Ca
             (expired(catalog, now), early)
         });
         if !early.is_empty() {
-            freed_at = Some(Instant::now());
+            self.freed_at = Some(Instant::now());
             warn!(
                 videos = early.len(),
                 "a disk is almost full, so the oldest videos in the trash are deleted early"
@@ -63,6 +80,7 @@ pub async fn run(catalog: Handle, statuses: watch::Receiver<Table>, shutdown: Ca
                 Err(error) => warn!(?item, %error, "cannot delete from the trash now"),
             }
         }
+        Ok(())
     }
 }
 

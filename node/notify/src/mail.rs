@@ -11,6 +11,7 @@ use catalog::notify::NotifyCommand;
 use catalog::playback::Secret;
 use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
+use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use lettre::Address;
 use node_base::authority;
 use protocol::cluster::format_level::{FormatLevel, Only};
@@ -52,6 +53,23 @@ pub struct Service {
     refused: BTreeMap<PersonId, Timestamp>,
 }
 
+impl LeaderTask for Service {
+    type Error = anyhow::Error;
+    const NAME: &'static str = "mail";
+    const BACKOFF: Option<Duration> = Some(UNAVAILABLE_PAUSE);
+
+    fn next(&self, _: &Handle) -> Next {
+        Next::After(TICK)
+    }
+
+    async fn step(&mut self, catalog: &Handle) -> anyhow::Result<()> {
+        if catalog.is_clock_confirmed() && catalog.level() > FormatLevel::FIRST {
+            self.send_due(catalog.now()).await?;
+        }
+        Ok(())
+    }
+}
+
 impl Service {
     /// Creates the service. Without a mailer, the cluster queues no notifications.
     pub fn new(catalog: Handle, mailer: Option<Mailer>) -> Self {
@@ -63,25 +81,8 @@ impl Service {
     }
 
     /// Sends while this node is the leader.
-    pub async fn run(mut self, shutdown: CancellationToken) {
-        loop {
-            let mut pause = TICK;
-            let catalog = &self.catalog;
-            if catalog.is_leader()
-                && catalog.is_clock_confirmed()
-                && catalog.level() > FormatLevel::FIRST
-            {
-                let sent = self.send_due(catalog.now());
-                if let Some(Err(error)) = shutdown.run_until_cancelled(sent).await {
-                    warn!(error = %format!("{error:#}"), "mail waits");
-                    pause = UNAVAILABLE_PAUSE;
-                }
-            }
-            let waited = shutdown.run_until_cancelled(tokio::time::sleep(pause));
-            if waited.await.is_none() {
-                return;
-            }
-        }
+    pub async fn run(self, shutdown: CancellationToken) {
+        leader_task::run(self.catalog.clone(), self, shutdown).await;
     }
 
     /// Sends all emails that are due.

@@ -8,18 +8,17 @@ use bytes::Bytes;
 use catalog::access::audit_log::{AuditCommand, Entry};
 use catalog::access::caller::Caller;
 use catalog::access::caller::Principal;
-use catalog::{Catalog, Command, Effect};
+use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
+use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use node_base::runtime::blocking;
 use node_core::origin::{self, Origin};
 use protocol::cluster::format_level::{Only, Since};
 use protocol::id::{BlobHash, GuestId, NodeId, ProjectId, ShareId, VideoId};
 use protocol::time::{Span, Timestamp};
 use serde::{Deserialize, Serialize};
-use tokio::sync::broadcast;
-use tokio::sync::broadcast::error::RecvError;
 use tokio_util::sync::CancellationToken;
-use tracing::{info, warn};
+use tracing::info;
 
 use super::mounted;
 
@@ -200,50 +199,39 @@ pub async fn run(
     kept_for: Option<Span>,
     shutdown: CancellationToken,
 ) {
-    let mut effects = catalog.effects();
-    loop {
+    leader_task::run(catalog, Archiver { origin, kept_for }, shutdown).await;
+}
+
+struct Archiver {
+    origin: Origin,
+    kept_for: Option<Span>,
+}
+
+impl LeaderTask for Archiver {
+    type Error = anyhow::Error;
+    const NAME: &'static str = "audit log archive";
+    const WAITS_FIRST: bool = true;
+
+    fn next(&self, catalog: &Handle) -> Next {
         // If the catalogue is still full, the origin is unavailable or another node is the leader.
-        let is_stuck = catalog.read(|catalog| is_full(catalog, SIZES));
-        let full = full(&catalog, &mut effects);
-        let pause = async {
-            if is_stuck {
-                tokio::time::sleep(EVERY).await;
-            } else {
-                // Check after a timeout too.
-                let _ = tokio::time::timeout(EVERY, full).await;
-            }
-        };
-        if shutdown.run_until_cancelled(pause).await.is_none() {
-            return;
+        if catalog.read(|catalog| is_full(catalog, SIZES)) {
+            return Next::After(EVERY);
         }
-        if !catalog.is_leader() || !catalog.is_clock_confirmed() {
-            continue;
+        // Thousands of entries can arrive within one interval.
+        Next::When(|catalog| is_full(catalog, SIZES), EVERY)
+    }
+
+    async fn step(&mut self, catalog: &Handle) -> anyhow::Result<()> {
+        if !catalog.is_clock_confirmed() {
+            return Ok(());
         }
-        let tidied = shutdown.run_until_cancelled(tidy(&catalog, &origin, kept_for, SIZES));
-        if let Some(Err(error)) = tidied.await {
-            warn!(error = %format!("{error:#}"), "the oldest entries of the history are not archived yet");
-        }
+        tidy(catalog, &self.origin, self.kept_for, SIZES).await
     }
 }
 
 /// Whether the catalogue has enough excess entries to fill a file.
 fn is_full(catalog: &Catalog, (kept, in_one_file): (usize, usize)) -> bool {
     catalog.audit_log_len() >= kept + in_one_file
-}
-
-/// Waits until there are enough new entries for a file: thousands can come within a minute.
-async fn full(catalog: &Handle, effects: &mut broadcast::Receiver<Effect>) {
-    loop {
-        match effects.recv().await {
-            Ok(Effect::HistoryChanged) | Err(RecvError::Lagged(_)) => {
-                if catalog.read(|catalog| is_full(catalog, SIZES)) {
-                    return;
-                }
-            }
-            Ok(_) => {}
-            Err(RecvError::Closed) => std::future::pending().await,
-        }
-    }
 }
 
 /// Deletes expired entries, then archives until too few excess entries remain to fill a file.

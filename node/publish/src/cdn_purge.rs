@@ -1,11 +1,13 @@
 //! Runs the configured purge command to remove deleted generations from the CDN.
 
 use std::collections::BTreeSet;
+use std::convert::Infallible;
 use std::process::Stdio;
 use std::time::Duration;
 
 use catalog::render::generation::Stage;
 use coordinator::raft::Handle;
+use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use protocol::id::{GenerationId, VideoId};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
@@ -30,10 +32,32 @@ pub async fn run(catalog: Handle, command: Vec<String>, shutdown: CancellationTo
         shutdown.cancelled().await;
         return;
     };
-    let mut changes = catalog.changes();
-    let mut told: BTreeSet<GenerationId> = BTreeSet::new();
-    loop {
-        changes.mark_unchanged();
+    let task = Purger {
+        program: program.clone(),
+        arguments: arguments.to_vec(),
+        handled: BTreeSet::new(),
+    };
+    leader_task::run(catalog, task, shutdown).await;
+}
+
+struct Purger {
+    program: String,
+    arguments: Vec<String>,
+    handled: BTreeSet<GenerationId>,
+}
+
+impl LeaderTask for Purger {
+    type Error = Infallible;
+    const NAME: &'static str = "CDN purge";
+
+    fn next(&self, _: &Handle) -> Next {
+        Next::OnChange {
+            pause: Duration::ZERO,
+            within: TICK,
+        }
+    }
+
+    async fn step(&mut self, catalog: &Handle) -> Result<(), Infallible> {
         let retired: Vec<(VideoId, GenerationId)> = catalog.read(|state| {
             let retired = state.generations_in(Stage::Retired);
             retired
@@ -42,28 +66,18 @@ pub async fn run(catalog: Handle, command: Vec<String>, shutdown: CancellationTo
         });
         // Stop tracking generations that the catalogue has forgotten; they are never purged again.
         let known: BTreeSet<GenerationId> = retired.iter().map(|(_, id)| *id).collect();
-        told.retain(|id| known.contains(id));
-        if catalog.is_leader() {
-            for (video, id) in retired {
-                if told.len() < PURGED_MAX && told.insert(id) {
-                    let run = purge_one(program, arguments, video, id);
-                    if shutdown.run_until_cancelled(run).await.is_none() {
-                        return;
-                    }
-                }
+        self.handled.retain(|id| known.contains(id));
+        for (video, id) in retired {
+            if self.handled.len() < PURGED_MAX && self.handled.insert(id) {
+                purge_one(&self.program, &self.arguments, video, id).await;
             }
-        } else {
-            // The leader purges these. If this node leads again, purging twice is better than not
-            // at all.
-            told.clear();
         }
-        tokio::select! {
-            () = shutdown.cancelled() => return,
-            () = tokio::time::sleep(TICK) => {}
-            changed = changes.changed() => if changed.is_err() {
-                return;
-            },
-        }
+        Ok(())
+    }
+
+    fn reset(&mut self) {
+        // If this node leads again, purging twice is better than not at all.
+        self.handled.clear();
     }
 }
 

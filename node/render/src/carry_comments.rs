@@ -7,6 +7,7 @@
 //! no state behind and the next leader starts over.
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -17,6 +18,7 @@ use catalog::review::ReviewCommand;
 use catalog::review::carry_comments::{CarriedComment, Carry, CarryComments};
 use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
+use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use media::hls::{manifest, names};
 use node_base::runtime::blocking;
 use node_core::origin::Origin;
@@ -76,6 +78,46 @@ struct Version {
     frames: u64,
 }
 
+impl LeaderTask for Service {
+    type Error = Infallible;
+    const NAME: &'static str = "carry comments";
+
+    fn next(&self, _: &Handle) -> Next {
+        Next::OnChange {
+            pause: PAUSE,
+            within: TICK,
+        }
+    }
+
+    /// Carries over the comments of all versions that are ready.
+    async fn step(&mut self, catalog: &Handle) -> Result<(), Infallible> {
+        if self.rest.borrow().is_some() {
+            return Ok(());
+        }
+        let pairs = catalog.read(pairs);
+        for pair in pairs {
+            let video = pair.carry.to;
+            let tries = match self.failed.get(&video) {
+                Some((_, at)) if *at > Instant::now() => continue,
+                Some((tries, _)) => *tries,
+                None => 0,
+            };
+            match self.carry(pair).await {
+                Ok(()) => {
+                    self.failed.remove(&video);
+                }
+                Err(error) => {
+                    let pause = (TICK * (1 << tries.min(8))).min(RETRY_MAX);
+                    warn!(%video, error = %format!("{error:#}"), "notes of the last version are not carried yet");
+                    self.failed
+                        .insert(video, (tries + 1, Instant::now() + pause));
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
 impl Service {
     /// # Errors
     /// The thread that starts workers cannot be created.
@@ -96,48 +138,8 @@ impl Service {
         })
     }
 
-    pub async fn run(mut self, shutdown: CancellationToken) {
-        let mut changes = self.catalog.changes();
-        loop {
-            changes.mark_unchanged();
-            let round = async {
-                self.carry_all().await;
-                tokio::time::sleep(PAUSE).await;
-                if let Ok(Err(_)) = tokio::time::timeout(TICK, changes.changed()).await {
-                    std::future::pending::<()>().await;
-                }
-            };
-            if shutdown.run_until_cancelled(round).await.is_none() {
-                return;
-            }
-        }
-    }
-
-    /// Carries over the comments of all versions that are ready.
-    async fn carry_all(&mut self) {
-        if !self.catalog.is_leader() || self.rest.borrow().is_some() {
-            return;
-        }
-        let pairs = self.catalog.read(pairs);
-        for pair in pairs {
-            let video = pair.carry.to;
-            let tries = match self.failed.get(&video) {
-                Some((_, at)) if *at > Instant::now() => continue,
-                Some((tries, _)) => *tries,
-                None => 0,
-            };
-            match self.carry(pair).await {
-                Ok(()) => {
-                    self.failed.remove(&video);
-                }
-                Err(error) => {
-                    let pause = (TICK * (1 << tries.min(8))).min(RETRY_MAX);
-                    warn!(%video, error = %format!("{error:#}"), "notes of the last version are not carried yet");
-                    self.failed
-                        .insert(video, (tries + 1, Instant::now() + pause));
-                }
-            }
-        }
+    pub async fn run(self, shutdown: CancellationToken) {
+        leader_task::run(self.catalog.clone(), self, shutdown).await;
     }
 
     async fn carry(&self, pair: Pair) -> anyhow::Result<()> {

@@ -5,13 +5,12 @@
 use std::time::Duration;
 
 use catalog::Catalog;
+use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use coordinator::raft::{Error, Handle, is_unused};
 use protocol::cluster::format_level::FormatLevel;
 use protocol::time::{Span, Timestamp};
-use tokio::sync::watch;
-use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
-use tracing::{debug, info, warn};
+use tracing::{debug, info};
 
 /// Maximum interval between checks.
 const PAUSE: Duration = Duration::from_secs(2);
@@ -31,17 +30,6 @@ pub fn begins_at(catalog: &Catalog, after: Option<Span>) -> Option<Timestamp> {
     Some(since + after?)
 }
 
-/// Waits for the next check. In an unused cluster every catalogue change triggers one, because only
-/// there does the format level rise without a delay.
-async fn pause(catalog: &Handle, changes: &mut watch::Receiver<u64>) {
-    let is_new =
-        catalog.read(|catalog| catalog.level() < FormatLevel::NEWEST && is_unused(catalog));
-    if is_new && matches!(timeout(PAUSE, changes.changed()).await, Ok(Ok(())) | Err(_)) {
-        return;
-    }
-    tokio::time::sleep(PAUSE).await;
-}
-
 /// Raises the format level to the newest that all nodes support. The delay applies only once: a
 /// restart or a first upload between two steps must not reset it.
 async fn raise_fully(catalog: &Handle) -> Result<(), Error> {
@@ -56,38 +44,56 @@ async fn raise_fully(catalog: &Handle) -> Result<(), Error> {
 /// Runs until `shutdown`. If `after` is `None`, a cluster in use only changes its format level on
 /// command.
 pub async fn run(catalog: Handle, after: Option<Span>, shutdown: CancellationToken) {
-    let work = async {
-        let mut announced = None;
-        let mut changes = catalog.changes();
-        changes.mark_changed();
-        loop {
-            pause(&catalog, &mut changes).await;
-            if !catalog.is_leader() {
-                continue;
+    let announced = None;
+    leader_task::run(catalog, Raiser { after, announced }, shutdown).await;
+}
+
+struct Raiser {
+    after: Option<Span>,
+    /// The last logged start time of the next format level.
+    announced: Option<Timestamp>,
+}
+
+impl LeaderTask for Raiser {
+    type Error = Error;
+    const NAME: &'static str = "format level";
+    const WAITS_FIRST: bool = true;
+
+    fn next(&self, catalog: &Handle) -> Next {
+        // An unused cluster raises its format level without a delay, so it checks on every change.
+        if catalog.level() < FormatLevel::NEWEST && catalog.read(is_unused) {
+            Next::OnChange {
+                pause: Duration::ZERO,
+                within: PAUSE,
             }
-            let next = catalog.level().next();
-            let Some(at) = catalog.read(|catalog| begins_at(catalog, after)) else {
-                continue;
-            };
-            let is_due = at <= catalog.now();
-            if !is_due && announced != Some(at) {
-                announced = Some(at);
-                info!(level = %next, %at, "all nodes support the next level, which begins then; from then on they cannot go back to the older version");
-            }
-            if !is_due || !catalog.obstacles().is_empty() {
-                continue;
-            }
-            match raise_fully(&catalog).await {
-                Ok(()) => {
-                    info!(level = %catalog.level(), "the cluster is at a new level; older versions can no longer read its data");
-                }
-                Err(Error::Closed) => return,
-                Err(Error::Rejected(why)) => debug!(%why, "the level stays"),
-                Err(error) => warn!(%error, "cannot raise the level of the cluster yet"),
-            }
+        } else {
+            Next::After(PAUSE)
         }
-    };
-    shutdown.run_until_cancelled(work).await;
+    }
+
+    async fn step(&mut self, catalog: &Handle) -> Result<(), Error> {
+        let next = catalog.level().next();
+        let Some(at) = catalog.read(|catalog| begins_at(catalog, self.after)) else {
+            return Ok(());
+        };
+        let is_due = at <= catalog.now();
+        if !is_due && self.announced != Some(at) {
+            self.announced = Some(at);
+            info!(level = %next, %at, "all nodes support the next level, which begins then; from then on they cannot go back to the older version");
+        }
+        if !is_due || !catalog.obstacles().is_empty() {
+            return Ok(());
+        }
+        match raise_fully(catalog).await {
+            Ok(()) => {
+                info!(level = %catalog.level(), "the cluster is at a new level; older versions can no longer read its data");
+            }
+            Err(Error::Closed) => {}
+            Err(Error::Rejected(why)) => debug!(%why, "the level stays"),
+            Err(error) => return Err(error),
+        }
+        Ok(())
+    }
 }
 
 #[cfg(test)]

@@ -5,9 +5,11 @@
 
 use std::time::Duration;
 
+use anyhow::bail;
 use catalog::access::caller::Caller;
 use catalog::cluster::node::Role;
 use catalog::{Catalog, Command};
+use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use coordinator::raft::{Change, Error, Handle, Member, Refusal};
 use protocol::id::NodeId;
 use tokio_util::sync::CancellationToken;
@@ -20,34 +22,40 @@ const PAUSE: Duration = Duration::from_millis(500);
 const WRITES_AFTER_MOVE: u32 = 5;
 
 pub async fn run(catalog: Handle, shutdown: CancellationToken) {
-    let work = async {
-        loop {
-            tokio::time::sleep(PAUSE).await;
-            if !catalog.is_leader() {
-                continue;
-            }
-            let members = catalog.members();
-            let Some(change) = catalog.read(|catalog| next_step(catalog, &members)) else {
-                continue;
-            };
-            match catalog.change(change.clone()).await {
-                Ok(()) => {
-                    info!(?change, "changed the membership of the cluster");
-                    if let Change::Move { node, .. } = change {
-                        write_after_move(&catalog, node).await;
-                    }
+    leader_task::run(catalog, Reconciler, shutdown).await;
+}
+
+struct Reconciler;
+
+impl LeaderTask for Reconciler {
+    type Error = anyhow::Error;
+    const NAME: &'static str = "membership";
+    const WAITS_FIRST: bool = true;
+
+    fn next(&self, _: &Handle) -> Next {
+        Next::After(PAUSE)
+    }
+
+    async fn step(&mut self, catalog: &Handle) -> anyhow::Result<()> {
+        let members = catalog.members();
+        let Some(change) = catalog.read(|catalog| next_step(catalog, &members)) else {
+            return Ok(());
+        };
+        match catalog.change(change.clone()).await {
+            Ok(()) => {
+                info!(?change, "changed the membership of the cluster");
+                if let Change::Move { node, .. } = change {
+                    write_after_move(catalog, node).await;
                 }
-                Err(Error::Membership(
-                    refusal @ (Refusal::NotCaughtUp { .. } | Refusal::InProgress),
-                )) => debug!(?change, %refusal, "membership waits"),
-                Err(Error::Closed) => return,
-                Err(error) => {
-                    warn!(?change, %error, "cannot change the membership of the cluster yet");
-                }
             }
+            Err(Error::Membership(
+                refusal @ (Refusal::NotCaughtUp { .. } | Refusal::InProgress),
+            )) => debug!(?change, %refusal, "membership waits"),
+            Err(Error::Closed) => {}
+            Err(error) => bail!("cannot apply {change:?}: {error}"),
         }
-    };
-    shutdown.run_until_cancelled(work).await;
+        Ok(())
+    }
 }
 
 /// Rewrites the record of a node whose address changed until the node responds. It only receives

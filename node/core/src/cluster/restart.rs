@@ -6,8 +6,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use anyhow::bail;
 use catalog::Catalog;
 use catalog::render::job::Work;
+use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use coordinator::raft::{Error, Handle};
 use protocol::id::NodeId;
 use protocol::time::Span;
@@ -27,51 +29,69 @@ const BUSY_WAIT_MAX: Duration = Duration::from_mins(10);
 
 /// Runs until `shutdown`.
 pub async fn run(catalog: Handle, statuses: watch::Receiver<Table>, shutdown: CancellationToken) {
-    let work = async {
-        let mut waiting_since = BTreeMap::new();
-        let mut said = None;
-        loop {
-            tokio::time::sleep(PAUSE).await;
-            let table = statuses.borrow().clone();
-            waiting_since.retain(|node, _| {
-                table
-                    .get(node)
-                    .is_some_and(|report| report.installed.is_some())
-            });
-            if !catalog.is_leader() {
-                continue;
-            }
-            let Some(node) = next(&table, catalog.node()) else {
-                continue;
-            };
-            if let Some((_, why)) = catalog.unhealthy_members().into_iter().next() {
-                if said.as_ref() != Some(&why) {
-                    warn!(%node, "the upgrade waits: {why}");
-                    said = Some(why);
-                }
-                continue;
-            }
-            let now = catalog.now();
-            let has_settled = |catalog: &Catalog| {
-                let mut members = catalog.members();
-                members.all(|member| now.since(member.announced_at) >= SETTLED_AFTER)
-            };
-            let since = *waiting_since.entry(node).or_insert_with(Instant::now);
-            let is_busy =
-                since.elapsed() < BUSY_WAIT_MAX && catalog.read(|catalog| is_busy(catalog, node));
-            if is_busy || !catalog.read(has_settled) {
-                continue;
-            }
-            match catalog.restart(node).await {
-                Ok(()) => info!(%node, "restarting a node with its new version"),
-                Err(Error::Closed) => return,
-                Err(error) => {
-                    warn!(%node, %error, "cannot restart a node with its new version yet");
-                }
-            }
-        }
+    let task = Restarter {
+        statuses,
+        waiting_since: BTreeMap::new(),
+        logged: None,
     };
-    shutdown.run_until_cancelled(work).await;
+    leader_task::run(catalog, task, shutdown).await;
+}
+
+struct Restarter {
+    statuses: watch::Receiver<Table>,
+    waiting_since: BTreeMap<NodeId, Instant>,
+    /// The last logged reason for delaying the upgrade.
+    logged: Option<String>,
+}
+
+impl LeaderTask for Restarter {
+    type Error = anyhow::Error;
+    const NAME: &'static str = "rolling restart";
+    const WAITS_FIRST: bool = true;
+
+    fn next(&self, _: &Handle) -> Next {
+        Next::After(PAUSE)
+    }
+
+    async fn step(&mut self, catalog: &Handle) -> anyhow::Result<()> {
+        let table = self.statuses.borrow().clone();
+        self.waiting_since.retain(|node, _| {
+            table
+                .get(node)
+                .is_some_and(|report| report.installed.is_some())
+        });
+        let Some(node) = next(&table, catalog.node()) else {
+            return Ok(());
+        };
+        if let Some((_, why)) = catalog.unhealthy_members().into_iter().next() {
+            if self.logged.as_ref() != Some(&why) {
+                warn!(%node, "the upgrade waits: {why}");
+                self.logged = Some(why);
+            }
+            return Ok(());
+        }
+        let now = catalog.now();
+        let has_settled = |catalog: &Catalog| {
+            let mut members = catalog.members();
+            members.all(|member| now.since(member.announced_at) >= SETTLED_AFTER)
+        };
+        let since = *self.waiting_since.entry(node).or_insert_with(Instant::now);
+        let is_busy =
+            since.elapsed() < BUSY_WAIT_MAX && catalog.read(|catalog| is_busy(catalog, node));
+        if is_busy || !catalog.read(has_settled) {
+            return Ok(());
+        }
+        match catalog.restart(node).await {
+            Ok(()) => info!(%node, "restarting a node with its new version"),
+            Err(Error::Closed) => {}
+            Err(error) => bail!("cannot restart node {node}: {error}"),
+        }
+        Ok(())
+    }
+
+    fn reset(&mut self) {
+        self.waiting_since.clear();
+    }
 }
 
 /// The node to restart next. The leader goes last, so that leadership moves only once.

@@ -1,9 +1,12 @@
 //! Runs sweeps in the background, one at a time: periodically on the leader, and on request.
 
+use std::convert::Infallible;
+use std::future::ready;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use coordinator::raft::Handle;
+use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use node_base::runtime::now;
 use node_core::origin::Origin;
 use tokio_util::sync::CancellationToken;
@@ -109,26 +112,50 @@ pub async fn regularly(
         shutdown.cancelled().await;
         return;
     }
-    let mut due_in = FIRST_AFTER.min(every);
-    while shutdown
-        .run_until_cancelled(tokio::time::sleep(POLL_INTERVAL))
-        .await
-        .is_some()
-    {
-        if !catalog.is_leader() {
-            due_in = FIRST_AFTER.min(every);
-            continue;
-        }
-        due_in = due_in.saturating_sub(POLL_INTERVAL);
-        if due_in.is_zero() {
-            due_in = every;
+    let task = Periodic {
+        sweeper,
+        origin,
+        every,
+        grace,
+        due_in: FIRST_AFTER.min(every),
+    };
+    leader_task::run(catalog, task, shutdown).await;
+}
+
+struct Periodic {
+    sweeper: Sweeper,
+    origin: Origin,
+    every: Duration,
+    grace: Duration,
+    due_in: Duration,
+}
+
+impl LeaderTask for Periodic {
+    type Error = Infallible;
+    const NAME: &'static str = "origin sweep";
+    const WAITS_FIRST: bool = true;
+
+    fn next(&self, _: &Handle) -> Next {
+        Next::After(POLL_INTERVAL)
+    }
+
+    fn step(&mut self, catalog: &Handle) -> impl Future<Output = Result<(), Infallible>> + Send {
+        self.due_in = self.due_in.saturating_sub(POLL_INTERVAL);
+        if self.due_in.is_zero() {
+            self.due_in = self.every;
             let options = Options {
-                grace,
+                grace: self.grace,
                 dry_run: false,
                 list_max: 100,
-                every: Some(every),
+                every: Some(self.every),
             };
-            sweeper.begin(origin.clone(), catalog.clone(), options);
+            self.sweeper
+                .begin(self.origin.clone(), catalog.clone(), options);
         }
+        ready(Ok(()))
+    }
+
+    fn reset(&mut self) {
+        self.due_in = FIRST_AFTER.min(self.every);
     }
 }

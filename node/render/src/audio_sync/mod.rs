@@ -6,6 +6,7 @@
 mod audio_cache;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
 use std::time::Duration;
 
 use audio_sync::{Alignment, ExcerptSamples};
@@ -16,6 +17,7 @@ use catalog::editing::audio_sync::{
 };
 use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
+use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use node_base::runtime::blocking;
 use node_core::origin::Origin;
 use protocol::cluster::format_level::{FormatLevel, Only};
@@ -62,6 +64,23 @@ struct Asset {
     generation: std::sync::Arc<catalog::render::generation::Generation>,
 }
 
+impl LeaderTask for Service {
+    type Error = Infallible;
+    const NAME: &'static str = "audio sync";
+
+    fn next(&self, _: &Handle) -> Next {
+        Next::OnChange {
+            pause: PAUSE,
+            within: TICK,
+        }
+    }
+
+    async fn step(&mut self, _: &Handle) -> Result<(), Infallible> {
+        self.search_all().await;
+        Ok(())
+    }
+}
+
 impl Service {
     /// # Errors
     /// The thread that starts workers cannot be created.
@@ -80,21 +99,8 @@ impl Service {
         })
     }
 
-    pub async fn run(mut self, shutdown: CancellationToken) {
-        let mut changes = self.catalog.changes();
-        loop {
-            changes.mark_unchanged();
-            let round = async {
-                self.search_all().await;
-                tokio::time::sleep(PAUSE).await;
-                if let Ok(Err(_)) = tokio::time::timeout(TICK, changes.changed()).await {
-                    std::future::pending::<()>().await;
-                }
-            };
-            if shutdown.run_until_cancelled(round).await.is_none() {
-                return;
-            }
-        }
+    pub async fn run(self, shutdown: CancellationToken) {
+        leader_task::run(self.catalog.clone(), self, shutdown).await;
     }
 
     /// Whether this node should run searches now.
