@@ -1,6 +1,6 @@
 //! Runs the configured purge command to remove deleted generations from the CDN.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 use std::convert::Infallible;
 use std::process::Stdio;
 use std::time::Duration;
@@ -9,41 +9,81 @@ use catalog::render::generation::Stage;
 use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use protocol::id::{GenerationId, VideoId};
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-/// Polling interval when no catalogue change wakes the loop earlier.
+/// Polling interval when the catalogue doesn't change, and interval between retries of failed purges.
 const TICK: Duration = Duration::from_mins(1);
 
 /// A purge command that runs longer is killed.
 const PURGE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Maximum attempts for one purge. The backoff starts at `PURGE_PAUSE` and doubles each time.
+/// Attempts before a purge moves to the retry queue. The backoff starts at `PURGE_PAUSE` and doubles
+/// each time.
 const PURGE_TRIES: u32 = 4;
 const PURGE_PAUSE: Duration = Duration::from_secs(2);
 
-/// Maximum number of retired generations remembered as purged. Further purges wait until the
-/// catalogue forgets some of them.
+/// Maximum number of generations remembered as purged or failed. Further purges wait until there
+/// are fewer.
 const PURGED_MAX: usize = 100_000;
 
-/// Runs `command` once for every generation that is removed.
+/// Runs `command` for every generation that is removed, until it succeeds.
 pub async fn run(catalog: Handle, command: Vec<String>, shutdown: CancellationToken) {
     let Some((program, arguments)) = command.split_first() else {
         shutdown.cancelled().await;
         return;
     };
-    let task = Purger {
-        program: program.clone(),
-        arguments: arguments.to_vec(),
-        handled: BTreeSet::new(),
-    };
-    leader_task::run(catalog, task, shutdown).await;
+    leader_task::run(catalog, Purger::new(program, arguments), shutdown).await;
 }
 
 struct Purger {
     program: String,
     arguments: Vec<String>,
+    /// Retired generations that are purged or in `failed`.
     handled: BTreeSet<GenerationId>,
+    /// The retry queue. It outlives the term and the catalogue's record of a generation, because
+    /// the next leader may not know that generation.
+    failed: VecDeque<(VideoId, GenerationId)>,
+    retry_at: Instant,
+}
+
+impl Purger {
+    fn new(program: &str, arguments: &[String]) -> Self {
+        Self {
+            program: program.to_owned(),
+            arguments: arguments.to_vec(),
+            handled: BTreeSet::new(),
+            failed: VecDeque::new(),
+            retry_at: Instant::now(),
+        }
+    }
+
+    /// Purges a generation unless it is already handled, and queues it for retry on failure.
+    async fn purge(&mut self, video: VideoId, id: GenerationId) {
+        if self.handled.contains(&id) || self.handled.len() + self.failed.len() >= PURGED_MAX {
+            return;
+        }
+        if !self.failed.contains(&(video, id))
+            && !purge_one(&self.program, &self.arguments, video, id, PURGE_TRIES).await
+        {
+            self.failed.push_back((video, id));
+            self.retry_at = Instant::now() + TICK;
+        }
+        self.handled.insert(id);
+    }
+
+    /// Retries queued purges. Stops at the first failure, so that they don't delay new purges.
+    async fn retry(&mut self) {
+        while self.retry_at <= Instant::now()
+            && let Some((video, id)) = self.failed.pop_front()
+        {
+            if !purge_one(&self.program, &self.arguments, video, id, 1).await {
+                self.failed.push_back((video, id));
+                self.retry_at = Instant::now() + TICK;
+            }
+        }
+    }
 }
 
 impl LeaderTask for Purger {
@@ -64,14 +104,13 @@ impl LeaderTask for Purger {
                 .map(|generation| (generation.video, generation.id))
                 .collect()
         });
-        // Stop tracking generations that the catalogue has forgotten; they are never purged again.
+        // Stop tracking generations that the catalogue has forgotten; they are never listed again.
         let known: BTreeSet<GenerationId> = retired.iter().map(|(_, id)| *id).collect();
         self.handled.retain(|id| known.contains(id));
         for (video, id) in retired {
-            if self.handled.len() < PURGED_MAX && self.handled.insert(id) {
-                purge_one(&self.program, &self.arguments, video, id).await;
-            }
+            self.purge(video, id).await;
         }
+        self.retry().await;
         Ok(())
     }
 
@@ -81,9 +120,16 @@ impl LeaderTask for Purger {
     }
 }
 
-async fn purge_one(program: &str, arguments: &[String], video: VideoId, id: GenerationId) {
+/// Runs the command up to `tries` times. Returns whether it succeeded.
+async fn purge_one(
+    program: &str,
+    arguments: &[String],
+    video: VideoId,
+    id: GenerationId,
+    tries: u32,
+) -> bool {
     let mut pause = PURGE_PAUSE;
-    for attempt in 1..=PURGE_TRIES {
+    for attempt in 1..=tries {
         let child = tokio::process::Command::new(program)
             .args(arguments)
             .env("REELMESH_VIDEO", video.to_string())
@@ -103,7 +149,7 @@ async fn purge_one(program: &str, arguments: &[String], video: VideoId, id: Gene
         let trouble = match ended {
             Ok(Ok(output)) if output.status.success() => {
                 info!(%video, generation = %id, "purged from the CDN");
-                return;
+                return true;
             }
             Ok(Ok(output)) => {
                 let said = String::from_utf8_lossy(&output.stderr);
@@ -114,9 +160,35 @@ async fn purge_one(program: &str, arguments: &[String], video: VideoId, id: Gene
             Err(_) => "it timed out".to_owned(),
         };
         warn!(%video, generation = %id, attempt, trouble, "delivery.purge_command failed");
-        if attempt < PURGE_TRIES {
+        if attempt < tries {
             tokio::time::sleep(pause).await;
             pause *= 2;
         }
+    }
+    false
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_failed_purge_is_retried_until_it_succeeds() {
+        let catalog = fixture::library().await;
+        let (video, id) = fixture::probed(&catalog, 1, "a.mov", b"one").await;
+        let mut purger = Purger::new("/nonexistent/purge", &[]);
+        purger.purge(video, id).await;
+        // The catalogue doesn't list the generation as retired, as if it had forgotten it.
+        tokio::time::sleep(TICK).await;
+        purger.step(&catalog).await.unwrap();
+        assert_eq!(purger.failed, [(video, id)]);
+
+        tokio::time::sleep(TICK).await;
+        // With paused time, the command would time out at once.
+        tokio::time::resume();
+        purger.program = "true".to_owned();
+        purger.step(&catalog).await.unwrap();
+        assert!(purger.failed.is_empty());
     }
 }
