@@ -77,7 +77,9 @@ impl Object {
         while offset < self.state.size_bytes {
             let before = offset;
             match self.append_response(path, &mut offset).await {
-                Ok(()) | Err(Error::Store(_) | Error::Broken(_)) if offset > before => tries = 0,
+                Ok(()) | Err(Error::Store(_) | Error::Broken(_)) if offset > before => {
+                    (tries, pause) = (0, PAUSE);
+                }
                 Err(error @ (Error::Store(_) | Error::Broken(_))) => {
                     tries += 1;
                     if tries == TRIES {
