@@ -233,7 +233,7 @@ fn is_loss(error: &io::Error) -> bool {
     error.kind() == io::ErrorKind::UnexpectedEof || error.raw_os_error() == Some(libc::EIO)
 }
 
-/// Chunks of a blob that are damaged on this disk; `None` without chunk hashes. Blocks.
+/// Returns the indices of a blob's chunks that are damaged on this disk. Blocks.
 pub(super) fn lost_chunks(
     store: &Store,
     hash: &BlobHash,
