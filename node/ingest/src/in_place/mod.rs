@@ -261,6 +261,7 @@ impl Service {
             self.compare(now).await
         } else {
             self.waiting.clear();
+            self.refused.clear();
             Ok(())
         }
     }
@@ -297,6 +298,7 @@ impl Service {
         self.catalog.linearize().await?;
         let known = self.known().await;
         let listing = self.list_files(now).await?;
+        self.refused.retain(|path| listing.files.contains_key(path));
         let compared = blocking(move || (compare(&known, &listing), known, listing));
         let (changes, mut known, listing) = compared.await;
         {

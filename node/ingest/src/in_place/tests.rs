@@ -138,6 +138,24 @@ async fn files_are_videos_and_keep_them_when_they_move() {
 }
 
 #[tokio::test]
+async fn the_warning_about_an_invalid_name_ends_when_the_file_is_renamed() {
+    let mut studio = Studio::new().await;
+    let mut settings = studio.catalog.read(|all| all.settings().clone());
+    settings.filename_max_chars = 100;
+    let command = Command::SetSettings { settings };
+    studio.catalog.propose(Caller::Node, command).await.unwrap();
+    let too_long = format!("{}.mov", "a".repeat(100));
+    studio.write(&too_long, "one");
+    studio.settle().await;
+    assert_eq!(studio.told.borrow().len(), 1);
+
+    studio.rename(&too_long, "a.mov");
+    studio.settle().await;
+    assert!(studio.at("a.mov").is_some());
+    assert!(studio.told.borrow().is_empty());
+}
+
+#[tokio::test]
 async fn an_unmounted_folder_loses_no_videos() {
     let mut studio = Studio::new().await;
     studio.write("a.mov", "one");
