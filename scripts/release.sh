@@ -35,7 +35,8 @@ cargo update --quiet --workspace
 (cd web && npm run --silent build)
 cargo_home=${CARGO_HOME:-$HOME/.cargo}
 # Optimised as a whole, and with identical functions once, the program is a sixth smaller. It takes twice as long to build.
-CARGO_PROFILE_RELEASE_LTO=fat CARGO_PROFILE_RELEASE_CODEGEN_UNITS=1 \
+CARGO_PROFILE_RELEASE_STRIP=false CARGO_PROFILE_RELEASE_DEBUG=line-tables-only \
+  CARGO_PROFILE_RELEASE_LTO=fat CARGO_PROFILE_RELEASE_CODEGEN_UNITS=1 \
   CFLAGS="-ffile-prefix-map=$cargo_home=/cargo -ffile-prefix-map=$PWD=/reelmesh" \
   cargo build --release --locked --package reelmesh --config \
   "build.rustflags = ['--remap-path-prefix=$cargo_home=/cargo', '--remap-path-prefix=$PWD=/reelmesh', '-Clink-arg=-Wl,--icf=all']"
